@@ -40,11 +40,11 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Rules of a cluster whose nodes are killed one after the other, with two real Alertmanagers that
- * tell a webhook. {@code -Drafttsdb.rules.kills=N} sets how many are killed.
+ * tell a webhook. {@code -Drafttsdb.rules.minutes=N} sets for how long.
  */
 class RulesTest {
 
-  private static final int KILLS = Integer.getInteger("rafttsdb.rules.kills", 6);
+  private static final int MINUTES = Integer.getInteger("rafttsdb.rules.minutes", 1);
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final long INTERVAL_MS = 2_000;
   private static final long SEED = 20_261_222;
@@ -133,8 +133,10 @@ class RulesTest {
         .isEqualTo(200);
     put(cluster.node(2), "always", RULES);
 
-    for (int i = 0; i < KILLS; i++) {
-      NodeProcess node = cluster.node(1 + i % 3);
+    long slots = Duration.ofMinutes(MINUTES).toMillis() / INTERVAL_MS;
+    int kills = 0;
+    while (ticks(cluster.node(1)).size() <= slots) {
+      NodeProcess node = cluster.node(1 + kills++ % 3);
       node.kill();
       int before = ticks(cluster.others(node).getFirst()).size();
       await("slots without " + node.name())
@@ -150,18 +152,17 @@ class RulesTest {
           .as("after slot %d of %d", i, ticks.size())
           .isEqualTo(INTERVAL_MS);
     }
-    long spanMs = ticks.getLast().timestampMs() - ticks.getFirst().timestampMs();
     String counted =
         get(
             cluster
                 .node(2)
                 .http()
                 .resolve(
-                    "/api/v1/query?query=count_over_time(tick%%5B%dms%%5D)&time=%s"
-                        .formatted(spanMs, ticks.getLast().timestampMs() / 1000.0)));
-    assertThat(counted).contains(",\"" + spanMs / INTERVAL_MS + "\"]");
+                    "/api/v1/query?query=count_over_time(tick%%5B%dm%%5D)&time=%s"
+                        .formatted(MINUTES, ticks.getLast().timestampMs() / 1000.0)));
+    assertThat(counted).contains(",\"" + slots + "\"]");
     System.out.println(
-        ticks.size() + " slots in a row, " + KILLS + " nodes killed: " + notifications);
+        ticks.size() + " slots in a row, " + kills + " nodes killed: " + notifications);
     assertThat(notifications).containsExactly("firing Watchdog");
 
     alertmanagers.getFirst().signal("STOP");
