@@ -1,10 +1,13 @@
 package io.rafttsdb.bench;
 
 import java.io.IOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.stream.Stream;
 
 /** What processes and their descendants have used so far, from /proc. */
@@ -16,18 +19,41 @@ record ProcessTree(List<ProcessHandle> roots) {
   double cpuSeconds() throws IOException {
     double seconds = 0;
     for (long pid : pids()) {
-      String stat = Files.readString(Path.of("/proc", Long.toString(pid), "stat"));
-      String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
-      seconds += (Long.parseLong(fields[11]) + Long.parseLong(fields[12])) / TICKS_PER_SECOND;
+      seconds += cpuSeconds(Path.of("/proc", Long.toString(pid)));
     }
     return seconds;
   }
 
-  /** The sum of the largest resident sizes. */
+  /** Of each thread, by its id. */
+  Map<String, Double> threadCpuSeconds() throws IOException {
+    Map<String, Double> seconds = new HashMap<>();
+    for (long pid : pids()) {
+      try (DirectoryStream<Path> threads =
+          Files.newDirectoryStream(Path.of("/proc", Long.toString(pid), "task"))) {
+        for (Path thread : threads) {
+          try {
+            seconds.put(thread.getFileName().toString(), cpuSeconds(thread));
+          } catch (IOException e) {
+            // it has just ended
+          }
+        }
+      }
+    }
+    return seconds;
+  }
+
+  private static double cpuSeconds(Path processOrThread) throws IOException {
+    String stat = Files.readString(processOrThread.resolve("stat"));
+    String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
+    return (Long.parseLong(fields[11]) + Long.parseLong(fields[12])) / TICKS_PER_SECOND;
+  }
+
+  /** The sum of the servers' largest resident sizes: a demo, which only starts them, is none. */
   double peakRssMib() throws IOException {
     double kib = 0;
-    for (long pid : pids()) {
-      kib += figure(pid, "status", "VmHWM:");
+    for (ProcessHandle server :
+        all().filter(each -> each.children().findAny().isEmpty()).toList()) {
+      kib += figure(server.pid(), "status", "VmHWM:");
     }
     return kib / 1024;
   }

@@ -68,7 +68,6 @@ final class RulesBenchmark {
   }
 
   private void run() throws IOException, InterruptedException {
-    double atRest = cores(() -> TimeUnit.NANOSECONDS.sleep(MEASURED.toNanos()));
     for (int group = 0; group < GROUPS; group++) {
       StringBuilder yaml = new StringBuilder("interval: 15s\nname: g").append(group);
       yaml.append("\nrules:\n");
@@ -87,6 +86,8 @@ final class RulesBenchmark {
     send("DELETE", "/config/v1/rules/bench", "");
     ask(WARM_UP);
     double ofQueries = cores(() -> ask(MEASURED));
+    // Last: for a while after the writing the nodes still compile.
+    double atRest = cores(() -> TimeUnit.NANOSECONDS.sleep(MEASURED.toNanos()));
     StringBuilder spread = new StringBuilder();
     long evaluated = 0;
     for (int node = 0; node < nodes.size(); node++) {

@@ -3,6 +3,7 @@ package io.rafttsdb.bench;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -12,15 +13,15 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * On what the Java processes of a system have spent CPU time so far, as {@code jcmd} tells it of
- * their threads.
+ * On what the Java processes of a system have spent CPU time so far. The times are read from /proc,
+ * which disturbs nothing. The threads' names are cut short there: {@code jcmd}, a Java machine of
+ * its own, is asked for them when the measurement is over.
  */
 final class ThreadCpu {
 
   private static final long JCMD_SECONDS_MAX = 20;
 
-  private static final Pattern THREAD =
-      Pattern.compile("^\"(?<name>.*)\".* cpu=(?<millis>[0-9.]+)ms ");
+  private static final Pattern THREAD = Pattern.compile("^\"(?<name>.*)\".* nid=(?<id>[0-9]+) ");
 
   /** The first that fits counts. */
   private static final List<Kind> KINDS =
@@ -41,26 +42,32 @@ final class ThreadCpu {
     }
   }
 
+  private final ProcessTree tree;
+
+  /** By the system's id of the thread. */
   private final Map<String, Double> seconds;
 
-  private ThreadCpu(Map<String, Double> seconds) {
+  private ThreadCpu(ProcessTree tree, Map<String, Double> seconds) {
+    this.tree = tree;
     this.seconds = seconds;
   }
 
-  /** What the servers among the processes used; those of other programs are left out. */
-  static ThreadCpu of(ProcessTree tree) throws IOException, InterruptedException {
-    Map<String, Double> seconds = new LinkedHashMap<>();
-    KINDS.forEach(kind -> seconds.put(kind.name, 0.0));
+  static ThreadCpu of(ProcessTree tree) throws IOException {
+    return new ThreadCpu(tree, tree.threadCpuSeconds());
+  }
+
+  private Map<String, String> names() throws IOException, InterruptedException {
+    Map<String, String> names = new HashMap<>();
     for (ProcessHandle each : tree.all().toList()) {
       String command = each.info().command().orElse("");
       if (command.endsWith("/java")) {
-        add(command.replaceAll("java$", "jcmd"), each.pid(), seconds);
+        addNames(command.replaceAll("java$", "jcmd"), each.pid(), names);
       }
     }
-    return new ThreadCpu(seconds);
+    return names;
   }
 
-  private static void add(String jcmd, long pid, Map<String, Double> seconds)
+  private static void addNames(String jcmd, long pid, Map<String, String> names)
       throws IOException, InterruptedException {
     Process process =
         new ProcessBuilder(jcmd, Long.toString(pid), "Thread.print")
@@ -73,11 +80,7 @@ final class ThreadCpu {
     text.lines()
         .map(THREAD::matcher)
         .filter(Matcher::find)
-        .forEach(thread ->
-            seconds.merge(
-                kindOf(thread.group("name")),
-                Double.parseDouble(thread.group("millis")) / 1e3,
-                Double::sum));
+        .forEach(thread -> names.put(thread.group("id"), thread.group("name")));
   }
 
   private static String kindOf(String thread) {
@@ -89,15 +92,19 @@ final class ThreadCpu {
   }
 
   /** A table of what was used since. */
-  String since(ThreadCpu start, double samples) {
+  String since(ThreadCpu start, double samples) throws IOException, InterruptedException {
+    Map<String, String> names = names();
+    Map<String, Double> byKind = new LinkedHashMap<>();
+    KINDS.forEach(kind -> byKind.put(kind.name, 0.0));
+    seconds.forEach((id, value) ->
+        byKind.merge(
+            kindOf(names.getOrDefault(id, "")),
+            value - start.seconds.getOrDefault(id, 0.0),
+            Double::sum));
     StringBuilder table = new StringBuilder();
-    seconds.forEach((kind, value) ->
+    byKind.forEach((kind, value) ->
         table.append(
-            String.format(
-                Locale.ROOT,
-                "    %-42s %6.2f CPU s/M%n",
-                kind,
-                (value - start.seconds.getOrDefault(kind, 0.0)) / samples * 1e6)));
+            String.format(Locale.ROOT, "    %-42s %6.2f CPU s/M%n", kind, value / samples * 1e6)));
     return table.toString();
   }
 }
