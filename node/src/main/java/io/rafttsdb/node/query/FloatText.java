@@ -16,6 +16,12 @@ public final class FloatText {
   private static final double PLAIN_MIN = 1e-6;
   private static final double PLAIN_END = 1e21;
 
+  // Between these Java writes a number that is not whole as Prometheus does.
+  private static final double JAVA_PLAIN_MIN = 1e-3;
+  private static final double JAVA_PLAIN_END = 1e7;
+
+  private static final int LONG_DIGITS = 19;
+
   /** Below it every whole number is a double of its own, whose shortest digits are all it has. */
   private static final double WHOLE_END = 1L << 53;
 
@@ -61,6 +67,9 @@ public final class FloatText {
         return writeDecimals(units, out, at);
       }
     }
+    if (abs >= JAVA_PLAIN_MIN && abs < JAVA_PLAIN_END) {
+      return copy(Double.toString(abs).getBytes(US_ASCII), out, at);
+    }
     return new Digits(abs).write(out, at, abs < PLAIN_MIN || abs >= PLAIN_END);
   }
 
@@ -84,13 +93,19 @@ public final class FloatText {
   /** Writes a whole number that is not negative, and returns the end. */
   static int writeWhole(long value, byte[] out, int at) {
     int end = at + 1;
-    for (long rest = value / 10; rest > 0; rest /= 10) {
+    for (long power = 10; power <= value && end - at < LONG_DIGITS; power *= 10) {
       end++;
     }
     long rest = value;
-    for (int i = end - 1; i >= at; i--) {
-      out[i] = (byte) ('0' + rest % 10);
-      rest /= 10;
+    int next = end;
+    for (; next - at >= 2; next -= 2) { // each division waits for the one before it
+      int pair = (int) (rest % 100);
+      rest /= 100;
+      out[next - 1] = (byte) ('0' + pair % 10);
+      out[next - 2] = (byte) ('0' + pair / 10);
+    }
+    if (next > at) {
+      out[at] = (byte) ('0' + rest);
     }
     return end;
   }

@@ -37,6 +37,11 @@ public record Grid(long startMs, long stepMs, int count) {
    */
   record Lookback(long firstMs, long stepMs, int count) {
 
+    /**
+     * No chunk of samples that come each five seconds, or more rarely, fits into so small a gap.
+     */
+    private static final long GAP_MS_MAX = 10 * 60_000;
+
     /** {@code startMs} and {@code endMs} are what {@code start()} and {@code end()} mean. */
     static Lookback of(Modifiers modifiers, Grid grid, long startMs, long endMs) {
       At at = modifiers.at();
@@ -58,6 +63,14 @@ public record Grid(long startMs, long stepMs, int count) {
 
     long lastMs() {
       return timeMs(count - 1);
+    }
+
+    /**
+     * Up to when samples are read in one go: to pass over those between the ranges of two steps
+     * spares nothing, unless they are whole chunks.
+     */
+    long readAheadMs(long rangeMs) {
+      return stepMs - rangeMs <= GAP_MS_MAX ? lastMs() : Long.MIN_VALUE;
     }
   }
 }

@@ -76,8 +76,8 @@ final class InstantSelector {
 
     @Override
     public @Nullable Made make(SampleCursor samples) {
-      long aheadMs = times.stepMs() <= lookbackMs ? times.lastMs() : Long.MIN_VALUE;
-      NewestSample newest = new NewestSample(samples, run, aheadMs);
+
+      NewestSample newest = new NewestSample(samples, run, times.readAheadMs(lookbackMs));
       double[] column = new double[times.count()];
       for (int step = 0; step < column.length; step++) {
         long endMs = times.timeMs(step);

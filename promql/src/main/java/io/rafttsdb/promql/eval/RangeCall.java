@@ -264,7 +264,7 @@ final class RangeCall {
     public @Nullable Made make(SampleCursor samples) {
       double[] column = new double[grid.count()];
       int[] found = new int[column.length];
-      window.reset(samples, times.stepMs() <= rangeMs ? times.lastMs() : Long.MIN_VALUE);
+      window.reset(samples, times.readAheadMs(rangeMs));
       for (int step = 0; step < column.length; step++) {
         long endMs = times.timeMs(step);
         int read =

@@ -20,6 +20,9 @@ public final class Window {
   private static final int CAPACITY_FIRST = 512;
   private static final int RUN_MAX = 128;
 
+  /** The lowest bit of a double's exponent. */
+  private static final long EXPONENT_ONE = 1L << 52;
+
   /** A time, a value, and the copy of it that some functions sort. */
   private static final long SAMPLE_BYTES = Long.BYTES + 2 * Double.BYTES;
 
@@ -31,6 +34,10 @@ public final class Window {
   private int from;
   private int to;
   private int loaded;
+
+  /** Samples that left with the last step: as many leave and come with most others. */
+  private int stride;
+
   // Beside the values, null until there is a histogram; a value that is one is NaN.
   private @Nullable Histogram @Nullable [] histograms;
   private int histogramCount;
@@ -94,12 +101,12 @@ public final class Window {
     this.startMs = startMs;
     this.endMs = endMs;
     this.evaluationMs = evaluationMs;
-    while (from < to && timesMs[from] <= startMs) {
-      if (histogramCount > 0) {
-        forget(from);
-      }
-      from++;
+    int kept = firstAfter(startMs, from);
+    for (int place = from; place < kept && histogramCount > 0; place++) {
+      forget(place);
     }
+    stride = kept - from;
+    from = kept;
     takeLoaded();
     int read = 0;
     while (to == loaded && isNextInside()) {
@@ -110,11 +117,17 @@ public final class Window {
   }
 
   private void takeLoaded() {
-    int next = to;
-    while (next < loaded && timesMs[next] <= endMs) {
-      next++;
+    to = firstAfter(endMs, to);
+  }
+
+  /** The first place from one on whose sample is after a time, or the end of what is loaded. */
+  private int firstAfter(long timeMs, int start) {
+    int guess = Math.min(start + stride, loaded);
+    int place = guess > start && timesMs[guess - 1] <= timeMs ? guess : start;
+    while (place < loaded && timesMs[place] <= timeMs) {
+      place++;
     }
-    to = next;
+    return place;
   }
 
   /** Whether the sample that is to be read next belongs to the range. */
@@ -136,16 +149,7 @@ public final class Window {
       pending = cursor.addTo(run, Math.max(endMs, aheadMs));
       read = run.count();
       makeRoom(read);
-      int next = loaded;
-      for (int i = 0; i < read; i++) {
-        long bits = run.valueBits(i);
-        if (bits != Samples.STALE) {
-          timesMs[next] = run.timestampMs(i);
-          values[next] = HistogramTable.clean(bits);
-          next++;
-        }
-      }
-      loaded = next;
+      appendRun();
     } else {
       makeRoom(1);
       appendHistogram();
@@ -153,6 +157,29 @@ public final class Window {
     }
     ended = !pending;
     return read;
+  }
+
+  /** Copies it as a whole, and looks at single samples only where some are no finite numbers. */
+  private void appendRun() {
+    long[] bits = run.valueBits();
+    double[] target = values;
+    int count = run.count();
+    int start = loaded;
+    long overflow = 0; // the highest exponent, and no other, runs over into the sign
+    for (int i = 0; i < count; i++) {
+      target[start + i] = Double.longBitsToDouble(bits[i]);
+      overflow |= (bits[i] & Long.MAX_VALUE) + EXPONENT_ONE;
+    }
+    if (overflow >= 0) {
+      System.arraycopy(run.timesMs(), 0, timesMs, start, count);
+      loaded += count;
+      return;
+    }
+    for (int i = 0; i < count; i++) {
+      if (bits[i] != Samples.STALE) {
+        append(run.timestampMs(i), HistogramTable.clean(bits[i]));
+      }
+    }
   }
 
   private void append(long timeMs, double value) {

@@ -4,15 +4,12 @@ import io.rafttsdb.storage.chunk.Chunk.CorruptChunk;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.SampleKind;
 import java.util.Arrays;
-import java.util.List;
 
 /** How a chunk's samples are encoded; the code is the byte that files have. */
 public enum Encoding {
   XOR(1, SampleKind.FLOAT),
   HISTOGRAM(2, SampleKind.HISTOGRAM),
   FLOAT_HISTOGRAM(3, SampleKind.FLOAT_HISTOGRAM);
-
-  private static final List<Encoding> ALL = List.of(values());
 
   private final int code;
   private final SampleKind kind;
@@ -60,11 +57,11 @@ public enum Encoding {
 
   /** {@link CorruptChunk} where no known encoding has the code. */
   public static Encoding of(int code) {
-    for (Encoding encoding : ALL) {
-      if (encoding.code == code) {
-        return encoding;
-      }
-    }
-    throw new CorruptChunk("expected a chunk encoding from 1 to 3, found " + code);
+    return switch (code) {
+      case 1 -> XOR;
+      case 2 -> HISTOGRAM;
+      case 3 -> FLOAT_HISTOGRAM;
+      default -> throw new CorruptChunk("expected a chunk encoding from 1 to 3, found " + code);
+    };
   }
 }

@@ -14,7 +14,8 @@ import java.util.Arrays;
  */
 public final class XorReader extends BitReader implements SequentialCursor {
 
-  private static final int[] DOD_BITS = {0, 14, 17, 20, 64};
+  private static final int JITTER_BITS = 14;
+  private static final int[] DOD_BITS = {0, JITTER_BITS, 17, 20, 64};
 
   private final int count;
   private byte[] padded = {}; // the same with room behind it, once many samples are read at once
@@ -82,9 +83,9 @@ public final class XorReader extends BitReader implements SequentialCursor {
   }
 
   /**
-   * The same without a look for the chunk's end at each field, and with all that it goes by in
-   * local variables: where the next sample begins is then known before this one's value is. The
-   * first two samples, what is rare and what is corrupt are left to {@link #next}.
+   * The same without a look for the chunk's end at each field, and with few enough variables for
+   * the processor's registers. The first two samples, what is rare and what is corrupt are left to
+   * {@link #next}.
    */
   private void addAhead(FloatRun run, long maxMs) {
     if (read < 2) {
@@ -94,76 +95,72 @@ public final class XorReader extends BitReader implements SequentialCursor {
       padded = Arrays.copyOf(bytes, bytes.length + XorWriter.SAMPLE_BYTES_MAX + Long.BYTES);
     }
     byte[] chunk = padded;
+    long[] times = run.timesMs();
+    long[] values = run.valueBits();
     int endBit = bytes.length * Byte.SIZE;
     int at = bit;
-    int done = read;
     long time = timestampMs;
-    long delta = deltaMs;
     long value = valueBits;
     int significant = leading == XorWriter.NO_WINDOW ? 0 : 64 - leading - trailing;
-    int behind = trailing;
-    int end = Math.min(count, read + run.room());
-    while (done < end && time <= maxMs) {
+    int first = run.count();
+    int end = first + Math.min(count - read, run.room());
+    int added = first;
+    for (; added < end && time <= maxMs; added++) {
+      times[added] = time;
+      values[added] = value;
       int next = at + 1;
-      long nextDelta = delta;
+      long deltaOfDelta = 0;
       long ahead = (long) LONG.get(chunk, at >>> 3) << (at & 7);
       if (ahead >= 0) {
         ahead <<= 1;
-      } else {
-        int ones = Long.numberOfLeadingZeros(~ahead);
-        if (ones > 3) {
-          break;
-        }
-        int bits = DOD_BITS[ones];
-        long field = ahead << (ones + 1) >>> (64 - bits);
-        long half = 1L << (bits - 1);
-        nextDelta += field > half ? field - (half << 1) : field;
-        next += ones + bits;
+      } else if (ahead << 1 >= 0) { // the jitter of scrapes
+        deltaOfDelta = signed(ahead << 2 >>> (64 - JITTER_BITS), JITTER_BITS);
+        next += 1 + JITTER_BITS;
         ahead = (long) LONG.get(chunk, next >>> 3) << (next & 7);
+      } else {
+        break;
       }
       // At least 56 bits are there, the first of them the value's.
-      long nextValue = value;
+      long changed = 0;
       if (ahead >= 0) {
         next++;
       } else {
         int header = 2;
         if (ahead << 1 < 0) {
           header = 13;
-          int zeros = (int) (ahead >>> 57) & 0x1f;
-          significant = (int) (ahead >>> 51) & 0x3f;
-          significant = significant == 0 ? 64 : significant;
-          behind = 64 - zeros - significant;
+          significant = ((int) (ahead >>> 51) - 1 & 0x3f) + 1; // 0 stands for 64
+          leading = (int) (ahead >>> 57) & 0x1f;
+          trailing = 64 - leading - significant;
         }
-        if (behind < 0 || significant == 0) {
+        if (trailing < 0 || significant == 0) {
           break;
         }
         next += header;
-        long changed =
+        changed =
             header + significant <= 56
-                ? ahead << header >>> (64 - significant)
+                ? ahead << header >>> -significant
                 : longField(chunk, next, significant);
-        nextValue ^= changed << behind;
         next += significant;
       }
       if (next > endBit) {
         break;
       }
-      run.add(time, value);
       at = next;
-      delta = nextDelta;
-      time += delta;
-      value = nextValue;
-      done++;
+      deltaMs += deltaOfDelta;
+      time += deltaMs;
+      value ^= changed << trailing;
     }
+    run.filledTo(added);
+    read += added - first;
     bit = at;
-    read = done;
     timestampMs = time;
-    deltaMs = delta;
     valueBits = value;
-    if (significant > 0) {
-      leading = 64 - behind - significant;
-      trailing = behind;
-    }
+  }
+
+  /** Of a delta of deltas, which reaches one further up than down. */
+  private static long signed(long field, int bits) {
+    long half = 1L << (bits - 1);
+    return field > half ? field - (half << 1) : field;
   }
 
   private static long longField(byte[] chunk, int at, int bits) {
@@ -211,9 +208,7 @@ public final class XorReader extends BitReader implements SequentialCursor {
     }
     int bits = DOD_BITS[ones];
     skip(ones + 1 + bits);
-    long field = ahead << (ones + 1) >>> (64 - bits);
-    long half = 1L << (bits - 1);
-    return field > half ? field - (half << 1) : field;
+    return signed(ahead << (ones + 1) >>> (64 - bits), bits);
   }
 
   private void nextValue() {

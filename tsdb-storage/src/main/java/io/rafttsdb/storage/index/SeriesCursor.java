@@ -27,12 +27,12 @@ public final class SeriesCursor {
   private byte[][] cachedSymbols = {};
 
   private int[] cachedOrdinals = {};
-  private byte[] bytes = new byte[1 << 9];
+  private byte[] bytes = new byte[1 << 8];
   private long id;
   private int labelCount;
-  private int[] ordinals = new int[64];
+  private int[] ordinals = new int[0];
   private int chunkCount;
-  private long[] chunks = new long[3 * 64];
+  private long[] chunks = new long[0];
 
   SeriesCursor(ReadableFile file, Toc toc, SymbolTable symbols) {
     this.file = file;

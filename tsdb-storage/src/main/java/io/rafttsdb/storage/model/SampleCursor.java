@@ -99,8 +99,23 @@ public interface SampleCursor {
       count++;
     }
 
+    /** Takes in what was written into the arrays, up to a place, exclusive. */
+    public void filledTo(int end) {
+      count = end;
+    }
+
+    /** The array itself, for loops over many samples. */
+    public long[] timesMs() {
+      return timesMs;
+    }
+
     public long timestampMs(int sample) {
       return timesMs[sample];
+    }
+
+    /** The array itself, for loops over many samples. */
+    public long[] valueBits() {
+      return valueBits;
     }
 
     public long valueBits(int sample) {

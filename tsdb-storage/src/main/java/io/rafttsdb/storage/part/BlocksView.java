@@ -151,7 +151,11 @@ public final class BlocksView implements AutoCloseable {
       while (end < all.size() && all.get(end).labels().equals(all.get(start).labels())) {
         end++;
       }
-      merged.add(new MergedSeries(all.subList(start, end).stream().map(Ranked::part).toList()));
+      List<MergedSeries.Part> parts = new ArrayList<>(end - start);
+      for (int i = start; i < end; i++) {
+        parts.add(all.get(i).part);
+      }
+      merged.add(new MergedSeries(parts));
       start = end;
     }
     if (merged.size() > seriesMax) {
