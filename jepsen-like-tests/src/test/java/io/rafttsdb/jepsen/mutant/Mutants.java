@@ -101,7 +101,7 @@ final class Mutants {
               new SourceEdit(
                   STORAGE,
                   "io.rafttsdb.storage.head.BatchAppender",
-                  "return new AppendResult.UnknownRef(ref);",
+                  "return new AppendResult.UnknownRef(unknown);",
                   "return new AppendResult.Judged(batch.sampleCount(), 0, 0,"
                       + " java.util.List.of());"),
               Detector.of("io.rafttsdb.storage.ShardTest#anUnknownRefRefusesTheWholeBatch")),
@@ -205,7 +205,7 @@ final class Mutants {
               new SourceEdit(
                   STORAGE,
                   "io.rafttsdb.storage.head.BatchAppender",
-                  "contents.ring.note(ref, series.total(), series.newestMs(),"
+                  "contents.ring.note(series.ref, series.total(), series.newestMs(),"
                       + " series.outOfOrder());",
                   ""),
               Detector.of("io.rafttsdb.storage.ShardTest#nothingIsSeenBeforeItsEntryIsPublished")),

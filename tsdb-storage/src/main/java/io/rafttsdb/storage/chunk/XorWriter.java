@@ -84,8 +84,11 @@ public final class XorWriter {
       put(nextValueBits, 64);
     } else {
       long nextDeltaMs = nextTimestampMs - timestampMs;
+
       if (count == 1) {
         putVarint(nextDeltaMs);
+      } else if (nextDeltaMs == deltaMs) {
+        bitLength++; // a bit of 0, as all behind the last sample are
       } else {
         putDeltaOfDelta(nextDeltaMs - deltaMs);
       }
@@ -184,9 +187,7 @@ public final class XorWriter {
   }
 
   private void putDeltaOfDelta(long dod) {
-    if (dod == 0) {
-      put(0, 1);
-    } else if (BitWriter.fits(dod, 14)) {
+    if (BitWriter.fits(dod, 14)) {
       put(0b10L << 14 | (dod & 0x3fff), 16);
     } else if (BitWriter.fits(dod, 17)) {
       put(0b110L << 17 | (dod & 0x1ffff), 20);
@@ -200,20 +201,32 @@ public final class XorWriter {
 
   private void putValue(long xor) {
     if (xor == 0) {
-      put(0, 1);
+      bitLength++;
       return;
     }
     int newLeading = Math.min(Long.numberOfLeadingZeros(xor), 31);
     int newTrailing = Long.numberOfTrailingZeros(xor);
     if (leading != NO_WINDOW && newLeading >= leading && newTrailing >= trailing) {
-      put(0b10, 2);
-      put(xor >>> trailing, 64 - leading - trailing);
+      put(0b10, 2, xor >>> trailing, 64 - leading - trailing);
     } else {
       leading = (byte) newLeading;
       trailing = (byte) newTrailing;
       int significant = 64 - newLeading - newTrailing;
-      put(0b11L << 11 | (long) newLeading << 6 | (significant & 0x3f), 13);
-      put(xor >>> newTrailing, significant);
+      put(
+          0b11L << 11 | (long) newLeading << 6 | (significant & 0x3f),
+          13,
+          xor >>> newTrailing,
+          significant);
+    }
+  }
+
+  /** As one where they fit: a read of bytes that were just written in part stalls the processor. */
+  private void put(long header, int headerBits, long value, int bits) {
+    if (headerBits + bits <= Long.SIZE) {
+      put(header << bits | value, headerBits + bits);
+    } else {
+      put(header, headerBits);
+      put(value, bits);
     }
   }
 

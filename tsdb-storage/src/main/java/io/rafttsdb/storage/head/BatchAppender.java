@@ -1,6 +1,7 @@
 package io.rafttsdb.storage.head;
 
 import io.rafttsdb.storage.head.SampleLookup.Stored;
+import io.rafttsdb.storage.head.SeriesTable.SeriesPage;
 import io.rafttsdb.storage.model.AppendResult;
 import io.rafttsdb.storage.model.AppendResult.Attached;
 import io.rafttsdb.storage.model.AppendResult.Reason;
@@ -34,7 +35,7 @@ final class BatchAppender {
   private static final long DOWN = Double.doubleToRawLongBits(0);
 
   /** Rows whose series are brought into the processor's cache together. */
-  private static final int TOUCH_ROWS = 32;
+  private static final int TOUCH_ROWS = 64;
 
   private final HeadContents contents;
   private final SampleLookup lookup;
@@ -42,7 +43,7 @@ final class BatchAppender {
   /** Samples stored since {@link #takeStoredCount}. */
   private long storedCount;
 
-  /** Keeps the reads of {@link #touch} from being optimized away. */
+  /** Keeps the reads of {@link MemSeries#touch} from being optimized away. */
   @SuppressWarnings("UnusedVariable")
   private long touched;
 
@@ -62,48 +63,52 @@ final class BatchAppender {
     if (present == null) {
       return new AppendResult.NoSettings();
     }
-    for (int row = 0; row < batch.rowCount(); row++) {
-      long ref = batch.ref(row);
-      if (ref != SampleBatch.NO_REF && !contents.table.isLive(ref)) {
-        return new AppendResult.UnknownRef(ref);
-      }
+    @Nullable MemSeries[] named = new MemSeries[batch.rowCount()];
+    long unknown = findByRef(batch, named);
+    if (unknown != SampleBatch.NO_REF) {
+      return new AppendResult.UnknownRef(unknown);
     }
     Verdicts verdicts = new Verdicts();
     Bounds bounds = contents.bounds(present);
-    for (int row = 0; row < batch.rowCount(); row++) {
-      if (row % TOUCH_ROWS == 0) {
-        touch(batch, row, Math.min(row + TOUCH_ROWS, batch.rowCount()));
+    for (int start = 0; start < named.length; start += TOUCH_ROWS) {
+      int end = Math.min(start + TOUCH_ROWS, named.length);
+      touched = MemSeries.touch(named, start, end);
+      for (int row = start; row < end; row++) {
+        appendRow(batch, row, named[row], present, bounds, verdicts);
       }
-      appendRow(batch, row, present, bounds, verdicts);
     }
     return verdicts.result(batch.hasAttachments() ? appendAttachments(batch) : Attached.NONE);
   }
 
-  /**
-   * Reads what the next rows need. The processor waits for the memory of many series at once here,
-   * and for that of one after the other in the appends (100,000 series: 165 against 130 ns a
-   * sample).
-   */
-  private void touch(SampleBatch batch, int startRow, int endRow) {
-    long read = 0;
-    for (int row = startRow; row < endRow; row++) {
+  /** Fills in the series of the rows that have a ref. Gives the first ref without one, if any. */
+  private long findByRef(SampleBatch batch, @Nullable MemSeries[] named) {
+    for (int row = 0; row < named.length; row++) {
       long ref = batch.ref(row);
       if (ref != SampleBatch.NO_REF) {
-        MemSeries series = contents.table.series(ref);
-        read += series == null ? 0 : series.touch();
+        SeriesPage page = contents.table.page(ref);
+        if (page == null || !page.isLive(ref)) {
+          return ref;
+        }
+        named[row] = page.series(ref);
       }
     }
-    touched = read;
+    return SampleBatch.NO_REF;
+  }
+
+  private @Nullable MemSeries findByLabels(Labels labels) {
+    long ref = contents.table.refOf(labels);
+    return ref == SampleBatch.NO_REF ? null : contents.table.series(ref);
   }
 
   private void appendRow(
-      SampleBatch batch, int row, Settings settings, Bounds bounds, Verdicts verdicts) {
+      SampleBatch batch,
+      int row,
+      @Nullable MemSeries named,
+      Settings settings,
+      Bounds bounds,
+      Verdicts verdicts) {
     long rangeMs = settings.blockRangeMs();
-    long ref = batch.ref(row);
-    if (ref == SampleBatch.NO_REF) {
-      ref = contents.table.refOf(batch.definition(row));
-    }
-    MemSeries series = ref == SampleBatch.NO_REF ? null : contents.table.series(ref);
+    MemSeries series = named == null ? findByLabels(batch.definition(row)) : named;
     Sender sender = batch.sender(row);
     if (series != null && sender != null) {
       takeOver(series, sender, batch, row, settings.ingest(), bounds);
@@ -134,7 +139,7 @@ final class BatchAppender {
         }
         series = create(labels); // readers of older states know it by its ref
       } else if (!noted) {
-        contents.ring.note(ref, series.total(), series.newestMs(), series.outOfOrder());
+        contents.ring.note(series.ref, series.total(), series.newestMs(), series.outOfOrder());
       }
       noted = true;
       if (sender != null) {

@@ -198,9 +198,26 @@ final class MemSeries {
     return grown;
   }
 
-  /** Brings what an append needs into the processor's cache. For the apply thread. */
-  long touch() {
-    return total + writer.touch();
+  /**
+   * Brings what appends to some series need into the processor's cache: the series, then their
+   * writers, then their arrays. No read in a loop depends on another, so it waits for many at once
+   * ({@code AppendBenchmark}). The result means nothing. For the apply thread.
+   */
+  static long touch(@Nullable MemSeries[] series, int start, int end) {
+    long read = 0;
+    for (int i = start; i < end; i++) {
+      MemSeries each = series[i];
+      read += each == null ? 0 : each.total + (each.newest == null ? 0 : 1);
+    }
+    for (int i = start; i < end; i++) {
+      MemSeries each = series[i];
+      read += each == null ? 0 : each.writer.bitLength() + each.writer.count();
+    }
+    for (int i = start; i < end; i++) {
+      MemSeries each = series[i];
+      read += each == null ? 0 : each.writer.touch();
+    }
+    return read;
   }
 
   private boolean isDue(HeadChunk open, long timestampMs) {

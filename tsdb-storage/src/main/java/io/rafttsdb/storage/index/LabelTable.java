@@ -1,6 +1,9 @@
 package io.rafttsdb.storage.index;
 
 import io.rafttsdb.storage.index.LabelIndex.PostingsList;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -12,6 +15,8 @@ import org.jspecify.annotations.Nullable;
 final class LabelTable {
 
   private static final int SLOTS_FIRST = 64;
+  private static final VarHandle LONG =
+      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
   /** In the place of a list that was taken out: those after it are found past it. */
   private static final PostingsList GONE = new PostingsList(new byte[0]);
@@ -80,11 +85,15 @@ final class LabelTable {
   }
 
   static int hash(byte[] bytes, int start, int end) {
-    int hash = 0;
-    for (int i = start; i < end; i++) {
-      hash = hash * 31 + bytes[i];
+    long hash = 0;
+    int at = start;
+    for (; at <= end - Long.BYTES; at += Long.BYTES) {
+      hash = Long.rotateLeft((hash ^ (long) LONG.get(bytes, at)) * 0x9e3779b97f4a7c15L, 31);
     }
-    return hash;
+    for (; at < end; at++) {
+      hash = hash * 31 + bytes[at];
+    }
+    return Long.hashCode(hash);
   }
 
   private int first(int hash) {
