@@ -238,8 +238,7 @@ public final class Snappy {
     if (count <= 2 * Long.BYTES
         && from.length - at >= 2 * Long.BYTES
         && to.length - out >= 2 * Long.BYTES) {
-      LONG.set(to, out, (long) LONG.get(from, at));
-      LONG.set(to, out + Long.BYTES, (long) LONG.get(from, at + Long.BYTES));
+      copy16(from, at, to, out);
     } else {
       System.arraycopy(from, at, to, out, count);
     }
@@ -248,14 +247,23 @@ public final class Snappy {
   /** What is copied may begin with what comes of it, and so be a pattern that repeats. */
   private static void copy(byte[] bytes, int from, int to, int count) {
     if (to - from >= Long.BYTES && bytes.length - to >= COPY_MAX + Long.BYTES) {
-      for (int i = 0; i < count; i += Long.BYTES) {
-        LONG.set(bytes, to + i, (long) LONG.get(bytes, from + i));
+      // No loop: to enter one costs more than to copy too much, which is replaced.
+      copy16(bytes, from, bytes, to);
+      if (count > 16) {
+        copy16(bytes, from + 16, bytes, to + 16);
+        copy16(bytes, from + 32, bytes, to + 32);
+        copy16(bytes, from + 48, bytes, to + 48);
       }
     } else {
       for (int i = 0; i < count; i++) {
         bytes[to + i] = bytes[from + i];
       }
     }
+  }
+
+  private static void copy16(byte[] from, int at, byte[] to, int out) {
+    LONG.set(to, out, (long) LONG.get(from, at));
+    LONG.set(to, out + Long.BYTES, (long) LONG.get(from, at + Long.BYTES));
   }
 
   private static MalformedMessage malformed(String how, int offset) {

@@ -30,6 +30,9 @@ final class RawLabels {
   /** Of a label that was {@link #setAside set aside}: field 15, which no protocol has. */
   static final byte ASIDE = 0x7a;
 
+  /** What stands for bytes that are no UTF-8; a text may also have it by right. */
+  private static final char REPLACEMENT = 0xfffd;
+
   private static final byte[] NONE = {};
 
   private static final VarHandle LONG =
@@ -203,26 +206,19 @@ final class RawLabels {
    * that they have to be parsed.
    */
   static boolean isSame(byte[] message, int start, int end, byte[][] labels) {
-    return endOfSame(message, start, end, labels) == end;
+    int at = start;
+    for (int i = 0; i < labels.length && at >= 0; i++) {
+      at = endOfSame(message, at, end, labels[i]);
+    }
+    return at == end;
   }
 
-  /**
-   * Where the labels end that begin here, if they are those with such canonical bytes in the same
-   * order, or begin with them; else -1.
-   */
-  static int endOfSame(byte[] message, int start, int end, byte[][] labels) {
-    int at = start;
-    for (byte[] canonical : labels) {
-      int length = canonical.length + 2; // with two tags
-      at =
-          length <= Byte.MAX_VALUE
-              ? endOfSameShort(message, at, end, canonical, length)
-              : endOfSameLong(message, at, end, canonical);
-      if (at < 0) {
-        return -1;
-      }
-    }
-    return at;
+  /** Where the label ends that begins here, if it is that with such canonical bytes; else -1. */
+  static int endOfSame(byte[] message, int at, int end, byte[] canonical) {
+    int length = canonical.length + 2; // with two tags
+    return length <= Byte.MAX_VALUE
+        ? endOfSameShort(message, at, end, canonical, length)
+        : endOfSameLong(message, at, end, canonical);
   }
 
   /** Of a label whose lengths take a byte each, which almost all are. */
@@ -429,6 +425,10 @@ final class RawLabels {
     int end = fields.lengthDelimitedEnd();
     int start = fields.position();
     fields.moveTo(end);
+    String text = new String(fields.bytes(), start, end - start, UTF_8);
+    if (text.indexOf(REPLACEMENT) < 0) {
+      return text;
+    }
     try {
       return UTF_8
           .newDecoder()

@@ -80,6 +80,7 @@ final class RequestDecoder {
       Refusals refusals,
       boolean takesStarts,
       SenderReader senders,
+      LabelComparison labels,
       Home home) {}
 
   /** Which shard a request is for, of how many. */
@@ -181,7 +182,8 @@ final class RequestDecoder {
       throws BadRequest {
     boolean takesStarts = storage.clusterVersion() >= ClusterVersions.START_TIMES;
     SenderReader of = new SenderReader(storage.settings(), replicas);
-    Terms terms = new Terms(storage, maxMs, naming, refusals, takesStarts, of, home);
+    Terms terms =
+        new Terms(storage, maxMs, naming, refusals, takesStarts, of, new LabelComparison(of), home);
     from = place;
     bytes = 0;
     isFull = false;
@@ -315,11 +317,8 @@ final class RequestDecoder {
   private int lookAhead(Terms terms) throws MalformedMessage {
     int count = 0;
     long expected = terms.naming == Naming.BY_REF ? expectedRef : SampleBatch.NO_REF;
-    if (expected != SampleBatch.NO_REF) {
-      for (int i = 0; i < AHEAD; i++) {
-        touched += SeriesCache.touchSeries(expected + i, terms.storage);
-      }
-    }
+    byte[] @Nullable [][] known = labelsFrom(expected, terms.storage);
+    int found = 0;
     while (count < AHEAD && request.hasMore()) {
       int field = request.position();
       int tag = request.tag();
@@ -328,7 +327,7 @@ final class RequestDecoder {
         fields[count] = field;
         starts[count] = request.position();
         ends[count] = end;
-        expected += findLabels(count, expected, terms) ? 1 : 0;
+        found += findLabels(count, expected + found, known[found], terms) ? 1 : 0;
         count++;
         request.moveTo(end);
       } else if (tag == WriteMessage.METADATA) {
@@ -361,12 +360,30 @@ final class RequestDecoder {
     return count;
   }
 
+  /**
+   * Of {@link #AHEAD} refs from one on, brought into the processor's cache; null without a series.
+   */
+  private byte[] @Nullable [][] labelsFrom(long firstRef, Shard storage) {
+    byte[] @Nullable [][] labels = new byte[AHEAD][][];
+    if (firstRef != SampleBatch.NO_REF) {
+      for (int i = 0; i < AHEAD; i++) {
+        labels[i] = storage.labelBytesOf(firstRef + i);
+      }
+      for (int i = 0; i < AHEAD; i++) {
+        byte[][] each = labels[i];
+        touched += each == null ? 0 : each.length;
+      }
+    }
+    return labels;
+  }
+
   /** Finds where the labels of a series end, and whether they are those of the expected ref. */
-  private boolean findLabels(int i, long expected, Terms terms) throws MalformedMessage {
+  private boolean findLabels(int i, long expected, byte @Nullable [][] known, Terms terms)
+      throws MalformedMessage {
     int start = starts[i];
     int end = ends[i];
-    byte[][] known = expected == SampleBatch.NO_REF ? null : terms.storage.labelBytesOf(expected);
-    int knownEnd = known == null ? -1 : terms.senders.endOfSame(message, start, end, known);
+
+    int knownEnd = known == null ? -1 : terms.labels.endOfSame(message, start, end, known);
     if (knownEnd >= 0) {
       labelsEnds[i] = knownEnd;
       senders[i] = null;

@@ -40,28 +40,10 @@ final class SenderReader {
     return RawLabels.end(fields, message, start, end, replicaLabel);
   }
 
-  /**
-   * Where the labels end that a series begins with, if they are these and nothing but samples
-   * follows, so that the series does not say who sent it; else -1.
-   */
-  int endOfSame(byte[] message, int start, int end, byte[][] labels) {
-    int labelsEnd = RawLabels.endOfSame(message, start, end, labels);
-    return labelsEnd < 0
-            || RawLabels.samplesEnd(message, labelsEnd, end) < end
-            || hasReplicaLabel(labels)
-        ? -1
-        : labelsEnd;
-  }
-
-  /** As those have that were stored while the settings named another label. */
-  private boolean hasReplicaLabel(byte[][] labels) {
+  /** Whether canonical bytes are of the label that tells replicas apart. */
+  boolean isReplicaLabel(byte[] label) {
     int length = replicaLabel.length;
-    for (byte[] label : labels) {
-      if (label[0] == length && Arrays.equals(label, 1, 1 + length, replicaLabel, 0, length)) {
-        return true;
-      }
-    }
-    return false;
+    return label[0] == length && Arrays.equals(label, 1, 1 + length, replicaLabel, 0, length);
   }
 
   /** Who sent a series, or null where it does not say. */

@@ -61,7 +61,7 @@ final class SeriesCache {
   }
 
   /** The same for the series of a ref, if there is one. */
-  static long touchSeries(long ref, Shard storage) {
+  private static long touchSeries(long ref, Shard storage) {
     byte[][] labels = ref == SampleBatch.NO_REF ? null : storage.labelBytesOf(ref);
     long read = 0;
     if (labels != null) {
