@@ -10,6 +10,7 @@ import io.rafttsdb.raft.log.DirectoryLock;
 import io.rafttsdb.raft.log.DirectoryOwner.FileAccess;
 import io.rafttsdb.raft.log.DirectoryRefused;
 import io.rafttsdb.raft.log.LogCheck;
+import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.shard.RateLimiter.DiskRateLimiter;
 import io.rafttsdb.storage.shard.ShardDirectory;
 import io.rafttsdb.storage.shard.SnapshotTaker;
@@ -84,9 +85,14 @@ final class PreparedShard {
         && directory.log().voters().stream().allMatch(self::equals);
   }
 
-  /** Whether another node may lead by an answer that this one has forgotten. */
-  boolean mayHaveAnsweredALeader() {
-    return directory.log().hasTakenPart() && !isAlone();
+  /**
+   * Whether another node may read by an answer that this one has forgotten. The version is that of
+   * the snapshot, or of what was committed after it: it may be too low, never too high.
+   */
+  boolean mayHaveGrantedALease() {
+    return directory.log().hasTakenPart()
+        && !isAlone()
+        && machine.shard().clusterVersion() < ClusterVersions.NO_LEASES;
   }
 
   RaftGroupId groupId() {

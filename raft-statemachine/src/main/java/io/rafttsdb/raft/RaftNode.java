@@ -73,7 +73,7 @@ public final class RaftNode implements AutoCloseable {
       for (ShardSetup setup : setups) {
         prepared.add(new PreparedShard(setup, names, once));
       }
-      if (prepared.stream().anyMatch(PreparedShard::mayHaveAnsweredALeader)) {
+      if (prepared.stream().anyMatch(PreparedShard::mayHaveGrantedALease)) {
         awaitLeaseOver(setups.getFirst().config().limits(), silentSinceNanos);
       }
       return start(prepared, tls);
@@ -88,8 +88,8 @@ public final class RaftNode implements AutoCloseable {
   /**
    * A leader of an earlier release with {@code leader-lease} reads by itself for a while after this
    * node has last answered it. A node that starts anew has forgotten that answer, and could help
-   * another one to lead meanwhile. Whether such a member is left tells only the log, once Raft
-   * runs: so every start waits, unless there is no other voter or this node never took part.
+   * another one to lead meanwhile. Every start waits, unless there is no other voter, this node
+   * never took part, or the cluster version says that no such member is left.
    */
   private static void awaitLeaseOver(ReplicaLimits limits, long silentSinceNanos)
       throws IOException {

@@ -145,14 +145,16 @@ final class TestCluster implements AutoCloseable {
     return directory(i).resolve("raft").resolve(clusterId.toString()).resolve("current");
   }
 
+  ShardSetup setup(int i) {
+    return new ShardSetup(
+        config(i), new PeersInProcess(this::replicaOf), new Reports(), () -> Long.MAX_VALUE);
+  }
+
   ShardReplica start(int i) throws IOException, DirectoryRefused {
     ReplicaConfig config = config(i);
-    ShardSetup setup =
-        new ShardSetup(
-            config, new PeersInProcess(this::replicaOf), new Reports(), () -> Long.MAX_VALUE);
     ShardReplica replica =
         RaftNode.start(
-                List.of(setup),
+                List.of(setup(i)),
                 new UlidSource(InstantSource.system(), new SecureRandom(), () -> true),
                 (reason, cause) -> failures.add(reason + ": " + cause),
                 System.nanoTime() - config.limits().leaseMax().toNanos(),

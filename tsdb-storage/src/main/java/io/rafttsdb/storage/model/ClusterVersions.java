@@ -21,6 +21,9 @@ public final class ClusterVersions {
   /** From this one on entries may say which {@link Replica} sent a series, and there are owners. */
   public static final int REPLICAS = 4;
 
+  /** No program that knows this one reads by a leader lease. */
+  public static final int NO_LEASES = REPLICAS;
+
   /** From this one on a shard has {@link KeyValue key-values}, and takes transactions. */
   public static final int KEY_VALUES = 5;
 
