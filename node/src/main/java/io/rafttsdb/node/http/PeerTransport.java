@@ -121,7 +121,12 @@ public final class PeerTransport implements AutoCloseable {
     if (!found.isEmpty()) {
       String message = "expected " + asked + ", got " + found;
       if (!message.equals(told.getAndSet(message))) {
-        log.warn("{}", message); // its askers only say that it does not answer
+        // Its askers only say that it does not answer.
+        if (PeerName.called(asked.name().member()).toString().equals(from)) {
+          log.info("{} has not joined the cluster yet, or has lost its data", asked);
+        } else {
+          log.warn("{}", message);
+        }
       }
       throw new WrongNode(message);
     }
