@@ -31,6 +31,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
@@ -95,6 +96,10 @@ final class TrainCommand implements Callable<Integer> {
     private static final int STEPS = 200;
 
     private static final Duration LIMIT = Duration.ofSeconds(60);
+
+    /** Of writing, and of asking: so that a slow machine learns something of each. */
+    private static final Duration PHASE_MAX = Duration.ofSeconds(12);
+
     private static final int QUERY_ROUNDS = 20;
     private static final List<String> QUERIES =
         List.of(
@@ -139,9 +144,7 @@ final class TrainCommand implements Callable<Integer> {
           layout.members().stream().map(member -> URI.create("http://" + member.http())).toList();
       try (RaftTsdbClient client = new RaftTsdbClient(ClientOptions.of(addresses))) {
         startAll();
-        long newestMs = clock.millis();
-        write(client, newestMs);
-        query(client, newestMs);
+        long newestMs = write(client, clock.millis());
         stopAll();
         deleteSnapshots();
         startAll();
@@ -161,22 +164,27 @@ final class TrainCommand implements Callable<Integer> {
       nodes.clear();
     }
 
-    /** So that the next start applies the log, as after a crash. */
+    /** So that one node starts by its snapshot, and the others by the log, as after a crash. */
     private void deleteSnapshots() throws IOException {
-      for (MemberAddress member : layout.members()) {
+      for (MemberAddress member : layout.members().subList(1, NODES)) {
         Path data = layout.nodeDirectory(member).resolve("data");
         TemporaryDirectory.delete(DataDirectory.shard(data, 0).resolve("snapshots"));
       }
     }
 
-    private static void write(RaftTsdbClient client, long newestMs)
+    /** Gives the time of the last samples that it came to. */
+    private static long write(RaftTsdbClient client, long newestMs)
         throws IOException, InterruptedException {
-      for (int step = 0; step < STEPS; step++) {
-        long timestampMs = newestMs - (STEPS - 1L - step) * STEP_MS;
+      List<Map<String, String>> labels =
+          IntStream.range(0, SERIES).mapToObj(TrainingRun::labels).toList();
+      long startNanos = System.nanoTime();
+      long timestampMs = newestMs;
+      for (int step = 0; step < STEPS && isInTime(startNanos); step++) {
+        timestampMs = newestMs - (STEPS - 1L - step) * STEP_MS;
         for (int first = 0; first < SERIES; first += SERIES_A_REQUEST) {
           List<TimeSeries> series = new ArrayList<>();
           for (int i = first; i < first + SERIES_A_REQUEST; i++) {
-            series.add(TimeSeries.of(labels(i), timestampMs, i + (double) step * (i % 17)));
+            series.add(TimeSeries.of(labels.get(i), timestampMs, i + (double) step * (i % 17)));
           }
           WriteOutcome outcome = client.write(RemoteWriteRequest.of(series), LIMIT);
           if (!(outcome instanceof WriteOutcome.Acknowledged)) {
@@ -184,6 +192,11 @@ final class TrainCommand implements Callable<Integer> {
           }
         }
       }
+      return timestampMs;
+    }
+
+    private static boolean isInTime(long phaseStartNanos) {
+      return System.nanoTime() - phaseStartNanos < PHASE_MAX.toNanos();
     }
 
     private static Map<String, String> labels(int series) {
@@ -205,7 +218,8 @@ final class TrainCommand implements Callable<Integer> {
       Instant end = Instant.ofEpochMilli(newestMs);
       Instant start = end.minusMillis((long) STEPS * STEP_MS);
       ReadOptions options = new ReadOptions(Consistency.LINEARIZABLE, LIMIT);
-      for (int round = 0; round < QUERY_ROUNDS; round++) {
+      long startNanos = System.nanoTime();
+      for (int round = 0; round < QUERY_ROUNDS && isInTime(startNanos); round++) {
         for (String query : QUERIES) {
           var _ = client.query(query, end, options);
           var _ = client.queryRange(query, start, end, Duration.ofMinutes(1), options);
