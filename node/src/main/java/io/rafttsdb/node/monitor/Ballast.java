@@ -66,6 +66,7 @@ public final class Ballast {
   /** Every byte is written: a hole would hold nothing. */
   private void make() throws IOException {
     byte[] piece = new byte[PIECE_BYTES];
+    random.nextBytes(piece);
     try (FileChannel channel =
         FileChannel.open(
             file,
@@ -73,7 +74,9 @@ public final class Ballast {
             StandardOpenOption.TRUNCATE_EXISTING,
             StandardOpenOption.WRITE)) {
       for (int written = 0; written < BYTES; written += PIECE_BYTES) {
-        random.nextBytes(piece);
+        for (int i = 0; i < piece.length; i++) {
+          piece[i]++; // each piece is another, and secure random bytes take long
+        }
         ByteBuffer bytes = ByteBuffer.wrap(piece);
         while (bytes.hasRemaining()) {
           channel.write(bytes);
