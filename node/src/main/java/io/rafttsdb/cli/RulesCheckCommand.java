@@ -1,5 +1,6 @@
 package io.rafttsdb.cli;
 
+import io.rafttsdb.node.config.ConfigError;
 import io.rafttsdb.node.rules.RuleError;
 import io.rafttsdb.node.rules.RuleError.Fault;
 import io.rafttsdb.node.rules.RuleFile;
@@ -32,15 +33,28 @@ final class RulesCheckCommand implements Callable<Integer> {
 
   @Spec private CommandSpec spec;
 
-  @Parameters(paramLabel = "FILE", arity = "1..*", description = "Rule files.")
-  private List<Path> files;
+  @Parameters(
+      paramLabel = "FILE",
+      arity = "1..*",
+      description = "Rule files, or directories of them.")
+  private List<String> places;
 
   @Override
   public Integer call() {
     PrintWriter out = spec.commandLine().getOut();
     boolean good = true;
-    for (Path file : files) {
-      good &= check(file, out);
+    for (String place : places) {
+      try {
+        for (Path file : RuleFiles.files(place)) {
+          good &= check(file, out);
+        }
+      } catch (ConfigError e) {
+        out.println(Terminal.escaped(String.valueOf(e.getMessage())));
+        good = false;
+      } catch (IOException e) {
+        out.println(Terminal.escaped(CommandErrors.text(e)));
+        good = false;
+      }
     }
     return good ? ExitCode.OK : ExitCode.NOT_DONE;
   }

@@ -36,6 +36,19 @@ final class RulesCommandTest {
   }
 
   @Test
+  void aDirectoryIsCheckedAsItWouldBeLoaded() throws Exception {
+    Run none = Program.run("rules", "check", directory.toString());
+    assertThat(none.out()).startsWith("expected files of rules, found none");
+    assertThat(none.exitCode()).isEqualTo(ExitCode.NOT_DONE);
+
+    String good = file("good.yaml", GOOD);
+    file("notes.txt", "no rules");
+    Run run = Program.run("rules", "check", directory.toString());
+    assertThat(run.out().lines()).containsExactly(good + ": 1 group, 2 rules");
+    assertThat(run.exitCode()).isEqualTo(ExitCode.OK);
+  }
+
+  @Test
   void eachFaultIsALineAndTheOtherFilesAreReadToo() throws Exception {
     String wrong =
         file(
@@ -118,7 +131,8 @@ final class RulesCommandTest {
           .until(
               () -> Program.run("rules", "load", rules.toString(), "--url", url).exitCode() == 0);
 
-      Run run = Program.run("rules", "backfill", "old", "g", "--start", "50m", "--url", url);
+      // Five intervals, and the offset by which the newest slot may not be due yet.
+      Run run = Program.run("rules", "backfill", "old", "g", "--start", "51m", "--url", url);
       assertThat(run.exitCode()).as(run.out() + run.err()).isZero();
       String ratio = "max_over_time(thrice%5B2h%5D)/ignoring(by)max_over_time(twice%5B2h%5D)";
       assertThat(nodes.get(0, "/api/v1/query?query=" + ratio).body()).contains(",\"1.5\"]");

@@ -76,7 +76,7 @@ public final class RuleFiles {
   }
 
   /** A name is a pattern only where no file has it. */
-  private static List<Path> files(String place) throws IOException, ConfigError {
+  public static List<Path> files(String place) throws IOException, ConfigError {
     Path path = Path.of(place);
     if (Files.isDirectory(path)) {
       return files(path, OF_A_DIRECTORY, place);
