@@ -94,6 +94,19 @@
   </dependencies>
 
   <build>
+    <resources>
+      <resource>
+        <directory>src/main/resources</directory>
+      </resource>
+      <!-- The demo evaluates the alerts that are shipped. -->
+      <resource>
+        <directory>../deploy/prometheus</directory>
+        <targetPath>demo</targetPath>
+        <includes>
+          <include>alerts.yaml</include>
+        </includes>
+      </resource>
+    </resources>
     <plugins>
       <!-- target/lib/raft-tsdb.jar names the jars beside it, so that java -jar needs no class path. -->
       <plugin>

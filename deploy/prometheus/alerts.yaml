@@ -1,7 +1,9 @@
 # Alert rules for a Prometheus that scrapes the nodes (prometheus.yaml beside this file has the job). They are evaluated there
-# and not by the cluster that they watch. docs/metrics.md explains the metrics, docs/operations.md what to do about each alert.
+# and not by the cluster that they watch, but for the demo. docs/metrics.md explains the metrics, docs/operations.md what to do
+# about each alert.
 groups:
   - name: raft-tsdb
+    interval: 15s
     rules:
       - alert: RaftTsdbNodeDown
         expr: up{job="raft-tsdb"} == 0

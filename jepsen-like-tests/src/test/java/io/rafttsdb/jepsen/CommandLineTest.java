@@ -6,13 +6,17 @@ import io.rafttsdb.client.ClientOptions;
 import io.rafttsdb.client.QueryResult;
 import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.client.ReadOptions;
+import java.io.IOException;
+import java.io.InputStream;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -57,6 +61,15 @@ class CommandLineTest {
                       instanceof QueryResult.Vector vector
                   && vector.series().size() >= 3);
     }
+    long shipped =
+        Files.readAllLines(Path.of(launcher()).resolveSibling("deploy/prometheus/alerts.yaml"))
+            .stream()
+            .filter(line -> line.contains("- alert:"))
+            .count();
+    demo.await(
+        "all " + shipped + " shipped alerts are evaluated",
+        START_MAX,
+        () -> healthyRules(third) == shipped);
     assertThat(data.resolve("node2").resolve("node.conf")).exists();
     List<ProcessHandle> nodes = ProcessHandle.of(demo.pid()).orElseThrow().descendants().toList();
     assertThat(nodes).hasSizeGreaterThanOrEqualTo(3);
@@ -66,6 +79,15 @@ class CommandLineTest {
     Awaitility.await("all processes have ended")
         .atMost(Duration.ofSeconds(20))
         .until(() -> nodes.stream().noneMatch(ProcessHandle::isAlive));
+  }
+
+  private static long healthyRules(URI node) throws IOException {
+    try (InputStream in = node.resolve("/api/v1/rules").toURL().openStream()) {
+      return Pattern.compile("\"health\":\"ok\"")
+          .matcher(new String(in.readAllBytes(), StandardCharsets.UTF_8))
+          .results()
+          .count();
+    }
   }
 
   @Test

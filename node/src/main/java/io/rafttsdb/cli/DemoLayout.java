@@ -6,7 +6,9 @@ import io.rafttsdb.node.config.ConfigReader;
 import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.config.NodeConfig;
 import io.rafttsdb.raft.ReplicaConfig;
+import java.io.FileNotFoundException;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -84,10 +86,27 @@ record DemoLayout(Path directory, List<MemberAddress> members, int shards) {
   void writeConfigurations(boolean selfMonitoring) throws IOException {
     for (MemberAddress member : members) {
       Files.createDirectories(nodeDirectory(member));
+      if (selfMonitoring) {
+        writeAlerts(member);
+      }
       Path file = configuration(member);
       Path tmp = file.resolveSibling("node.conf.tmp");
       Files.writeString(tmp, text(member, selfMonitoring));
       Files.move(tmp, file, StandardCopyOption.ATOMIC_MOVE);
+    }
+  }
+
+  private Path alerts(MemberAddress member) {
+    return nodeDirectory(member).resolve("alerts.yaml");
+  }
+
+  /** Those of deploy/prometheus, which are about the nodes' own metrics. */
+  private void writeAlerts(MemberAddress member) throws IOException {
+    try (InputStream in = DemoLayout.class.getResourceAsStream("/demo/alerts.yaml")) {
+      if (in == null) {
+        throw new FileNotFoundException("demo/alerts.yaml is not in the jar");
+      }
+      Files.copy(in, alerts(member), StandardCopyOption.REPLACE_EXISTING);
     }
   }
 
@@ -109,6 +128,9 @@ record DemoLayout(Path directory, List<MemberAddress> members, int shards) {
     text.append("  shards = ").append(shards).append('\n');
     text.append("  storage.path = ").append(quoted(nodeDirectory(self).resolve("data")));
     text.append("\n  admin-api = true\n  self-monitoring.enabled = ").append(selfMonitoring);
+    if (selfMonitoring) {
+      text.append("\n  rule_files = [").append(quoted(alerts(self))).append(']');
+    }
     text.append("\n}\n");
     return text.toString();
   }

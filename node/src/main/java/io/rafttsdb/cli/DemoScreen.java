@@ -120,7 +120,8 @@ final class DemoScreen {
     Path node = layout.directory().resolve("nodeI");
     String query = selfMonitoring ? "sum by (instance) (jvm_memory_used_bytes)" : "1 + 1";
     say("");
-    styled("@|bold Look|@: " + first + " in a browser has queries, the nodes and the blocks");
+    styled(
+        "@|bold Look|@: " + first + " in a browser has queries, alerts, the nodes and the blocks");
     say("");
     styled("@|bold Write|@: a section for prometheus.yml; any node takes it");
     say("", "  remote_write:", "    - url: " + first + "/api/v1/write", "");
