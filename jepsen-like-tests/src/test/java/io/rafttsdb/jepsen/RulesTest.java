@@ -56,7 +56,7 @@ class RulesTest {
           interval: 2s
           rules:
             - {record: tick, expr: vector(1)}
-            - {alert: Watchdog, expr: vector(1), for: 10s}
+            - {alert: Watchdog, expr: vector(1), for: 40s}
       """;
 
   private static final String LATER =
@@ -164,12 +164,21 @@ class RulesTest {
     System.out.println(
         ticks.size() + " slots in a row, " + kills + " nodes killed: " + notifications);
     assertThat(notifications).containsExactly("firing Watchdog");
+    long firstMs = ticks.getFirst().timestampMs();
+    assertThat(runs(cluster, Map.of("alertname", "Watchdog", "alertstate", "pending"), 0))
+        .as("pending once, for exactly its time")
+        .containsExactly(new Run(firstMs, firstMs + 40_000));
 
     alertmanagers.getFirst().signal("STOP");
+    long loadedNanos = System.nanoTime();
     put(cluster.node(3), "later", LATER);
     await("the Alertmanager that answers")
         .atMost(LIMIT)
         .until(() -> get(addresses.get(1).resolve("/api/v2/alerts")).contains("Later"));
+    System.out.println(
+        "beside one that hangs, an Alertmanager heard of a new rule's alert after "
+            + Duration.ofNanos(System.nanoTime() - loadedNanos).toMillis()
+            + " ms");
     alertmanagers.getFirst().signal("CONT");
   }
 
@@ -270,8 +279,13 @@ class RulesTest {
   /** Those that are over, and began after a time. */
   private static List<Run> runs(
       Cluster cluster, String who, String alert, String state, long fromMs) throws Exception {
-    Map<String, String> labels =
-        Map.of("__name__", "ALERTS", "alertname", alert, "alertstate", state, "by", who);
+    return runs(cluster, Map.of("alertname", alert, "alertstate", state, "by", who), fromMs);
+  }
+
+  private static List<Run> runs(Cluster cluster, Map<String, String> alert, long fromMs)
+      throws Exception {
+    Map<String, String> labels = new HashMap<>(alert);
+    labels.put("__name__", "ALERTS");
     List<Run> runs = new ArrayList<>();
     for (TimeSeries series :
         Stored.read(cluster.node(3), "ALERTS", Consistency.LINEARIZABLE).series()) {

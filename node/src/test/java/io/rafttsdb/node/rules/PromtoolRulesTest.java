@@ -2,8 +2,10 @@ package io.rafttsdb.node.rules;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.abort;
 
+import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.template.AlertExample;
 import io.rafttsdb.node.template.Template;
 import java.io.File;
@@ -16,12 +18,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.yaml.snakeyaml.Yaml;
 
 /** Prometheus's own promtool reads the rules that are written here, and expands them alike. */
 final class PromtoolRulesTest {
+
+  private static final String MIXINS = "MIXINS_HOME";
 
   /** Of series; each template is expanded with each. */
   private static final List<String> VALUES =
@@ -93,9 +98,75 @@ final class PromtoolRulesTest {
 
   @Test
   void promtoolExpandsEachTemplateAlike() throws Exception {
+    assertExpandedAlike(TEMPLATES, LABELS);
+  }
+
+  /**
+   * Each label that a template names has a value; each of its queries asks for a series that is
+   * here.
+   */
+  @Test
+  void promtoolExpandsTheAnnotationsOfPublicMixinsAlike() throws Exception {
+    List<String> templates =
+        mixinsOrSkip().values().stream()
+            .flatMap(List::stream)
+            .flatMap(group -> group.rules().stream())
+            .flatMap(rule -> rule.annotations().values().stream())
+            .distinct()
+            .map(text ->
+                text.replaceAll(
+                    "query \"[^\"]*\"|printf `[^`]*`[^|]*\\| query", "query \"up == 1\""))
+            .toList();
+    Map<String, String> labels = new TreeMap<>(LABELS);
+    Pattern.compile("\\$labels\\.(\\w+)")
+        .matcher(String.join(" ", templates))
+        .results()
+        .forEach(named -> labels.putIfAbsent(named.group(1), "its " + named.group(1)));
+
+    assertThat(templates).isNotEmpty();
+    assertExpandedAlike(templates, labels);
+    System.out.println(templates.size() + " annotations of mixins are expanded as by promtool");
+  }
+
+  @Test
+  void aNodeGivesPublicMixinsBackAsTheyWereAndPromtoolAcceptsThem() throws Exception {
+    Path promtool = promtoolOrSkip();
+    Map<String, List<RuleGroup>> mixins = mixinsOrSkip();
+    String files = "rule_files = [\"" + System.getenv(MIXINS) + "\"]";
+    try (NodesInProcess nodes = new NodesInProcess(directory, 1, files)) {
+      nodes.startAll();
+      for (String namespace : mixins.keySet()) {
+        String route = "/config/v1/rules/" + namespace;
+        await(route)
+            .atMost(NodesInProcess.LIMIT)
+            .until(() -> nodes.get(0, route).body().startsWith(namespace + ":"));
+        String groups = "groups" + nodes.get(0, route).body().substring(namespace.length());
+        Path file = Files.writeString(directory.resolve(namespace + ".yaml"), groups);
+
+        assertThat(run(promtool, "check", "rules", "--lint=none", file.toString()))
+            .contains("SUCCESS");
+        assertThat(RuleFiles.read(List.of(file.toString())).get(namespace))
+            .containsExactlyInAnyOrderElementsOf(mixins.get(namespace));
+      }
+    }
+  }
+
+  private static Map<String, List<RuleGroup>> mixinsOrSkip() throws Exception {
+    String place = System.getenv(MIXINS);
+    if (place == null) {
+      String reason =
+          "skipped: " + MIXINS + " names no directory of rule files; .ci/run fetches some";
+      System.out.println(reason);
+      return abort(reason);
+    }
+    return RuleFiles.read(List.of(place));
+  }
+
+  private void assertExpandedAlike(List<String> templates, Map<String, String> ofSeries)
+      throws Exception {
     Path promtool = promtoolOrSkip();
     SortedMap<String, String> annotations = new TreeMap<>();
-    for (String template : TEMPLATES) {
+    for (String template : templates) {
       annotations.put("a" + annotations.size(), template);
     }
     Rule alert = new Rule(true, "Example", "s", 0, 0, new TreeMap<>(), annotations);
@@ -107,7 +178,7 @@ final class PromtoolRulesTest {
     series.add(Map.of("series", "up{instance=\"a\"}", "values", "0 0"));
     List<Map<String, Object>> alerts = new ArrayList<>();
     for (String value : VALUES) {
-      Map<String, String> labels = new TreeMap<>(LABELS);
+      Map<String, String> labels = new TreeMap<>(ofSeries);
       labels.put("n", "of " + value);
       series.add(Map.of("series", selector(labels), "values", value + " " + value));
       alerts.add(

@@ -20,6 +20,7 @@ public final class AlertExample {
       expr ->
           switch (expr) {
             case "up" -> List.of(up("b", 1), up("a", 0));
+            case "up == 1" -> List.of(up("b", 1));
             case "nothing" -> List.of();
             default -> throw new EvaluationError("no series here for " + expr);
           };
