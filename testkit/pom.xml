@@ -137,6 +137,18 @@
                   </filters>
                   <transformers>
                     <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer"/>
+                    <transformer implementation="org.apache.maven.plugins.shade.resource.IncludeResourceTransformer">
+                      <resource>META-INF/licenses/LIBRARIES.txt</resource>
+                      <file>${project.basedir}/../deploy/package/licenses/LIBRARIES.txt</file>
+                    </transformer>
+                    <transformer implementation="org.apache.maven.plugins.shade.resource.IncludeResourceTransformer">
+                      <resource>META-INF/licenses/Apache-2.0.txt</resource>
+                      <file>${project.basedir}/../deploy/package/licenses/Apache-2.0.txt</file>
+                    </transformer>
+                    <transformer implementation="org.apache.maven.plugins.shade.resource.IncludeResourceTransformer">
+                      <resource>META-INF/licenses/BSD-3-Clause.txt</resource>
+                      <file>${project.basedir}/../deploy/package/licenses/BSD-3-Clause.txt</file>
+                    </transformer>
                   </transformers>
                 </configuration>
               </execution>

@@ -139,6 +139,7 @@ class ApplicationsTest {
     Path sources = workshop.directory().resolve("sources");
     Path parent = CHECKOUT.resolve("pom.xml");
     copy(parent, sources.resolve("pom.xml"));
+    copy(CHECKOUT.resolve("deploy"), sources.resolve("deploy"));
     for (MatchResult module : MODULE.matcher(Files.readString(parent)).results().toList()) {
       for (String part : List.of("pom.xml", "src/main", "target/classes")) {
         Path from = CHECKOUT.resolve(module.group(1)).resolve(part);
@@ -164,6 +165,7 @@ class ApplicationsTest {
       assertThat(kit.stream().map(Object::toString).filter(name -> name.endsWith(".class")))
           .as("an application has other versions of the same libraries")
           .allMatch(name -> name.startsWith("io/rafttsdb/"));
+      assertThat(kit.getEntry("META-INF/licenses/LIBRARIES.txt")).as("their licences").isNotNull();
     }
   }
 
