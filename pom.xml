@@ -321,6 +321,9 @@
           <compilerArgs>
             <arg>-Xlint:all,-processing,-requires-automatic,-path</arg>
             <arg>-Werror</arg>
+            <!-- javac is done before the optimizing compiler pays. -->
+            <arg>-J-XX:TieredStopAtLevel=1</arg>
+            <arg>-J-XX:+UseSerialGC</arg>
             <arg>-XDcompilePolicy=simple</arg>
             <arg>--should-stop=ifError=FLOW</arg>
             <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
