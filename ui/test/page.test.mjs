@@ -119,8 +119,10 @@ const drawn = (color) =>
     return found;
   }, color);
 
-test("a first visit shows the cluster's state, a graph and examples", async () => {
+test("a first visit shows the cluster's state, a graph and examples", async (t) => {
   await open("/");
+  const shown = await page.waitForFunction(() => document.querySelector(".graph canvas") && performance.now());
+  t.diagnostic(`the first graph after ${Math.round(await shown.jsonValue())} ms`);
   await see(/All 3 nodes answer/);
   await until("three curves", async () => (await rows().count()) === 3);
   await until("a curve", async () => (await drawn("#3b82c4")) > 0);
