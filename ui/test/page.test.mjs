@@ -121,13 +121,13 @@ const drawn = (color) =>
 
 test("a first visit shows the cluster's state, a graph and examples", async (t) => {
   await open("/");
-  const shown = await page.waitForFunction(() => document.querySelector(".graph canvas") && performance.now());
+  const shown = await page.waitForFunction(() => document.querySelector(".legend tbody tr") && performance.now());
   t.diagnostic(`the first graph after ${Math.round(await shown.jsonValue())} ms`);
   await see(/All 3 nodes answer/);
   await until("three curves", async () => (await rows().count()) === 3);
   await until("a curve", async () => (await drawn("#3b82c4")) > 0);
-  await click("Memory of the nodes");
-  await addressed("jvm_memory_used_bytes");
+  await click("Free disk space");
+  await addressed("raft_tsdb_disk_free_bytes");
   await until("its answer", async () => /3 series/.test(await told().textContent()));
 });
 

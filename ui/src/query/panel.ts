@@ -114,9 +114,9 @@ export class Panel {
     return this.question;
   }
 
-  /** Whether the answer has no series. */
-  get isEmpty(): boolean {
-    return this.answer?.kind === "curves" && this.answer.curves.length === 0;
+  /** Whether the graph has no curve, or its first one begins later than the range. */
+  get isGrowing(): boolean {
+    return this.answer?.kind === "curves" && (this.answer.curves.length === 0 || Number.isNaN(this.answer.values[0]));
   }
 
   focus(): void {

@@ -6,10 +6,10 @@ import { type Question, readLink, type Span, type State, writeLink } from "./lin
 import { Panel } from "./panel";
 import { Times } from "./times";
 
-/** Worth a look on every node: it writes these itself. */
+/** Worth a look on every node: it writes these itself. The first needs one sample only, and differs between nodes. */
 const EXAMPLES: [string, string][] = [
-  ["Samples stored a second", "sum by (instance) (rate(raft_tsdb_samples_stored_total[1m]))"],
   ["Memory of the nodes", "sum by (instance) (jvm_memory_used_bytes)"],
+  ["Samples stored a second", "sum by (instance) (rate(raft_tsdb_samples_stored_total[1m]))"],
   ["Processors in use", "rate(process_cpu_seconds_total[1m])"],
   ["HTTP requests a second", "topk(10, sum by (path, status) (rate(raft_tsdb_http_requests_total[1m])))"],
   ["Free disk space", "raft_tsdb_disk_free_bytes"],
@@ -18,8 +18,8 @@ const EXAMPLES: [string, string][] = [
 
 const HELP = "In a graph: drag to zoom in, double click to zoom out, drag the time axis to move. The key / leads to the query.";
 
-const FIRST_PAUSE_MS = 3000;
-const FIRST_RANGE = 900; // a new cluster has something to show there, too
+const FIRST_PAUSE_MS = 2000;
+const FIRST_RANGE = 300; // a new cluster has something to show there, too
 
 const blank = (): Question => ({ expression: "", tab: "graph", stacked: false });
 
@@ -160,10 +160,10 @@ export class QueryView {
     await Promise.all(this.panels.map((panel) => panel.run()));
   }
 
-  /** In its first seconds a cluster has nothing to show of itself: asks until there is something, or somebody else does. */
+  /** In its first minutes a cluster has little to show of itself: asks until the graph is full, or somebody else does. */
   private async runFirst(): Promise<void> {
     await this.runAll();
-    if (this.address !== "" || !this.panels[0]?.isEmpty) return;
+    if (this.address !== "" || !this.panels[0]?.isGrowing) return;
     setTimeout(() => {
       if (this.address === "") this.runFirst();
     }, FIRST_PAUSE_MS);

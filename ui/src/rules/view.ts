@@ -105,11 +105,15 @@ export class RulesView {
       h(
         "td",
         {},
-        name,
+        h("span", { class: "word" }, name),
         type === "alerting" && h("span", { class: "quiet" }, held ? ` alert after ${duration(held)}` : " alert"),
         lastSeriesFetched === 0 && h("div", { class: "warn" }, "its selectors find no series"),
       ),
-      h("td", {}, h("a", { href: `graph?g0.expr=${encodeURIComponent(query)}&g0.tab=1`, onclick: open }, h("code", {}, query))),
+      h(
+        "td",
+        { class: "long" },
+        h("a", { href: `graph?g0.expr=${encodeURIComponent(query)}&g0.tab=1`, onclick: open }, h("code", {}, query)),
+      ),
     );
   }
 }
