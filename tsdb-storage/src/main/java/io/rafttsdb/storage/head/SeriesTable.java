@@ -27,6 +27,7 @@ final class SeriesTable {
   private static final int DIRECTORY_BITS = 12;
   private static final int DIRECTORY_PAGES = 1 << DIRECTORY_BITS;
   private static final int SLOTS_FIRST = 1024;
+  private static final int NO_SLOT = -1;
 
   private static final VarHandle SLOT = MethodHandles.arrayElementVarHandle(long[].class);
 
@@ -147,17 +148,23 @@ final class SeriesTable {
   long refOf(Labels labels) {
     Slots table = slots;
     int slot = slotOf(table, labels);
+    if (slot == NO_SLOT) {
+      return SampleBatch.NO_REF;
+    }
     long ref = (long) SLOT.getAcquire(table.refs, slot);
-    return ref == SampleBatch.NO_REF || !isLive(ref) ? SampleBatch.NO_REF : ref;
+    return isLive(ref) ? ref : SampleBatch.NO_REF;
   }
 
-  /** The slot of a label set, whether its series is live or dropped, or the free slot for it. */
+  /**
+   * The slot of a label set, whether its series is live or dropped, or {@link #NO_SLOT}. A slot
+   * stays that of its labels. A free one is never given: another series may take it at any moment.
+   */
   private int slotOf(Slots table, Labels labels) {
     int hash = labels.hashCode();
     for (int slot = table.first(hash); ; slot = table.after(slot)) {
       long ref = (long) SLOT.getAcquire(table.refs, slot);
       if (ref == SampleBatch.NO_REF) {
-        return slot;
+        return NO_SLOT;
       }
       if (table.hashes[slot] == hash) {
         MemSeries found = series(ref);
@@ -211,7 +218,7 @@ final class SeriesTable {
   void register(MemSeries series, Labels labels) {
     Slots table = slots;
     int slot = slotOf(table, labels);
-    if (table.refs[slot] != SampleBatch.NO_REF) {
+    if (slot != NO_SLOT) {
       SLOT.setRelease(table.refs, slot, series.ref); // a dropped one came again
       return;
     }
