@@ -6,10 +6,11 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.CompletionService;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorCompletionService;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -72,17 +73,18 @@ final class IngestRun {
     IngestRun run = new IngestRun(workload, clock, whenWarm);
     long start = System.nanoTime();
     try (ExecutorService threads = Executors.newFixedThreadPool(workload.connections())) {
-      List<Future<?>> connections = new ArrayList<>();
+      // In the order in which they end: the others wait for the series of one that has failed.
+      CompletionService<Void> connections = new ExecutorCompletionService<>(threads);
       for (int c = 0; c < workload.connections(); c++) {
-        connections.add(
-            threads.submit(() -> {
+        var _ =
+            connections.submit(() -> {
               run.send(urls);
               return null;
-            }));
+            });
       }
-      for (Future<?> connection : connections) {
+      for (int c = 0; c < workload.connections(); c++) {
         try {
-          connection.get();
+          connections.take().get();
         } catch (ExecutionException e) {
           threads.shutdownNow();
           throw new IllegalStateException("writing to " + urls, e.getCause());
