@@ -7,6 +7,7 @@ import {
   autocompletion,
   closeBrackets,
   closeBracketsKeymap,
+  closeCompletion,
   completionKeymap,
   completionStatus,
   selectedCompletion,
@@ -113,6 +114,7 @@ export function create(host: HTMLElement, options: Options): Editor {
     const before = state.sliceDoc(0, state.selection.main.head);
     const isWanted = /[\w:.]$/.test(before) || (selectedCompletionIndex(state) ?? 0) > 0;
     if (proposed && isWanted && !before.endsWith(proposed.label) && acceptCompletion(view)) return true;
+    closeCompletion(view); // also what is still on its way: it would cover the answer
     options.run();
     return true;
   };
