@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.time.Duration;
 import java.util.List;
 
 /**
@@ -15,6 +16,9 @@ import java.util.List;
 final class EarlierProgram {
 
   private static final Path KEPT = Path.of("target", "earlier");
+
+  /** Beside other tests of real processes. */
+  private static final Duration BUILD_MAX = Duration.ofMinutes(10);
 
   private final Workshop workshop;
   private final Path repository = Path.of(CommandLineTest.launcher()).resolveSibling("");
@@ -64,6 +68,7 @@ final class EarlierProgram {
   private void run(String name, List<String> command, String failure) {
     ServerProcess process = workshop.process("earlier-" + name, command);
     process.start();
+    assertThat(process.endsWithin(BUILD_MAX)).as("an end of %s", process.describe()).isTrue();
     assertThat(process.awaitExit()).as("%s: %s", failure, process.describe()).isZero();
   }
 }
