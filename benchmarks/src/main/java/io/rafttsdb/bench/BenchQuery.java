@@ -19,7 +19,7 @@ record BenchQuery(String name, Kind kind, long rangeMs, long stepMs, String text
   enum Kind {
     INSTANT,
     RANGE,
-    /** A range query that was asked before, as by a dashboard: kept results may do. */
+    /** A repeated range query, as from a dashboard. It may be served from the result cache. */
     REFRESHED,
     LABEL_VALUES,
     SERIES
@@ -30,7 +30,7 @@ record BenchQuery(String name, Kind kind, long rangeMs, long stepMs, String text
   private static final long HOUR = 60 * MINUTE;
   private static final String EIGHT_HOSTS = "hostname=~\"host_(1|2|3|4|5|6|7|8)\"";
 
-  /** Of 1,000 hosts for half an hour. */
+  /** Queries for 1,000 hosts over half an hour. */
   private static final List<BenchQuery> WIDE =
       List.of(
           instant("one_series", "cpu_usage_user{hostname=\"host_7\"}"),
@@ -56,7 +56,7 @@ record BenchQuery(String name, Kind kind, long rangeMs, long stepMs, String text
           new BenchQuery("label_values_name", Kind.LABEL_VALUES, HOUR, 0, "__name__"),
           new BenchQuery("series_of_host", Kind.SERIES, HOUR, 0, "{hostname=\"host_7\"}"));
 
-  /** Of 100 hosts for half a day. */
+  /** Queries for 100 hosts over half a day. */
   private static final List<BenchQuery> LONG =
       List.of(
           range("single_12h", 12 * HOUR, MINUTE, "cpu_usage_user{hostname=\"host_7\"}"),
@@ -98,7 +98,7 @@ record BenchQuery(String name, Kind kind, long rangeMs, long stepMs, String text
               10 * MINUTE,
               "count by (region) ({__name__=~\"redis_.*\",hostname=~\"host_.*[37]\"})"));
 
-  /** What is asked again of some queries, one after the other. */
+  /** Appends a {@link Kind#REFRESHED} variant of each named query. */
   private static List<BenchQuery> withRefreshed(List<BenchQuery> queries, String... names) {
     List<BenchQuery> all = new ArrayList<>(queries);
     for (BenchQuery query : queries) {
@@ -118,7 +118,7 @@ record BenchQuery(String name, Kind kind, long rangeMs, long stepMs, String text
     return new BenchQuery(name, Kind.RANGE, rangeMs, stepMs, text);
   }
 
-  /** Those for the data of a workload: many hosts for a short time, or few for long. */
+  /** The queries that suit a workload: many hosts over a short time, or few over a long time. */
   static List<BenchQuery> of(Workload workload) {
     long durationMs = workload.samplesPerSeries() * Workload.STEP_MS;
     return durationMs >= 12 * HOUR
@@ -130,7 +130,7 @@ record BenchQuery(String name, Kind kind, long rangeMs, long stepMs, String text
   /**
    * Path and query of the URL.
    *
-   * @param endMs of the data
+   * @param endMs the end of the data
    */
   String target(long endMs) {
     String end = seconds(endMs);

@@ -6,7 +6,7 @@ import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Settings;
 import java.util.SplittableRandom;
 
-/** A storage engine with the devops series in it, fed batch by batch: 15 s of data time a step. */
+/** A shard with the devops series, fed batch by batch. Each step advances sample time by 15 s. */
 final class BenchSeries {
 
   static final long START_MS = 1_795_000_000_000L;
@@ -37,7 +37,7 @@ final class BenchSeries {
     return tsdb;
   }
 
-  /** One sample for each of some known series, at a step from 1 on. */
+  /** Builds a batch with one sample for each series in a range. Steps count from 1. */
   SampleBatch next(int firstSeries, int seriesCount, int step) {
     for (int i = firstSeries; i < firstSeries + seriesCount; i++) {
       if (DevopsSeries.isCounter(i)) {

@@ -133,7 +133,7 @@ public class BlockBenchmark {
     return select(namesByRegex);
   }
 
-  /** Time a sample: 200 series from the selection to the last sample. */
+  /** Time per sample to select and decode 200 series. */
   @Benchmark
   @OperationsPerInvocation(HOSTS * STEPS)
   @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -146,7 +146,7 @@ public class BlockBenchmark {
     return sum;
   }
 
-  /** Time a sample that is seen: the same of two parts with the same samples, which are merged. */
+  /** Time per returned sample to merge two sources that hold the same samples. */
   @Benchmark
   @OperationsPerInvocation(HOSTS * STEPS)
   @OutputTimeUnit(TimeUnit.NANOSECONDS)

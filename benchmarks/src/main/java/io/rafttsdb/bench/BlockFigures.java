@@ -9,10 +9,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
 
-/** How much room blocks take, by what is in their files. */
+/** The size of some blocks on disk. */
 record BlockFigures(int blocks, long samples, long chunkBytes, long indexBytes) {
 
-  /** Of block directories, ours or a Prometheus's. */
+  /** Measures block directories written by raft-tsdb or Prometheus. */
   static BlockFigures of(List<Path> directories) throws IOException {
     long samples = 0;
     long chunkBytes = 0;

@@ -27,9 +27,8 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * Writes the devops series into blocks, compacts them and reads them back; then gives the same
- * samples to a Prometheus and compares the room that its blocks take: {@code benchmarks/run
- * blocks}.
+ * {@code benchmarks/run blocks}: writes the devops series into blocks, compacts them and reads them
+ * back, then sends the same samples to Prometheus and compares the block sizes.
  */
 final class BlocksBenchmark {
 
@@ -85,7 +84,7 @@ final class BlocksBenchmark {
     return metas.stream().map(meta -> blocks.resolve(meta.ulid().toString())).toList();
   }
 
-  /** Values of all series in order; the same that requests to a Prometheus have. */
+  /** The values of all series, in order. Prometheus is sent the same values. */
   private List<DevopsValues> values() {
     List<DevopsValues> groups = new ArrayList<>();
     for (int first = 0; first < options.series(); first += BlocksOptions.SAMPLES_PER_REQUEST) {
@@ -124,7 +123,7 @@ final class BlocksBenchmark {
     return metas;
   }
 
-  /** Until the planner has nothing left; the newest block stays as it is. */
+  /** Compacts until the planner finds nothing more. The newest block is left alone. */
   private List<BlockMeta> compact(List<BlockMeta> metas) throws IOException, InterruptedException {
     Timing timing = new Timing("compact");
     List<BlockMeta> present = new ArrayList<>(metas);
@@ -221,7 +220,7 @@ final class BlocksBenchmark {
     }
   }
 
-  /** Adds up what some work took. */
+  /** Accumulates the time, samples and bytes of one phase. */
   private static final class Timing {
     private final String name;
     private long startedNs;

@@ -3,11 +3,11 @@ package io.rafttsdb.bench;
 import java.nio.file.Path;
 
 /**
- * What {@code benchmarks/run blocks} was asked for.
+ * The command-line options.
  *
- * @param series a multiple of the samples of a request
- * @param hours of data, a sample each 15 s; an even number
- * @param data a directory of the disk to measure on; emptied before
+ * @param series a multiple of the samples per request
+ * @param hours hours of data, at one sample every 15 s; must be even
+ * @param data a directory on the disk to measure; emptied first
  */
 record BlocksOptions(int series, int hours, Path data) {
 
@@ -29,7 +29,7 @@ record BlocksOptions(int series, int hours, Path data) {
     }
   }
 
-  /** Samples of each series. */
+  /** Samples per series. */
   int steps() {
     return (int) (hours * MS_PER_HOUR / Workload.STEP_MS);
   }

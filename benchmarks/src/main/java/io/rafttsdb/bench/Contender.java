@@ -15,29 +15,29 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** A system under load: how it is started, when it is ready, and where it keeps its log. */
+/** A system under test: how to start it, when it is ready, and where it keeps its log. */
 sealed interface Contender {
 
   String name();
 
-  /** Number of copies that it keeps, each on a disk of its own by right. */
+  /** The number of copies it keeps. In production each would have its own disk. */
   int copies();
 
   /** Why it can't take part, or empty. */
   Optional<String> missing();
 
-  /** The programs with their arguments, in the foreground; they start together. */
+  /** The command lines of its foreground processes, which are started together. */
   List<List<String>> commands(Path data, int port) throws IOException;
 
-  /** Where everything has to be written as soon as it is ready, or nothing while it is not. */
+  /** The URLs that must each receive every write, or an empty list while it is not ready. */
   List<URI> ready(HttpClient http, int port) throws IOException, InterruptedException;
 
-  /** Whether a file below the data directory belongs to the log that a crash is repaired from. */
+  /** Whether a file in the data directory is part of the write-ahead or Raft log. */
   boolean isLog(Path file);
 
   /**
-   * raft-tsdb as {@code ./raft-tsdb demo} starts it; requests go to the leader. A single node is
-   * started again without what is around it.
+   * Our own system, as {@code ./raft-tsdb demo} starts it. Requests go to the leader. A single node
+   * is restarted directly, without the demo process.
    */
   record RaftTsdb(Path launcher, int copies) implements Contender {
     @Override
@@ -142,8 +142,8 @@ sealed interface Contender {
   }
 
   /**
-   * VictoriaMetrics, which has no log. For several copies a sender writes everything to as many
-   * servers, which know nothing of each other.
+   * VictoriaMetrics, which has no log. To keep several copies, the sender writes everything to that
+   * many independent servers.
    */
   record VictoriaMetrics(@Nullable Path program, int copies) implements Contender {
     @Override
@@ -187,7 +187,10 @@ sealed interface Contender {
     }
   }
 
-  /** A program in the directory of an environment variable, its bin, or on the PATH. */
+  /**
+   * Looks for a program in the directory that {@code homeVariable} names, in its {@code bin}, then
+   * on the PATH.
+   */
   static @Nullable Path program(String name, String homeVariable) {
     List<Path> places = new ArrayList<>();
     String home = System.getenv(homeVariable);

@@ -23,9 +23,9 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * How long apply stands still at a million series, of which a tenth has its newest sample before
- * the border: at a cut, at a head snapshot, and in all the steps that free a forgotten part, to be
- * divided by some thousand entries.
+ * How long apply is blocked with a million series, a tenth of which have no sample after the cut:
+ * by a cut, by a head snapshot, and by head GC in total. Head GC is spread over thousands of log
+ * entries.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.SingleShotTime)
@@ -84,7 +84,7 @@ public class CutBenchmark {
     return tsdb.snapshot();
   }
 
-  /** The cut, and so many empty entries that head GC is done in them. */
+  /** The cut, followed by enough empty entries to complete head GC. */
   @Benchmark
   public long gc() {
     if (cut() instanceof CutResult.Done(List<ImmutableHeadRange> ranges)) {

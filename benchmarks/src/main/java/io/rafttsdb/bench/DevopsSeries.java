@@ -7,9 +7,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Series in the manner of TSBS's devops set: hosts with 100 series each (cpu, memory, disk,
- * network, redis, a request histogram), 11 to 13 labels a series. Series number i is the same for
- * ever.
+ * Series modelled on the TSBS devops set: hosts with 100 series each (CPU, memory, disk, network,
+ * Redis, a request histogram) and 11 to 13 labels per series. A series number always maps to the
+ * same labels.
  */
 final class DevopsSeries {
 
@@ -72,7 +72,7 @@ final class DevopsSeries {
 
   private DevopsSeries() {}
 
-  /** A series without the labels of its host, and whether it only grows. */
+  /** A series without its host's labels, and whether it is a counter. */
   private record OfHost(Map<String, String> labels, boolean counter) {}
 
   static Map<String, String> labels(int series) {

@@ -2,14 +2,13 @@ package io.rafttsdb.bench;
 
 import java.util.SplittableRandom;
 
-/** The values of some devops series, step by step: counters grow, gauges walk. */
+/** Generates the values of a range of series, step by step: counters grow, gauges random-walk. */
 final class DevopsValues {
 
   private final int firstSeries;
   private final double[] values;
   private final SplittableRandom random;
 
-  /** The series from a number on, before their first step. */
   DevopsValues(int firstSeries, int seriesCount) {
     this.firstSeries = firstSeries;
     this.values = new double[seriesCount];
@@ -23,19 +22,19 @@ final class DevopsValues {
     return values.length;
   }
 
-  /** Moves all series on by one step. */
+  /** Advances all series by one step. */
   void step() {
     for (int i = 0; i < values.length; i++) {
       if (DevopsSeries.isCounter(firstSeries + i)) {
         values[i] += random.nextInt(1000);
-      } else if (random.nextInt(10) != 0) { // one gauge in ten stands still
+      } else if (random.nextInt(10) != 0) { // one gauge in ten keeps its value
         double walked = values[i] + random.nextInt(-200, 201) / 100.0;
         values[i] = Math.clamp(walked, 0, 100);
       }
     }
   }
 
-  /** Value of the series that is so many after the first. */
+  /** The current value of the series at an offset from the first. */
   double get(int offset) {
     return values[offset];
   }

@@ -3,15 +3,15 @@ package io.rafttsdb.bench;
 import java.util.Locale;
 
 /**
- * What one run of one system came to.
+ * The results of one run of one system.
  *
- * @param cpuSecondsPerMillion CPU of all processes of the system, user and kernel
+ * @param cpuSecondsPerMillion user and system CPU time of all its processes, per million samples
  * @param warmSamplesPerSecond in the second half of the run
  * @param warmCpuSecondsPerMillion in the second half of the run
- * @param p50Ms of a request of 2,000 samples
- * @param rssMib sum of the peaks of its processes
- * @param logBytesPerSample of one copy's log
- * @param retries answers 503, each sent again
+ * @param p50Ms median latency of a request of 2,000 samples
+ * @param rssMib sum of the peak RSS of its processes
+ * @param logBytesPerSample for one copy
+ * @param retries the number of 503 responses, each of which was retried
  */
 record Figures(
     String system,

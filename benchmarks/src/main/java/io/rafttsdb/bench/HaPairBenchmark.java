@@ -8,15 +8,15 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * What a second replica costs: the same scrapes of one sender, then of two that send them shifted
- * against each other, into three nodes: {@code benchmarks/run ha-pair}. Each run begins with an
- * empty directory; the second half of it counts.
+ * {@code benchmarks/run ha-pair}: the cost of a second HA replica. Three nodes receive the same
+ * scrapes from one sender, then from two with offset timestamps. Each run starts with an empty
+ * directory.
  */
 final class HaPairBenchmark {
 
   private static final long SHIFT_MS = 7_000;
 
-  /** What a run took, of its second half. */
+  /** The CPU time of the second half of a run, and the log bytes of all of it. */
   private record Costs(double cpuSeconds, double logBytes) {}
 
   private final IngestOptions options;

@@ -22,19 +22,19 @@ import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A storage engine with some devops series of 12.5 hours, in blocks of 2 hours and the Head. */
+/** A shard with 12.5 hours of devops series, in 2-hour blocks and the Head. */
 final class HalfDay implements AutoCloseable {
 
   private static final long RANGE_MS = Settings.BLOCK_RANGE_DEFAULT_MS;
 
-  /** Of which the data is like. */
+  /** The workload that this data resembles. */
   static final Workload WORKLOAD = Workload.ALL.getLast();
 
   private static final int STEPS = WORKLOAD.samplesPerSeries();
   private static final int SERIES_MAX = 1_000_000;
   private static final long START_MS = BenchSeries.START_MS / RANGE_MS * RANGE_MS;
 
-  /** Of the newest sample. */
+  /** Timestamp of the newest sample. */
   static final long END_MS = START_MS + (STEPS - 1) * Workload.STEP_MS;
 
   private final Path directory;
@@ -60,12 +60,12 @@ final class HalfDay implements AutoCloseable {
     fill(series);
   }
 
-  /** A source for one query; to be closed. */
+  /** A source for one query. The caller closes it. */
   Source source() {
     return new Source(tsdb);
   }
 
-  /** Holds what it captured until it is closed. */
+  /** Keeps the selected series open until it is closed. */
   static final class Source implements SeriesSource, AutoCloseable {
     private final Shard tsdb;
     private @Nullable SelectedSeries selected;

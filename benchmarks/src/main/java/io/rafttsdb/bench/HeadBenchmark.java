@@ -24,9 +24,8 @@ import javax.management.JMException;
 import javax.management.ObjectName;
 
 /**
- * What a Head with many devops series takes of memory, while its full chunks are brought to disk as
- * a node does it, and how long apply stands still for what concerns all series: {@code
- * benchmarks/run head}.
+ * {@code benchmarks/run head}: the memory use of a Head with many devops series, with full chunks
+ * flushed to disk as on a node, and how long operations on all series block apply.
  */
 final class HeadBenchmark {
 
@@ -133,7 +132,7 @@ final class HeadBenchmark {
     tsdb.publish(++index);
   }
 
-  /** What of a process is taken, after a full collection. */
+  /** Memory in use after a full garbage collection. */
   private record Memory(long heapBytes, long directBytes) {
 
     static Memory now() {
@@ -187,7 +186,7 @@ final class HeadBenchmark {
         result.getClass().getSimpleName());
   }
 
-  /** What concerns all series. */
+  /** Times the operations that touch all series. */
   private void standstills() throws IOException {
     for (int i = 1; i <= 4; i++) {
       timed(

@@ -3,12 +3,12 @@ package io.rafttsdb.bench;
 import java.nio.file.Path;
 
 /**
- * What {@code benchmarks/run head} was asked for.
+ * The command-line options.
  *
- * @param series number of series, a multiple of the series of a request
- * @param samples of each, one each 15 s; a Head has those of five hours at most
- * @param classes lines of a class histogram that are printed
- * @param data a directory of the disk to measure on; emptied before
+ * @param series a multiple of the series per request
+ * @param samples per series, one every 15 s; a Head holds at most five hours
+ * @param classes how many lines of the class histogram to print
+ * @param data a directory on the disk to measure; emptied first
  */
 record HeadOptions(int series, int samples, int classes, Path data) {
 

@@ -12,10 +12,7 @@ import java.net.Socket;
 import java.net.URI;
 import java.util.Locale;
 
-/**
- * One kept-alive HTTP connection that posts remote write bodies and asks queries; blocking, for one
- * thread.
- */
+/** A blocking keep-alive HTTP connection for remote writes and queries. Not thread-safe. */
 final class HttpConnection implements AutoCloseable {
 
   private static final int LINE_MAX = 8192;
@@ -48,7 +45,7 @@ final class HttpConnection implements AutoCloseable {
     return status();
   }
 
-  /** Posts a body, whose answer has to be {@linkplain #status taken} before the next one. */
+  /** Posts a body without waiting. Call {@link #status} before sending the next one. */
   void send(byte[] body) throws IOException {
     out.write((head + body.length + "\r\n\r\n").getBytes(ISO_8859_1));
     out.write(body);
@@ -64,7 +61,7 @@ final class HttpConnection implements AutoCloseable {
    * The body of the answer to a query.
    *
    * @param target path and query
-   * @throws IOException where the status is not 200
+   * @throws IOException if the status is not 200
    */
   byte[] get(String target) throws IOException {
     out.write(

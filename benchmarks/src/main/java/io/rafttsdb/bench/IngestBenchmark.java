@@ -10,8 +10,8 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Remote write as fast as it is taken, into each system in turn, over several rounds: {@code
- * benchmarks/run ingest}. Each run begins with an empty directory.
+ * {@code benchmarks/run ingest}: remote-writes to each system in turn at the highest rate it
+ * accepts, for several rounds. Each run starts with an empty directory.
  */
 final class IngestBenchmark {
 

@@ -6,10 +6,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What {@code benchmarks/run ingest}, {@code restart} or {@code queries} was asked for.
+ * The command-line options of the benchmarks that start whole systems.
  *
  * @param contenders in the order in which they run; ratios are to the first
- * @param data a directory of the disk to measure on; emptied before each run
+ * @param data a directory on the disk to measure; emptied before each run
  * @param out the JSON file
  */
 record IngestOptions(
@@ -22,7 +22,7 @@ record IngestOptions(
   }
 
   /**
-   * @param outName name of the JSON file where none is given
+   * @param outName the default name of the JSON file
    * @throws IllegalArgumentException on an unknown option or value
    */
   static IngestOptions parse(String[] arguments, String outName, int roundsDefault) {
@@ -61,7 +61,7 @@ record IngestOptions(
     return new IngestOptions(rounds, workloads, contenders, data, out);
   }
 
-  /** The contenders that can take part; says why the others can't. */
+  /** The contenders that are installed. Prints why the others are skipped. */
   List<Contender> present() {
     List<Contender> present = new ArrayList<>();
     for (Contender contender : contenders) {

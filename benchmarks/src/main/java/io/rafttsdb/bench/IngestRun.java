@@ -14,18 +14,18 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Writes one workload as fast as it is taken, to all of one or several addresses. */
+/** Writes one workload to one or more URLs, at the highest rate they accept. */
 final class IngestRun {
 
   private static final long RETRY_PAUSE_MS = 20;
   private static final int RETRIES_MAX = 3000;
 
   /**
-   * What came of it.
+   * The measurements of a run.
    *
-   * @param warmSeconds of them, those after the warm-up
-   * @param latencies of each request until it was stored, sorted, nanoseconds
-   * @param retries answers 503
+   * @param warmSeconds the part of the run after the warm-up
+   * @param latencies time until each request was stored, in nanoseconds, sorted
+   * @param retries the number of 503 responses
    */
   record Result(double seconds, double warmSeconds, long[] latencies, int retries) {
 
@@ -34,7 +34,7 @@ final class IngestRun {
     }
   }
 
-  /** What may fail. */
+  /** A callback that may throw. */
   interface Action {
     void run() throws IOException, InterruptedException;
   }
@@ -64,16 +64,16 @@ final class IngestRun {
   }
 
   /**
-   * The same to each of some addresses, and does something on the way.
+   * Writes the same data to each of the URLs.
    *
-   * @param whenWarm done once, when the {@linkplain Workload#warmUpRequests warm-up} is over
+   * @param whenWarm called once, when the {@linkplain Workload#warmUpRequests warm-up} is over
    */
   static Result write(Workload workload, List<URI> urls, InstantSource clock, Action whenWarm)
       throws InterruptedException {
     IngestRun run = new IngestRun(workload, clock, whenWarm);
     long start = System.nanoTime();
     try (ExecutorService threads = Executors.newFixedThreadPool(workload.connections())) {
-      // In the order in which they end: the others wait for the series of one that has failed.
+      // Collect in completion order: if one connection fails, the others block on its series.
       CompletionService<Void> connections = new ExecutorCompletionService<>(threads);
       for (int c = 0; c < workload.connections(); c++) {
         var _ =
@@ -125,7 +125,7 @@ final class IngestRun {
     }
   }
 
-  /** All servers work on a body at the same time. */
+  /** Sends to all servers before waiting for any, so that they work concurrently. */
   private void post(List<HttpConnection> copies, byte[] body)
       throws IOException, InterruptedException {
     for (HttpConnection copy : copies) {

@@ -10,14 +10,14 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * What Raft has cost a leader since it began, by its own metrics.
+ * A leader's cumulative Raft costs, read from its metrics.
  *
- * @param entries of samples and commands
- * @param fsyncs forced writes of the log
- * @param applySeconds that its apply thread was busy
- * @param samples stored
- * @param snapshots taken
- * @param freezeSeconds that apply stood still for the last of them
+ * @param entries log entries submitted, both samples and commands
+ * @param fsyncs fsyncs of the log
+ * @param applySeconds busy time of the apply thread
+ * @param samples samples stored
+ * @param snapshots snapshots taken
+ * @param freezeSeconds how long the last snapshot blocked apply
  */
 record LeaderCosts(
     double entries,
@@ -31,7 +31,7 @@ record LeaderCosts(
   private static final double NANOS = 1e9;
   private static final double MILLIS = 1e3;
 
-  /** Reads them from a node that leads. */
+  /** Scrapes the leader's metrics. */
   static LeaderCosts of(HttpClient http, URI node) throws IOException, InterruptedException {
     String text =
         http.send(HttpRequest.newBuilder(node.resolve("/metrics")).build(), BodyHandlers.ofString())
@@ -66,7 +66,7 @@ record LeaderCosts(
     return value;
   }
 
-  /** What came in a run of so many seconds, of which this is the end. */
+  /** Formats the costs incurred since {@code start}, which was {@code seconds} ago. */
   String since(LeaderCosts start, double seconds) {
     double stored = samples - start.samples;
     return String.format(

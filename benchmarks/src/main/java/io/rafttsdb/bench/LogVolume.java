@@ -11,7 +11,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** How many bytes of log come into being in a directory, those deleted meanwhile included. */
+/** Counts the log bytes written under a directory, including files that are deleted later. */
 final class LogVolume {
 
   private static final long PERIOD_MS = 250;
@@ -56,7 +56,7 @@ final class LogVolume {
     try (Stream<Path> walk = Files.walk(data)) {
       files = walk.filter(contender::isLog).toList();
     } catch (IOException | UncheckedIOException e) {
-      return; // a directory went while it was walked: the next look sees the rest
+      return; // a directory vanished during the walk; the next poll sees the rest
     }
     for (Path file : files) {
       try {

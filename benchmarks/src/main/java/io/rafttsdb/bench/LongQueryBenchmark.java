@@ -19,7 +19,7 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
-/** The long queries of {@code benchmarks/run queries} without HTTP, of a fifth of the hosts. */
+/** The long queries of {@code benchmarks/run queries}, without HTTP and on a fifth of the hosts. */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.MICROSECONDS)

@@ -18,7 +18,7 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Apply of requests that bring 100,000 new series with 11 labels, one sample each; time a series.
+ * Time per series to apply requests that create 100,000 series with 11 labels and one sample each.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.SingleShotTime)

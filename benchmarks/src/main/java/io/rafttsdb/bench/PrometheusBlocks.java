@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Gives samples to a Prometheus by remote write, and looks at the blocks of its snapshot. */
+/** Remote-writes the samples to Prometheus and measures the blocks of its snapshot. */
 final class PrometheusBlocks {
 
   private static final int CONNECTIONS = 2;
@@ -29,7 +29,7 @@ final class PrometheusBlocks {
     this.endMs = endMs;
   }
 
-  /** Prints what it finds; says so where there is no Prometheus. */
+  /** Prints the block sizes, or a notice if Prometheus is not installed. */
   void run() throws IOException, InterruptedException {
     Contender prometheus =
         new Contender.Prometheus(Contender.program("prometheus", "PROMETHEUS_HOME"));
@@ -64,7 +64,7 @@ final class PrometheusBlocks {
     }
   }
 
-  /** Those of the one snapshot. */
+  /** The block directories of the only snapshot. */
   private static List<Path> blocksBelow(Path data) throws IOException {
     try (Stream<Path> files = Files.walk(data.resolve("data/snapshots"), 2)) {
       return files

@@ -10,17 +10,15 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Queries of the same data by HTTP, in all systems, which run at the same time and are asked one
- * after the other: {@code benchmarks/run queries}. So what else the machine does hits all alike.
+ * {@code benchmarks/run queries}: queries the same data in every system over HTTP. The systems run
+ * side by side and are queried in turn, so that noise on the machine affects all alike.
  */
 final class QueriesBenchmark {
 
-  /**
-   * Rounds of all queries before those that are measured: programs compile themselves meanwhile.
-   */
+  /** Unmeasured rounds of all queries, to warm up the JIT. */
   private static final int WARM_UP_ROUNDS = 4;
 
-  /** A system is at rest once it uses less than this share of a core. */
+  /** A system counts as idle once it uses less than this share of a core per copy. */
   private static final double REST_SHARE = 0.05;
 
   private static final int REST_SECONDS = 3;
@@ -89,7 +87,7 @@ final class QueriesBenchmark {
     return figures;
   }
 
-  /** Waits until what was written is worked off. */
+  /** Waits until the system has finished the background work caused by the writes. */
   private static void awaitRest(Contender contender, RunningContender running)
       throws IOException, InterruptedException {
     ProcessTree tree = running.tree();

@@ -13,7 +13,7 @@ import java.util.Set;
 /** Figures of queries as a table with ratios, and as JSON. */
 record QueriesReport(Map<Workload, List<QueryFigures>> byWorkload) {
 
-  /** A line a query; in brackets the first system's median divided by that of this one. */
+  /** One row per query. In brackets: the first system's median divided by this system's. */
   String table() {
     StringBuilder table = new StringBuilder();
     byWorkload.forEach((workload, all) -> table(table, workload, all));

@@ -8,22 +8,22 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 
-/** An answer of the query API in a form in which two systems' answers can be compared. */
+/** Compares the query API responses of two systems. */
 final class QueryAnswer {
 
   private static final JsonFactory JSON = new JsonFactory();
 
-  /** Relative difference of two values that are the same: sums in another order differ. */
+  /** Relative tolerance for values, because the order of summation differs between systems. */
   private static final double TOLERANCE = 1e-9;
 
   private QueryAnswer() {}
 
-  /** Whether two answers say the same, in whatever order. */
+  /** Whether two responses are equal, ignoring the order of series. */
   static boolean areSame(byte[] one, byte[] other) throws IOException {
     return isSame(data(one), data(other));
   }
 
-  /** What is in {@code data}: maps, strings and lists, of which lists of maps are sorted. */
+  /** Parses {@code data} into maps, strings and lists. Lists of maps are sorted. */
   private static Object data(byte[] answer) throws IOException {
     try (JsonParser json = JSON.createParser(answer)) {
       json.nextToken();

@@ -4,12 +4,12 @@ import java.util.Arrays;
 import java.util.Locale;
 
 /**
- * What one system took for one query.
+ * The measurements of one query on one system.
  *
  * @param p50Ms median of the time until the whole answer was read
- * @param p90Ms nine of ten answers took no longer
- * @param cpuMs CPU of all processes of the system, an answer
- * @param bytes of an answer
+ * @param p90Ms the 90th percentile of that time
+ * @param cpuMs CPU time of all the system's processes, per response
+ * @param bytes size of a response
  */
 record QueryFigures(
     String system, String query, double p50Ms, double p90Ms, double cpuMs, int bytes) {

@@ -20,8 +20,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What a thousand recording rules cost, beside the same expressions asked as queries: {@code
- * benchmarks/run rules}.
+ * {@code benchmarks/run rules}: the cost of a thousand recording rules, compared with running the
+ * same expressions as queries.
  */
 final class RulesBenchmark {
 
@@ -49,7 +49,7 @@ final class RulesBenchmark {
   /**
    * Runs the benchmark.
    *
-   * @param arguments as those of {@link IngestBenchmark}; the first workload is there before
+   * @param arguments as for {@link IngestBenchmark}; the first workload is written beforehand
    */
   public static void main(String[] arguments) throws Exception {
     IngestOptions options = IngestOptions.parse(arguments);
@@ -86,7 +86,7 @@ final class RulesBenchmark {
     send("DELETE", "/config/v1/rules/bench", "");
     ask(WARM_UP);
     double ofQueries = cores(() -> ask(MEASURED));
-    // Last: for a while after the writing the nodes still compile.
+    // Measured last, because the JIT stays busy for a while after the writes.
     double atRest = cores(() -> TimeUnit.NANOSECONDS.sleep(MEASURED.toNanos()));
     StringBuilder spread = new StringBuilder();
     long evaluated = 0;
@@ -114,7 +114,7 @@ final class RulesBenchmark {
     void run() throws IOException, InterruptedException;
   }
 
-  /** Processor cores that all nodes together use meanwhile. */
+  /** The average number of cores that all nodes together use during the work. */
   private double cores(Work work) throws IOException, InterruptedException {
     double before = running.tree().cpuSeconds();
     long begin = System.nanoTime();
@@ -122,7 +122,7 @@ final class RulesBenchmark {
     return (running.tree().cpuSeconds() - before) / ((System.nanoTime() - begin) / 1e9);
   }
 
-  /** Each expression once an interval, of one node after the other. */
+  /** Queries each expression once per interval, round-robin across the nodes. */
   private void ask(Duration length) throws IOException, InterruptedException {
     long begin = System.nanoTime();
     for (int i = 0; System.nanoTime() - begin < length.toNanos(); i++) {

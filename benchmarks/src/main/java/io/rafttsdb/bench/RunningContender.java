@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** The processes of a system under load, started in an empty directory; closing ends them. */
+/** The processes of a system under test, started in an empty directory. Closing stops them. */
 final class RunningContender implements AutoCloseable {
 
   private static final Duration READY_MAX = Duration.ofMinutes(2);
@@ -68,10 +68,8 @@ final class RunningContender implements AutoCloseable {
   }
 
   /**
-   * Kills all processes with what they have not written, starts the system again on its data, and
-   * waits until it can be written to.
-   *
-   * @return seconds from the start of the process until then
+   * Kills all processes with SIGKILL, restarts the system on its data, and waits until it accepts
+   * writes.
    */
   double restartAfterKill() throws IOException, InterruptedException {
     List<ProcessHandle> all = tree().all().toList();
@@ -85,17 +83,17 @@ final class RunningContender implements AutoCloseable {
     return (System.nanoTime() - start) / 1e9;
   }
 
-  /** Where to write, and to ask. */
+  /** The remote write URL of the first server, which also answers queries. */
   URI url() {
     return urls.getFirst();
   }
 
-  /** Where everything has to be written: to each of these. */
+  /** The URLs that must each receive every write. */
   List<URI> urls() {
     return urls;
   }
 
-  /** What it was told to keep its data below. */
+  /** The data directory. */
   Path data() {
     return home.resolve("data");
   }
@@ -129,7 +127,7 @@ final class RunningContender implements AutoCloseable {
     throw new IllegalStateException(contender.name() + " is not ready after " + READY_MAX);
   }
 
-  /** A port that is free with those which a cluster of three takes beside it. */
+  /** A free base port for which the other ports of a three-node cluster are free too. */
   private static int freePort() throws IOException {
     for (int port = 20_000; port < 30_000; port += 10) {
       boolean free = true;

@@ -23,8 +23,8 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * What it costs to find things in the Head beside ever more others: the selections are the same
- * 1,000 series, and all that grows is the rest of the store.
+ * How the cost of lookups in the Head grows with its size. The same 1,000 series are selected each
+ * time; only the number of other series varies.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)

@@ -1,8 +1,8 @@
 package io.rafttsdb.bench;
 
 /**
- * The series that share a request. Its requests are made and sent one at a time, in order of data
- * time.
+ * The series that share a request. Their requests are built and sent one at a time, in timestamp
+ * order.
  */
 final class SeriesGroup {
 
@@ -15,7 +15,7 @@ final class SeriesGroup {
     this.values = new DevopsValues(firstSeries, seriesCount);
   }
 
-  /** Waits until all steps before this one have been {@link #sent}. Then its body is made. */
+  /** Waits until all earlier steps have been {@link #sent}, then builds the body for this one. */
   synchronized byte[] await(int step, long timestampMs) throws InterruptedException {
     while (nextStep != step) {
       wait();

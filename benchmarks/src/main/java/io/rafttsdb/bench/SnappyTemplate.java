@@ -11,10 +11,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The body of a remote write request with one sample for each of some series, as a snappy block
- * whose samples can be replaced: the labels are compressed once, the samples stand in literals at
- * known places. So a client costs next to nothing beside the server that it measures. For one
- * thread.
+ * A Snappy-compressed remote write body with one sample per series, whose samples can be
+ * overwritten in place: the labels are compressed once, and the samples are literals at known
+ * offsets. This makes the client's cost negligible next to the server's. Not thread-safe.
  */
 final class SnappyTemplate {
 
@@ -41,12 +40,12 @@ final class SnappyTemplate {
     this.samplePlaces = samplePlaces;
   }
 
-  /** Of the series from a number on. */
+  /** A template for a range of the devops series. */
   static SnappyTemplate of(int firstSeries, int seriesCount) {
     return of(firstSeries, seriesCount, Map.of());
   }
 
-  /** With more labels, as a sender adds them to all that it sends. */
+  /** A template with external labels added to every series. */
   static SnappyTemplate of(int firstSeries, int seriesCount, Map<String, String> external) {
     Writer writer = new Writer();
     int[] places = new int[seriesCount];
@@ -66,7 +65,7 @@ final class SnappyTemplate {
     return new SnappyTemplate(body.copy(), places);
   }
 
-  /** Sets the sample of the series at a place, counted from the first. */
+  /** Sets the sample of a series, given by its position in the template. */
   void set(int place, long timestampMs, double value) {
     int at = samplePlaces[place];
     LONGS.set(compressed, at + VALUE_OFFSET, Double.doubleToRawLongBits(value));
@@ -142,7 +141,7 @@ final class SnappyTemplate {
       plainLength += run.length;
     }
 
-    /** Writes bytes as they are. Returns where they stand in the output. */
+    /** Writes bytes uncompressed and returns their offset in the output. */
     int literal(byte[] bytes) {
       literalPart(bytes, 0, bytes.length);
       plainLength += bytes.length;

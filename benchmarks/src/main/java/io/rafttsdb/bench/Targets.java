@@ -5,12 +5,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Systems that have the same data, each with a connection. They are asked in turn, answer by
- * answer, so that whatever else the machine does hits all alike.
+ * Connections to systems that hold the same data. They take turns request by request, so that noise
+ * on the machine affects all alike.
  */
 record Targets(List<Target> all) implements AutoCloseable {
 
-  /** A query is asked so often, or for so long, to be warm. */
+  /**
+   * A query's warm-up ends after this many responses or after {@link #WARM_UP_NANOS} per system.
+   */
   private static final int WARM_UP_ANSWERS = 50;
 
   private static final long WARM_UP_NANOS = 1_000_000_000;
@@ -26,7 +28,7 @@ record Targets(List<Target> all) implements AutoCloseable {
   /**
    * Connects to systems.
    *
-   * @param running those of the contenders, in their order
+   * @param running the running contenders, in the same order
    */
   static Targets connect(List<Contender> contenders, List<RunningContender> running)
       throws IOException {
@@ -47,7 +49,9 @@ record Targets(List<Target> all) implements AutoCloseable {
     }
   }
 
-  /** Asks all, tells whose answer is another than the first one's, and times them. */
+  /**
+   * Times a query on every system, and reports any response that differs from the first system's.
+   */
   List<QueryFigures> measure(BenchQuery query, long endMs, int answers) throws IOException {
     byte[] first = all.getFirst().ask(query, endMs);
     int[] bytes = new int[all.size()];

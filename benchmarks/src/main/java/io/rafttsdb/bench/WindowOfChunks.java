@@ -18,8 +18,8 @@ import java.util.TreeSet;
 import java.util.stream.IntStream;
 
 /**
- * The devops series of one block range in memory, chunked as a Head does it; what a cut of the Head
- * part is to a block.
+ * One block range of the devops series in memory, chunked as in the Head. Stands in for the
+ * immutable head from which a block is built.
  */
 final class WindowOfChunks implements BlockReader {
 
@@ -42,13 +42,13 @@ final class WindowOfChunks implements BlockReader {
             .toArray();
   }
 
-  /** Adds a sample of a series, in order of time. */
+  /** Appends a sample to a series. Timestamps must ascend. */
   void append(int number, long timestampMs, double value) {
     series[number].append(timestampMs, Double.doubleToRawLongBits(value));
     samples++;
   }
 
-  /** Samples since it was cleared. */
+  /** The number of samples since the last {@link #clear}. */
   long samples() {
     return samples;
   }

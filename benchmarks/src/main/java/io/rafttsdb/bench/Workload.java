@@ -4,7 +4,7 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * What is written: every series gets a sample each 15 s of data time, as fast as it is taken.
+ * The data to write: one sample per series every 15 s of sample time, sent as fast as possible.
  *
  * @param series number of series, a multiple of samplesPerRequest
  * @param samplesPerSeries steps of data time
@@ -35,7 +35,7 @@ record Workload(
     return requestsPerStep() * samplesPerSeries;
   }
 
-  /** Requests at the start in which programs that compile while they run do most of that. */
+  /** The number of initial requests, during which most JIT compilation happens. */
   int warmUpRequests() {
     return requests() / 2;
   }
@@ -44,12 +44,12 @@ record Workload(
     return (long) series * samplesPerSeries;
   }
 
-  /** End of the data that is written at a time, exclusive. */
+  /** The exclusive end of the data for a run that starts at {@code now}. */
   long endMs(Instant now) {
     return now.toEpochMilli() / STEP_MS * STEP_MS;
   }
 
-  /** Those that come after the warm-up. */
+  /** The number of samples after the warm-up. */
   long warmSamples() {
     return (long) (requests() - warmUpRequests()) * samplesPerRequest;
   }

@@ -1,4 +1,7 @@
-/** Benchmarks: inner loops by JMH, and whole systems beside their peers with the same input. */
+/**
+ * JMH benchmarks of inner loops, and whole-system comparisons with other databases on the same
+ * input. Start at the script {@code benchmarks/run}.
+ */
 @NullMarked
 package io.rafttsdb.bench;
 

@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
 
-/** Some nodes that form a cluster; without self-monitoring, so that nothing but the test writes. */
+/** A cluster of node processes. Self-monitoring is off, so that only the test writes. */
 public final class Cluster implements AutoCloseable {
   private static final Pattern SHARDS = Pattern.compile("shards = (\\d+)");
 
@@ -33,9 +33,9 @@ public final class Cluster implements AutoCloseable {
           .build();
 
   /**
-   * Writes the configurations; starts nothing. The directory is empty or new.
+   * Writes the configuration files but starts nothing. The directory must be empty or new.
    *
-   * @param settings more keys of each node, as lines of its configuration
+   * @param settings extra configuration lines for every node
    */
   public Cluster(Path directory, int size, Ground ground, List<String> settings)
       throws IOException {
@@ -71,7 +71,7 @@ public final class Cluster implements AutoCloseable {
         member, ground.command(member, config), data, home.resolve("node.log"), http);
   }
 
-  /** One node more, which waits to be added. Starts nothing. */
+  /** Configures an extra node that waits to be added to the cluster. Does not start it. */
   public NodeProcess stranger() throws IOException {
     Member member = ground.member(nodes.size() + 1);
     List<String> lines = new ArrayList<>(settings);
@@ -111,7 +111,7 @@ public final class Cluster implements AutoCloseable {
     return nodes;
   }
 
-  /** The node of a number from 1 on. */
+  /** The node with the given number, counting from 1. */
   public NodeProcess node(int number) {
     return nodes.get(number - 1);
   }
@@ -120,7 +120,7 @@ public final class Cluster implements AutoCloseable {
     return nodes.stream().filter(Predicate.not(node::equals)).toList();
   }
 
-  /** Waits until a running node leads and is ready. */
+  /** Waits until a running node is the leader and is ready. */
   public NodeProcess awaitLeader() {
     List<NodeProcess> found = new ArrayList<>();
     try {
@@ -139,7 +139,7 @@ public final class Cluster implements AutoCloseable {
     return found.getLast();
   }
 
-  /** SIGKILL for every node, one right after the other. */
+  /** Sends SIGKILL to all nodes in quick succession and waits for them to exit. */
   public void killAll() {
     nodes.stream().filter(ServerProcess::isRunning).forEach(node -> node.signal("KILL"));
     nodes.forEach(ServerProcess::awaitExit);

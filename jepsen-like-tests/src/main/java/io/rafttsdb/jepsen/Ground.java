@@ -6,9 +6,9 @@ import java.util.List;
 /** Where the nodes of a cluster run. */
 public interface Ground {
 
-  /** The addresses of the node with a number from 1 on. Asked once for each. */
+  /** Allocates the addresses of a node; numbers count from 1. Called once per node. */
   Member member(int number);
 
-  /** The command that starts a node there. */
+  /** The command line that starts the node. */
   List<String> command(Member member, Path config);
 }

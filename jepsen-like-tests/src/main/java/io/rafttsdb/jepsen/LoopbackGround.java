@@ -3,12 +3,12 @@ package io.rafttsdb.jepsen;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Nodes on loopback, from the class path of this process. */
+/** Runs nodes on loopback, with the class path of this process. */
 public record LoopbackGround(LoopbackPorts ports) implements Ground {
 
   /**
-   * A proxy for all that the Java machine asks, as images of companies set one; nobody listens
-   * there. Members call each other directly, or no cluster forms.
+   * A JVM-wide proxy, as corporate images often set, on a port where nothing listens. The cluster
+   * forms only if members bypass it and call each other directly.
    */
   private static final List<String> DEAD_PROXY =
       List.of(

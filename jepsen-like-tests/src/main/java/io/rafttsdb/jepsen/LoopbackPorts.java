@@ -9,8 +9,8 @@ import java.util.Set;
 import java.util.random.RandomGenerator;
 
 /**
- * Ports on loopback that are free now and stay so while a node is down: they lie below the range
- * from which the system takes ports for outgoing connections.
+ * Finds loopback ports that are free and stay free while a node is down, because they are below the
+ * ephemeral port range.
  */
 public final class LoopbackPorts {
 
@@ -22,7 +22,7 @@ public final class LoopbackPorts {
   private final Set<Integer> taken = new HashSet<>();
 
   /**
-   * @param random not seeded alike in two processes, which would race for the same ports
+   * @param random must be seeded differently in each process, or they race for the same ports
    */
   public LoopbackPorts(RandomGenerator random) {
     this.random = random;
@@ -32,7 +32,7 @@ public final class LoopbackPorts {
     return nextWith(0);
   }
 
-  /** A port that is free together with those at these distances above it. */
+  /** A free port for which the ports at the given offsets above it are free too. */
   public int nextWith(int... distances) {
     for (int i = 0; i < TRIES_MAX; i++) {
       int port = random.nextInt(FIRST, END);

@@ -17,7 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** One node: a process of its own, as the launcher starts it, with small heaps and assertions. */
+/** A node in its own process, started as the launcher would, with a small heap and assertions. */
 public final class NodeProcess extends ServerProcess {
 
   private static final Duration READY_MAX = Duration.ofMinutes(3);
@@ -30,8 +30,8 @@ public final class NodeProcess extends ServerProcess {
   private final HttpClient client;
 
   /**
-   * @param command that starts it
-   * @param data its data directory, as its configuration has it
+   * @param command the command line that starts the node
+   * @param data the data directory named in its configuration
    */
   NodeProcess(Member member, List<String> command, Path data, Path log, HttpClient client) {
     super(member.name(), command, log);
@@ -41,7 +41,7 @@ public final class NodeProcess extends ServerProcess {
     this.client = client;
   }
 
-  /** The program with some arguments. */
+  /** The command line that runs raft-tsdb with the given arguments. */
   public static List<String> command(List<String> arguments) {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
@@ -57,14 +57,13 @@ public final class NodeProcess extends ServerProcess {
             "-XX:+UseSerialGC",
             "-XX:TieredStopAtLevel=1",
             "-XX:-UsePerfData",
-            // The program's own, not that of tests, which lie on the class path too.
+            // The product's configuration; that of the tests is on the class path too.
             "-Dlogback.configurationFile=logback.xml"));
     command.addAll(List.of("-cp", System.getProperty("java.class.path"), MAIN_CLASS));
     command.addAll(arguments);
     return command;
   }
 
-  /** The data directory. */
   public Path data() {
     return data;
   }
@@ -73,7 +72,7 @@ public final class NodeProcess extends ServerProcess {
     return http;
   }
 
-  /** At the host of its HTTP address. */
+  /** The Raft port, on the same host as {@link #http}. */
   public int raftPort() {
     return raftPort;
   }
@@ -87,7 +86,7 @@ public final class NodeProcess extends ServerProcess {
     return this;
   }
 
-  /** Waits until /-/ready answers 503 with a text that contains another. */
+  /** Waits until /-/ready answers 503 with a body that contains {@code reason}. */
   public void awaitNotReady(String reason) {
     await(
         "/-/ready of " + http + " answers 503 with \"" + reason + "\"",
@@ -98,7 +97,7 @@ public final class NodeProcess extends ServerProcess {
         });
   }
 
-  /** What the node says of itself, or null where it does not answer. */
+  /** The node's cluster status, or null if it does not answer. */
   public @Nullable Config status() {
     try {
       HttpResponse<String> answer = get("/api/v1/cluster/status");
@@ -127,7 +126,7 @@ public final class NodeProcess extends ServerProcess {
             .build());
   }
 
-  /** Asks for a change of the members, again and again, until it is done or refused. */
+  /** Requests a membership change, retrying until it is done or refused. */
   public HttpResponse<String> change(String method, String path) {
     List<HttpResponse<String>> answers = new ArrayList<>();
     await(

@@ -13,13 +13,14 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * The open segment of a stopped node's Raft log, read and damaged by its format alone: eight bytes
- * of header; records of {@code uvarint length, entry, crc32c of both}; zeros up to the end of what
- * was allocated. An entry is a message with its term as field 1 and its index as field 2.
+ * Reads and corrupts a segment of a stopped node's Raft log, relying only on the file format: an
+ * eight-byte header, records of {@code uvarint length, entry, crc32c of both}, then zeros up to the
+ * preallocated size. An entry is a protobuf message with the term in field 1 and the index in field
+ * 2.
  */
 public final class RaftLogFile {
 
-  /** One whole record: where it begins, how many bytes it has, and its entry's index. */
+  /** A complete record: its offset and length in bytes, and the log index of its entry. */
   public record LogRecord(int offset, int length, long index) {
     public int end() {
       return offset + length;
@@ -53,7 +54,6 @@ public final class RaftLogFile {
     return read(new RaftLogFiles(data).openSegment());
   }
 
-  /** Any segment. */
   public static RaftLogFile read(Path segment) throws IOException {
     return new RaftLogFile(segment, Files.readAllBytes(segment));
   }
@@ -62,19 +62,19 @@ public final class RaftLogFile {
     return path;
   }
 
-  /** A record as it is in the file. */
+  /** The raw bytes of a record. */
   public byte[] bytes(LogRecord record) {
     return Arrays.copyOfRange(bytes, record.offset(), record.end());
   }
 
-  /** The whole records, at least one. */
+  /** The complete records, in file order. */
   public List<LogRecord> records() {
     return records;
   }
 
   /**
-   * Leaves a record as a crash in the middle of a write does: its second half is still zero. It
-   * follows the last whole one, so that no majority can have had it.
+   * Simulates a torn write: appends a record whose second half is still zero. It follows the last
+   * complete record, so it cannot have been committed.
    */
   public void tearNextRecord() throws IOException {
     LogRecord model = records.getLast();
@@ -84,8 +84,8 @@ public final class RaftLogFile {
   }
 
   /**
-   * Leaves two records of which the first one's pages did not get to the disk, but the second one's
-   * did: zeros, then valid bytes.
+   * Simulates two appended records of which only the second reached the disk: zeros, then valid
+   * bytes.
    */
   public void leaveHoleBeforeNextRecord() throws IOException {
     LogRecord model = records.getLast();

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The files of a node's Raft log and the commit mark beside it, wherever in its data they are. */
+/** Locates the Raft log segments and the commit mark in a node's data directory. */
 public record RaftLogFiles(Path data) {
 
   private static final Pattern SEGMENT = Pattern.compile("log_(?:inprogress_)?(\\d+)(?:-\\d+)?");
@@ -44,7 +44,7 @@ public record RaftLogFiles(Path data) {
     return Long.parseLong(name.group(1)) - 1;
   }
 
-  /** All segments, the first entries first. */
+  /** All segments, oldest first. */
   public List<Path> segments() throws IOException {
     return files().stream()
         .filter(file -> SEGMENT.matcher(file.getFileName().toString()).matches())
@@ -65,7 +65,7 @@ public record RaftLogFiles(Path data) {
         .orElseThrow(() -> new IOException("no open log segment in " + data));
   }
 
-  /** Index up to which the node has noted on its disk that entries are committed; -1: none yet. */
+  /** The commit index that the node has persisted, or -1 if there is none yet. */
   public long commitMark() throws IOException {
     for (Path file : files()) {
       if (file.endsWith(COMMIT_MARK)) {
@@ -75,7 +75,7 @@ public record RaftLogFiles(Path data) {
     return -1;
   }
 
-  /** Those that a running node removes or renames meanwhile may be left out. */
+  /** May miss files that a running node deletes or renames during the walk. */
   private List<Path> files() throws IOException {
     List<Path> files = new ArrayList<>();
     Files.walkFileTree(

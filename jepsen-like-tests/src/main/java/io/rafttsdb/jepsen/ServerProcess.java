@@ -92,7 +92,7 @@ public class ServerProcess implements AutoCloseable {
     }
   }
 
-  /** Waits for so long at the most, and says whether the process has ended. */
+  /** Returns whether the process exited within the timeout. */
   public boolean endsWithin(Duration atMost) {
     try {
       return started().waitFor(atMost.toMillis(), TimeUnit.MILLISECONDS);
@@ -116,12 +116,12 @@ public class ServerProcess implements AutoCloseable {
     }
   }
 
-  /** Waits until the output of all starts contains a text. */
+  /** Waits until the output, including that of earlier starts, contains the text. */
   public void awaitOutput(String text, Duration atMost) {
     await(name + " prints " + text, atMost, () -> output().contains(text));
   }
 
-  /** Waits for something that this process must do; its end or the time-out is a failure. */
+  /** Waits for a condition. Fails on timeout or if the process exits. */
   public void await(String what, Duration atMost, Callable<Boolean> condition) {
     try {
       Process current = started();
@@ -139,7 +139,7 @@ public class ServerProcess implements AutoCloseable {
     }
   }
 
-  /** Everything that it has printed. */
+  /** The output of all starts so far. */
   public String output() {
     try {
       return Files.exists(log) ? Files.readString(log) : "";
@@ -148,7 +148,7 @@ public class ServerProcess implements AutoCloseable {
     }
   }
 
-  /** Name, file of the output and its last lines, for the message of a failure. */
+  /** The name, log file and last lines of output, for failure messages. */
   public String describe() {
     List<String> lines = output().lines().toList();
     List<String> last = lines.subList(Math.max(0, lines.size() - LOG_LINES_SHOWN), lines.size());

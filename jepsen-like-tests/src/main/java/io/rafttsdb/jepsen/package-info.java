@@ -1,7 +1,7 @@
 /**
- * Real node processes: how they are configured, started, asked, stopped and killed, and the files
- * of their logs. The packages below make faults, record what clients see, and judge it; the
- * module's README says how they fit together.
+ * Configures, starts, queries, stops and kills real node processes, and reads their Raft logs.
+ * Start at {@link Cluster}. The subpackages inject faults, record what clients see and check it;
+ * the module's README explains how they fit together.
  */
 @NullMarked
 package io.rafttsdb.jepsen;

@@ -2,7 +2,7 @@ package io.rafttsdb.example;
 
 import java.util.concurrent.atomic.AtomicLongArray;
 
-/** A bit for each reading: 12 MB for a hundred million. For any number of threads. */
+/** A thread-safe bit set with one bit per reading: 12 MB for a hundred million. */
 final class BitTable {
 
   private final AtomicLongArray words;

@@ -7,8 +7,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Kills whichever node leads, starts it again a little later, and so on. Once, when half is
- * written, lets all nodes stand still together.
+ * Repeatedly kills the leader and restarts it shortly afterwards. Once, halfway through the writes,
+ * it pauses all nodes together.
  */
 final class Faults {
 
@@ -25,8 +25,8 @@ final class Faults {
   private volatile @Nullable Exception failure;
 
   /**
-   * @param pause from when all nodes are ready to the next kill
-   * @param away how long all nodes stand still; zero: they never do
+   * @param pause time from all nodes being ready to the next kill
+   * @param away how long all nodes are paused; zero for no pause
    */
   Faults(LocalCluster cluster, Duration pause, Duration away) {
     this.cluster = cluster;
@@ -39,12 +39,12 @@ final class Faults {
     return kills.get();
   }
 
-  /** What is done to the cluster at this moment. */
+  /** A description of the current fault, or the empty string. */
   String now() {
     return now;
   }
 
-  /** Returns when all nodes stand still, so that the second half begins while they do. */
+  /** Blocks until all nodes are paused, so that the second half starts during the pause. */
   void halfIsWritten() throws InterruptedException {
     half.countDown();
     if (!away.isZero()) {

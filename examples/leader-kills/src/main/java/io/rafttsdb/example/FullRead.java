@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Everything that a cluster has of the readings, compared with what the writer said of them. Of one
- * thread.
+ * Reads all readings back and compares them with the outcomes that the writer reported. Not
+ * thread-safe.
  */
 final class FullRead {
 
@@ -33,12 +33,12 @@ final class FullRead {
   /**
    * What was found.
    *
-   * @param present readings that are there with their value
-   * @param lost acknowledged, and not there
-   * @param doubled there more than once
-   * @param wrong there with another value
-   * @param refused there although they were refused
-   * @param foreign there although nobody wrote them
+   * @param present readings found with the correct value
+   * @param lost acknowledged but missing
+   * @param doubled found more than once
+   * @param wrong found with a different value
+   * @param refused found although they were refused
+   * @param foreign found although they were never written
    */
   record Result(long present, long lost, long doubled, long wrong, long refused, long foreign) {
 
@@ -77,7 +77,7 @@ final class FullRead {
   }
 
   /**
-   * @param series -1 where nobody wrote it
+   * @param series -1 for a series that was never written
    */
   private void compare(int series, long timestampMs, long valueBits) {
     int position = series < 0 ? -1 : readings.positionOf(timestampMs);

@@ -19,10 +19,10 @@ public final class LeaderKills {
 
   private static final long INTERVAL_MS = 5_000;
 
-  /** Readings of a meter that are sent together, as from a device that collects them. */
+  /** Readings of one meter that are sent together, as by a device that buffers them. */
   private static final int READINGS_TOGETHER = 20;
 
-  /** The writer's whole memory: where so many are not settled, it waits. */
+  /** Bounds the writer's memory: it blocks when 50,000 samples are pending. */
   private static final WriterOptions WRITING =
       new WriterOptions(
           4, 5_000, Duration.ofMillis(100), 50_000, WhenFull.BLOCK, Duration.ofSeconds(30));
@@ -77,7 +77,10 @@ public final class LeaderKills {
     }
   }
 
-  /** Returns whether each reading ended as it should. */
+  /**
+   * Returns whether a leader was killed, every reading got exactly one outcome, none was refused,
+   * and the writer kept to its limit.
+   */
   private boolean write(LocalCluster cluster) throws IOException, InterruptedException {
     try (SampleWriter writer = new SampleWriter(cluster.client(), WRITING)) {
       long start = System.nanoTime();

@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** Three nodes on loopback, each with its directory below one. */
+/** Three nodes on loopback, each in its own subdirectory. */
 final class LocalCluster implements AutoCloseable {
 
   private static final int NODES = 3;
@@ -27,7 +27,7 @@ final class LocalCluster implements AutoCloseable {
    * Writes the configurations and starts the nodes.
    *
    * @param launcher the program {@code raft-tsdb}
-   * @param directory new, for all files of the nodes
+   * @param directory for all files of the nodes; must not exist yet
    * @param port of the first node; the others have the next ones
    */
   LocalCluster(Path launcher, Path directory, int port) throws IOException {
@@ -86,7 +86,7 @@ final class LocalCluster implements AutoCloseable {
     return URI.create("http://" + address(firstPort, number));
   }
 
-  /** One that knows all nodes, and is closed with the cluster. */
+  /** A client for all nodes, which is closed with the cluster. */
   RaftTsdbClient client() {
     return client;
   }
@@ -98,7 +98,7 @@ final class LocalCluster implements AutoCloseable {
   /**
    * Waits until every node is ready.
    *
-   * @throws IOException where one has ended by itself, or is not ready in time
+   * @throws IOException if a node has exited or is not ready in time
    */
   void awaitReady() throws IOException, InterruptedException {
     long start = System.nanoTime();
@@ -115,7 +115,7 @@ final class LocalCluster implements AutoCloseable {
   /**
    * Waits until a node leads.
    *
-   * @throws IOException where none does in time
+   * @throws IOException if no leader is elected in time
    */
   LocalNode awaitLeader() throws IOException, InterruptedException {
     long start = System.nanoTime();
@@ -140,7 +140,6 @@ final class LocalCluster implements AutoCloseable {
     nodes.forEach(LocalNode::kill);
   }
 
-  /** Ends all nodes. */
   @Override
   public void close() {
     killAll();

@@ -54,14 +54,14 @@ final class LocalNode {
     return process != null && process.isAlive();
   }
 
-  /** SIGKILL: the process writes nothing more, and closes nothing. */
+  /** Sends SIGKILL, so the process cannot flush or close anything. */
   synchronized void kill() {
     if (process != null) {
       process.destroyForcibly().onExit().join();
     }
   }
 
-  /** SIGSTOP or SIGCONT: the process stands still, or goes on. */
+  /** Sends SIGSTOP or SIGCONT, to pause or resume the process. */
   synchronized void signal(String name) throws IOException, InterruptedException {
     if (process != null) {
       String pid = Long.toString(process.pid());
@@ -79,7 +79,7 @@ final class LocalNode {
         .anyMatch(shard -> shard.role().equals("leader"));
   }
 
-  /** Empty where it does not answer. */
+  /** Empty if the node does not answer. */
   private Optional<NodeStatus> status() throws InterruptedException {
     try {
       return Optional.of(client.admin().status(address, ANSWER_MAX));

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What the application writes: readings of electricity meters, each of which follows from its
- * series and its time, so that nobody has to remember them. Readings are numbered series by series.
+ * The application's data: readings of electricity meters. Each value is a function of its series
+ * and timestamp, so none has to be remembered. Readings are numbered series by series.
  */
 final class MeterReadings {
 
@@ -88,7 +88,7 @@ final class MeterReadings {
     return number < series.size() && series.get(number).labels().equals(read) ? number : -1;
   }
 
-  /** The position of a time in its series, or -1 where there is no reading then. */
+  /** The position of a timestamp in its series, or -1 if there is no reading at that time. */
   int positionOf(long timestampMs) {
     long sinceStart = timestampMs - startMs;
     long position = sinceStart / intervalMs;

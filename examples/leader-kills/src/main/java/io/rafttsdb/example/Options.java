@@ -6,13 +6,13 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * What the command line asks for.
+ * The command-line options.
  *
- * @param samples in all, in equal parts of the series
- * @param rate samples a second at most; 0: as many as the cluster takes
- * @param pause from when all nodes are ready to the next kill
- * @param away how long all nodes stand still in the middle; zero: they never do
- * @param data directory of the nodes, a new one
+ * @param samples the total, divided equally among the series
+ * @param rate maximum samples per second; 0 for no limit
+ * @param pause time from all nodes being ready to the next kill
+ * @param away how long all nodes are paused halfway through; zero for no pause
+ * @param data directory for the nodes; must not exist yet
  * @param port of the first node
  * @param launcher the program {@code raft-tsdb}
  */
@@ -49,8 +49,8 @@ record Options(
   }
 
   /**
-   * @param args names and values in turn
-   * @throws IllegalArgumentException where they are no options
+   * @param args alternating names and values
+   * @throws IllegalArgumentException on an unknown option or invalid value
    */
   static Options parse(String... args) {
     Map<String, String> given = new HashMap<>(DEFAULTS);

@@ -4,7 +4,7 @@ import io.rafttsdb.client.SampleOutcome;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 
-/** What the writer said of each reading. For any number of threads. */
+/** The outcome that the writer reported for each reading. Thread-safe. */
 final class Outcomes {
 
   private final BitTable acknowledged;
@@ -42,7 +42,7 @@ final class Outcomes {
     return refused.get(number);
   }
 
-  /** Readings that have not exactly one outcome. */
+  /** The number of readings that do not have exactly one outcome. */
   long unsettled(long size) {
     long wrong = repeated.sum();
     for (long number = 0; number < size; number++) {
@@ -55,7 +55,7 @@ final class Outcomes {
     return wrong;
   }
 
-  /** Why the first refused reading was, or the empty string. */
+  /** The reason for the first refusal, or the empty string. */
   String refusal() {
     return refusal.get();
   }

@@ -2,10 +2,10 @@ package io.rafttsdb.example;
 
 import java.util.concurrent.TimeUnit;
 
-/** Holds the writing back to a number of samples a second. Of one thread. */
+/** Limits the write rate. Not thread-safe. */
 final class Pace {
 
-  /** Shorter pauses are saved up. */
+  /** Shorter pauses are deferred until they add up to this. */
   private static final long PAUSE_MIN_MS = 10;
 
   private final long perSecond;
@@ -19,7 +19,7 @@ final class Pace {
     this.perSecond = perSecond;
   }
 
-  /** Notes that more samples were written, and waits where it was too fast. */
+  /** Counts written samples, and sleeps if the writer is ahead of the rate. */
   void await(int samples) throws InterruptedException {
     written += samples;
     if (perSecond > 0) {

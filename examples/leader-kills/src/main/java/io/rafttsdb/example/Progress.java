@@ -8,7 +8,7 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * Shows each second how the writing goes: in one line on a terminal, else in a line now and then.
+ * Prints progress: one line updated every second on a terminal, otherwise a line every ten seconds.
  */
 final class Progress {
 
@@ -34,12 +34,12 @@ final class Progress {
     this.thread = Thread.ofPlatform().name("progress").daemon().start(this::run);
   }
 
-  /** The most samples that were seen pending. */
+  /** The highest number of pending samples observed. */
   int pendingMax() {
     return pendingMax;
   }
 
-  /** The most MiB of the heap that were seen in use, garbage included. */
+  /** The highest heap usage observed, in MiB, including garbage. */
   long heapMax() {
     return heapMax;
   }

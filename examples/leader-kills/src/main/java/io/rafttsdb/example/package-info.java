@@ -1,6 +1,6 @@
 /**
- * An application that writes through the client while leaders are killed, and then reads everything
- * back. Of this project it knows the client only.
+ * An application that writes through the client while leaders are killed, then reads everything
+ * back. It depends only on the client library. Start at {@link LeaderKills}.
  */
 @NullMarked
 package io.rafttsdb.example;

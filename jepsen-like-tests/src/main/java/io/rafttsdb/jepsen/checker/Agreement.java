@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** What was observed of one subject is the same on all nodes and at all times. */
+/** All observations of a subject are equal, on all nodes and at all times. */
 public final class Agreement implements Checker {
 
   private static final String PROMISE =

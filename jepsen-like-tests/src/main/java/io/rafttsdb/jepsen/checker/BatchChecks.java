@@ -11,15 +11,15 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/** What is promised of requests of many samples, compared with every read of them. */
+/** Checks every read of the batch workload against the multi-sample requests that were sent. */
 public final class BatchChecks {
 
-  /** So the note of a refused write begins. */
+  /** Prefix of the note of a refused write. */
   static final String BAD_REQUEST = "400 ";
 
   private BatchChecks() {}
 
-  /** Durability: reads of every node after the last fault. */
+  /** Durability, judged by the reads from every node after the last fault. */
   public static Verdict nothingIsLost(History history) {
     return check(
         history,
@@ -28,7 +28,7 @@ public final class BatchChecks {
         BatchesOfWriter::missing);
   }
 
-  /** Freshness, while faults go on. */
+  /** Freshness, judged by the linearizable reads during faults. */
   public static Verdict nothingIsStale(History history) {
     return check(
         history,
@@ -37,7 +37,7 @@ public final class BatchChecks {
         BatchesOfWriter::missing);
   }
 
-  /** Nothing refused, foreign, changed or doubled is there, in whatever read. */
+  /** No read returns a sample that was refused, never written, altered or duplicated. */
   public static Verdict nothingIsInvented(History history) {
     return check(
         history,
@@ -46,7 +46,7 @@ public final class BatchChecks {
         BatchesOfWriter::invented);
   }
 
-  /** A request is seen as a whole or not at all; holds within one shard. */
+  /** Atomicity of a request. Holds within one shard. */
   public static Verdict requestsAreWhole(History history) {
     return check(
         history,
@@ -62,7 +62,7 @@ public final class BatchChecks {
         });
   }
 
-  /** A node's own state may be old, but has no holes: with a batch it has all before it. */
+  /** A node's local state may be stale but has no gaps: a batch implies all earlier ones. */
   public static Verdict historyHasNoHoles(History history) {
     return check(
         history,
@@ -83,7 +83,7 @@ public final class BatchChecks {
         });
   }
 
-  /** Senders drop what is answered 400, and one of them is behind the others. */
+  /** No batch is answered with 400, which makes senders drop it. One writer lags on purpose. */
   public static Verdict nothingIsTooLate(History history) {
     List<Violation> violations = new ArrayList<>();
     long[] checked = {0};

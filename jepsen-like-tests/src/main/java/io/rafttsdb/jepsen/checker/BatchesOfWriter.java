@@ -13,16 +13,16 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/** The batches that one writer sent, in order of their times, to compare reads with. */
+/** The batches that one writer sent, in timestamp order. */
 final class BatchesOfWriter {
 
-  /** One request with what became of it. */
+  /** A request and its outcome. */
   record Sent(WriteBatch batch, Operation operation) {}
 
   private final List<Sent> sent = new ArrayList<>();
   private final List<Long> times = new ArrayList<>();
 
-  /** Those of each writer. */
+  /** Groups the batches of a history by writer. */
   static Map<Integer, BatchesOfWriter> of(History history) {
     Map<Integer, BatchesOfWriter> writers = new TreeMap<>();
     history.each(
@@ -42,7 +42,7 @@ final class BatchesOfWriter {
     times.add(next.batch().timeMs());
   }
 
-  /** Those whose times a read asked for. */
+  /** The batches within the time range of a read. */
   List<Sent> in(ReadBatches read) {
     return sent.subList(place(read.fromMs()), place(read.toMs() + 1));
   }
@@ -53,7 +53,7 @@ final class BatchesOfWriter {
     return found < 0 ? -found - 1 : found;
   }
 
-  /** Tells each acknowledged batch that a complete read lacks, wholly or in part. */
+  /** Reports each batch acknowledged before the read began that it lacks wholly or in part. */
   void missing(Operation operation, ReadBatches read, Consumer<String> found) {
     for (Sent each : in(read)) {
       boolean isDue = each.operation().isOk() && each.operation().endNs() < operation.startNs();
@@ -71,7 +71,7 @@ final class BatchesOfWriter {
     }
   }
 
-  /** Tells what a read has and nobody can have stored by then. */
+  /** Reports samples in a read that cannot have been stored by then. */
   void invented(Operation operation, ReadBatches read, Consumer<String> found) {
     read.seen().wrong().forEach(found);
     int known = 0;

@@ -2,7 +2,7 @@ package io.rafttsdb.jepsen.checker;
 
 import io.rafttsdb.jepsen.history.History;
 
-/** Judges a history: the same for the same one. */
+/** Checks a history for one guarantee. Deterministic. */
 @FunctionalInterface
 public interface Checker {
   Verdict check(History history);

@@ -9,7 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** A series that was deleted does not come back; one that was not asked to be deleted stays. */
+/** A deleted series does not come back, and no other series disappears. */
 public final class DeletesLast implements Checker {
 
   private static final String PROMISE = "what was deleted stays deleted, and nothing else is";

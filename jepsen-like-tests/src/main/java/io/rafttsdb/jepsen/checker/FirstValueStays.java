@@ -13,8 +13,9 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Several clients write different values for one time of one series: one is taken, the others are
- * refused, and every read has the one. Each such place is linearizable, by a search for the order.
+ * When clients write different values for the same series and timestamp, one is accepted, the
+ * others are refused, and every read returns the accepted one. Each key is checked for
+ * linearizability with {@link OrderSearch}.
  */
 public final class FirstValueStays implements Checker {
 
@@ -51,13 +52,13 @@ public final class FirstValueStays implements Checker {
     places.computeIfAbsent(key, k -> new ArrayList<>()).add(operation);
   }
 
-  /** 0: nothing was taken yet. */
+  /** The model of a write-once cell. State 0 means that no value has been accepted yet. */
   private static Optional<Long> after(long state, Operation operation) {
     Action action = operation.action();
     if (action instanceof WriteOnce(int key, long value)) {
       boolean isTaken = state == 0 || state == value;
       if (operation.outcome() == Outcome.FAIL) {
-        // One that never got to a node is refused in any state.
+        // A write that never reached a node can fail in any state.
         boolean wasThere = operation.note().contains("duplicate sample");
         return !wasThere || !isTaken ? Optional.of(state) : Optional.empty();
       }

@@ -11,7 +11,7 @@ public final class OneLeader {
 
   private OneLeader() {}
 
-  /** Judges what the nodes said of themselves. */
+  /** No term has two leaders, judging by the status that the nodes reported. */
   public static Verdict check(List<NodeState> states) {
     Map<Long, String> leaders = new HashMap<>();
     List<Violation> violations = new ArrayList<>();

@@ -15,8 +15,9 @@ import java.util.TreeSet;
 import java.util.stream.LongStream;
 
 /**
- * Several replicas write one series. An acknowledged sample is stored, or stands back for one of
- * another replica: so the series has no hole while one of them writes, and no scrape twice.
+ * Checks HA deduplication. Several replicas write one series, and each acknowledged sample is
+ * either stored or dropped in favour of another replica's. So the series has no gap while any
+ * replica writes, and contains no scrape twice.
  */
 public final class OneOfReplicas implements Checker {
 
@@ -25,10 +26,10 @@ public final class OneOfReplicas implements Checker {
 
   private static final long RHYTHM_MS = WriteReplica.RHYTHM_MS;
 
-  /** Where a leader dies together with a replica, samples may be two and a half scrapes apart. */
+  /** If the leader dies together with a replica, samples may be 2.5 scrape intervals apart. */
   private static final int HOLE_SCRAPES = 3;
 
-  /** Samples of two replicas that are closer are one scrape. */
+  /** Samples that are closer than this count as the same scrape. */
   private static final long DISTANCE_MIN_MS = RHYTHM_MS * 85 / 100;
 
   @Override
@@ -79,7 +80,7 @@ public final class OneOfReplicas implements Checker {
     }
   }
 
-  /** Looks for times without a sample in which a replica has written all of its own. */
+  /** Finds gaps in the stored series during which the replica wrote all of its samples. */
   private static void addHoles(
       int replica, NavigableSet<Long> written, NavigableSet<Long> there, Set<String> found) {
     for (long startMs : written) {

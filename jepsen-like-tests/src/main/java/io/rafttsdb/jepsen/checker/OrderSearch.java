@@ -9,24 +9,25 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Looks for an order of operations on one object that explains what each was told, where each takes
- * place at one moment between its start and its end (Wing and Gong, 1993), and remembers the
- * situations that led nowhere (Lowe, 2017). It takes exponential time at worst, so it gives up.
+ * Searches for a linearization of the operations on one object: an order that explains every
+ * result, with each operation taking effect at one instant between its start and end (Wing and
+ * Gong, 1993). Dead ends are memoized (Lowe, 2017). The worst case is exponential, so the search
+ * gives up at a limit.
  *
- * @param <S> state of the object, a value
+ * @param <S> the object's state, a value type
  */
 final class OrderSearch<S> {
 
   private static final int SITUATIONS_MAX = 200_000;
 
-  /** What the object does. */
+  /** The sequential specification of the object. */
   @FunctionalInterface
   interface Model<S> {
-    /** The state after an operation that was told so; empty: it can't have been told so. */
+    /** The state after the operation, or empty if its result is impossible in this state. */
     Optional<S> after(S state, Operation operation);
   }
 
-  /** Whether there is an order. */
+  /** Whether a linearization exists. */
   enum Answer {
     YES,
     NO,
@@ -45,7 +46,7 @@ final class OrderSearch<S> {
     this.operations = operations;
   }
 
-  /** Those without an answer may take place at any time after their start, or never. */
+  /** Operations with an unknown outcome may take effect at any time after their start, or never. */
   static <S> Answer search(S initial, List<Operation> operations, Model<S> model) {
     OrderSearch<S> search = new OrderSearch<>(model, operations);
     boolean isFound = search.from(new BitSet(), initial);

@@ -14,14 +14,13 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * Linearizability of registers, decided for each by itself, in the time of a sort.
+ * Checks each register for linearizability, in O(n log n).
  *
- * <p>A register takes a sample only if it is newer than the one it has, so its states ascend, and
- * each has one writer. The history is linearizable if the writes that took place and the reads of
- * each can be put one after the other in the order of their times, each at a moment between its
- * start and its end. Taking for each the earliest moment that is left decides it. Writes without an
- * answer that nobody read may be left out. Of a refusal is asked only that a newer sample had been
- * sent.
+ * <p>A register accepts only a sample newer than its current one, so its states ascend and each
+ * comes from one write. The history is linearizable if the effective writes, each followed by its
+ * reads, can be placed in timestamp order, each at an instant between its start and end. Greedily
+ * choosing the earliest possible instant decides this. A write with an unknown outcome that was
+ * never read may be left out. A refused write only requires that a newer sample had been sent.
  */
 public final class RegisterOrder implements Checker {
 
@@ -61,7 +60,7 @@ public final class RegisterOrder implements Checker {
         .computeIfAbsent(timeMs, t -> new State());
   }
 
-  /** A refusal as out of order says that something newer was there, so it had been sent. */
+  /** A write may be refused as out of order only if a newer sample had already been sent. */
   private static void refusals(
       int key, NavigableMap<Long, State> states, List<Violation> violations) {
     long newerSentNs = Long.MAX_VALUE;
@@ -104,7 +103,9 @@ public final class RegisterOrder implements Checker {
     }
   }
 
-  /** The write that made a state and the reads of it; nothing where it need not have been there. */
+  /**
+   * The write that produced a state, then its reads. Empty if the state need never have existed.
+   */
   private static List<Operation> inOrder(
       int key, long timeMs, State state, List<Violation> violations) {
     List<Operation> order = new ArrayList<>();

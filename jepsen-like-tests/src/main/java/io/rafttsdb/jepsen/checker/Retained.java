@@ -10,8 +10,8 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * What is younger than the retention is there in the end, and what is clearly older is gone. Ages
- * are those at the newest sample.
+ * In the end, samples within the retention are present and clearly older ones are gone. Age is
+ * measured from the newest sample.
  *
  * @param lateMax how much longer than the retention a sample may stay
  */
@@ -61,7 +61,7 @@ public record Retained(Duration retention, Duration lateMax) implements Checker 
             }
           }
         });
-    // Where nothing was old enough to go, nothing was shown.
+    // The run proves nothing unless it had both samples to keep and samples to expire.
     long checked = judged[0] > 0 && judged[1] > 0 ? judged[0] + judged[1] : 0;
     return new Verdict("samples stay for the retention, and go after it", checked, 0, violations);
   }

@@ -11,8 +11,8 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * A client that sends its token with each read, to whatever node, sees its own writes, and never an
- * older value than it has seen.
+ * Read-your-writes and monotonic reads: a client that sends its token with each read, to any node,
+ * sees its own writes and never a value older than one it has seen.
  */
 public final class SessionOrder implements Checker {
 

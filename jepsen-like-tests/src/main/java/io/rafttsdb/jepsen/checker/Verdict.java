@@ -6,10 +6,10 @@ import java.util.List;
 /**
  * What a checker found.
  *
- * @param promise what was checked, as a sentence that is true where nothing was found
+ * @param promise the guarantee, as a sentence that is true if there are no violations
  * @param checked how many reads, writes or states it looked at; 0 proves nothing
  * @param undecided how many it gave up on
- * @param violations the first in time first
+ * @param violations sorted by time
  */
 public record Verdict(String promise, long checked, long undecided, List<Violation> violations) {
 
@@ -17,7 +17,7 @@ public record Verdict(String promise, long checked, long undecided, List<Violati
     violations = violations.stream().sorted(Comparator.comparingLong(Violation::atNs)).toList();
   }
 
-  /** Whether something was looked at and all of it was right. */
+  /** Whether at least one item was checked and there were no violations. */
   public boolean isKept() {
     return violations.isEmpty() && checked > 0;
   }

@@ -1,8 +1,8 @@
 package io.rafttsdb.jepsen.checker;
 
 /**
- * One broken promise.
+ * One violation of a guarantee.
  *
- * @param atNs when it was seen, in the time of the history
+ * @param atNs when it was observed, on the recorder's clock
  */
 public record Violation(long atNs, String text) {}

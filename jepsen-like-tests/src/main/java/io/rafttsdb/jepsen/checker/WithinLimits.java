@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** No node takes more of the machine than it may. */
+/** No node exceeds its resource limits. */
 public final class WithinLimits implements Checker {
 
   private static final String PROMISE =

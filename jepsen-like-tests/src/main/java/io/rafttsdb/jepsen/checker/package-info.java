@@ -1,4 +1,7 @@
-/** Judges of a history: pure functions, each with its own promise. */
+/**
+ * Checkers: pure functions from a history to a {@link Verdict}, one per guarantee. Start at {@link
+ * BatchChecks}.
+ */
 @NullMarked
 package io.rafttsdb.jepsen.checker;
 

@@ -8,10 +8,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
-/** A library that shifts the time of day of the processes that load it. */
+/** An {@code LD_PRELOAD} library that shifts the wall clock of a process. */
 record ClockShim(Path library) {
 
-  /** Variable that names the file with the offset of a process. */
+  /** The environment variable that names the file holding a process's clock offset. */
   static final String OFFSET_FILE = "CLOCK_OFFSET_FILE";
 
   static ClockShim compile(Path directory) throws IOException {

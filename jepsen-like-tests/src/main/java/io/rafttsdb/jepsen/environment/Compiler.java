@@ -8,12 +8,13 @@ import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Compiles the C sources that lie beside this class. */
 final class Compiler {
 
   private Compiler() {}
 
-  /** Writes the result of a source into a directory, and returns its file. */
+  /**
+   * Compiles a C source from this package's resources into a directory and returns the output file.
+   */
   static Path compile(String source, Path directory, String result, String... options)
       throws IOException {
     Path copy = directory.resolve(source);

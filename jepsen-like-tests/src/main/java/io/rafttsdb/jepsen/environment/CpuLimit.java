@@ -6,22 +6,22 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.ThreadLocalRandom;
 
-/** A control group that gets a small part of one core. */
+/** A cgroup that limits a process to a fraction of one core. */
 public record CpuLimit(Path group) implements AutoCloseable {
 
-  /** What it takes. */
+  /** The prerequisite, for the message when it is missing. */
   public static final String NEEDS = "/sys/fs/cgroup/cpu, version 1, that can be written";
 
   private static final Path ROOT = Path.of("/sys/fs/cgroup/cpu");
   private static final String PROCESSES = "cgroup.procs";
   private static final int PERIOD_MICROS = 100_000;
 
-  /** Whether it can be had here. */
+  /** Whether this machine has the prerequisite. */
   public static boolean isPossible() {
     return Files.isWritable(ROOT.resolve(PROCESSES));
   }
 
-  /** Puts a process into a group of its own. */
+  /** Moves a process into a new cgroup limited to {@code percent} of one core. */
   public static CpuLimit of(long pid, int percent) {
     String name = "raft-tsdb-faults-" + Long.toHexString(ThreadLocalRandom.current().nextLong());
     try {
@@ -35,7 +35,7 @@ public record CpuLimit(Path group) implements AutoCloseable {
     }
   }
 
-  /** Gives its processes back to the rest. */
+  /** Moves the processes back to the root cgroup and deletes this one. */
   @Override
   public void close() throws IOException {
     for (String pid : Files.readAllLines(group.resolve(PROCESSES))) {

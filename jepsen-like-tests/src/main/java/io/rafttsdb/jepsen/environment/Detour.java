@@ -8,8 +8,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * A way on which the frames of one node come late, out of order, and some of them twice. The kernel
- * hands them to a program of ours before the bridge sees them, and the program to the bridge.
+ * Delays, reorders and sometimes duplicates the frames that one node sends. The kernel redirects
+ * them to {@code detour.c}, which passes them on to the bridge.
  */
 public final class Detour implements AutoCloseable {
 
@@ -20,9 +20,9 @@ public final class Detour implements AutoCloseable {
   private final ServerProcess program;
 
   /**
-   * Begins at once; returns when frames were seen on it.
+   * Starts the detour and waits until frames pass through it.
    *
-   * @param port of the bridge by which the node's frames come
+   * @param port the bridge port on which the node's frames arrive
    */
   Detour(String port, String bridge, Path directory, long seed) throws IOException {
     this.port = port;
@@ -34,7 +34,7 @@ public final class Detour implements AutoCloseable {
     program.start();
     try {
       program.awaitOutput("device", SEEN_MAX);
-      // The bridge goes on sending to the node by its own port.
+      // Frames to the node still go through its own port.
       Network.ip("link set " + DEVICE + " master " + bridge);
       Network.ip(
           "link set "
@@ -58,7 +58,7 @@ public final class Detour implements AutoCloseable {
     Shell.run("", Network.command("tc", arguments));
   }
 
-  /** Lets the frames go straight again; those under way are lost. */
+  /** Restores the direct path. Frames in flight are lost. */
   @Override
   public void close() {
     Shell.attempt("", Network.command("tc", "qdisc del dev " + port + " clsact"));

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A file system of its own for each node, in an image file. Its power can be cut: what was not
- * forced to the disk is gone, with names and sizes of files.
+ * Gives each node its own file system in an image file. Cutting its power loses everything that was
+ * not fsynced, including file names and sizes.
  */
 public final class Disks implements AutoCloseable {
 
@@ -20,7 +20,7 @@ public final class Disks implements AutoCloseable {
   private final Map<String, Path> images = new HashMap<>();
   private final List<Path> mounted = new ArrayList<>();
 
-  /** Makes and mounts the disk of a node at a directory. */
+  /** Creates a node's disk and mounts it. */
   public void add(String node, Path image, Path mountPoint) throws IOException {
     try (RandomAccessFile file = new RandomAccessFile(image.toFile(), "rw")) {
       file.setLength(IMAGE_BYTES);
@@ -32,23 +32,23 @@ public final class Disks implements AutoCloseable {
     mount(node, mountPoint);
   }
 
-  /** Everything that is not on the disk by now is lost; the node's process has to be killed. */
+  /** Discards everything that is not on disk yet. The caller must kill the node. */
   public void cutPower(Path mountPoint) {
     Shell.run("xfs_io", "-x", "-c", "shutdown", mountPoint.toString());
   }
 
-  /** Mounts a disk again whose power was cut, once nothing uses it any more. */
+  /** Remounts a disk after a power cut. No process may still be using it. */
   public void restorePower(String node, Path mountPoint) {
     Shell.run("umount", mountPoint.toString());
     mount(node, mountPoint);
   }
 
-  /** Lets every write and forced write wait until it is thawed. */
+  /** Blocks all writes and fsyncs until {@link #thaw}. */
   public void freeze(Path mountPoint) {
     Shell.run("fsfreeze", "-f", mountPoint.toString());
   }
 
-  /** Lets everything go on; nothing where nothing was frozen. */
+  /** Unblocks a frozen disk. Does nothing if it is not frozen. */
   public void thaw(Path mountPoint) {
     Shell.Result result = Shell.attempt("", List.of("fsfreeze", "-u", mountPoint.toString()));
     if (result.code() != 0 && !result.output().contains("Invalid argument")) {
@@ -56,7 +56,7 @@ public final class Disks implements AutoCloseable {
     }
   }
 
-  /** Unmounts all, also those whose power is off. No process may use them any more. */
+  /** Unmounts all disks, even those without power. No process may still be using them. */
   @Override
   public void close() {
     for (Path mountPoint : mounted) {

@@ -7,8 +7,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The time of day that one program written in Go sees, such as a Prometheus. It can be set while
- * the program runs.
+ * The wall clock of one Go program, such as Prometheus. It can be shifted while the program runs.
  */
 public final class GoClock {
 
@@ -20,7 +19,7 @@ public final class GoClock {
     this.offset = offset;
   }
 
-  /** Why there is none on this machine; empty where there is. */
+  /** The reason why this machine cannot provide one, or empty if it can. */
   public static Optional<String> lacks() {
     String machine = System.getProperty("os.arch");
     return machine.equals("amd64")
@@ -29,9 +28,9 @@ public final class GoClock {
   }
 
   /**
-   * The clock of a program that is not started yet, and right as yet.
+   * Creates a clock with no offset, for a program that has not started yet.
    *
-   * @param directory for what is made for it, its own
+   * @param directory for the library and the offset file; not shared with another clock
    */
   public static GoClock in(Path directory) throws IOException {
     Path library = Compiler.compile("goclock.c", directory, "goclock.so", "-shared", "-fPIC");
@@ -40,12 +39,12 @@ public final class GoClock {
     return clock;
   }
 
-  /** What comes before the command that starts the program. */
+  /** The prefix for the program's command line. */
   public List<String> environment() {
     return List.of("env", ClockShim.OFFSET_FILE + "=" + offset, "LD_PRELOAD=" + library);
   }
 
-  /** Sets by how much it is ahead of the right time, at once. */
+  /** Sets the offset from the real time. Takes effect immediately. */
   public void set(Duration ahead) {
     ClockShim.set(offset, ahead.toMillis());
   }

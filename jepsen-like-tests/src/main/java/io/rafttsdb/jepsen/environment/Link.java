@@ -1,8 +1,8 @@
 package io.rafttsdb.jepsen.environment;
 
-/** One direction between two places of the network. */
+/** A directed link between two nodes, or between a node and the clients. */
 public record Link(String from, String to) {
 
-  /** Where the clients are. */
+  /** The endpoint name of the clients. */
   public static final String CLIENTS = "clients";
 }

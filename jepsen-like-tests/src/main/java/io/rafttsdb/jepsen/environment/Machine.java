@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** What this machine lets the harness do; found out once, at the start. */
+/** The capabilities that this machine offers the harness, probed once at startup. */
 public final class Machine {
 
   private static final List<Path> PROGRAMS =
@@ -19,11 +19,11 @@ public final class Machine {
   private final Sandbox sandbox;
   private final Map<Means, String> missing = new EnumMap<>(Means.class);
 
-  /** In what kind of namespaces this process was started. */
+  /** The kind of namespaces that this process was started in. */
   public enum Sandbox {
-    /** Root, with a network, mounts and processes of its own. */
+    /** Root, with private network, mount and PID namespaces. */
     ROOT,
-    /** A plain user who is root in namespaces of his own. */
+    /** An unprivileged user, mapped to root in a user namespace. */
     USER,
     /** None: nodes are on loopback. */
     NONE
@@ -61,7 +61,7 @@ public final class Machine {
     return sandbox;
   }
 
-  /** Why something can't be had here; empty where it can. */
+  /** The reason why a capability is missing, or empty if it is available. */
   public Optional<String> lacks(Means means) {
     return Optional.ofNullable(missing.get(means));
   }
@@ -70,7 +70,7 @@ public final class Machine {
     return !missing.containsKey(means);
   }
 
-  /** The library that makes forced writes do nothing. */
+  /** The library that turns fsync into a no-op, if it is installed. */
   public static Optional<Path> lyingDisk() {
     return Stream.of("/usr/lib/x86_64-linux-gnu", "/usr/lib/aarch64-linux-gnu", "/usr/lib64")
         .map(directory -> Path.of(directory, "libeatmydata.so"))

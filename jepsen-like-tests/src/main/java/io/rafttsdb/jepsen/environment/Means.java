@@ -1,8 +1,8 @@
 package io.rafttsdb.jepsen.environment;
 
-/** What a fault may need of the machine. */
+/** A capability of the machine that a fault may require. */
 public enum Means {
-  /** Signals to processes: always there. */
+  /** Sending signals to processes. Always available. */
   PROCESSES("signals"),
   NETWORK("network namespaces and nftables"),
   DETOURS("TAP devices (root) and a C compiler"),

@@ -13,12 +13,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * A network of namespaces: each node has one, the clients are in this process's own, and a bridge
- * joins them. Frames from one place to another are dropped by sets of directed links, each changed
- * in one step.
+ * A virtual network: each node has its own network namespace, the clients use that of this process,
+ * and a bridge connects them. Frames are dropped according to nftables sets of directed links, each
+ * updated atomically.
  *
- * <p>This process must be in a network and mount namespace of its own ({@code
- * jepsen-like-tests/run} starts it so): whatever is made here ends with it.
+ * <p>This process must run in its own network and mount namespace, as {@code jepsen-like-tests/run}
+ * arranges, so that everything created here disappears with it.
  */
 public final class Network {
 
@@ -41,7 +41,7 @@ public final class Network {
 
   private final Map<String, String> ports = new HashMap<>();
 
-  /** What links can suffer. */
+  /** The ways in which a link can fail. */
   public enum Harm {
     /** Every frame is lost. */
     CUT,
@@ -53,7 +53,7 @@ public final class Network {
     }
   }
 
-  /** Makes the bridge with the clients at it. */
+  /** Creates the bridge and attaches the clients. */
   public Network() {
     ip("link set lo up");
     ip("link add " + BRIDGE + " type bridge stp_state 0 forward_delay 0");
@@ -66,7 +66,7 @@ public final class Network {
     Shell.run(TABLE, List.of("nft", "-f", "-"));
   }
 
-  /** The address of a node, whose place is made when it is first asked for. */
+  /** Returns a node's IP address, creating its namespace on first use. */
   String place(String node, int number) {
     if (!ports.containsKey(node)) {
       add(node, number);
@@ -85,12 +85,15 @@ public final class Network {
     ports.put(node, port);
   }
 
-  /** What runs a program at a node's place; it becomes the program, so that the process is one. */
+  /**
+   * The command prefix that runs a program in a node's namespace. It execs, so the PID is the
+   * program's.
+   */
   public static List<String> at(String node) {
     return List.of("nsenter", "--net=/run/netns/" + node);
   }
 
-  /** Replaces the links that suffer something. */
+  /** Replaces the set of links that fail in the given way. */
   public void set(Harm harm, Collection<Link> links) {
     StringBuilder script = new StringBuilder("flush set bridge faults " + harm.set() + "\n");
     if (!links.isEmpty()) {
@@ -105,7 +108,7 @@ public final class Network {
     Shell.run(script.toString(), List.of("nft", "-f", "-"));
   }
 
-  /** Frames lost by now by what links suffer. */
+  /** The number of frames dropped so far by this kind of failure. */
   public long dropped(Harm harm) {
     Matcher rules =
         DROPPED.matcher(Shell.run("nft", "list", "chain", "bridge", "faults", "forwarding"));
@@ -126,7 +129,7 @@ public final class Network {
     return port;
   }
 
-  /** Lets the frames that a node sends come late, out of order, and some of them twice. */
+  /** Delays, reorders and sometimes duplicates the frames that a node sends. */
   public Detour detour(String node, Path directory, long seed) throws IOException {
     return new Detour(port(node), BRIDGE, directory, seed);
   }

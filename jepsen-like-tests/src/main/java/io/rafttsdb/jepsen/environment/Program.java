@@ -10,8 +10,8 @@ import java.util.List;
 /**
  * How nodes are started.
  *
- * @param launcher the program {@code raft-tsdb} of an installation
- * @param preloaded libraries that come between the nodes and the system
+ * @param launcher the {@code raft-tsdb} script of an installation
+ * @param preloaded libraries for {@code LD_PRELOAD}
  */
 public record Program(Path launcher, String javaOptions, List<Path> preloaded) {
 
@@ -26,10 +26,10 @@ public record Program(Path launcher, String javaOptions, List<Path> preloaded) {
   }
 
   /**
-   * Small nodes with assertions, and clocks that can be set where there is a compiler. Trains the
-   * installation, since a run has many starts.
+   * Prepares small nodes with assertions, and with adjustable clocks if there is a C compiler. Also
+   * trains the installation's AOT cache, because a run starts nodes many times.
    *
-   * @param directory for what is made for them, kept as long as they run
+   * @param directory for generated files; must exist as long as the nodes run
    */
   public static Program prepare(Machine machine, Path launcher, Path directory) throws IOException {
     List<Path> preloaded = new ArrayList<>();
@@ -48,14 +48,14 @@ public record Program(Path launcher, String javaOptions, List<Path> preloaded) {
     return program;
   }
 
-  /** The same with one library more. */
+  /** A copy that preloads one more library. */
   public Program with(Path library) {
     List<Path> more = new ArrayList<>(preloaded);
     more.add(library);
     return new Program(launcher, javaOptions, more);
   }
 
-  /** A command of the program that is no node. */
+  /** The command line of a subcommand other than {@code server}. */
   List<String> tool(String... arguments) {
     List<String> command = new ArrayList<>(environment());
     command.add(launcher.toString());

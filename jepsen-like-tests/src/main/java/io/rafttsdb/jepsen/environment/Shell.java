@@ -7,22 +7,22 @@ import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** Programs of the system that end at once. */
+/** Runs short-lived system commands. */
 public final class Shell {
 
   private static final int SECONDS_MAX = 30;
 
-  /** What a program said and how it ended. */
+  /** The exit code and the output of a command. */
   public record Result(int code, String output) {}
 
   private Shell() {}
 
-  /** Runs a program and returns what it printed; any other end than code 0 is an error. */
+  /** Runs a command and returns its output. Throws if the exit code is not 0. */
   public static String run(String... command) {
     return run("", List.of(command));
   }
 
-  /** The same with a standard input. */
+  /** Like {@link #run(String...)}, with standard input. */
   public static String run(String input, List<String> command) {
     Result result = attempt(input, command);
     if (result.code() != 0) {
@@ -36,7 +36,7 @@ public final class Shell {
     return result.output();
   }
 
-  /** Runs a program that may fail. */
+  /** Runs a command without checking its exit code. */
   public static Result attempt(String input, List<String> command) {
     try {
       Process process = new ProcessBuilder(command).redirectErrorStream(true).start();

@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** Where the nodes of a run are: each has its own address, clock and disk, as far as can be. */
+/** Hosts the nodes of a run, each with its own address, clock and disk if the machine allows. */
 public final class Site implements Ground, AutoCloseable {
 
   private static final int HTTP_PORT = 9090;
@@ -26,9 +26,9 @@ public final class Site implements Ground, AutoCloseable {
   private final @Nullable Disks disks;
 
   /**
-   * A place without nodes yet.
+   * Creates a site without nodes.
    *
-   * @param network that of the machine, or null where there is none
+   * @param network null if the machine has no network namespaces
    */
   public Site(Machine machine, @Nullable Network network, Program program) {
     this.machine = machine;
@@ -70,17 +70,17 @@ public final class Site implements Ground, AutoCloseable {
     return command;
   }
 
-  /** The command that runs another command of the program beside the clients. */
+  /** The command line that runs a raft-tsdb subcommand in the clients' namespace. */
   public List<String> tool(String... arguments) {
     return program.tool(arguments);
   }
 
-  /** Shifts the time of day that a node sees, at once. */
+  /** Shifts a node's wall clock, with immediate effect. */
   public void setClock(NodeProcess node, long offsetMs) {
     ClockShim.set(node.data().resolveSibling("clock"), offsetMs);
   }
 
-  /** Gives each node of a cluster that was not started yet its own disk, where that can be had. */
+  /** Gives each node its own disk if the machine allows. Call before the cluster starts. */
   public void addDisks(Cluster cluster) throws IOException {
     if (disks != null) {
       for (NodeProcess node : cluster.nodes()) {
@@ -89,7 +89,7 @@ public final class Site implements Ground, AutoCloseable {
     }
   }
 
-  /** Unmounts the disks. Their images stay, to be looked at or deleted. */
+  /** Unmounts the disks but keeps their images for inspection. */
   @Override
   public void close() {
     if (disks != null) {

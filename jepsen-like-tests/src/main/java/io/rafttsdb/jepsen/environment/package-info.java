@@ -1,6 +1,6 @@
 /**
- * The machine as the harness may change it: namespaces with a network and mounts of their own, the
- * nodes' disks, limits. Says what can't be had here, and why.
+ * Control over the machine: network namespaces, the nodes' disks and clocks, CPU limits. Start at
+ * {@link Machine}, which reports what is unavailable and why, and at {@link Site}.
  */
 @NullMarked
 package io.rafttsdb.jepsen.environment;

@@ -3,12 +3,12 @@ package io.rafttsdb.jepsen.history;
 import java.util.List;
 import java.util.Set;
 
-/** What a client asked for, with what it was told. Checkers take those that they know. */
+/** A client's request together with the response. Each checker picks the kinds that it knows. */
 public sealed interface Action {
 
   /**
-   * A request with one sample of each of a writer's first series, all at one time, which no other
-   * request of that writer has; later requests have later times.
+   * A request with one sample for each of a writer's series, all with the same timestamp. A
+   * writer's timestamps strictly increase from request to request.
    */
   record WriteBatch(int writer, long timeMs, int series) implements Action {}
 
@@ -17,56 +17,56 @@ public sealed interface Action {
       implements Action {}
 
   /**
-   * A sample for a series that several clients write to: taken if it is the newest, else refused.
-   * No time is used twice for a key.
+   * A write to a series that several clients share: accepted if it is the newest sample, otherwise
+   * refused. Timestamps are unique per key.
    */
   record WriteRegister(int key, long timeMs) implements Action {}
 
-  /** The newest sample of a register. A time of 0: there is none. */
+  /** A read of a register's newest sample. The timestamp is 0 if there is none. */
   record ReadRegister(int key, long timeMs) implements Action {}
 
-  /** A counter that only its own client writes to: the next value, higher than all before. */
+  /** A write to a counter that has a single writer. Values strictly increase. */
   record WriteCounter(int key, long value) implements Action {}
 
   /**
-   * A read of a counter from any node's own state, with the token of the client's last answer. 0:
-   * nothing was there.
+   * A read of a counter from any node's local state, with the token from the client's last
+   * response. The value is 0 if nothing was found.
    */
   record ReadCounter(int key, long value) implements Action {}
 
-  /** One of several values for the same series and time: the first one stays. */
+  /** One of several competing values for the same series and timestamp. The first one wins. */
   record WriteOnce(int key, long value) implements Action {}
 
-  /** What the series has at that time. 0: nothing. */
+  /** A read of the winning value, or 0 if there is none. */
   record ReadOnce(int key, long value) implements Action {}
 
-  /** Samples of one of the replicas that write the same series, in order. */
+  /** Samples, in order, from one of the HA replicas that write the same series. */
   record WriteReplica(int replica, List<Long> timesMs) implements Action {
 
-    /** Distance of a replica's samples. */
+    /** A replica's scrape interval. */
     public static final long RHYTHM_MS = 500;
   }
 
   /**
-   * What a node has of the replicas' series in the end.
+   * A node's final view of the replicas' series.
    *
-   * @param wrong a sentence for each series or sample that nobody can have written
+   * @param wrong a message for each series or sample that was never written
    */
   record ReadReplicas(List<Long> timesMs, List<String> wrong) implements Action {}
 
-  /** Deletes a series to which nobody writes any more. */
+  /** Deletes a series that is no longer written to. */
   record Delete(int key) implements Action {}
 
   /**
-   * Which series that may have been deleted are there.
+   * A read of which deletable series still exist.
    *
-   * @param keys of those that were written before the read began
+   * @param keys the series that were written before the read began
    */
   record ReadDeleted(Set<Integer> keys, View view, Set<Integer> present) implements Action {}
 
-  /** Something that has to be the same wherever it is looked at. */
+  /** An observation that must be the same on every node. */
   record Observed(String subject, String value) implements Action {}
 
-  /** Something that a node has or does, and how much of it there may be. */
+  /** A node's use of a resource, and its limit. */
   record Measured(String subject, long value, long max) implements Action {}
 }

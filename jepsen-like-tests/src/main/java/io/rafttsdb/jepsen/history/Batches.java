@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** What a read saw of one writer's batches, each of which has a time of its own. */
+/** What a read returned of one writer's batches, which are identified by their timestamps. */
 public final class Batches {
 
   public static final Batches NONE = new Batches(new TreeMap<>(), List.of());
@@ -15,8 +15,8 @@ public final class Batches {
   private final List<String> wrong;
 
   /**
-   * @param series how many series had the right sample, by the times of which anything was there
-   * @param wrong a sentence for each sample that nobody can have written, or that was there twice
+   * @param series for each timestamp found, the number of series with the correct sample
+   * @param wrong a message for each sample that was never written or was returned twice
    */
   public Batches(SortedMap<Long, Integer> series, List<String> wrong) {
     this.timesMs = series.keySet().stream().mapToLong(Long::longValue).toArray();
@@ -24,18 +24,18 @@ public final class Batches {
     this.wrong = List.copyOf(wrong);
   }
 
-  /** Of how many series there was a sample at a time. */
+  /** The number of series that had a sample at the timestamp. */
   public int at(long timeMs) {
     int place = Arrays.binarySearch(timesMs, timeMs);
     return place < 0 ? 0 : series[place];
   }
 
-  /** At how many times there was anything. */
+  /** The number of distinct timestamps found. */
   public int size() {
     return timesMs.length;
   }
 
-  /** All samples that were right. */
+  /** The number of correct samples. */
   public long samples() {
     return Arrays.stream(series).asLongStream().sum();
   }

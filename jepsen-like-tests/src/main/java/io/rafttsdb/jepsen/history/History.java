@@ -3,14 +3,14 @@ package io.rafttsdb.jepsen.history;
 import java.util.List;
 import java.util.function.BiConsumer;
 
-/** All operations of a run, in the order of their ends. */
+/** All operations of a run, in order of completion. */
 public record History(List<Operation> operations) {
 
   public History {
     operations = List.copyOf(operations);
   }
 
-  /** Gives each operation of a kind with its action. */
+  /** Calls {@code taker} for each operation whose action is of the given kind. */
   public <A extends Action> void each(Class<A> kind, BiConsumer<Operation, A> taker) {
     for (Operation operation : operations) {
       if (kind.isInstance(operation.action())) {
@@ -19,7 +19,7 @@ public record History(List<Operation> operations) {
     }
   }
 
-  /** How many operations ended so. */
+  /** The number of operations with the given outcome. */
   public long count(Outcome outcome) {
     return operations.stream().filter(each -> each.outcome() == outcome).count();
   }

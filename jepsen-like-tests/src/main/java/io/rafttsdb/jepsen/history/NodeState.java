@@ -1,11 +1,13 @@
 package io.rafttsdb.jepsen.history;
 
 /**
- * What a node said of itself at one moment.
+ * The status that a node reported at one moment.
  *
- * @param role as the node names it; {@code silent}: no answer, {@code down}: no process
+ * @param role as reported, or {@code silent} if it did not answer, or {@code down} if it was not
+ *     running
  * @param ready whether it can serve
- * @param clockOffsetMs how far its clock is ahead of the others', as it finds; 0: not known
+ * @param clockOffsetMs the node's estimate of how far its clock is ahead of the others; 0 if
+ *     unknown
  */
 public record NodeState(
     String node,

@@ -3,10 +3,10 @@ package io.rafttsdb.jepsen.history;
 /**
  * One operation of one client.
  *
- * @param client who has no other operation under way
- * @param startNs when it began, by the steady clock of the recorder, from its beginning on
- * @param node that was asked, or empty where the client library chose
- * @param note what the last answer or error said, where it was not plain success
+ * @param client the client's name; a client has one operation in flight at a time
+ * @param startNs on the recorder's monotonic clock, which starts at 0
+ * @param node the node that was asked, or empty if the client library chose it
+ * @param note the last response or error, unless it was a plain success
  */
 public record Operation(
     String client,

@@ -2,10 +2,10 @@ package io.rafttsdb.jepsen.history;
 
 /** How an operation ended for its client. */
 public enum Outcome {
-  /** Answered: it took place between its start and its end. */
+  /** It took effect between its start and its end. */
   OK,
-  /** Refused for good, or never sent: it did not take place and never will. */
+  /** Definitely refused, or never sent: it did not take effect and never will. */
   FAIL,
-  /** Without an answer that settles it: it took place, or will at any later time, or never. */
+  /** Indeterminate: it may have taken effect, may do so at any later time, or never. */
   INFO
 }

@@ -9,8 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Collects the operations of all clients and writes a line for each to a file, so that something is
- * left when this process dies.
+ * Collects the operations of all clients. Also writes each to a file, so that a record remains if
+ * this process dies.
  */
 public final class Recorder implements AutoCloseable {
 
@@ -54,7 +54,6 @@ public final class Recorder implements AutoCloseable {
     return new History(operations);
   }
 
-  /** How many operations there are by now. */
   public synchronized int size() {
     return operations.size();
   }

@@ -1,12 +1,12 @@
 package io.rafttsdb.jepsen.history;
 
-/** What a read was promised. */
+/** The consistency that a read is entitled to. */
 public enum View {
   /** Everything that was acknowledged before it began. */
   LINEARIZABLE,
-  /** What the asked node has applied, however old. */
+  /** The node's local state, however stale. */
   OWN,
-  /** What the asked node has applied, once it was known to have everything: nothing may lack. */
+  /** The node's local state after it has caught up: nothing may be missing. */
   SETTLED;
 
   /** Whether everything acknowledged before the read has to be in it. */
@@ -14,7 +14,7 @@ public enum View {
     return this != OWN;
   }
 
-  /** Whether it is of the end, when nothing is written any more. */
+  /** Whether the read was made at the end, after all writes had stopped. */
   public boolean isSettled() {
     return this == SETTLED;
   }

@@ -1,4 +1,7 @@
-/** What clients did and what they were told: plain values, which the checkers judge. */
+/**
+ * The record of client operations and their results, as plain values for the checkers. Start at
+ * {@link Operation}.
+ */
 @NullMarked
 package io.rafttsdb.jepsen.history;
 

@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** Times of day that are wrong. Threads go on waiting as long as they should. */
+/** Wall clock faults. The monotonic clock, and so every timeout, is unaffected. */
 final class Clocks {
 
   private static final Duration SEEN_MAX = Duration.ofSeconds(20);
@@ -40,7 +40,7 @@ final class Clocks {
     return () -> site.setClock(node, 0);
   }
 
-  /** Each clock is wrong by less than what makes a node unfit to lead. */
+  /** Skews every clock, by less than would disqualify a node from leading. */
   private static Remedy scatter(Scene scene, RandomGenerator random) {
     List<NodeProcess> nodes = List.copyOf(scene.cluster().nodes());
     nodes.forEach(node -> scene.site().setClock(node, random.nextLong(-25_000, 25_000)));

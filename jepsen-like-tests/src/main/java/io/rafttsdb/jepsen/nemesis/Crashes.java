@@ -7,10 +7,10 @@ import io.rafttsdb.jepsen.nemesis.Fault.Remedy;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** Processes that are killed or stand still. */
+/** Process faults: kills, pauses, power losses and CPU starvation. */
 final class Crashes {
 
-  /** Chooses the nodes that suffer. */
+  /** Chooses the affected nodes. */
   @FunctionalInterface
   interface Choice {
     List<NodeProcess> nodes(Scene scene, RandomGenerator random);
@@ -58,7 +58,7 @@ final class Crashes {
         });
   }
 
-  /** As for an upgrade: one after the other, each ready before the next one stops. */
+  /** Restarts one node at a time, as in an upgrade: each is ready before the next one stops. */
   private static Remedy rollingRestart(Scene scene, RandomGenerator random) {
     for (NodeProcess node : scene.shuffled(random)) {
       int code = node.terminate();
@@ -71,7 +71,7 @@ final class Crashes {
     return () -> {};
   }
 
-  /** Killed again while it loads its snapshot and log. */
+  /** Kills a node repeatedly while it loads its snapshot and log. */
   private static Remedy killStarting(Scene scene, RandomGenerator random) {
     NodeProcess node = scene.follower(random);
     node.kill();

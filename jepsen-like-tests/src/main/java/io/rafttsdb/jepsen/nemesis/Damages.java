@@ -17,7 +17,7 @@ import java.util.random.RandomGenerator;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Files of one node that are torn or rotten. */
+/** Torn writes and bit rot in the files of one node. */
 final class Damages {
 
   private static final int START_REFUSED = 3;
@@ -37,7 +37,7 @@ final class Damages {
     return new Fault(name, Group.DAMAGE, Means.PROCESSES, nodesMin, injection);
   }
 
-  /** As a power loss in the middle of a write: the node cuts it off by itself. */
+  /** Simulates a power loss during a write. The node must truncate the torn record itself. */
   private static Remedy tear(Scene scene, RandomGenerator random) throws IOException {
     NodeProcess node = scene.follower(random);
     node.kill();
@@ -52,7 +52,7 @@ final class Damages {
     return node::start;
   }
 
-  /** What was committed is not cut off: the node refuses to start, and gets a new disk. */
+  /** Committed entries must not be truncated: the node refuses to start and gets a new disk. */
   private static Remedy rotInLog(Scene scene, RandomGenerator random) throws IOException {
     NodeProcess node = scene.follower(random);
     node.kill();
@@ -69,8 +69,8 @@ final class Damages {
   }
 
   /**
-   * The snapshot before it and the log make the same state. A node that has received its state a
-   * moment ago has no other one: it refuses to start, and gets a new disk.
+   * The node recovers from the previous snapshot and the log. A node that has just installed a
+   * snapshot has no previous one: it refuses to start and gets a new disk.
    */
   private static Remedy rotInSnapshot(Scene scene, RandomGenerator random) throws IOException {
     NodeProcess node = scene.follower(random);
@@ -87,7 +87,7 @@ final class Damages {
     return () -> {};
   }
 
-  /** The images in a node's snapshots, the newest last. */
+  /** The Head images in a node's snapshots, oldest first. */
   private static List<Path> images(Path data) throws IOException {
     try (Stream<Path> snapshots = Files.list(data.resolve("shard-0").resolve("snapshots"))) {
       return snapshots

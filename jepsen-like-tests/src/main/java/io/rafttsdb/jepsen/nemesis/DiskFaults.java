@@ -42,9 +42,7 @@ final class DiskFaults {
     return new Fault(name, Group.DISK, means, 1, injection);
   }
 
-  /**
-   * Every access fails from now on: the node has to end by itself, and not live on without a log.
-   */
+  /** Fails all further I/O. The node must exit rather than keep running without a log. */
   private static Remedy fail(Scene scene, NodeProcess node) {
     Disks disks = scene.site().disks();
     disks.cutPower(node.data());
@@ -56,8 +54,8 @@ final class DiskFaults {
   }
 
   /**
-   * Linux may report a failed forced write once and call the next one a success, with the data
-   * lost: so one failure has to end the node.
+   * Linux may report an fsync failure only once and let the next fsync succeed although the data is
+   * lost. So a single failure must stop the node.
    */
   private static Remedy failOneForce(Scene scene, RandomGenerator random) throws Exception {
     NodeProcess node = random.nextBoolean() ? scene.leader() : scene.follower(random);
@@ -99,7 +97,7 @@ final class DiskFaults {
     return () -> disks.thaw(node.data());
   }
 
-  /** Each disk takes a tenth of a second for whatever comes, again and again. */
+  /** Repeatedly stalls every disk for 100 ms. */
   private static Remedy slow(Scene scene, RandomGenerator random) {
     Disks disks = scene.site().disks();
     List<NodeProcess> nodes = List.copyOf(scene.cluster().nodes());
@@ -117,7 +115,7 @@ final class DiskFaults {
         });
   }
 
-  /** A follower has to stop before its log can fail; a leader has to hand over first. */
+  /** A follower must stop before log writes can fail. A leader must transfer leadership first. */
   private static Remedy fill(Scene scene, RandomGenerator random) throws Exception {
     NodeProcess node = random.nextBoolean() ? scene.leader() : scene.follower(random);
     Path filler = node.data().resolve("filler");

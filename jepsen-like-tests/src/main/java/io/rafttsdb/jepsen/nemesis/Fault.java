@@ -6,13 +6,12 @@ import java.util.random.RandomGenerator;
 /**
  * A kind of fault.
  *
- * @param name by which a schedule has it
- * @param group what it belongs to, for counting
- * @param nodesMin how many nodes a cluster must have for it to make sense
+ * @param name identifies the fault in a schedule
+ * @param group its category, for scheduling and reports
+ * @param nodesMin the smallest cluster in which it makes sense
  */
 public record Fault(String name, Group group, Means means, int nodesMin, Injection injection) {
 
-  /** Classes of faults. */
   public enum Group {
     PARTITION,
     LINK,
@@ -26,12 +25,12 @@ public record Fault(String name, Group group, Means means, int nodesMin, Injecti
     MEMBERS
   }
 
-  /** Makes a fault. */
+  /** Injects a fault. */
   @FunctionalInterface
   public interface Injection {
     /**
-     * Returns once the fault was seen to be there. A failure means that it is not, or that the
-     * product did not do what this fault demands.
+     * Returns once the fault is observed to be in effect. Throws if it is not, or if the nodes did
+     * not react as required.
      */
     Remedy inject(Scene scene, RandomGenerator random) throws Exception;
   }

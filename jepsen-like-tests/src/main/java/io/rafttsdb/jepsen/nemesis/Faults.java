@@ -3,7 +3,7 @@ package io.rafttsdb.jepsen.nemesis;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Every fault there is. */
+/** The catalogue of faults. Its order determines which schedule a seed produces. */
 public final class Faults {
 
   private static final List<Fault> ALL =

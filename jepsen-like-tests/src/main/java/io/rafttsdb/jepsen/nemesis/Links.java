@@ -50,7 +50,7 @@ final class Links {
     return remedy;
   }
 
-  /** A link of half a megabit a second, less than the load needs. */
+  /** Throttles the leader to 512 kbit/s, which is less than the load needs. */
   private static Remedy narrow(Scene scene, RandomGenerator random) {
     List<String> device = List.of("dev", "eth0", "root");
     NodeProcess leader = scene.leader();
@@ -58,7 +58,7 @@ final class Links {
     return () -> at(leader, "tc", "qdisc", "del", device, "");
   }
 
-  /** What the leader sends comes late, out of order, and some of it twice. */
+  /** Delays, reorders and sometimes duplicates what the leader sends. */
   private static Remedy detour(Scene scene, RandomGenerator random) throws Exception {
     NodeProcess leader = scene.leader();
     Detour detour =
@@ -70,7 +70,7 @@ final class Links {
     return detour::close;
   }
 
-  /** Every connection of the leader ends at once, again and again. */
+  /** Repeatedly resets all TCP connections of the leader. */
   private static Remedy reset(Scene scene, RandomGenerator random) {
     NodeProcess leader = scene.leader();
     return Pulse.start(

@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** Members that come, go and hand over while everything goes on. */
+/** Leadership transfers and replacement of members under load. */
 final class Members {
 
   private static final int DONE = 200;
@@ -36,7 +36,7 @@ final class Members {
     return () -> replaceWiped(scene, node);
   }
 
-  /** A node's disk is put back to a copy that lacks what it has acknowledged since. */
+  /** Rolls a node's disk back to a copy that lacks entries it has since acknowledged. */
   private static Remedy putBack(Scene scene, RandomGenerator random) throws Exception {
     NodeProcess node = random.nextBoolean() ? scene.leader() : scene.follower(random);
     Path copy = node.data().resolveSibling(node.name() + "-older");
@@ -61,7 +61,7 @@ final class Members {
     Shell.run("find", directory.toString(), "-mindepth", "1", "-delete");
   }
 
-  /** Gives a stopped node an empty disk and lets it take its own place as a stranger. */
+  /** Wipes the disk of a stopped node and has it replace itself as a new member. */
   static void replaceWiped(Scene scene, NodeProcess node) {
     empty(node.data());
     node.start();

@@ -25,7 +25,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
-/** Asks every node again and again how it is, and remembers the answers. */
+/** Polls the status of every node and keeps the answers. */
 public final class NodeWatch implements AutoCloseable {
 
   private static final Duration PERIOD = Duration.ofMillis(250);
@@ -44,7 +44,7 @@ public final class NodeWatch implements AutoCloseable {
     cluster.nodes().forEach(this::add);
   }
 
-  /** Watches one node more. */
+  /** Starts polling another node. */
   public void add(NodeProcess node) {
     Future<?> watcher =
         threads.submit(() -> {
@@ -84,12 +84,12 @@ public final class NodeWatch implements AutoCloseable {
     }
   }
 
-  /** What a node said last; {@code down} before it was asked. */
+  /** A node's latest status, or {@code down} before the first poll. */
   public NodeState latest(NodeProcess node) {
     return latest.getOrDefault(node.name(), NodeState.without(node.name(), 0, "down"));
   }
 
-  /** The name of the node that leads in the newest term, by the last answers. */
+  /** The name of the leader with the highest term, according to the latest answers. */
   public Optional<String> leader() {
     return latest.values().stream()
         .filter(NodeState::leads)
@@ -97,7 +97,7 @@ public final class NodeWatch implements AutoCloseable {
         .map(NodeState::node);
   }
 
-  /** All answers by now. */
+  /** All answers so far. */
   public List<NodeState> states() {
     synchronized (states) {
       return List.copyOf(states);

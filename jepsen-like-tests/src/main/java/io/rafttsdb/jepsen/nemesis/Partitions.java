@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.random.RandomGenerator;
 
-/** Nodes that can't reach each other. Clients reach all of them, unless said otherwise. */
+/**
+ * Network faults: partitions and unreliable links. Unless a fault says otherwise, clients can still
+ * reach every node.
+ */
 final class Partitions {
 
   private static final Duration SEEN_MAX = Duration.ofSeconds(10);
@@ -68,14 +71,14 @@ final class Partitions {
     return between(List.of(node), scene.cluster().others(node));
   }
 
-  /** A majority and the rest; the leader in either. */
+  /** Splits into a majority and a minority. The leader may be on either side. */
   private static Set<Link> halves(Scene scene, RandomGenerator random) {
     List<NodeProcess> nodes = scene.shuffled(random);
     int majority = nodes.size() / 2 + 1;
     return between(nodes.subList(0, majority), nodes.subList(majority, nodes.size()));
   }
 
-  /** One node reaches all others, who are in two parts. */
+  /** Splits the nodes into two groups, with one node that still reaches both. */
   private static Set<Link> bridge(Scene scene, RandomGenerator random) {
     List<NodeProcess> nodes = scene.shuffled(random);
     List<NodeProcess> others = nodes.subList(1, nodes.size());
@@ -83,7 +86,7 @@ final class Partitions {
     return between(others.subList(0, half), others.subList(half, others.size()));
   }
 
-  /** Each node reaches its two neighbours: a majority, but no two nodes the same one. */
+  /** Each node reaches only its two neighbours, so each sees a different majority. */
   private static Set<Link> ring(Scene scene, RandomGenerator random) {
     List<NodeProcess> nodes = scene.shuffled(random);
     Set<Link> links = new HashSet<>();

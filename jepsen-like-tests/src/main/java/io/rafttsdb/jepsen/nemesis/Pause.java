@@ -3,7 +3,6 @@ package io.rafttsdb.jepsen.nemesis;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/** Time that a fault lasts. */
 public final class Pause {
 
   private Pause() {}

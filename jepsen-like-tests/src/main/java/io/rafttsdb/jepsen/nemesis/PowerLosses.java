@@ -6,7 +6,6 @@ import io.rafttsdb.jepsen.environment.Means;
 import io.rafttsdb.jepsen.nemesis.Fault.Group;
 import java.util.List;
 
-/** Machines that lose their power: whatever was not forced to a disk is gone. */
 final class PowerLosses {
 
   private PowerLosses() {}

@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
 /** A fault that comes and goes until it is healed. */
 final class Pulse {
 
-  /** Something that can be made and undone. */
+  /** Switches a fault on or off. */
   @FunctionalInterface
   interface Change {
     void set(boolean isOn) throws Exception;
@@ -18,7 +18,9 @@ final class Pulse {
 
   private Pulse() {}
 
-  /** Makes it for some time, undoes it for some time, and so on. */
+  /**
+   * Switches a fault on for {@code onMs} and off for {@code offMs}, in turn, until it is healed.
+   */
   static Remedy start(long onMs, long offMs, Change change) {
     ExecutorService thread = Executors.newSingleThreadExecutor();
     CountDownLatch stopped = new CountDownLatch(1);

@@ -13,13 +13,13 @@ import java.util.concurrent.Callable;
 import java.util.random.RandomGenerator;
 import org.awaitility.Awaitility;
 
-/** What a fault can lay hands on. */
+/** The cluster and its environment, as a fault sees them. */
 public record Scene(Site site, Cluster cluster, NodeWatch watch) {
 
   private static final Duration LEADER_MAX = Duration.ofSeconds(60);
   private static final Duration EXIT_MAX = Duration.ofSeconds(60);
 
-  /** The node that leads now; waits for one. */
+  /** The current leader. Waits until there is one. */
   NodeProcess leader() {
     await("a node leads", LEADER_MAX, () -> watch.leader().isPresent());
     String name = watch.leader().orElseThrow();
@@ -29,25 +29,25 @@ public record Scene(Site site, Cluster cluster, NodeWatch watch) {
         .orElseThrow();
   }
 
-  /** One that does not lead. */
+  /** A random node other than the leader. */
   NodeProcess follower(RandomGenerator random) {
     List<NodeProcess> others = cluster.others(leader());
     return others.get(random.nextInt(others.size()));
   }
 
-  /** The nodes in any order. */
+  /** The nodes in random order. */
   List<NodeProcess> shuffled(RandomGenerator random) {
     List<NodeProcess> nodes = new ArrayList<>(cluster.nodes());
     Collections.shuffle(nodes, Random.from(random));
     return nodes;
   }
 
-  /** A node whose process is gone, which nobody should be once all is healed. */
+  /** A node whose process has exited. There should be none once all faults are healed. */
   public Optional<NodeProcess> ended() {
     return cluster.nodes().stream().filter(node -> !node.isRunning()).findFirst();
   }
 
-  /** Some nodes that are a majority, the leader among them. */
+  /** A random majority that includes the leader. */
   List<NodeProcess> majority(RandomGenerator random) {
     NodeProcess leader = leader();
     List<NodeProcess> others = shuffled(random);
@@ -56,7 +56,7 @@ public record Scene(Site site, Cluster cluster, NodeWatch watch) {
     return others.subList(0, cluster.nodes().size() / 2 + 1);
   }
 
-  /** Waits until a node ends by itself, as it has to in its situation. */
+  /** Waits for a node to exit by itself, and fails unless it has the given exit code. */
   void demandExit(NodeProcess node, int code) {
     await(node.name() + " ends by itself", EXIT_MAX, () -> !node.isRunning());
     int found = node.awaitExit();
@@ -72,7 +72,7 @@ public record Scene(Site site, Cluster cluster, NodeWatch watch) {
     }
   }
 
-  /** Waits for something that shows a fault to be there, or gone. */
+  /** Waits for a condition that shows that a fault is in effect, or is over. */
   public static void await(String what, Duration atMost, Callable<Boolean> condition) {
     Awaitility.await(what)
         .atMost(atMost)

@@ -11,8 +11,8 @@ import java.util.Random;
 import java.util.SplittableRandom;
 
 /**
- * Which fault follows which. As text it has a line {@code NAME MILLISECONDS SEED} for each, which
- * may be given instead of a seed.
+ * A sequence of faults. Its text form has one line {@code NAME MILLISECONDS SEED} per fault and can
+ * be given to a run instead of a seed.
  */
 public record Schedule(List<Planned> faults) {
 
@@ -22,8 +22,8 @@ public record Schedule(List<Planned> faults) {
   /**
    * One fault.
    *
-   * @param holdMs how long it lasts once it is there
-   * @param seed of what it chooses
+   * @param holdMs how long the fault lasts once it is in effect
+   * @param seed for the fault's random choices
    */
   public record Planned(String fault, long holdMs, long seed) {
     @Override
@@ -37,8 +37,8 @@ public record Schedule(List<Planned> faults) {
   }
 
   /**
-   * One fault of each group, then the next one of each, and so on: a short run has seen all groups,
-   * a long one all faults equally often. The seed says in which order.
+   * Draws from the groups round-robin, so that a short run covers all groups and a long one all
+   * faults of a group equally often. The seed determines the order.
    */
   public static Schedule draw(List<Fault> choice, int count, long seed) {
     if (choice.isEmpty()) {

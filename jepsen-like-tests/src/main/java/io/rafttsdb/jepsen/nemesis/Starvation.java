@@ -8,7 +8,6 @@ import io.rafttsdb.jepsen.nemesis.Fault.Remedy;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** Nodes that get too little of the machine. */
 final class Starvation {
 
   private static final int LEFT_PERCENT = 5;

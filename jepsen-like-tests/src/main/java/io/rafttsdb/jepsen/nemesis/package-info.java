@@ -1,4 +1,4 @@
-/** Faults: how each is made, proved and undone, and which follows which. */
+/** How faults are injected, verified, healed and scheduled. Start at {@link Faults}. */
 @NullMarked
 package io.rafttsdb.jepsen.nemesis;
 

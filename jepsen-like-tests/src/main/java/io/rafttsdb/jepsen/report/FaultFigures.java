@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * One kind of fault in all runs.
+ * Statistics of one kind of fault across all runs.
  *
  * @param outagesNs longest time without an acknowledged write in each round, ascending
  */
@@ -42,7 +42,7 @@ public record FaultFigures(String group, String fault, long failed, List<Long> o
     return figures;
   }
 
-  /** The value that a share of all outages does not exceed. */
+  /** The given quantile of the outages, by nearest rank. */
   public double outageSeconds(double share) {
     int place = (int) Math.ceil(share * outagesNs.size()) - 1;
     return outagesNs.get(Math.max(0, place)) / 1e9;

@@ -5,7 +5,7 @@ import io.rafttsdb.jepsen.history.History;
 import java.util.Arrays;
 import java.util.stream.LongStream;
 
-/** For how long no write was acknowledged to anybody. */
+/** Finds the periods in which no client had a write acknowledged. */
 final class Outage {
 
   private final long[] acknowledgedNs;
@@ -22,7 +22,7 @@ final class Outage {
     this.acknowledgedNs = ends.build().sorted().toArray();
   }
 
-  /** The longest time without an acknowledgement from the start of a fault until all was well. */
+  /** The longest gap between acknowledgements from the start of a fault until recovery. */
   long longestNs(Round round) {
     long last = round.startNs();
     long longest = 0;

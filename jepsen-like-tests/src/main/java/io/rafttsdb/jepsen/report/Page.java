@@ -17,7 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** One page that needs nothing else: what every client and node did, faults, promises. */
+/** A self-contained HTML report of all operations, node roles, faults and verdicts. */
 public final class Page {
 
   private static final String TEMPLATE = "page.html";
@@ -27,7 +27,6 @@ public final class Page {
 
   private Page() {}
 
-  /** Writes it for all runs. */
   public static void write(Path file, String environment, List<RunResult> runs) throws IOException {
     StringWriter data = new StringWriter();
     try (JsonGenerator json = new JsonFactory().createGenerator(data)) {
@@ -103,7 +102,7 @@ public final class Page {
     json.writeEndObject();
   }
 
-  /** Where a node's role changed. */
+  /** Writes only the states in which a node's role changed. */
   private static void writeStates(JsonGenerator json, List<NodeState> states) throws IOException {
     Map<String, String> last = new HashMap<>();
     json.writeArrayFieldStart("states");

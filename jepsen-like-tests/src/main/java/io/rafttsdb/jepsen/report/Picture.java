@@ -19,7 +19,7 @@ import java.util.TreeMap;
 import javax.imageio.ImageIO;
 import org.jspecify.annotations.Nullable;
 
-/** A run on one picture: faults as bands, acknowledged writes a second, the role of each node. */
+/** A chart of one run: faults as bands, acknowledged writes per second, and each node's role. */
 public final class Picture {
 
   private static final int WIDTH = 1600;
@@ -29,7 +29,7 @@ public final class Picture {
   private static final int LANE = 26;
   private static final int BUCKETS = 320;
 
-  /** Names of faults are written no closer than this, pixels; the page has them all. */
+  /** Minimum distance between fault labels, in pixels. The HTML report shows all of them. */
   private static final int NAMES_APART = 20;
 
   private static final Color INK = new Color(0x1d2530);
@@ -144,7 +144,7 @@ public final class Picture {
     }
   }
 
-  /** Nodes are named by their numbers from 1 on. */
+  /** A node's name contains its number, counting from 1. */
   private static int top(String node) {
     int number = Integer.parseInt(node.replaceAll("\\D", ""));
     return CHART_TOP + CHART_HEIGHT + (number - 1) * LANE;

@@ -1,10 +1,10 @@
 package io.rafttsdb.jepsen.report;
 
 /**
- * One fault of a run; moments in the time of the history.
+ * One fault of a run. Times are on the recorder's clock.
  *
- * @param group class of the fault
- * @param startNs when it was asked for
+ * @param group the fault's category
+ * @param startNs when the injection began
  * @param healedNs when it was undone
  * @param recoveredNs when every node served again
  * @param outageNs longest time in between without an acknowledged write
@@ -19,7 +19,7 @@ public record Round(
     long outageNs,
     String failure) {
 
-  /** Class of what is no fault: the checks after the last one. */
+  /** The group of a round that is not a fault, such as the final checks. */
   public static final String END = "END";
 
   public boolean isPassed() {

@@ -8,10 +8,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What is left of a run once it is judged.
+ * The result of a run after checking.
  *
- * @param shown some of its operations: every one that did not go well, and one of so many others
- * @param shownOneOf that number
+ * @param shown a sample of the operations: one in {@code shownOneOf}, plus the unsuccessful ones up
+ *     to a limit
+ * @param shownOneOf the sampling interval
  */
 public record RunResult(
     String name,
@@ -26,7 +27,7 @@ public record RunResult(
 
   private static final int SHOWN_MAX = 15_000;
 
-  /** Sums up a history, which is not needed any more then. */
+  /** Summarizes a history, which can then be discarded. */
   public static RunResult of(
       String name,
       long seed,
@@ -56,19 +57,19 @@ public record RunResult(
         oneOf);
   }
 
-  /** A run that could not be judged. */
+  /** A run that was aborted before it could be checked. */
   public static RunResult brokenOff(String name, long seed, int nodes, String failure) {
     Round round = new Round("the run as a whole", Round.END, 0, 0, 0, 0, failure);
     return of(name, seed, nodes, List.of(round), List.of(), new History(List.of()), List.of());
   }
 
-  /** The figures alone, for one of many runs that went well. */
+  /** Drops the operations and node states, to save memory when many runs have passed. */
   public RunResult withoutOperations() {
     return new RunResult(
         name, seed, nodes, rounds, verdicts, totals, List.of(), List.of(), shownOneOf);
   }
 
-  /** Faults and promises that went as they should. */
+  /** The number of rounds and verdicts that passed. */
   public long passed() {
     return rounds.stream().filter(Round::isPassed).count()
         + verdicts.stream().filter(Verdict::isKept).count();

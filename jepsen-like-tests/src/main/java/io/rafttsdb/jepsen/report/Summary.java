@@ -20,9 +20,9 @@ public final class Summary {
   private Summary() {}
 
   /**
-   * Writes them to a file.
+   * Writes the summary file.
    *
-   * @param skipped what could not be done on this machine, with the reason
+   * @param skipped what could not run on this machine, with the reason
    */
   public static void write(
       Path file, String environment, Map<String, String> skipped, List<RunResult> runs)

@@ -6,12 +6,7 @@ import io.rafttsdb.jepsen.history.Operation;
 import io.rafttsdb.jepsen.history.Outcome;
 import java.util.List;
 
-/**
- * How much was done.
- *
- * @param ok operations that were answered, {@code fail}: that did not take place, {@code info}: of
- *     which nobody knows
- */
+/** Operation counts by {@link Outcome}, acknowledged samples and duration. */
 public record Totals(long ok, long fail, long info, long acknowledgedSamples, double seconds) {
 
   static Totals of(History history) {
@@ -27,7 +22,7 @@ public record Totals(long ok, long fail, long info, long acknowledgedSamples, do
         history.operations().stream().mapToLong(Operation::endNs).max().orElse(0) / 1e9);
   }
 
-  /** Of all runs together. */
+  /** The sum over all runs. */
   public static Totals of(List<RunResult> runs) {
     return runs.stream().map(RunResult::totals).reduce(new Totals(0, 0, 0, 0, 0), Totals::plus);
   }

@@ -1,4 +1,4 @@
-/** What a run has to show: a page, pictures, a summary. */
+/** Renders each {@link RunResult}: an HTML page, charts and a JSON summary. */
 @NullMarked
 package io.rafttsdb.jepsen.report;
 

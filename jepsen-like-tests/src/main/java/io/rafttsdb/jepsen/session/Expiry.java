@@ -19,8 +19,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Samples that are kept for some seconds only, while leaders are killed: what is younger is there
- * on every node, what is older is gone, and does not come back with a restart.
+ * A run with a retention of a few seconds, during which leaders are killed. Every node must keep
+ * the younger samples and drop the older ones, which must not reappear after a restart.
  */
 record Expiry(Machine machine, @Nullable Network network, Program program, Path directory) {
 
@@ -31,7 +31,9 @@ record Expiry(Machine machine, @Nullable Network network, Program program, Path 
   private static final int WRITE_MS = 12_000;
   private static final Duration RETENTION = Duration.ofSeconds(20);
 
-  /** Blocks go as a whole, and the newest one ends up to three of them before the last sample. */
+  /**
+   * Blocks expire whole, and the newest one ends up to three block ranges before the last sample.
+   */
   private static final Duration LATE_MAX = Duration.ofSeconds(10);
 
   private static final List<String> SETTINGS =

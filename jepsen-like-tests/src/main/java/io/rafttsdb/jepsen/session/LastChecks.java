@@ -12,12 +12,12 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
-/** What is done with a cluster once the faults are over and nobody writes any more. */
+/** The final checks of a cluster, after faults and writes have stopped. */
 record LastChecks(Stage stage, Workloads load, List<String> settings, Path directory) {
 
   private static final int NUMBER_OF_RESTORED = 90;
 
-  /** Looks at everything, kills all nodes, looks at their logs, and at everything again. */
+  /** Reads everything, kills all nodes, compares their logs, restarts them and reads again. */
   void run() throws Exception {
     List<NodeProcess> nodes = stage.cluster().nodes();
     look(nodes);
@@ -39,7 +39,7 @@ record LastChecks(Stage stage, Workloads load, List<String> settings, Path direc
     load.observations().states(nodes);
   }
 
-  /** Brings a backup into a new cluster of one node, and reads what is there. */
+  /** Restores a backup into a new single-node cluster and reads it back. */
   private void restore(Site site, BackupClient.Backup backup) throws Exception {
     Ground elsewhere =
         new Ground() {

@@ -19,8 +19,8 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The proof that a power loss bites and that a loss is seen: the same nodes on disks that only say
- * that they have forced a write. Acknowledged samples have to be gone, and the checkers to say so.
+ * A control run which proves that the power-loss fault loses data and that the checkers notice.
+ * With fsync turned into a no-op, acknowledged samples must be lost and reported.
  */
 record LyingDisks(Machine machine, @Nullable Network network, Program program, Path directory) {
 
@@ -33,7 +33,7 @@ record LyingDisks(Machine machine, @Nullable Network network, Program program, P
     Program lying = program.with(Machine.lyingDisk().orElseThrow());
     try (Stage stage = new Stage(machine, network, lying, directory, NODES, Run.SETTINGS).start()) {
       List<NodeProcess> nodes = stage.cluster().nodes();
-      for (NodeProcess node : nodes) { // the cluster itself is to outlast it
+      for (NodeProcess node : nodes) { // the cluster's initial state must survive
         Shell.run("sync", "-f", node.data().toString());
       }
       try (Workloads load = stage.load(seed)) {

@@ -32,7 +32,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** One cluster under load and one fault after the other, then the checks. */
+/** One cluster under load: a sequence of faults, then the checks. */
 final class Run {
 
   private static final long CALM_MS = 1_000;
@@ -76,9 +76,9 @@ final class Run {
   }
 
   /**
-   * Runs the faults of a schedule until it or the time is over.
+   * Injects faults until the schedule or the time runs out.
    *
-   * @param time that no round begins after, counted from when the cluster serves
+   * @param time no round starts after this, counted from when the cluster is ready
    */
   RunResult execute(
       Machine machine, @Nullable Network network, Program program, Schedule schedule, Duration time)
@@ -116,7 +116,7 @@ final class Run {
       rounds.add(round);
       tell(rounds.size(), round);
       if (!round.isPassed()) {
-        break; // what a fault that went wrong has left is no ground for the next one
+        break; // after a failed round the cluster's state is unknown
       }
     }
     return rounds;

@@ -31,7 +31,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** What {@code jepsen-like-tests/run} starts. */
+/** The main class behind {@code jepsen-like-tests/run}. */
 @Command(
     name = "jepsen-like-tests/run",
     description =
@@ -40,7 +40,7 @@ import picocli.CommandLine.Option;
     sortOptions = false)
 final class Session implements Callable<Integer> {
 
-  /** How much is done. */
+  /** Total duration, duration of one run, and faults per run. */
   enum Mode {
     QUICK(Duration.ofMinutes(5), Duration.ofMinutes(5), 24),
     NIGHTLY(Duration.ofHours(2), Duration.ofMinutes(10), 1000),
@@ -89,7 +89,7 @@ final class Session implements Callable<Integer> {
   @Option(names = "--program", hidden = true, required = true)
   private Path program = Path.of("");
 
-  /** So many of the last runs, and those that failed, are shown operation by operation. */
+  /** The report shows individual operations for this many recent runs, and for all failed ones. */
   private static final int RUNS_SHOWN = 12;
 
   private final PrintStream print = System.out;
@@ -160,7 +160,9 @@ final class Session implements Callable<Integer> {
     RunResult in(Path directory) throws Exception;
   }
 
-  /** Does a run and reports it together with those before. One that breaks off has failed. */
+  /**
+   * Executes a run and rewrites the reports of all runs so far. An aborted run counts as failed.
+   */
   private void run(String name, long own, int size, Work work) throws IOException {
     print.printf("%s: %d nodes, seed %d%n", name, size, own);
     RunResult result;
@@ -185,7 +187,7 @@ final class Session implements Callable<Integer> {
     Page.write(out.resolve("report.html"), sandbox.name(), runs);
   }
 
-  /** What the nodes stored is of use only after a failure. */
+  /** Deletes the nodes' data, which is only useful after a failure. */
   private static void deleteData(Path run) {
     List<String> command = new ArrayList<>(List.of("find", run.toString(), "-mindepth", "2"));
     command.addAll(List.of("!", "-name", "*.log", "!", "-name", "*.conf", "-type", "f", "-delete"));

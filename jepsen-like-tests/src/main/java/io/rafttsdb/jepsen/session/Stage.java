@@ -18,7 +18,7 @@ import java.time.InstantSource;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A cluster of its own in a directory, with what watches it and records what is done with it. */
+/** A cluster in its own directory, with its status poller and history recorder. */
 final class Stage implements AutoCloseable {
 
   private static final Duration RECOVERY_MAX = Duration.ofMinutes(5);
@@ -30,9 +30,9 @@ final class Stage implements AutoCloseable {
   private final NodeWatch watch;
 
   /**
-   * Prepares it; starts nothing.
+   * Prepares the cluster but starts nothing.
    *
-   * @param network that of the machine, or null where there is none
+   * @param network null if the machine has no network namespaces
    */
   Stage(
       Machine machine,
@@ -78,7 +78,7 @@ final class Stage implements AutoCloseable {
     return new Workloads(cluster, recorder, InstantSource.system(), directory, seed);
   }
 
-  /** Every node has to serve again from now on, by itself. */
+  /** Waits until every node has recovered unaided and reports ready after this call began. */
   void awaitRecovery() {
     long sinceNs = recorder.nowNs();
     Scene scene = scene();

@@ -1,4 +1,7 @@
-/** The program: one run after the other, each a cluster under a schedule of faults. */
+/**
+ * The command-line program: a series of runs, each a cluster under a schedule of faults. Start at
+ * {@link Session}.
+ */
 @NullMarked
 package io.rafttsdb.jepsen.session;
 

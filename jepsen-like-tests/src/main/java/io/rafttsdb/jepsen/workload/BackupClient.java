@@ -16,7 +16,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.random.RandomGenerator;
 
-/** Has backups made while faults go on, and keeps a copy of the last one that was answered. */
+/** Requests backups during faults and keeps a copy of the last successful one. */
 public final class BackupClient implements Worker {
 
   private static final Duration DEADLINE = Duration.ofSeconds(30);
@@ -31,11 +31,12 @@ public final class BackupClient implements Worker {
   private int count;
 
   /**
-   * A copy of a backup: one state of the cluster between the request and the answer.
+   * A copy of a backup, which holds the cluster's state at one instant between request and
+   * response.
    *
-   * @param startNs when it was asked for
-   * @param endNs when it was there
-   * @param deletable keys of the series that may have been deleted and were written before
+   * @param startNs when it was requested
+   * @param endNs when the response arrived
+   * @param deletable keys of the deletable series that were written before the request
    */
   public record Backup(Path directory, long startNs, long endNs, Set<Integer> deletable) {}
 
@@ -54,7 +55,7 @@ public final class BackupClient implements Worker {
     this.random = random;
   }
 
-  /** The newest one that is whole. */
+  /** The newest backup that was copied completely. */
   public Optional<Backup> last() {
     return last;
   }

@@ -13,13 +13,13 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** Reads the last seconds of a writer's batches from any node, with and without a majority. */
+/** Reads the last seconds of a writer's batches from a random node, linearizably or stale. */
 final class BatchReader implements Worker {
 
   private static final Duration DEADLINE = Duration.ofSeconds(5);
   private static final long WINDOW_MS = 3_000;
 
-  /** Clocks of nodes that are ahead do not matter: times are those of the writers. */
+  /** Timestamps come from the writers, so skewed node clocks do not matter. */
   private static final long MARGIN_MS = 60_000;
 
   private final String name;

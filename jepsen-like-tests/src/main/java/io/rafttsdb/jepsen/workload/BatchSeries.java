@@ -13,15 +13,15 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The series that one writer writes together, always all of them: so what becomes of one sample of
- * a request becomes of all, also where a later request overtook it. A sample's value follows from
- * its place.
+ * The series of one writer in the batch workload. Every request covers all of them, so all its
+ * samples share one fate, even if a later request overtakes it. A sample's value is a function of
+ * its series and timestamp.
  */
 public record BatchSeries(int writer) {
 
   private static final String METRIC = "jepsen_batch";
 
-  /** A third of the writers has each of these. */
+  /** Series per writer. Each count is used by a third of the writers. */
   private static final List<Integer> COUNTS = List.of(1, 30, 300);
 
   int count() {
@@ -86,7 +86,7 @@ public record BatchSeries(int writer) {
         Integer.toString(writer));
   }
 
-  /** Odd bits, many of them NaNs of some kind, so that a value changed on its way is seen. */
+  /** Pseudo-random bits, often NaN payloads, so that any change to a value is detected. */
   private long valueBits(int series, long timeMs) {
     long mixed = (timeMs * 1_000_003 + writer * 1009L + series) * 0x9e3779b97f4a7c15L;
     return timeMs % 7 == 0 ? mixed | 0x7ff0000000000001L : mixed | 1;

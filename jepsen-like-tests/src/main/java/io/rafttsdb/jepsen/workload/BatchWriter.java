@@ -8,10 +8,12 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** A client that is several writers in turn, with requests of different sizes, to any node. */
+/**
+ * A client that acts as several writers, with different request sizes, and writes to random nodes.
+ */
 final class BatchWriter implements Worker {
 
-  /** Short ones leave writes unknown while a fault lasts, long ones outlast it. */
+  /** Short deadlines leave outcomes unknown during a fault; long ones outlast it. */
   private static final List<Duration> DEADLINES =
       List.of(Duration.ofMillis(300), Duration.ofSeconds(2), Duration.ofSeconds(15));
 

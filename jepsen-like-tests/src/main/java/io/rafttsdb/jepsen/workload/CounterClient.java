@@ -15,8 +15,8 @@ import java.util.Map;
 import java.util.random.RandomGenerator;
 
 /**
- * Writes a counter of its own and reads all of them by PromQL, each time at another node and
- * without a majority, with the token of its last answer.
+ * Writes its own counter and reads all counters with PromQL. Each read is a stale read on a random
+ * node and carries the token from the last response.
  */
 final class CounterClient implements Worker {
 
@@ -33,9 +33,9 @@ final class CounterClient implements Worker {
   private long lastMs;
 
   /**
-   * A client whose counter has a key.
+   * Creates the client that owns counter {@code key}.
    *
-   * @param keys of all clients, from 0 on
+   * @param keys the number of counters; keys count from 0
    */
   CounterClient(
       int key,

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.random.RandomGenerator;
 
-/** Writes a series, deletes it or leaves it, and looks what is there of all. */
+/** Writes a series, deletes it half of the time, and reads which series still exist. */
 final class DeleteClient implements Worker {
 
   private static final Duration DEADLINE = Duration.ofSeconds(3);
@@ -23,9 +23,9 @@ final class DeleteClient implements Worker {
   private int key;
 
   /**
-   * A client that alone writes these series.
+   * Creates the only writer of these series.
    *
-   * @param written gets the keys of those that are stored for sure; safe for several threads
+   * @param written receives the keys of acknowledged series; must be thread-safe
    */
   DeleteClient(
       List<DuelClient.Node> nodes,

@@ -37,7 +37,7 @@ final class DeletedSeries {
     return METRIC + "{key=\"" + key + "\"}";
   }
 
-  /** Which of the series are there. */
+  /** Reads which of the series exist. */
   static Action read(NodeReader node, Set<Integer> keys, View view, Duration deadline)
       throws IOException, InterruptedException {
     Consistency consistency =

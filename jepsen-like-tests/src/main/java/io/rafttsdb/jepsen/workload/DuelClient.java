@@ -14,15 +14,15 @@ import java.util.Map;
 import java.util.random.RandomGenerator;
 
 /**
- * Writes a value of its own for a time of a series for which others write theirs at the same
- * moment; then reads who came first.
+ * Races other clients to write its own value for the same series and timestamp, then reads which
+ * value won.
  */
 final class DuelClient implements Worker {
 
   private static final String METRIC = "jepsen_once";
   private static final Duration DEADLINE = Duration.ofSeconds(5);
 
-  /** For so long all clients write to the same place. */
+  /** How long all clients compete for the same key. */
   private static final long PLACE_MS = 1_000;
 
   /** A node, to write to and to read from. */

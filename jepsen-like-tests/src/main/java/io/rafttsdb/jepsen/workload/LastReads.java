@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 
-/** Reads all that there is from every node's own state, once it has everything. */
+/** Reads everything from each node's local state, once the node has caught up. */
 public final class LastReads {
 
   private static final Duration DEADLINE = Duration.ofMinutes(2);
@@ -51,7 +51,10 @@ public final class LastReads {
     }
   }
 
-  /** What is read is the state of one moment between two, the second one not after now. */
+  /**
+   * Records the reads as taking effect between {@code startNs} and the earlier of {@code endMaxNs}
+   * and now.
+   */
   private void readAll(NodeReader reader, Set<Integer> keys, long startNs, long endMaxNs)
       throws IOException, InterruptedException {
     for (int writer = 0; writer < Workloads.WRITERS; writer++) {

@@ -10,7 +10,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
-/** Clients that go on until they are stopped. */
+/** Runs clients until they are stopped. */
 public final class Load implements AutoCloseable {
 
   private final CountDownLatch stopped = new CountDownLatch(1);
@@ -30,7 +30,7 @@ public final class Load implements AutoCloseable {
         }));
   }
 
-  /** Lets every client end the operation that it is at. A client that failed fails this call. */
+  /** Lets every client finish its current operation. Throws if a client has failed. */
   public void stop() throws InterruptedException {
     stopped.countDown();
     for (Future<?> client : clients) {

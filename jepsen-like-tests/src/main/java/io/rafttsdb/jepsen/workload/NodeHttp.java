@@ -15,10 +15,10 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 
-/** One node as a program without our client library sees it: each request is sent once. */
+/** Plain HTTP access to one node, without the client library: requests are never retried. */
 public record NodeHttp(String name, URI address, HttpClient client) {
 
-  /** What a node answered; {@code token}: what it saw, for a later read, or empty. */
+  /** A response. {@code token} is the consistency token for later reads, or empty. */
   public record Answer(int status, String body, String token) {
     public boolean isOk() {
       return status / 100 == 2;
@@ -33,7 +33,7 @@ public record NodeHttp(String name, URI address, HttpClient client) {
     return new NodeHttp(node.name(), node.http(), client);
   }
 
-  /** Asks for a path; the token may be empty. */
+  /** Sends a GET request. The token may be empty. */
   public Answer get(String path, String token, Duration deadline)
       throws IOException, InterruptedException {
     HttpRequest.Builder request = HttpRequest.newBuilder(address.resolve(path)).timeout(deadline);
@@ -43,7 +43,7 @@ public record NodeHttp(String name, URI address, HttpClient client) {
     return send(request.build());
   }
 
-  /** Posts nothing to a path. */
+  /** Sends a POST request without a body. */
   public Answer post(String path, Duration deadline) throws IOException, InterruptedException {
     return send(
         HttpRequest.newBuilder(address.resolve(path))
@@ -62,7 +62,7 @@ public record NodeHttp(String name, URI address, HttpClient client) {
     return WriteCall.once(client, address);
   }
 
-  /** A parameter's value as a URL has it. */
+  /** URL-encodes a parameter value. */
   public static String encoded(String text) {
     return URLEncoder.encode(text, UTF_8);
   }

@@ -29,7 +29,7 @@ public final class NodeReader implements AutoCloseable {
   /**
    * Reads what a query selects.
    *
-   * @throws IOException where the node did not answer in time, or refused
+   * @throws IOException if the node refused or did not answer in time
    */
   public RawSamples read(ReadQuery query, Consistency consistency, Duration deadline)
       throws IOException, InterruptedException {

@@ -33,7 +33,10 @@ import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
 
-/** What has to be the same on all nodes: states, bytes of blocks, log entries, answers. */
+/**
+ * Records what must be equal on all nodes (state hashes, block files, log entries and query
+ * results) and the nodes' resource usage.
+ */
 public final class Observations {
 
   private static final Duration DEADLINE = Duration.ofSeconds(30);
@@ -60,10 +63,10 @@ public final class Observations {
     recorder.add(new Operation("observer", observed, Outcome.OK, nowNs, nowNs, node, ""));
   }
 
-  /** Has all nodes hash their states after one entry of the log. */
+  /** Has all nodes hash their state at the same log index. */
   public void states(List<NodeProcess> nodes) throws IOException, InterruptedException {
     String name = "01" + letters(24);
-    for (NodeProcess node : nodes) { // only the leader takes it
+    for (NodeProcess node : nodes) { // only the leader accepts it
       NodeHttp.of(node, http).post("/api/v1/cluster/freeze?name=" + name, DEADLINE);
     }
     for (NodeProcess node : nodes) {
@@ -94,12 +97,15 @@ public final class Observations {
     return text.toString();
   }
 
-  /** What the nodes' processes have of the machine. */
+  /** Records the resource usage of the node processes. */
   public void hygiene(List<NodeProcess> nodes) throws IOException {
     new Usage(recorder).measure(nodes);
   }
 
-  /** Waits until nothing is cut, built, merged or dropped any more, and all nodes say the same. */
+  /**
+   * Waits until no block is being cut, built, merged or dropped, and all nodes list the same
+   * blocks.
+   */
   public void awaitSettledBlocks(List<NodeProcess> nodes) {
     Awaitility.await("all nodes have the same blocks")
         .atMost(SETTLED_MAX)
@@ -115,7 +121,7 @@ public final class Observations {
         });
   }
 
-  /** Hashes the files of each block that a majority has certified, as they are on the disks. */
+  /** Hashes the on-disk files of each block that a majority has certified. */
   public void blocks(List<NodeProcess> nodes) throws IOException, InterruptedException {
     for (NodeProcess node : nodes) {
       Config listed = NodeHttp.of(node, http).get(BLOCKS, "", DEADLINE).json();
@@ -141,7 +147,7 @@ public final class Observations {
     return HexFormat.of().formatHex(digest.digest());
   }
 
-  /** Hashes the committed entries in the logs of stopped nodes, some at a time. */
+  /** Hashes the committed entries in the logs of stopped nodes, in fixed-size groups. */
   public void logs(List<NodeProcess> nodes) throws IOException {
     for (NodeProcess node : nodes) {
       RaftLogFiles files = new RaftLogFiles(node.data());
@@ -179,7 +185,7 @@ public final class Observations {
     }
   }
 
-  /** Evaluates PromQL on each node, and by a model over the raw samples of the first one. */
+  /** Evaluates PromQL on each node, and with a model over the raw samples of the first node. */
   public void queries(List<NodeProcess> nodes) throws IOException, InterruptedException {
     List<TimeSeries> samples;
     try (NodeReader reader = new NodeReader("model", nodes.getFirst().http())) {

@@ -8,8 +8,8 @@ import java.util.TreeMap;
 import java.util.function.ToDoubleFunction;
 
 /**
- * A query whose answer is exact, with another way to compute it from the raw samples of each
- * series. The values of a counter ascend.
+ * A query with an exact result, and an independent way to compute it from each series' raw samples.
+ * Relies on counter values ascending.
  */
 record QueryModel(String query, ToDoubleFunction<List<Sample>> function) {
 

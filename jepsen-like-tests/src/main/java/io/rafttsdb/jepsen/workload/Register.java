@@ -28,7 +28,7 @@ record Register(int key) {
             Matcher.equal("key", Integer.toString(key))));
   }
 
-  /** The time of the newest sample; 0: there is none. */
+  /** The timestamp of the newest sample, or 0 if there is none. */
   long newestMs(List<TimeSeries> found) {
     if (found.isEmpty() || found.getFirst().samples().isEmpty()) {
       return 0;

@@ -10,7 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** Writes to and reads from the present register, on any node. */
+/** Writes and reads the current register on random nodes. */
 final class RegisterClient implements Worker {
 
   private static final Duration DEADLINE = Duration.ofSeconds(5);

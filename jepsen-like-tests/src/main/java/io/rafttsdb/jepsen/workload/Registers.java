@@ -4,8 +4,8 @@ import java.time.InstantSource;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Which register is in use: one after the other, so that each has a history that can be judged by
- * itself. Gives each write a time of its own.
+ * Moves all clients from one register to the next, so that each register has a short history that
+ * can be checked alone. Also gives each write a unique timestamp.
  */
 final class Registers {
 
@@ -28,7 +28,7 @@ final class Registers {
     return new Register((int) (writes.getAndIncrement() / WRITES_PER_KEY));
   }
 
-  /** A time that no other write has, later than all before. */
+  /** A unique, strictly increasing timestamp. */
   long nextTimeMs() {
     return newestMs.updateAndGet(last -> Math.max(last + 1, clock.millis()));
   }

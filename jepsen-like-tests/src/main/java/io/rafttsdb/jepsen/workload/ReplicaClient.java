@@ -9,17 +9,16 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * One of two that write the same series, as Prometheus does: at an even rhythm, in order, and again
- * until it is answered. They die in turn, and lose what they had not sent.
+ * One replica of an HA pair. Like Prometheus, it scrapes at a fixed interval, sends in order and
+ * retries until it gets an answer. The replicas die in turn and lose their unsent samples.
  */
 final class ReplicaClient implements Worker {
 
-  /** How many there are. */
   static final int REPLICAS = 2;
 
   private static final Duration DEADLINE = Duration.ofSeconds(5);
 
-  /** Each one dies once in a turn. */
+  /** Each replica dies once per period of this length. */
   private static final long TURN_MS = 40_000;
 
   private static final long DEAD_MS = 8_000;
@@ -31,13 +30,11 @@ final class ReplicaClient implements Worker {
   private final RandomGenerator random;
   private final List<Long> unsent = new ArrayList<>();
 
-  /** When the next sample is; 0: it has just started. */
+  /** Timestamp of the next sample, or 0 right after a start. */
   private long dueMs;
 
   /**
-   * One of them.
-   *
-   * @param number from 0 on
+   * @param number the replica's number, counting from 0
    */
   ReplicaClient(
       int number, List<NodeHttp> nodes, Told told, InstantSource clock, RandomGenerator random) {
@@ -76,7 +73,7 @@ final class ReplicaClient implements Worker {
     return sinceDeathMs < DEAD_MS;
   }
 
-  /** Takes the samples that are due; each replica has times of its own. */
+  /** Scrapes the samples that are due. The replicas' timestamps are offset from each other. */
   private void scrape(long nowMs) {
     long rhythmMs = Action.WriteReplica.RHYTHM_MS;
     if (dueMs == 0) {

@@ -28,7 +28,7 @@ final class ReplicaSeries {
     return RemoteWriteRequest.of(List.of(new TimeSeries(labels, samples)));
   }
 
-  /** What a node itself has of it. */
+  /** Reads the series from a node's local state. */
   static Action read(NodeReader node, Duration deadline) throws IOException, InterruptedException {
     ReadQuery query =
         new ReadQuery(

@@ -6,16 +6,16 @@ import io.rafttsdb.jepsen.history.Outcome;
 import io.rafttsdb.jepsen.history.Recorder;
 import java.io.IOException;
 
-/** Times what a client does and records it. */
+/** Times the operations of one client and records them. */
 record Told(String client, Recorder recorder) {
 
-  /** A read: it gives what it saw. */
+  /** Performs a read and returns what it saw. */
   @FunctionalInterface
   interface Read {
     Action read() throws IOException, InterruptedException;
   }
 
-  /** Records a read. One without an answer saw nothing, and changed nothing either. */
+  /** Performs and records a read. An unanswered read has no effect, so it counts as failed. */
   void read(String node, Action unanswered, Read read) throws InterruptedException {
     long startNs = recorder.nowNs();
     Action seen = unanswered;
@@ -30,7 +30,7 @@ record Told(String client, Recorder recorder) {
     recorder.add(new Operation(client, seen, outcome, startNs, recorder.nowNs(), node, note));
   }
 
-  /** Records a write that began at a time and has just ended. */
+  /** Records a write that began at {@code startNs} and has just ended. */
   void write(String node, Action action, long startNs, WriteCall.Written written) {
     recorder.add(
         new Operation(

@@ -14,16 +14,16 @@ import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
 
-/** What the processes of nodes have of the machine, as Linux tells in {@code /proc}. */
+/** Measures the resource usage of node processes through {@code /proc}. */
 record Usage(Recorder recorder) {
 
   private static final int DESCRIPTORS_MAX = 600;
   private static final int LINES_PER_MINUTE_MAX = 600;
 
-  /** Heap and direct memory as the nodes are started, and a quarter of a GiB for the rest. */
+  /** The nodes' heap and direct memory limits, plus 256 MiB for everything else. */
   private static final int MEMORY_MAX_MIB = 320 + 192 + 256;
 
-  /** Queries and transfers that were cut off may hold a file for so long. */
+  /** How long an aborted query or transfer may keep a file open. */
   private static final Duration RELEASE_MAX = Duration.ofSeconds(60);
 
   private static final double NS_PER_MINUTE = 60e9;
@@ -55,7 +55,7 @@ record Usage(Recorder recorder) {
     return deleted(process).size();
   }
 
-  /** Files of the node's own that are open or mapped without a name. */
+  /** Deleted data files that the node still has open or mapped. */
   private static List<String> deleted(Path process) throws IOException {
     try (Stream<String> maps = Files.lines(process.resolve("maps"))) {
       return Stream.concat(descriptors(process).stream(), maps)

@@ -19,15 +19,18 @@ import java.util.stream.IntStream;
 /** All clients of a run. */
 public final class Workloads implements AutoCloseable {
 
-  /** Clients that write batches; one uses the client library, the others ask one node each time. */
+  /**
+   * Clients that write batches. One uses the client library; the others send each request to one
+   * node.
+   */
   private static final int WRITE_CLIENTS = 4;
 
   private static final int WRITERS_PER_CLIENT = 3;
 
-  /** Writers of batches, from 0 on. */
+  /** The number of batch writers, which are numbered from 0. */
   static final int WRITERS = WRITE_CLIENTS * WRITERS_PER_CLIENT;
 
-  /** The last write client is so far behind the others, as one that sends what it had kept. */
+  /** How far the last write client lags behind, like a sender working off a backlog. */
   private static final Duration BEHIND = Duration.ofSeconds(45);
 
   private static final int READERS = 3;
@@ -53,9 +56,9 @@ public final class Workloads implements AutoCloseable {
   private final Observations observations;
 
   /**
-   * Starts them.
+   * Starts all clients.
    *
-   * @param directory gets copies of backups
+   * @param directory receives the copies of backups
    */
   public Workloads(
       Cluster cluster, Recorder recorder, InstantSource clock, Path directory, long seed) {
@@ -150,7 +153,7 @@ public final class Workloads implements AutoCloseable {
     return cluster.nodes().stream().map(node -> new NodeReader(node.name(), node.http())).toList();
   }
 
-  /** Lets every client end what it is at. */
+  /** Lets every client finish its current operation. */
   public void stop() throws InterruptedException {
     load.stop();
   }

@@ -15,18 +15,18 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 
-/** A way to send a write and to learn what became of it. */
+/** Sends a write and classifies its outcome. */
 @FunctionalInterface
 interface WriteCall {
 
   /**
-   * What is known of a write.
+   * The result of a write.
    *
-   * @param token that lets a later read see it, or empty
+   * @param token makes the write visible to a later read; may be empty
    */
   record Written(Outcome outcome, String note, String token) {
 
-    /** Whether a node has refused it for good: senders drop it then. */
+    /** Whether a node refused the write permanently, in which case senders drop it. */
     boolean isRefused() {
       return note.startsWith("400 ");
     }
@@ -34,10 +34,10 @@ interface WriteCall {
 
   Written write(RemoteWriteRequest request, Duration deadline) throws InterruptedException;
 
-  /** Header with what a write or read saw. */
+  /** The header that carries the consistency token. */
   String TOKEN = "X-Raft-Tsdb-Token";
 
-  /** By the client library, which tries one node after the other until the deadline. */
+  /** Writes through the client library, which tries one node after another until the deadline. */
   static WriteCall of(RaftTsdbClient client) {
     return (request, deadline) ->
         switch (client.write(request, deadline)) {
@@ -48,7 +48,7 @@ interface WriteCall {
         };
   }
 
-  /** One request to one node, never repeated. */
+  /** Sends one request to one node, without retries. */
   static WriteCall once(HttpClient http, URI node) {
     return (request, deadline) -> {
       HttpRequest call =

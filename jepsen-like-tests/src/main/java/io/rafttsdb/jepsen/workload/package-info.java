@@ -1,4 +1,7 @@
-/** Clients: each does one operation after the other and tells the recorder what became of it. */
+/**
+ * The clients, each of which performs one operation at a time and records its outcome. Start at
+ * {@link Workloads}.
+ */
 @NullMarked
 package io.rafttsdb.jepsen.workload;
 
