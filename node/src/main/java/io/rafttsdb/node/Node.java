@@ -85,14 +85,16 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Puts all parts of a node together. HTTP begins at once, Raft on a thread of its own. */
+/** Wires up the parts of a node. HTTP starts at once; Raft starts on its own thread. */
 public final class Node implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(Node.class);
   private static final Path PROC = Path.of("/proc");
   private static final Duration HTTP_CLOSE_LIMIT = Duration.ofSeconds(5);
 
-  /** The cluster version from which on all members name whom they ask, and themselves. */
+  /**
+   * From this cluster version on, every peer request names its target and every reply its sender.
+   */
   private static final int NAMES_VERSION = 2;
 
   private final NodeConfig config;
@@ -104,7 +106,7 @@ public final class Node implements AutoCloseable {
   private final DiskGauge disk = new DiskGauge();
   private final ClockGauge clockGauge;
   private final CpuGauge cpu = new CpuGauge();
-  private final ConnectionLimiter room =
+  private final ConnectionLimiter connections =
       new ConnectionLimiter(HttpLimits.DEFAULT.connections(), OpenFiles::left);
   private final HeadGauge head;
   private final PeerMonitor monitor;
@@ -187,12 +189,13 @@ public final class Node implements AutoCloseable {
             config.ruleFiles(),
             (security == null ? "http://" : "https://") + config.self().http(),
             config.alertmanagers());
-    Backups made =
+    Backups localBackups =
         new Backups(directory.path(), peers, clock, config.blockPolicy().bytesPerSecond());
     this.backups =
         new BackupEndpoints(
-            bootstrap, slot, made, peers, directory.path(), clock, disk, config.adminApi());
-    this.backupSchedule = new BackupSchedule(config.backups(), made, bootstrap, slot, disk, clock);
+            bootstrap, slot, localBackups, peers, directory.path(), clock, disk, config.adminApi());
+    this.backupSchedule =
+        new BackupSchedule(config.backups(), localBackups, bootstrap, slot, disk, clock);
     this.members = new MembersEndpoints(bootstrap, slot, peers, new LeaderProxy(transport));
     this.shardMembers = new ShardMembershipReconciler(slot, peers);
     this.metrics = metrics();
@@ -213,7 +216,7 @@ public final class Node implements AutoCloseable {
             this::monitorItself,
             this::end);
     this.router = router();
-    this.server = listen(); // last: from now on requests come
+    this.server = listen(); // last, because requests arrive from here on
   }
 
   private DiskMonitor diskMonitor(FreeSpace freeSpace, RandomGenerator random) {
@@ -232,7 +235,7 @@ public final class Node implements AutoCloseable {
         List.of(
             security == null ? sink -> {} : security,
             new ReplicaSource(slot, config.headBytesMax()),
-            new ResourceMetrics(disk, clockGauge, cpu, room, head),
+            new ResourceMetrics(disk, clockGauge, cpu, connections, head),
             monitor,
             write.messageMemory(),
             instruments,
@@ -256,17 +259,17 @@ public final class Node implements AutoCloseable {
         httpLimits(config),
         new HttpMetrics(instruments),
         security == null ? null : security.ofServer(),
-        new HttpServer.NodeHooks(filter, room, slot::isElsewhereBetter));
+        new HttpServer.NodeHooks(filter, connections, slot::isElsewhereBetter));
   }
 
-  /** Starts a node and returns while it is still taking its place. See {@link FatalHandler}. */
+  /** Starts a node and returns without waiting for it to join. See {@link FatalHandler}. */
   public static Node start(
       NodeConfig config, InstantSource clock, RandomGenerator random, FatalHandler fatal)
       throws IOException, StartRefused, ConfigError {
     return start(config, clock, random, fatal, FreeSpace.of(config.storagePath()));
   }
 
-  /** The same on a disk that has as much room as is said, each time it is asked. */
+  /** Starts a node that reads its free disk space from {@code freeSpace}. */
   public static Node start(
       NodeConfig config,
       InstantSource clock,
@@ -300,17 +303,17 @@ public final class Node implements AutoCloseable {
   }
 
   private static HttpLimits httpLimits(NodeConfig config) {
-    HttpLimits most = HttpLimits.DEFAULT;
+    HttpLimits defaults = HttpLimits.DEFAULT;
     HeapPlan heap = HeapPlan.ofThisProcess(config.headBytesMax());
-    int bodyBytes = heap.bodyBytesEach(most.bodyBytes());
+    int bodyBytes = heap.bodyBytesEach(defaults.bodyBytes());
     return new HttpLimits(
-        most.connections(),
-        most.requestsInFlight(),
-        heap.bodyBytes(most.bodyBytesInFlight(), bodyBytes),
+        defaults.connections(),
+        defaults.requestsInFlight(),
+        heap.bodyBytes(defaults.bodyBytesInFlight(), bodyBytes),
         bodyBytes,
-        most.lineBytes(),
-        most.headerBytes(),
-        most.idle());
+        defaults.lineBytes(),
+        defaults.headerBytes(),
+        defaults.idle());
   }
 
   private Router router() {
@@ -347,14 +350,14 @@ public final class Node implements AutoCloseable {
     return router.build();
   }
 
-  /** Whether all members say whom they ask and who they are; unknown as yet: no. */
+  /** Whether all members send the peer name headers; false while that is not known. */
   private boolean areMembersNamed() {
     return slot.replica()
         .filter(replica -> replica.storage().clusterVersion() >= NAMES_VERSION)
         .isPresent();
   }
 
-  /** Those in force; null before this node knows them. */
+  /** The cluster's current settings; null until this node knows them. */
   private @Nullable Settings clusterSettings() {
     return slot.replica().map(replica -> replica.storage().settings()).orElse(null);
   }
@@ -377,8 +380,8 @@ public final class Node implements AutoCloseable {
   }
 
   /**
-   * From the first time on that the node serves, under the address that the cluster has for it: its
-   * own configuration may say only where it listens.
+   * Starts self-monitoring the first time the node serves. The instance label is the address the
+   * cluster knows the node by, as its configuration may only have a bind address.
    */
   private void monitorItself(Member self) {
     Duration interval = config.selfMonitoringInterval();
@@ -395,7 +398,7 @@ public final class Node implements AutoCloseable {
     }
   }
 
-  /** Lets {@link #awaitEnd} return; the first one's reason counts. */
+  /** Makes {@link #awaitEnd} return; the first reason wins. */
   public void end(NodeEnd reason) {
     end.complete(reason);
   }
@@ -408,12 +411,12 @@ public final class Node implements AutoCloseable {
     }
   }
 
-  /** Its replica, for tests that do to it what no user can. */
+  /** The first shard's replica, for tests that need more than the API allows. */
   Optional<ShardReplica> replica() {
     return slot.replica();
   }
 
-  /** All that it answers, for the test that looks at whom each may be answered to. */
+  /** All routes, for the test that checks who may access each. */
   Set<String> routes() {
     return router.routes();
   }
@@ -422,7 +425,7 @@ public final class Node implements AutoCloseable {
     return server.address();
   }
 
-  /** Stops cleanly: no more requests, a snapshot, the log closed. May be called again. */
+  /** Stops accepting requests, takes a snapshot and closes the log. Idempotent. */
   @Override
   public void close() {
     synchronized (this) {

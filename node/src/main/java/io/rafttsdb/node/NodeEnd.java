@@ -1,20 +1,20 @@
 package io.rafttsdb.node;
 
-/** Why a node ends by itself, for the operator. */
+/** Why a node shuts down. The reason is shown to the operator. */
 public record NodeEnd(Kind kind, String reason) {
 
-  /** The process that started this one for its own purposes is gone. */
+  /** The parent process that started this node has exited. */
   public static final NodeEnd PARENT_ENDED =
       new NodeEnd(Kind.ASKED, "the process that started this node has ended");
 
   public enum Kind {
-    /** Somebody wanted it. */
+    /** The shutdown was requested. */
     ASKED,
-    /** It became a member, and its directory does not let it start. */
+    /** The node is a member, but can't start from its data directory. */
     START_REFUSED,
-    /** It became a member, and could not start; a later try may go through. */
+    /** The node is a member, but failed to start; a retry may succeed. */
     START_FAILED,
-    /** Its disk has so little room left that its log could fail. */
+    /** The disk is so full that a write to the log could fail. */
     DISK_FULL
   }
 }

@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs Raft while this node is a member: waits until it may, and starts anew where it has to. */
+/** Runs Raft while this node is a member: waits for the bootstrap and restarts Raft when needed. */
 final class RaftLifecycle implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(RaftLifecycle.class);
@@ -59,12 +59,14 @@ final class RaftLifecycle implements AutoCloseable {
   private @Nullable RaftNode running;
   private boolean closed;
 
-  /** Since when this node takes no part in Raft. Of the thread. */
+  /** When this node last took part in Raft. Owned by the join thread. */
   private long silentSinceNanos = processStartNanos();
 
   record Resources(UlidSource ulids, DiskRoom disk, FatalHandler fatal, @Nullable RaftTls tls) {}
 
-  /** {@code serving}: requests reach the replicas. {@code end}: the node can't go on. */
+  /**
+   * Calls {@code serving} once requests reach the replicas, and {@code end} if the node must stop.
+   */
   RaftLifecycle(
       NodeConfig config,
       DataDirectory directory,
@@ -110,7 +112,7 @@ final class RaftLifecycle implements AutoCloseable {
                   silentSinceNanos,
                   resources.tls);
           serve(started);
-          afterwards(
+          handleEnd(
               joined,
               started,
               new MembershipWatch(new PeerClient(transport), joined, started.shards()).awaitEnd());
@@ -144,7 +146,7 @@ final class RaftLifecycle implements AutoCloseable {
     return watch;
   }
 
-  private void afterwards(Identity.Joined joined, RaftNode ended, MembershipWatch.End end)
+  private void handleEnd(Identity.Joined joined, RaftNode ended, MembershipWatch.End end)
       throws IOException {
     switch (end) {
       case REMOVED -> {
@@ -168,7 +170,7 @@ final class RaftLifecycle implements AutoCloseable {
   }
 
   private Identity.Joined awaitJoined() throws InterruptedException, IOException {
-    String told = "";
+    String logged = "";
     while (true) {
       switch (bootstrap.round()) {
         case Outcome.Done(Identity.Joined joined) -> {
@@ -177,9 +179,9 @@ final class RaftLifecycle implements AutoCloseable {
         }
         case Outcome.Waiting(String reason) -> {
           slot.waiting(reason);
-          if (!reason.equals(told)) {
+          if (!reason.equals(logged)) {
             log.info("{}", reason);
-            told = reason;
+            logged = reason;
           }
           Pause.of(BOOTSTRAP_PAUSE);
         }
@@ -214,7 +216,7 @@ final class RaftLifecycle implements AutoCloseable {
         founder ? FirstRole.VOTER : FirstRole.LISTENER);
   }
 
-  /** Of all shards together. */
+  /** The limits for all shards together. */
   static ReplicaLimits limits(NodeConfig config) {
     return ReplicaLimits.DEFAULT.withSnapshotLogBytes(config.snapshotLogBytes());
   }
@@ -227,14 +229,14 @@ final class RaftLifecycle implements AutoCloseable {
     for (ShardReplica shard : started.shards()) {
       shard.repairs().forEach(repair -> log.warn("{}", repair));
     }
-    warnOfAListOfOne(started.shards().getFirst());
+    warnIfConfiguredAlone(started.shards().getFirst());
     running = started;
     slot.running(started);
     serving.accept(started.shards().getFirst().self());
   }
 
-  /** Without its disk such a node would be a cluster of its own again, and take writes. */
-  private void warnOfAListOfOne(ShardReplica started) {
+  /** If such a node lost its disk, it would bootstrap a new one-node cluster and accept writes. */
+  private void warnIfConfiguredAlone(ShardReplica started) {
     if (!config.join()
         && config.members().size() == 1
         && started.membership().present().voters().size() > 1) {
@@ -245,7 +247,7 @@ final class RaftLifecycle implements AutoCloseable {
     }
   }
 
-  /** An earlier process has taken part until then at the most. */
+  /** The latest time at which a previous process can have taken part in Raft. */
   private static long processStartNanos() {
     return System.nanoTime()
         - TimeUnit.MILLISECONDS.toNanos(ManagementFactory.getRuntimeMXBean().getUptime());
@@ -255,7 +257,7 @@ final class RaftLifecycle implements AutoCloseable {
     return closed;
   }
 
-  /** No more steps are begun; {@link #close} ends Raft. */
+  /** Stops the join thread. Raft keeps running until {@link #close}. */
   void interrupt() {
     synchronized (this) {
       closed = true;

@@ -1,4 +1,4 @@
-/** The server: {@link io.rafttsdb.node.Node} puts all of its parts together. */
+/** The server. Begin with {@link io.rafttsdb.node.Node}, which wires up all its parts. */
 @NullMarked
 package io.rafttsdb.node;
 

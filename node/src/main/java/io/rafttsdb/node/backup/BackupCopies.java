@@ -30,15 +30,18 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Backups in a directory outside of the nodes, which several may share. For one thread. */
+/** Backups in a directory outside the nodes, which several nodes may share. Not thread-safe. */
 public final class BackupCopies {
 
   private static final Logger log = LoggerFactory.getLogger(BackupCopies.class);
 
-  /** A backup that claims to be newer was made by a wrong clock, and keeps no other from coming. */
+  /**
+   * A backup dated further in the future was made with a wrong clock and must not delay the next
+   * one.
+   */
   private static final Duration AHEAD_MAX = Duration.ofMinutes(10);
 
-  /** Signs of life within the time after which one counts as ended. */
+  /** Heartbeats per {@code silenceMax}, after which a writer counts as dead. */
   private static final int BEATS = 10;
 
   private final Path directory;
@@ -48,12 +51,12 @@ public final class BackupCopies {
   private final LongSupplier nanoTime;
   private final Map<Path, Beat> beats = new HashMap<>();
 
-  /** The last sign of life of another one, and when it was first seen here. */
+  /** Another writer's last heartbeat, and when this node first saw it. */
   private record Beat(FileTime time, long seenNanos) {}
 
   private record Copy(Path path, Instant time, BackupDescription description) {}
 
-  /** All who write there have the same {@code silenceMax}, or signs of life come too late. */
+  /** All writers must use the same {@code silenceMax}, or heartbeats may come too late. */
   public BackupCopies(
       Path directory,
       LongConsumer beforeRead,
@@ -88,7 +91,7 @@ public final class BackupCopies {
     return Optional.empty();
   }
 
-  /** Null where it is another cluster's, or nobody can say whose. */
+  /** Null if the backup belongs to another cluster or its description is unreadable. */
   private static @Nullable Copy read(Path path, String cluster) {
     Path file = path.resolve(BackupDirectory.DESCRIPTION);
     try {
@@ -105,13 +108,15 @@ public final class BackupCopies {
     }
   }
 
-  /** Takes the turn to copy a backup of a cluster; empty where another one is at it. */
+  /**
+   * Claims the exclusive right to copy a backup of the cluster; empty if another writer holds it.
+   */
   public Optional<Turn> claim(String cluster) throws IOException {
     Optional<BackupTurn> claimed = archive.claim(cluster, silent(archive.turns(cluster)));
     return claimed.map(turn -> new Turn(cluster, turn));
   }
 
-  /** Those of whom nothing was seen for too long, by the time of this machine alone. */
+  /** The claims whose heartbeat has not changed for too long, by this machine's clock alone. */
   private Set<Path> silent(List<Path> turns) throws IOException {
     beats.keySet().retainAll(turns);
     Set<Path> silent = new HashSet<>();
@@ -120,7 +125,7 @@ public final class BackupCopies {
       try {
         time = Files.getLastModifiedTime(turn);
       } catch (NoSuchFileException e) {
-        continue; // it has ended meanwhile
+        continue; // released in the meantime
       }
       long now = nanoTime.getAsLong();
       Beat last = beats.get(turn);
@@ -133,7 +138,10 @@ public final class BackupCopies {
     return silent;
   }
 
-  /** The newest whole one always stays. {@code keepFor} null: whatever their age. */
+  /**
+   * Deletes old backups, but never the newest complete one. A null {@code keepFor} means no age
+   * limit.
+   */
   public void prune(String cluster, int keep, @Nullable Duration keepFor) throws IOException {
     Optional<Path> newest = newestCopy(cluster).map(Copy::path);
     List<Copy> copies = new ArrayList<>();
@@ -154,7 +162,10 @@ public final class BackupCopies {
     }
   }
 
-  /** The turn to copy one backup. A thread of its own tells the others that it goes on. */
+  /**
+   * The exclusive right to copy one backup. A heartbeat thread shows the others that it is still
+   * held.
+   */
   public final class Turn implements AutoCloseable {
 
     private final String cluster;
@@ -171,7 +182,7 @@ public final class BackupCopies {
       var _ = beating.scheduleAtFixedRate(this::beat, periodMs, periodMs, TimeUnit.MILLISECONDS);
     }
 
-    /** Exceptions are caught here: one that got out would cancel the schedule. */
+    /** Catches exceptions, since an uncaught one would cancel the schedule. */
     private void beat() {
       try {
         turn.beat(clock.instant());
@@ -180,7 +191,7 @@ public final class BackupCopies {
       }
     }
 
-    /** Copies the blocks that the newest backup here has not. */
+    /** Copies a backup, reusing the blocks that the newest one in the directory already has. */
     public Path copy(byte[] description, BackupSource source) throws IOException {
       BackupDescription backup = BackupDescription.parse(description);
       if (!backup.clusterId().equals(cluster)) {
@@ -197,12 +208,12 @@ public final class BackupCopies {
       return made;
     }
 
-    /** Bytes that were not there yet, so far. */
+    /** Bytes copied so far, not counting reused blocks. */
     public long copiedBytes() {
       return turn.copiedBytes();
     }
 
-    /** Lets others have the turn; what was copied in vain stays for them. */
+    /** Releases the claim. An unfinished copy is left for the next writer to reuse. */
     @Override
     public void close() throws IOException {
       beating.shutdownNow();

@@ -18,20 +18,20 @@ import java.util.zip.CRC32C;
 /** Metadata of a backup: its {@code raft-tsdb.json}, version 1 (docs/format/backup.md). */
 record BackupDescription(String name, String clusterId, String node, List<ShardBackup> shards) {
 
-  /** A longer file is none of ours. */
+  /** We never write a longer file. */
   static final int BYTES_MAX = 64 << 20;
 
   private static final String FORMAT = "raft-tsdb backup";
   private static final long VERSION = 1;
 
-  /** Covers all bytes before it. */
+  /** The checksum covers all bytes before this line. */
   private static final String CRC_LINE = ",\n  \"crc32c\" : \"";
 
   BackupDescription {
     shards = List.copyOf(shards);
   }
 
-  /** Every sample of the blocks is before; {@link Long#MIN_VALUE} without any. */
+  /** Exclusive upper bound of the sample times; {@link Long#MIN_VALUE} if there are no samples. */
   long upToMs() {
     return shards.stream().mapToLong(ShardBackup::upToMs).max().orElse(Long.MIN_VALUE);
   }
@@ -88,7 +88,7 @@ record BackupDescription(String name, String clusterId, String node, List<ShardB
     return HexFormat.of().toHexDigits((int) crc.getValue());
   }
 
-  /** Reads what {@link #toBytes} wrote, if it is of this version and not damaged. */
+  /** Parses the output of {@link #toBytes}; throws if it is corrupt or of another version. */
   static BackupDescription parse(byte[] bytes) throws IOException {
     String text = new String(bytes, UTF_8);
     int crcAt = text.lastIndexOf(CRC_LINE);

@@ -34,10 +34,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * {@code /api/v1/admin/tsdb/snapshot} makes a backup on this node, lists and removes backups and
- * their files, and has pieces of these below {@code file}; {@code import} and {@code restore} bring
- * blocks in from a directory of this node, and {@code upload} takes a block's files in pieces.
- * Closed unless the node was started with them.
+ * The admin API for backups and imports. {@code /api/v1/admin/tsdb/snapshot} creates, lists and
+ * deletes backups on this node, and {@code file} under it serves their files in pieces. {@code
+ * import} and {@code restore} load blocks from a directory on this node, and {@code upload}
+ * receives a block's files in pieces. Disabled unless the node was started with the admin API.
  */
 public final class BackupEndpoints {
 
@@ -54,13 +54,13 @@ public final class BackupEndpoints {
   private final DiskGauge disk;
   private final AdminApi admin;
 
-  /** One backup and one import run at a time, for minutes; the others are only told so. */
+  /** One backup and one import run at a time, for minutes; other requests only get a refusal. */
   private final Permits permits = new Permits("backups", 4);
 
-  /** Each holds a piece in memory, and waits for the disk's rate. */
+  /** Each request holds a piece in memory and waits for the disk rate limiter. */
   private final Permits filePermits = new Permits("backup-files", 4);
 
-  /** Endpoints of a node; what a crash left unfinished is removed. */
+  /** Also removes what a crash left unfinished. */
   public BackupEndpoints(
       Bootstrap bootstrap,
       ReplicaSlot slot,
@@ -118,7 +118,7 @@ public final class BackupEndpoints {
     return named(name);
   }
 
-  /** Prometheus takes what Go's ParseBool takes. */
+  /** Accepts the values of Go's ParseBool, as Prometheus does. */
   private static Extent extent(HttpRequest request) throws ApiError {
     String text = new ReadParameters(request).text("skip_head");
     return switch (text) {
@@ -135,7 +135,7 @@ public final class BackupEndpoints {
     try {
       blocks =
           isSent
-              ? importSent(shards, request)
+              ? importUploaded(shards, request)
               : imports.run(shards, directory(request), extraLabels(request));
     } catch (BackupFailure e) {
       throw error(e);
@@ -153,8 +153,8 @@ public final class BackupEndpoints {
     });
   }
 
-  /** Imports a block that was sent here, and removes it unless the same may be asked again. */
-  private List<Imports.Done> importSent(List<ShardReplica> shards, HttpRequest request)
+  /** Imports an uploaded block, then deletes it unless the import may be retried. */
+  private List<Imports.Done> importUploaded(List<ShardReplica> shards, HttpRequest request)
       throws ApiError, BackupFailure, InterruptedException {
     Ulid block = block(request);
     Map<String, String> extraLabels = extraLabels(request);
@@ -171,7 +171,7 @@ public final class BackupEndpoints {
     }
   }
 
-  /** As the import of texts takes them. */
+  /** Parses {@code extra_label} as the text import does. */
   private static Map<String, String> extraLabels(HttpRequest request) throws ApiError {
     Map<String, String> labels = new TreeMap<>();
     for (String label : request.parameterValues(EXTRA_LABEL)) {
@@ -204,7 +204,7 @@ public final class BackupEndpoints {
     return PrometheusApi.success(json -> {
       json.raw("{\"known\":" + isKnown + ",\"files\":");
       write(json, sizes);
-      // By which a sender knows that the labels of a block will not be left out.
+      // Tells the sender that this node will not drop a block's labels.
       json.raw(",\"takesLabels\":true}");
     });
   }
@@ -234,11 +234,14 @@ public final class BackupEndpoints {
     }
   }
 
-  /** Of a backup on this node; or of a description that is sent, with the place where it may be. */
+  /**
+   * Prepares the restore of a backup: the one in {@code dir} on this node, or the one whose
+   * description is the body, which may or may not be in {@code dir}.
+   */
   private HttpReply restore(HttpRequest request) throws ApiError, InterruptedException {
     List<ShardReplica> shards = shards();
     Path directory = directory(request);
-    // Otherwise the body may be a form that has the directory.
+    // Any other body may be a form with the dir parameter.
     boolean isSent = HttpReply.BINARY.equals(request.header("Content-Type"));
     BackupDescription backup;
     boolean isHere;
@@ -272,7 +275,7 @@ public final class BackupEndpoints {
     }
   }
 
-  /** Whether the very backup is in a directory of this node, by what it says and its sizes. */
+  /** Whether this same backup is in the directory, judging by its description and sizes. */
   private static boolean isHere(Path directory, BackupDescription backup) throws IOException {
     try {
       return Imports.read(directory).equals(backup)
@@ -282,7 +285,7 @@ public final class BackupEndpoints {
     }
   }
 
-  /** The replicas of all shards, in order, where blocks may come in or go out here. */
+  /** The replicas in shard order; throws unless this node can import and export blocks now. */
   private List<ShardReplica> shards() throws ApiError {
     List<ShardReplica> shards = admin.shards();
     for (ShardReplica shard : shards) {

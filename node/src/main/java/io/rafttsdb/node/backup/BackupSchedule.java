@@ -30,25 +30,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes a backup when the newest in a directory is old enough. Of all nodes that look there one
- * takes the turn: one that leads no shard, or a leader where none of the others did.
+ * Makes a backup when the newest one in the backup directory is old enough. One of the nodes that
+ * share the directory claims the job: preferably one that leads no shard, or a leader if no other
+ * node has.
  */
 public final class BackupSchedule implements MetricSource, AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(BackupSchedule.class);
 
-  /** Looks from one backup to the next, unless they would be rarer than the following. */
-  private static final int LOOKS = 20;
+  /** Checks per backup interval, but never further apart than {@link #CHECK_PERIOD_MAX}. */
+  private static final int CHECKS_PER_INTERVAL = 20;
 
-  private static final Duration LOOK_MAX = Duration.ofMinutes(1);
+  private static final Duration CHECK_PERIOD_MAX = Duration.ofMinutes(1);
 
-  /** Part of the interval after which a leader steps in, and after which a failure is repeated. */
-  private static final int LATE_PART = 10;
+  /** A leader steps in, and a failed backup is retried, after the interval divided by this. */
+  private static final int DELAY_DIVISOR = 10;
 
-  /** The others have looked several times by then. */
+  /** The other nodes have checked several times by then. */
   private static final Duration LEADER_WAIT_MAX = Duration.ofMinutes(10);
 
-  /** A network mount may show others' signs of life a minute late. */
+  /** A network mount may show other nodes' heartbeats a minute late. */
   private static final Duration SILENCE_MAX = Duration.ofMinutes(5);
 
   private static final Duration SILENCE_MIN = Duration.ofSeconds(10);
@@ -70,7 +71,10 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().name("backup").daemon().factory());
 
-  /** Since when a leader has seen no backup at all; of the thread, as the next two. */
+  /**
+   * Since when no backup at all has been found. This and the next two fields are owned by the
+   * thread.
+   */
   private @Nullable Instant missingSince;
 
   private @Nullable Instant retryAt;
@@ -96,12 +100,15 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
             : new BackupCopies(
                 directory,
                 this::beforeRead,
-                within(SILENCE_MIN, policy.interval(), SILENCE_MAX),
+                clamp(SILENCE_MIN, policy.interval(), SILENCE_MAX),
                 clock,
                 System::nanoTime);
   }
 
-  /** Waits for the rate. Without room it gives up: the backup holds blocks that could go. */
+  /**
+   * Applies the rate limit. Aborts if the disk is low, since the backup pins blocks that could be
+   * deleted.
+   */
   private void beforeRead(long bytes) {
     if (disk.state().level() != DiskState.Level.ROOM) {
       throw new IllegalStateException(
@@ -111,7 +118,7 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
     backups.beforeRead(bytes);
   }
 
-  private static Duration within(Duration min, Duration wanted, Duration max) {
+  private static Duration clamp(Duration min, Duration wanted, Duration max) {
     Duration atLeast = wanted.compareTo(min) < 0 ? min : wanted;
     return atLeast.compareTo(max) > 0 ? max : atLeast;
   }
@@ -119,15 +126,19 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
   public void start() {
     if (copies != null) {
       BackupCopies present = copies;
-      Duration pause = within(Duration.ofMillis(100), policy.interval().dividedBy(LOOKS), LOOK_MAX);
+      Duration pause =
+          clamp(
+              Duration.ofMillis(100),
+              policy.interval().dividedBy(CHECKS_PER_INTERVAL),
+              CHECK_PERIOD_MAX);
       var _ =
           thread.scheduleWithFixedDelay(
-              () -> look(present), pause.toMillis(), pause.toMillis(), TimeUnit.MILLISECONDS);
+              () -> check(present), pause.toMillis(), pause.toMillis(), TimeUnit.MILLISECONDS);
     }
   }
 
-  /** Exceptions are caught here: one that got out would cancel the schedule. */
-  private void look(BackupCopies present) {
+  /** Catches exceptions, since an uncaught one would cancel the schedule. */
+  private void check(BackupCopies present) {
     if (!(bootstrap.identity() instanceof Identity.Joined joined)) {
       return;
     }
@@ -148,7 +159,7 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
   private void failed(Exception failure) {
     failures.incrementAndGet();
     String text = failure instanceof BackupFailure ? failure.getMessage() + "" : failure.toString();
-    if (!text.equals(lastFailure)) { // a volume that is not there is looked for every minute
+    if (!text.equals(lastFailure)) { // a missing volume fails on every check
       log.warn("no backup to {}: {}", policy.directory(), text);
       lastFailure = text;
     }
@@ -172,14 +183,14 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
     return !now.isBefore(dueAt.plus(leaderWait()));
   }
 
-  /** How much longer than others this node waits, so that whoever leads has nothing else to do. */
+  /** The extra delay on a leader, so that another node normally makes the backup. */
   private Duration leaderWait() {
     List<ShardReplica> shards = slot.shards();
     boolean isAlone =
         shards.stream().allMatch(shard -> shard.membership().present().voters().size() == 1);
     return isAlone || shards.stream().noneMatch(ShardReplica::isLeader)
         ? Duration.ZERO
-        : within(Duration.ZERO, policy.interval().dividedBy(LATE_PART), LEADER_WAIT_MAX);
+        : clamp(Duration.ZERO, policy.interval().dividedBy(DELAY_DIVISOR), LEADER_WAIT_MAX);
   }
 
   private boolean isFit() {
@@ -194,12 +205,12 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
     if (claimed.isEmpty()) {
       return;
     }
-    retryAt = clock.instant().plus(policy.interval().dividedBy(LATE_PART));
+    retryAt = clock.instant().plus(policy.interval().dividedBy(DELAY_DIVISOR));
     try (Turn turn = claimed.get()) {
       Optional<Instant> newest = present.newest(cluster);
       if (newest.isPresent() && newest.get().toEpochMilli() != newestMs.get()) {
         retryAt = null;
-        return; // another one was quicker, between the look and the claim
+        return; // another node made one between the check and the claim
       }
       Path staged = backups.stage(cluster, slot.shards());
       try {
@@ -242,7 +253,7 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
         failures.get());
   }
 
-  /** Breaks off what is being copied; the next turn goes on with it. */
+  /** Aborts a copy in progress; the next backup resumes it. */
   @Override
   public void close() {
     thread.shutdownNow();

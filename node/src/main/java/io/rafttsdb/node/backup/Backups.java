@@ -37,8 +37,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Backups on this node, one at a time: each shard's state after an entry that is put into the log
- * for it, so with all that was acknowledged before, and nothing that was begun after the answer.
+ * Makes backups on this node, one at a time. A backup has each shard's state at an entry appended
+ * to the log for it. So it includes everything acknowledged before the request, and no write that
+ * began after the reply.
  */
 public final class Backups {
 
@@ -47,10 +48,10 @@ public final class Backups {
   private static final Logger log = LoggerFactory.getLogger(Backups.class);
   private static final Duration APPLY_LIMIT = Duration.ofSeconds(60);
 
-  /** Of a file that is fetched; one at a time is in memory for each request. */
+  /** Size of the pieces in which a file is downloaded; each request holds one in memory. */
   private static final int PIECE_BYTES = 8 << 20;
 
-  /** What a backup consists of; nothing else is given to who fetches it. */
+  /** The files of a backup; no others are served. */
   private static final Pattern FILE =
       Pattern.compile(
           "raft-tsdb\\.json|[0-9A-Z]{26}/(index|meta\\.json|tombstones|chunks/[0-9]{6})");
@@ -58,7 +59,9 @@ public final class Backups {
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
-  /** Below that one: what is copied elsewhere and then deleted; a start removes it. */
+  /**
+   * The subdirectory for backups that are copied elsewhere and then deleted. Removed at startup.
+   */
   private static final String STAGED = "staged.tmp";
 
   private final Path root;
@@ -67,15 +70,15 @@ public final class Backups {
   private final ShardCommands commands;
   private final InstantSource clock;
   private final DiskRateLimiter limiter;
-  private final Semaphore alone = new Semaphore(1);
+  private final Semaphore exclusive = new Semaphore(1);
 
   enum Extent {
     ALL,
-    /** Without what is in the Head: cheap, since only links are made. */
+    /** Without the Head: cheap, since blocks are only linked. */
     WITHOUT_HEAD
   }
 
-  /** What is copied elsewhere is read at this rate. */
+  /** {@code bytesPerSecond} limits reading when a backup is copied elsewhere. */
   public Backups(Path data, PeerClient peers, InstantSource clock, long bytesPerSecond) {
     this.root = data.resolve(DIRECTORY);
     this.directory = new BackupDirectory(root);
@@ -89,7 +92,7 @@ public final class Backups {
     limiter.beforeRead(bytes);
   }
 
-  /** Removes what a crash left unfinished; before the first is made. */
+  /** Removes what a crash left unfinished. Call before the first backup. */
   void sweep() throws IOException {
     directory.sweep();
   }
@@ -101,7 +104,7 @@ public final class Backups {
     return name;
   }
 
-  /** Makes a whole backup that is to be copied elsewhere: there until {@link #unstage}. */
+  /** Makes a full backup to be copied elsewhere. It stays until {@link #unstage}. */
   Path stage(String clusterId, List<ShardReplica> shards)
       throws BackupFailure, IOException, InterruptedException {
     Files.createDirectories(root);
@@ -141,7 +144,10 @@ public final class Backups {
         && Files.isRegularFile(backup.resolve(path), LinkOption.NOFOLLOW_LINKS);
   }
 
-  /** Only one of {@link #files}: no path from outside is followed. Empty at its end. */
+  /**
+   * Reads a piece of one of {@link #files}; any other path is refused. Empty at the end of the
+   * file.
+   */
   byte[] read(String name, String file, long offset) throws IOException {
     Path backup = find(name);
     if (!isFile(backup, file) || offset < 0) {
@@ -171,17 +177,17 @@ public final class Backups {
   private String take(
       BackupDirectory into, String clusterId, List<ShardReplica> shards, Extent extent)
       throws BackupFailure, IOException, InterruptedException {
-    if (!alone.tryAcquire()) {
+    if (!exclusive.tryAcquire()) {
       throw new BackupFailure(Kind.NOT_NOW, "another backup is being made on this node");
     }
     try {
-      return takeAlone(into, clusterId, shards, extent);
+      return takeExclusively(into, clusterId, shards, extent);
     } finally {
-      alone.release();
+      exclusive.release();
     }
   }
 
-  private String takeAlone(
+  private String takeExclusively(
       BackupDirectory into, String clusterId, List<ShardReplica> shards, Extent extent)
       throws BackupFailure, IOException, InterruptedException {
     ShardReplica first = shards.getFirst();
@@ -216,7 +222,7 @@ public final class Backups {
     return name;
   }
 
-  /** Whatever becomes of the others: an open one stands in the way of every later backup. */
+  /** Closes every ticket even if some fail: an open one would block all later backups. */
   static void closeAll(List<? extends Closeable> tickets) throws IOException {
     IOException failure = null;
     for (Closeable ticket : tickets) {
@@ -257,14 +263,14 @@ public final class Backups {
     }
   }
 
-  /** Why a backup, an import or a restore was not done; the message is for the user. */
+  /** A failed backup, import or restore; the message is for the user. */
   static final class BackupFailure extends Exception {
     private static final long serialVersionUID = 1L;
 
     enum Kind {
-      /** Ask again, later or elsewhere. */
+      /** Retry later or on another node. */
       NOT_NOW,
-      /** Asking again gives the same. */
+      /** A retry would fail in the same way. */
       REFUSED
     }
 

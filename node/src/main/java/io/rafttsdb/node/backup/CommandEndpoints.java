@@ -32,8 +32,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Nodes ask a shard's leader for a command in the log, and a voter to get a block. Answers 200, 202
- * while a block is on its way, 409 for a refused command, 503 where the same may be asked again.
+ * Internal endpoints that ask a shard's leader to append a command, or a voter to fetch a block.
+ * They answer 200, 202 while a block is being fetched, 409 for a refused command, and 503 if the
+ * request may be retried.
  */
 public final class CommandEndpoints {
 
@@ -51,7 +52,7 @@ public final class CommandEndpoints {
   private final boolean isOpen;
   private final Stagings stagings = new Stagings();
 
-  /** Those that change data do so only if {@code isOpen}. */
+  /** The commands that change data are refused unless {@code isOpen}. */
   public CommandEndpoints(ReplicaSlot slot, boolean isOpen) {
     this.slot = slot;
     this.isOpen = isOpen;
@@ -144,7 +145,10 @@ public final class CommandEndpoints {
     }
   }
 
-  /** Gets blocks on threads of their own: one takes hours, a request seconds. For any thread. */
+  /**
+   * Fetches blocks on their own threads: a fetch may take hours, a request only seconds.
+   * Thread-safe.
+   */
   static final class Stagings {
 
     private final ConcurrentHashMap<Ulid, FutureTask<Boolean>> underway = new ConcurrentHashMap<>();
@@ -154,7 +158,7 @@ public final class CommandEndpoints {
       void run() throws IOException, InterruptedException;
     }
 
-    /** Whether a block is here in time; else the same is to be asked again. */
+    /** Whether the block arrived within the limit; if not, the caller asks again. */
     boolean await(Ulid block, Staging staging, Duration limit)
         throws IOException, InterruptedException {
       FutureTask<Boolean> task = underway.computeIfAbsent(block, _ -> begin(block, staging));
@@ -223,13 +227,16 @@ public final class CommandEndpoints {
     return Long.parseLong(text(request, name));
   }
 
-  /** Each of its commands may be asked for twice, and so is repeated while there is time. */
+  /**
+   * The client of these endpoints. The commands are idempotent, so they are retried until the
+   * timeout.
+   */
   record ShardCommands(PeerClient peers) {
 
-    /** Leadership moves in less. */
+    /** Longer than a leader change takes. */
     private static final Duration COMMAND_LIMIT = Duration.ofSeconds(30);
 
-    /** A node says in less that it is at work. */
+    /** Longer than a node takes to answer that it is still fetching. */
     private static final Duration STAGE_LIMIT = Duration.ofMinutes(1);
 
     private static final Duration PAUSE = Duration.ofMillis(250);
@@ -280,7 +287,7 @@ public final class CommandEndpoints {
       }
     }
 
-    /** Empty where it was done. */
+    /** Returns why the attempt failed, or an empty string on success. */
     private String tryOnce(
         ShardReplica replica,
         Supplier<CompletableFuture<CommandResult>> here,
@@ -316,7 +323,7 @@ public final class CommandEndpoints {
       };
     }
 
-    /** Has a node get a block from this node's replica; asks for as long as it is at work. */
+    /** Has a node fetch a block from this node's replica, and polls until it is done. */
     void stage(Member node, ShardReplica replica, BackupBlock block)
         throws IOException, InterruptedException {
       Map<String, String> parameters = new HashMap<>(CommandEndpoints.blockParameters(block));

@@ -39,9 +39,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Divides blocks of other storages among the shards, writes the parts anew, has a majority of the
- * voters pull them, and enters each by its shard's log. One block at a time. What breaks off may be
- * asked for again.
+ * Imports foreign blocks, one at a time: splits a block among the shards, rewrites the parts, has a
+ * majority of the voters fetch them, and commits each part through its shard's log. An interrupted
+ * import may be retried.
  */
 final class Imports {
 
@@ -54,29 +54,29 @@ final class Imports {
 
   private final ShardCommands commands;
   private final InstantSource clock;
-  private final Semaphore alone = new Semaphore(1);
+  private final Semaphore exclusive = new Semaphore(1);
 
   Imports(PeerClient peers, InstantSource clock) {
     this.commands = new ShardCommands(peers);
     this.clock = clock;
   }
 
-  /** Whether every shard has its part of a block, or what that was merged into. */
+  /** Whether every shard has its part of the block, or a block that the part was compacted into. */
   static boolean isKnown(List<ShardReplica> shards, Ulid block) {
     return shards.stream().allMatch(shard -> shard.imports().isKnown(block, shards.size()));
   }
 
   enum Result {
     IMPORTED,
-    /** It was there already. */
+    /** It was imported before. */
     PRESENT,
-    /** No sample is left in it. */
+    /** It has no samples left. */
     EMPTY
   }
 
   record Done(Ulid ulid, Result result) {}
 
-  /** Makes all shards ready for the blocks of a backup. May be repeated. */
+  /** Prepares all shards for the blocks of a backup. Idempotent. */
   void restore(List<ShardReplica> shards, BackupDescription backup)
       throws BackupFailure, InterruptedException {
     if (backup.upToMs() != Long.MIN_VALUE) {
@@ -100,10 +100,10 @@ final class Imports {
     }
   }
 
-  /** Oldest first. Where one can't be imported, those before it were. */
+  /** Imports the blocks oldest first. If one fails, those before it stay imported. */
   List<Done> run(List<ShardReplica> shards, Path directory, Map<String, String> extraLabels)
       throws BackupFailure, InterruptedException {
-    if (!alone.tryAcquire()) {
+    if (!exclusive.tryAcquire()) {
       throw new BackupFailure(Kind.NOT_NOW, "another import is under way on this node");
     }
     try {
@@ -113,11 +113,11 @@ final class Imports {
       }
       return done;
     } finally {
-      alone.release();
+      exclusive.release();
     }
   }
 
-  /** A ULID begins with the time at which the block was made. */
+  /** Sorted by name, and so by age: a ULID begins with the block's creation time. */
   private static List<Path> blocks(Path directory) throws BackupFailure {
     if (isBlock(directory)) {
       return List.of(directory);
@@ -165,7 +165,7 @@ final class Imports {
         release(shards, foreign);
         throw e;
       } finally {
-        // What was not released may have its entry: the parts stay for a while.
+        // A part that was not released may have been committed, so it is kept for a while.
         shards.forEach(shard -> shard.imports().leave(foreign.nameIn(shard.shard())));
       }
     } catch (IOException e) {
@@ -194,7 +194,7 @@ final class Imports {
     shards.forEach(shard -> shard.imports().release(foreign.nameIn(shard.shard())));
   }
 
-  /** All shards are asked before one writes, and all have written before one enters its part. */
+  /** Every shard checks the block before any writes its part, and all write before any commits. */
   private Result importParts(List<ShardReplica> shards, ForeignBlock foreign)
       throws BackupFailure, IOException, ReplicaFailure.Unavailable, InterruptedException {
     for (ShardReplica shard : shards) {
@@ -223,7 +223,7 @@ final class Imports {
       throws BackupFailure, ReplicaFailure.Unavailable, InterruptedException {
     awaitMajority(shard, part);
     commands.enter(shard, part);
-    // Else this node might sweep it before it has applied the entry that names it.
+    // Otherwise this node might delete the part before applying the entry that names it.
     long _ = shard.awaitReadable(BARRIER_LIMIT);
   }
 
@@ -233,7 +233,7 @@ final class Imports {
     return new BackupFailure(Kind.REFUSED, of + refused.reason());
   }
 
-  /** Until a majority of the voters has the block on disk. That may take hours. */
+  /** Waits until a majority of the voters has the block on disk, which may take hours. */
   private void awaitMajority(ShardReplica replica, BackupBlock block)
       throws BackupFailure, InterruptedException {
     List<Member> voters = replica.membership().present().voters();
@@ -268,7 +268,7 @@ final class Imports {
     }
   }
 
-  /** Empty where the node has it. */
+  /** Returns why the node could not fetch the block, or an empty string on success. */
   private String staged(Member node, ShardReplica replica, BackupBlock block) {
     try {
       commands.stage(node, replica, block);
@@ -281,16 +281,16 @@ final class Imports {
     }
   }
 
-  /** Blocks that are sent in pieces, kept until they are imported or the node starts anew. */
+  /** Blocks uploaded in pieces, kept until they are imported or the node restarts. */
   static final class Uploads {
 
     private static final String DIRECTORY = "uploads";
 
-    /** What a block consists of; nothing else is written. */
+    /** The files of a block; no others are accepted. */
     private static final Pattern FILE =
         Pattern.compile("index|meta\\.json|tombstones|chunks/[0-9]{6}");
 
-    /** Blocks at a time; beyond it the sender has to import one, or the node to be started anew. */
+    /** With this many blocks pending, the sender must import one, or the node must be restarted. */
     private static final int BLOCKS_MAX = 16;
 
     private final Path directory;
@@ -299,7 +299,7 @@ final class Imports {
       this.directory = data.resolve(DIRECTORY);
     }
 
-    /** Removes what was sent before the start. */
+    /** Removes the uploads from before the restart. */
     void sweep() throws IOException {
       deleteAll(directory);
     }
@@ -321,7 +321,10 @@ final class Imports {
       return sizes;
     }
 
-    /** A piece begins at most where the file ends, and may come again. Gives the file's size. */
+    /**
+     * Writes a piece and returns the file's size. A piece may be repeated, but must not leave a
+     * gap.
+     */
     synchronized long take(Ulid block, String file, long offset, byte[] bytes)
         throws BackupFailure, IOException {
       if (!FILE.matcher(file).matches()) {
@@ -369,7 +372,7 @@ final class Imports {
       }
     }
 
-    /** A directory before what is in it. */
+    /** Lists each directory before its contents. */
     private static List<Path> walk(Path root) throws IOException {
       try (Stream<Path> all = Files.walk(root)) {
         return all.sorted(Comparator.naturalOrder()).toList();

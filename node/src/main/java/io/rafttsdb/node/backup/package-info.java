@@ -1,4 +1,7 @@
-/** Backups, the import of blocks, and the beginning of a cluster from a backup. */
+/**
+ * Backups, the import of blocks, and restoring a cluster from a backup. Begin with {@link
+ * BackupEndpoints} for the API and {@link BackupSchedule} for periodic backups.
+ */
 @NullMarked
 package io.rafttsdb.node.backup;
 

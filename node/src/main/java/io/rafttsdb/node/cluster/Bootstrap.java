@@ -19,18 +19,18 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Forms a new cluster, once, in such a way that a node whose disk was wiped never rejoins by
- * itself. docs/operations.md describes it for operators.
+ * Forms a new cluster exactly once, so that a node whose disk was wiped never rejoins by itself.
+ * docs/operations.md describes the protocol for operators.
  *
- * <p>The coordinator (the first member) asks <em>every</em> member. Each that is empty draws an
- * incarnation and has it on its disk before it answers. With all of them the coordinator draws the
- * cluster's id and writes the decision: from then on it is joined, and the others find themselves,
- * by their incarnations, in the member list that it (or any joined member) shows. So nothing needs
- * to be sent twice, and a crash at any step is taken up by the next round.
+ * <p>The coordinator (the first member) asks <em>every</em> member to prepare. Each empty member
+ * generates an incarnation and persists it before it replies. Once it has all replies, the
+ * coordinator generates the cluster id and persists the decision. From then on it is joined, and
+ * the others join when they find their own incarnation in the member list of any joined member. So
+ * nothing has to be resent, and the next round recovers from a crash at any step.
  *
- * <p>Why two clusters can't come of one configuration: a coordinator decides only after every other
- * member has prepared for its attempt, which a joined one refuses, and which gives the rest another
- * incarnation, so that an older attempt's member list no longer names them.
+ * <p>One configuration can't produce two clusters: a coordinator decides only after every other
+ * member has prepared for its attempt. A joined member refuses to prepare, and any other gets a new
+ * incarnation, so the member list of an older attempt no longer includes it.
  *
  * <p>Thread-safe: {@link #round} is called by one thread, {@link #prepare} and {@link #identity} by
  * any.
@@ -41,7 +41,7 @@ public final class Bootstrap {
 
     record Done(Identity.Joined identity) implements Outcome {}
 
-    /** Not yet; the reason is shown to operators. */
+    /** Not joined yet; the reason is shown to operators. */
     record Waiting(String reason) implements Outcome {}
   }
 
@@ -53,10 +53,10 @@ public final class Bootstrap {
   /** Written under this object's lock. */
   private volatile Identity identity;
 
-  /** What another configured member belongs to, while this node belongs to none. */
+  /** The cluster that another configured member belongs to, while this node belongs to none. */
   private @Nullable UUID foundCluster;
 
-  /** The cluster whose members look for an earlier incarnation of this node; empty: none. */
+  /** The cluster whose members are looking for an earlier incarnation of this node, or empty. */
   private volatile String missedIn = "";
 
   Bootstrap(BootstrapPlan plan, IdentityStore store, BootstrapPeers peers, RandomGenerator random)
@@ -90,7 +90,7 @@ public final class Bootstrap {
     return plan.members();
   }
 
-  /** What this node is now, as its disk has it. Never waits. */
+  /** The identity as persisted. Never blocks. */
   public Identity identity() {
     return identity;
   }
@@ -161,7 +161,10 @@ public final class Bootstrap {
     foundCluster = joined.clusterId();
     String cluster = shown(peer) + " belongs to the cluster " + joined.clusterId();
     if (joined.member(plan.name()).isPresent()
-        || missedIn.equals(joined.clusterId().toString())) { // it may have been added later
+        || missedIn.equals(
+            joined
+                .clusterId()
+                .toString())) { // the node may have been added after that list was made
       return new Outcome.Waiting(lostDataMessage(cluster + ", which"));
     }
     return new Outcome.Waiting(
@@ -183,7 +186,7 @@ public final class Bootstrap {
     return " --url " + plan.scheme() + "://MEMBER:PORT";
   }
 
-  /** A request came that was meant for an earlier incarnation. On any thread; never blocks. */
+  /** Notes a request that was addressed to an earlier incarnation. Any thread; never blocks. */
   public void missed(PeerName meant) {
     if (meant.member().equals(plan.name())
         && !meant.incarnation().isEmpty()
@@ -192,7 +195,7 @@ public final class Bootstrap {
     }
   }
 
-  /** Every member has answered that it is not joined. */
+  /** Runs an attempt, after every member has reported that it is not joined. */
   private Outcome coordinate() throws IOException, InterruptedException {
     Identity.Prepared own = ownAttempt();
     PrepareRequest request = new PrepareRequest(own.attempt(), plan.members(), plan.shape());
@@ -234,7 +237,7 @@ public final class Bootstrap {
                 Identity.newClusterId(random), plan.name(), plan.shape(), members)));
   }
 
-  /** This coordinator's own promise; an attempt that a crash cut short goes on under its number. */
+  /** The coordinator's own promise. An attempt interrupted by a crash resumes under the same id. */
   private synchronized Identity.Prepared ownAttempt() throws IOException {
     if (identity instanceof Identity.Prepared prepared
         && prepared.attempt().equals(prepared.incarnation())) {
@@ -244,7 +247,7 @@ public final class Bootstrap {
     return save(new Identity.Prepared(plan.name(), incarnation, incarnation));
   }
 
-  /** Answers a coordinator; a promise is on disk before it is given. */
+  /** Answers a coordinator. The promise is persisted before the reply. */
   synchronized PrepareAnswer prepare(PrepareRequest request) throws IOException {
     if (identity instanceof Identity.Joined joined) {
       return new PrepareAnswer.Refused("it belongs to the cluster " + joined.clusterId());
@@ -271,7 +274,7 @@ public final class Bootstrap {
     return new PrepareAnswer.Ready(prepared.incarnation());
   }
 
-  /** What it becomes is on disk before it answers; asked again it says the same. */
+  /** Accepts an invitation. The new identity is persisted before the reply. Idempotent. */
   synchronized PrepareAnswer accept(Invitation invitation) throws IOException {
     if (identity instanceof Identity.Joined joined) {
       return joined.clusterId().equals(invitation.clusterId())
@@ -309,7 +312,7 @@ public final class Bootstrap {
     return new PrepareAnswer.Ready(incarnation);
   }
 
-  /** The node was removed from the cluster: it does not start Raft any more. */
+  /** Records that the node was removed from the cluster, so that it never starts Raft again. */
   public synchronized void leave() throws IOException {
     if (identity instanceof Identity.Joined joined) {
       save(new Identity.Removed(joined.clusterId(), joined.name(), joined.self().incarnation()));
@@ -335,7 +338,7 @@ public final class Bootstrap {
 
     Identity load() throws IOException, StartRefused;
 
-    /** Replaces it; durable, and seen by every later load, when this returns. */
+    /** Replaces the identity. On return it is durable and visible to every later load. */
     void save(Identity identity) throws IOException;
   }
 }

@@ -13,9 +13,9 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * What nodes ask of each other during the bootstrap, below {@code /api/v1/cluster/bootstrap}: their
- * {@code identity}, to {@code prepare} for an attempt, and by {@code invitation} to join a cluster.
- * 409 has the reason why a node does not take part.
+ * The bootstrap protocol under {@code /api/v1/cluster/bootstrap}: {@code identity} returns the
+ * node's identity, {@code prepare} asks it to prepare for an attempt, and {@code invitation} asks
+ * it to join an existing cluster. A node that refuses replies 409 with the reason.
  */
 public record BootstrapEndpoints(Bootstrap bootstrap) {
 
@@ -67,13 +67,12 @@ public record BootstrapEndpoints(Bootstrap bootstrap) {
 
   interface BootstrapPeers {
 
-    /** An exception says why it does not answer. */
+    /** Throws with the reason if the member does not answer. */
     Identity identityOf(MemberAddress member) throws IOException, InterruptedException;
 
     PrepareAnswer prepare(MemberAddress member, PrepareRequest request)
         throws IOException, InterruptedException;
 
-    /** What a member answers a coordinator. */
     sealed interface PrepareAnswer {
 
       record Ready(String incarnation) implements PrepareAnswer {}
@@ -81,7 +80,7 @@ public record BootstrapEndpoints(Bootstrap bootstrap) {
       record Refused(String reason) implements PrepareAnswer {}
     }
 
-    /** The attempt is called by the coordinator's incarnation; the first member coordinates. */
+    /** The attempt's id is the coordinator's incarnation; the first member is the coordinator. */
     record PrepareRequest(String attempt, List<MemberAddress> members, ClusterShape shape) {
 
       public PrepareRequest {
@@ -89,7 +88,7 @@ public record BootstrapEndpoints(Bootstrap bootstrap) {
       }
     }
 
-    /** What a leader sends to a node that waits to be added to these members. */
+    /** Sent by the leader to a node that is waiting to be added to these members. */
     record Invitation(
         UUID clusterId, ClusterShape shape, MemberAddress node, List<ClusterMember> members) {
 

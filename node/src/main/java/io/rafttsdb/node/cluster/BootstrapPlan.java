@@ -5,7 +5,10 @@ import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.config.NodeConfig;
 import java.util.List;
 
-/** What a configuration says of a cluster. The first member coordinates, unless the node joins. */
+/**
+ * The cluster as configured. The first member coordinates, unless the node joins an existing
+ * cluster.
+ */
 record BootstrapPlan(
     String name, List<MemberAddress> members, ClusterShape shape, boolean joins, String scheme) {
 
@@ -38,7 +41,7 @@ record BootstrapPlan(
     return members.stream().filter(member -> !member.name().equals(name)).toList();
   }
 
-  /** Why a coordinator's request does not fit this node's configuration; empty where it does. */
+  /** Why a coordinator's request conflicts with this node's configuration; empty if it doesn't. */
   String disagreement(PrepareRequest request) {
     if (!request.members().equals(members)) {
       return ("its configuration lists the members " + shown(members) + ", the coordinator's ")
@@ -47,7 +50,7 @@ record BootstrapPlan(
     return shape.disagreement(request.shape());
   }
 
-  /** With another address than its configuration has, it would not start again. */
+  /** Refuses an address other than the configured one: the node could not restart with it. */
   String disagreement(MemberAddress invited) {
     MemberAddress own = own(invited);
     return joins || own.equals(invited)
@@ -57,12 +60,15 @@ record BootstrapPlan(
             + "; ask again with these addresses, or correct members there";
   }
 
-  /** This node as the configuration has it, or this address where it says nothing of it. */
+  /** This node's configured address, or {@code known} if it is not among the configured members. */
   private MemberAddress own(MemberAddress known) {
     return members.stream().filter(member -> member.name().equals(name)).findFirst().orElse(known);
   }
 
-  /** What the configuration says of other members means nothing any more. */
+  /**
+   * Checks the configuration against a joined identity. The other configured members no longer
+   * matter.
+   */
   String disagreement(Identity.Joined joined, NodeConfig config) {
     if (!joined.name().equals(name)) {
       return ("the data directory belongs to the node " + joined.name())

@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * A short text of fields that a person can read and a program can trust: what {@code identity}
- * files and the messages of the bootstrap are written in. The first line tells what it is and its
- * format version, then one field a line, and the last line is the CRC32C of all bytes before it.
+ * A short, human-readable text of fields with a checksum, used for {@code identity} files and
+ * bootstrap messages. The first line has the kind and the format version, then comes one field per
+ * line, and the last line is the CRC32C of all bytes before it.
  *
  * <pre>
  *   raft-tsdb identity 1
@@ -21,7 +21,7 @@ import java.util.zip.CRC32C;
  */
 final class CheckedText {
 
-  /** A longer text is none of ours. */
+  /** We never write a longer text. */
   static final int BYTES_MAX = 64 << 10;
 
   private static final int VERSION = 1;
@@ -53,7 +53,7 @@ final class CheckedText {
     this.fields = fields;
   }
 
-  /** Adds a field; the same name may stand several times. */
+  /** Adds a field; a name may occur more than once. */
   CheckedText with(String name, Object value) {
     String text = value.toString();
     if (text.indexOf('\n') >= 0 || text.indexOf('\r') >= 0) {
@@ -72,7 +72,7 @@ final class CheckedText {
     return text.append(CRC_FIELD).append(" = ").append(crc).append('\n').toString().getBytes(UTF_8);
   }
 
-  /** Reads a text of one kind. One of another version is as wrong as one that is damaged. */
+  /** Parses a text of the given kind. Another version is rejected like a corrupt text. */
   static CheckedText parse(String kind, byte[] bytes) throws Malformed {
     String text = new String(bytes, UTF_8);
     String[] lines = text.split("\n", -1);

@@ -7,7 +7,7 @@ import io.rafttsdb.raft.ReplicaConfig;
 import io.rafttsdb.storage.model.Settings;
 import java.time.Duration;
 
-/** What is fixed when a cluster comes into being. */
+/** The settings that are fixed when a cluster is created. */
 public record ClusterShape(long blockRangeMs, int shards) {
 
   private static final String BLOCK_RANGE = "block-range-ms";
@@ -20,7 +20,7 @@ public record ClusterShape(long blockRangeMs, int shards) {
     }
   }
 
-  /** What a configuration asks for, with the defaults of a new cluster. */
+  /** The configured shape, with the defaults for a new cluster. */
   static ClusterShape of(NodeConfig config) {
     Duration range = config.blockRange();
     Integer shards = config.shards();
@@ -42,7 +42,7 @@ public record ClusterShape(long blockRangeMs, int shards) {
     }
   }
 
-  /** Why a coordinator's shape is not this node's; empty where it is. */
+  /** How the coordinator's shape differs from this node's; empty if they match. */
   String disagreement(ClusterShape coordinators) {
     if (coordinators.blockRangeMs != blockRangeMs) {
       return ("its configuration has the min-block-duration " + shown(blockRangeMs))
@@ -55,7 +55,7 @@ public record ClusterShape(long blockRangeMs, int shards) {
             + "; make it equal on every node";
   }
 
-  /** Why a configuration does not fit a cluster of this shape; empty where it does. */
+  /** Why a configuration conflicts with a cluster of this shape; empty if it doesn't. */
   String refusal(NodeConfig config) {
     Duration range = config.blockRange();
     if (range != null && range.toMillis() != blockRangeMs) {

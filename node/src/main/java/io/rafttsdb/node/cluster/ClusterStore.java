@@ -30,8 +30,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * The key-values of the cluster, which lie in the log of the first shard: read and changed on any
- * node. For any number of threads.
+ * The cluster's key-value store, replicated in the first shard's log. Any node can read and change
+ * it. Thread-safe.
  */
 public final class ClusterStore {
 
@@ -54,7 +54,10 @@ public final class ClusterStore {
     router.post(PATH, this::answer);
   }
 
-  /** Nobody knows now, or a transaction may have been taken: what it read tells it next time. */
+  /**
+   * The store is unavailable. A transaction may still have been committed; the next read shows
+   * whether it was.
+   */
   public static final class StoreUnavailable extends Exception {
     private static final long serialVersionUID = 1L;
 
@@ -63,7 +66,7 @@ public final class ClusterStore {
     }
   }
 
-  /** As they are after all that was acknowledged before the call. */
+  /** A linearizable read: includes everything acknowledged before the call. */
   public List<KeyValue> read(String prefix) throws StoreUnavailable, InterruptedException {
     ShardReplica home = home();
     try {
@@ -74,7 +77,7 @@ public final class ClusterStore {
     return home.storage().keyValues(prefix);
   }
 
-  /** As this node has applied them, perhaps a moment ago; none where it has no replica. */
+  /** A local, possibly stale read; empty if the node has no replica. */
   public List<KeyValue> applied(String prefix) {
     return slot.replica().map(home -> home.storage().keyValues(prefix)).orElse(List.of());
   }
@@ -92,22 +95,22 @@ public final class ClusterStore {
   }
 
   /**
-   * What became of a transaction.
+   * The outcome of a transaction.
    *
-   * @param refusedSamples of those that were written with it
+   * @param refusedSamples how many of the samples written with it were rejected
    */
   public record Committed(boolean isTaken, int refusedSamples) {}
 
   /**
-   * Has the leader take a transaction; not taken where another one came first.
+   * Commits a transaction on the leader. It is not taken if a conflicting one came first.
    *
-   * @throws IllegalArgumentException where it is beyond a limit, or not all members know of it
+   * @throws IllegalArgumentException if the leader refuses it, for example for exceeding a limit
    */
   public Committed commit(Transaction transaction) throws StoreUnavailable, InterruptedException {
     return commit(home(), transaction);
   }
 
-  /** Has the leader of another shard take samples that belong there. */
+  /** Writes samples through the leader of the shard they belong to. */
   public Committed write(int shard, SampleBatch samples)
       throws StoreUnavailable, InterruptedException {
     List<ShardReplica> shards = slot.shards();
@@ -153,7 +156,10 @@ public final class ClusterStore {
     }
   }
 
-  /** What the leader says, to itself and to others: how many samples it refused, or why. */
+  /**
+   * The leader's reply, local or over HTTP: the number of rejected samples, or the reason for
+   * failure.
+   */
   private record Answer(int status, String text) {}
 
   private static Committed read(Answer answer) throws StoreUnavailable {

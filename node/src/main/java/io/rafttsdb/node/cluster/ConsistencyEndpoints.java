@@ -15,10 +15,10 @@ import io.rafttsdb.storage.shard.BlockScrubber.ScrubReport;
 import java.util.Locale;
 
 /**
- * What this replica has, for comparison with the others, below {@code /api/v1/cluster}: {@code
- * blocks} that it knows and has, {@code blocks/built} of which no majority has any yet, and {@code
- * check}, hashes of its state after certain entries. POST to {@code scrub} has it read all blocks
- * of a shard, and GET tells how far that is.
+ * Reports this replica's state for comparison with the others, under {@code /api/v1/cluster}:
+ * {@code blocks} lists the manifest and which blocks are on disk, {@code blocks/built} the built
+ * blocks that no majority has yet, and {@code check} the state hashes at certain log entries. A
+ * POST to {@code scrub} starts reading all blocks of a shard, and a GET reports the progress.
  */
 public record ConsistencyEndpoints(ReplicaSlot slot) {
 

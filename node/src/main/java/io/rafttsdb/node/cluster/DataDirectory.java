@@ -17,14 +17,17 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/** A node's data directory with its {@code identity}, held by this process while it is open. */
+/** A node's data directory with its {@code identity} file, locked by this process while open. */
 public final class DataDirectory implements IdentityStore, AutoCloseable {
 
   private static final String SHARD_PREFIX = "shard-";
   private static final String IDENTITY = "identity";
   private static final String IDENTITY_TMP = "identity.tmp";
 
-  /** A fresh ext4 volume has lost+found; names with a dot are those of filers and file browsers. */
+  /**
+   * Allowed in an empty directory. A fresh ext4 volume has lost+found. Dot files are ignored too,
+   * since NAS devices and file browsers create them.
+   */
   private static final Set<String> NOT_DATA =
       Set.of(DirectoryLock.FILE_NAME, IDENTITY_TMP, Ballast.NAME, "lost+found");
 
@@ -38,7 +41,7 @@ public final class DataDirectory implements IdentityStore, AutoCloseable {
     this.lock = lock;
   }
 
-  /** Makes the directory if it is missing, and takes it for this process. */
+  /** Creates the directory if it is missing, and locks it. */
   public static DataDirectory open(Path path, String name) throws IOException, StartRefused {
     DirectoryLock lock;
     try {
@@ -91,7 +94,7 @@ public final class DataDirectory implements IdentityStore, AutoCloseable {
     return read(file);
   }
 
-  /** What a directory says that it is, without taking it; empty where it says nothing. */
+  /** Reads a directory's identity without locking it; empty if it has none. */
   static Optional<Identity> identityOf(Path directory) throws IOException, StartRefused {
     Path file = directory.resolve(IDENTITY);
     return Files.exists(file) ? Optional.of(read(file)) : Optional.empty();
@@ -125,7 +128,7 @@ public final class DataDirectory implements IdentityStore, AutoCloseable {
   public void save(Identity identity) throws IOException {
     Path tmp = path.resolve(IDENTITY_TMP);
     DurableFiles.write(tmp, IdentityText.encode(identity));
-    DurableFiles.publish(tmp, path.resolve(IDENTITY)); // after a crash it is old or new, and whole
+    DurableFiles.publish(tmp, path.resolve(IDENTITY)); // atomic, even across a crash
   }
 
   private static void force(Path directory) throws IOException {

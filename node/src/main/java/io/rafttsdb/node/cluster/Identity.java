@@ -14,24 +14,23 @@ import java.util.UUID;
 import java.util.random.RandomGenerator;
 
 /**
- * What a data directory knows of its place in a cluster.
+ * A node's membership state, as persisted in its data directory.
  *
  * <pre>
  *   Empty     -- prepare -->  Prepared   a fresh incarnation, for one attempt of the coordinator
  *   Prepared  -- prepare -->  Prepared   another attempt: another incarnation
  *   Prepared  -- decision --> Joined     the coordinator by itself; the others when they read its
  *                                        (or any member's) list with their own incarnation in it
- *   Empty, Prepared -- invitation --> Joined   added to a cluster that is there
- *   Joined    -- removal  -->  Removed   for good: only another, empty directory begins anew
+ *   Empty, Prepared -- invitation --> Joined   added to an existing cluster
+ *   Joined    -- removal  -->  Removed   final: only an empty directory starts over
  * </pre>
  *
- * <p>Only a joined node starts Raft. One that was added votes when the others have made it a voter.
+ * <p>Only a joined node starts Raft. An added node votes only after the others have promoted it.
  */
 public sealed interface Identity {
 
   String name();
 
-  /** What the other nodes know it by. */
   default PeerName peerName() {
     return switch (this) {
       case Empty empty -> PeerName.called(name());
@@ -43,13 +42,13 @@ public sealed interface Identity {
     };
   }
 
-  /** A fresh directory, from which no coordinator was answered. */
+  /** A fresh directory that has not promised anything to a coordinator. */
   record Empty(String name) implements Identity {}
 
-  /** Promised to an attempt, which the coordinator's own incarnation stands for; not started. */
+  /** Promised to an attempt, whose id is the coordinator's incarnation. Raft has not started. */
   record Prepared(String name, String incarnation, String attempt) implements Identity {}
 
-  /** A member for good. Its list is of that moment; who belongs to the cluster now says its log. */
+  /** A member. The list is from when it joined; the current members are in the log. */
   record Joined(
       UUID clusterId, String name, ClusterShape shape, List<ClusterMember> members, Origin origin)
       implements Identity {
@@ -88,13 +87,13 @@ public sealed interface Identity {
   }
 
   enum Origin {
-    /** It was one of those that brought the cluster into being. */
+    /** One of the members that created the cluster. */
     FOUNDED,
-    /** It was added to it later, by an operator. */
+    /** Added later by an operator. */
     ADDED
   }
 
-  /** No member any more. The directory still has what the node knew. */
+  /** No longer a member. The directory still holds the node's data. */
   record Removed(UUID clusterId, String name, String incarnation) implements Identity {}
 
   static String newIncarnation(RandomGenerator random) {
@@ -109,8 +108,8 @@ public sealed interface Identity {
   }
 
   /**
-   * Its incarnation was drawn when its directory was empty: a node that lost its disk comes back
-   * with another one, and is not taken for the old member.
+   * The incarnation is generated while the data directory is empty. A node that lost its disk comes
+   * back with a new one, and so is not mistaken for the old member.
    */
   public record ClusterMember(MemberAddress address, String incarnation) {
     public ClusterMember {
@@ -130,7 +129,7 @@ public sealed interface Identity {
     }
   }
 
-  /** Identities as {@link CheckedText}: on disk, and as a node tells its own to another. */
+  /** Identities as {@link CheckedText}, on disk and between nodes. */
   static final class IdentityText {
 
     private static final String KIND = "identity";

@@ -26,31 +26,34 @@ import org.jspecify.annotations.Nullable;
  * Makes a node a voter, step by step:
  *
  * <pre>
- *   invited    it has the cluster's id and an incarnation on its disk, and runs Raft as a listener
+ *   invited    it has persisted the cluster id and an incarnation, and runs Raft as a listener
  *              that knows only itself: it never stands for election and never votes
- *   listener   it receives the log, or a snapshot and the log; it counts for nothing
+ *   listener   it receives the log, or a snapshot and the log; it counts toward no majority
  *   caught up  it has applied what was committed when the step began
- *   voter      in one step with the end of the incarnation that it replaces
+ *   voter      promoted in the same step that removes the incarnation it replaces
  * </pre>
  *
- * <p>Whether it has caught up is its own word, not Ratis's match index: a voter that has the log
- * but has not applied it would be a bad leader. The last step is one entry, since to remove the
- * lost voter first would leave two of three, and to add the new one first would make four, of which
- * one is surely down.
+ * <p>Catching up is judged by the applied index that the node reports, not by Ratis's match index:
+ * a voter that has the log but has not applied it would be a bad leader. The last step is a single
+ * entry, because removing the lost voter first would leave two of three, and adding the new one
+ * first would make four with one known to be down.
  *
- * <p>Each step looks at what is there already, so that a job which a change of leader has cut off
- * is taken up by the same request to the new one. The majority never shrinks on the way: a lost
- * voter is on the list of voters until the node that replaces it is.
+ * <p>Each step checks the current state first, so a job interrupted by a leader change resumes when
+ * the same request is sent to the new leader. The majority never shrinks on the way: a lost voter
+ * stays a voter until its replacement is one.
  */
 final class JoinJob {
 
-  /** That a node shall be a voter, and where the others reach it. */
+  /** The node to make a voter, with the addresses at which the others reach it. */
   record JoinGoal(Kind kind, MemberAddress node) {
 
     enum Kind {
-      /** Nobody's. */
+      /** The node is an additional member. */
       ADD,
-      /** That of a member that is lost; its incarnation goes when the new one votes. */
+      /**
+       * The node replaces a lost member, whose incarnation is removed when the new one becomes a
+       * voter.
+       */
       REPLACE
     }
 
@@ -61,7 +64,7 @@ final class JoinJob {
 
   private static final Duration PAUSE = Duration.ofMillis(100);
   private static final Duration START_LIMIT = Duration.ofMinutes(1);
-  private static final Duration STAND_STILL_LIMIT = Duration.ofMinutes(1);
+  private static final Duration STALL_LIMIT = Duration.ofMinutes(1);
   private static final Duration SILENCE_LIMIT = Duration.ofSeconds(30);
 
   private final JoinGoal goal;
@@ -88,12 +91,12 @@ final class JoinJob {
     return goal;
   }
 
-  /** Where it is, as {@code adding node4: it catches up, 1000 entries are left}. */
+  /** The progress, such as {@code adding node4: the node catches up, 1000 entries are left}. */
   String text() {
     return goal.text() + ": " + step;
   }
 
-  /** The node as the cluster gets to know it; null before it has accepted the invitation. */
+  /** The new member; null until it has accepted the invitation. */
   @Nullable Member newcomer() {
     return newcomer;
   }
@@ -188,13 +191,13 @@ final class JoinJob {
               + "; ask again with the right address (raft)");
     }
     step = "the node receives the log";
-    changes.make(new Place(node, false));
+    changes.make(new JoinTarget(node, false));
     for (ShardReplica shard : shards) {
       awaitListed(node, shard);
       awaitCaughtUp(node, shard);
     }
     step = "the node becomes a voter";
-    changes.make(new Place(node, true));
+    changes.make(new JoinTarget(node, true));
     awaitFollowed();
     return new ChangeResult.Done(node.name() + " is a voter now");
   }
@@ -213,13 +216,16 @@ final class JoinJob {
     return peers.state(cluster.clusterId(), node, 0);
   }
 
-  /** That the node is on a list, and its name nowhere else, but for the lost voter until then. */
-  private final class Place implements RetriedChange.Target {
+  /**
+   * The target membership: the node is a voter or a listener. No other member has its name, except
+   * the lost voter while the node is only a listener.
+   */
+  private final class JoinTarget implements RetriedChange.Target {
     private final Member node;
     private final boolean votes;
     private long seen = System.nanoTime();
 
-    Place(Member node, boolean votes) {
+    JoinTarget(Member node, boolean votes) {
       this.node = node;
       this.votes = votes;
     }
@@ -260,7 +266,10 @@ final class JoinJob {
     }
   }
 
-  /** It becomes a listener when it has received what there is; that moves no index. */
+  /**
+   * Waits until the node is a listener, which it becomes after it has received the existing state.
+   * No index shows the progress of that transfer.
+   */
   private void awaitListed(Member node, ShardReplica shard) throws Ended, InterruptedException {
     long seen = System.nanoTime();
     while (!shard.membership().present().contains(node.id())) {
@@ -297,7 +306,7 @@ final class JoinJob {
               + " entries are left";
       if (applied > before) {
         moved = System.nanoTime();
-      } else if (System.nanoTime() - moved > STAND_STILL_LIMIT.toNanos()) {
+      } else if (System.nanoTime() - moved > STALL_LIMIT.toNanos()) {
         throw ended(" stands still at entry " + applied + " of " + committed);
       }
       Pause.of(PAUSE);
@@ -319,7 +328,7 @@ final class JoinJob {
       }
       step = "shard " + lagging.get().shard() + " follows";
       requireLeading();
-      if (System.nanoTime() - start > STAND_STILL_LIMIT.toNanos()) {
+      if (System.nanoTime() - start > STALL_LIMIT.toNanos()) {
         throw ended(
             " is a voter in the first shard, and shard "
                 + lagging.get().shard()

@@ -25,16 +25,19 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
+/** Forwards HTTP requests to the leader of a shard. */
 public record LeaderProxy(PeerTransport client) {
 
-  /** How often a request was passed on: while leadership moves, more than one node may do so. */
+  /**
+   * How many times a request was forwarded; during a leader change several nodes may forward it.
+   */
   private static final String HOPS_HEADER = "X-Raft-Tsdb-Hops";
 
   private static final int NO_CONTENT = 204;
   private static final int HOPS_MAX = 3;
   private static final int ANSWER_BYTES_MAX = 1 << 20;
 
-  /** How often this node's view of who leads is looked at; it costs a read of memory. */
+  /** How often to check for a new leader; a check is only a memory read. */
   private static final Duration POLL_PERIOD = Duration.ofMillis(50);
 
   public static boolean mayPass(HttpRequest request) {
@@ -50,13 +53,13 @@ public record LeaderProxy(PeerTransport client) {
     }
   }
 
-  /** Asks the leader. Where it does not answer, it may have done what was asked all the same. */
+  /** Forwards a request. If the leader does not answer, it may still have executed it. */
   public HttpReply pass(HttpRequest request, PeerAddress leader, Duration limit)
       throws IOException, InterruptedException {
     return pass(request, request.parameters(), leader, limit);
   }
 
-  /** Asks the leader of a shard, which the request then names. */
+  /** Forwards a request with its shard parameter set to {@code shard}. */
   public HttpReply pass(HttpRequest request, int shard, PeerAddress leader, Duration limit)
       throws IOException, InterruptedException {
     Map<String, List<String>> parameters = new LinkedHashMap<>(request.parameters());
@@ -100,7 +103,7 @@ public record LeaderProxy(PeerTransport client) {
     return query.toString();
   }
 
-  /** Another node leads than the one that was asked, which may have done what it was asked. */
+  /** The leader changed before the old one answered. It may still have executed the request. */
   public static final class LeaderChanged extends IOException {
     private static final long serialVersionUID = 1L;
 
@@ -112,8 +115,8 @@ public record LeaderProxy(PeerTransport client) {
   }
 
   /**
-   * Waits as long as no other node leads: a leader that stands still keeps its connections and
-   * never answers. The call ends when its thread is interrupted.
+   * Waits for the call until another node becomes leader: a frozen leader keeps its connections
+   * open and never answers. The call must end when its thread is interrupted.
    */
   public static <T> T awaitAnswer(ShardReplica shard, Member leader, Callable<T> call)
       throws IOException, InterruptedException {

@@ -19,7 +19,10 @@ import java.util.TreeSet;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Hands leadership to a voter that has applied what was committed, so that it serves at once. */
+/**
+ * Transfers leadership to a voter that has applied all committed entries, so that it can serve at
+ * once.
+ */
 record LeadershipTransfer(ShardReplica replica, Member self, PeerClient peers) {
 
   private static final Logger log = LoggerFactory.getLogger(LeadershipTransfer.class);
@@ -32,7 +35,7 @@ record LeadershipTransfer(ShardReplica replica, Member self, PeerClient peers) {
         .toList();
   }
 
-  /** To the first that is ready; empty where none was within the limit. */
+  /** Transfers to the first candidate that is ready; empty if none was within the limit. */
   Optional<Member> handOver(List<Member> candidates, Duration limit)
       throws NotLeader, Unavailable, InterruptedException {
     long committed = replica.status().commitIndex();
@@ -43,7 +46,7 @@ record LeadershipTransfer(ShardReplica replica, Member self, PeerClient peers) {
         try {
           replica.membership().transfer(best.get(), TRANSFER_LIMIT);
           return best;
-        } catch (Unavailable e) { // as while a change of the members ends
+        } catch (Unavailable e) { // e.g. while a membership change completes
           if (System.nanoTime() + TRANSFER_LIMIT.toNanos() > deadline || !replica.isLeader()) {
             throw e;
           }
@@ -54,7 +57,7 @@ record LeadershipTransfer(ShardReplica replica, Member self, PeerClient peers) {
     return Optional.empty();
   }
 
-  /** The same for a background job: the log has what came of it. */
+  /** {@link #handOver} for background jobs: only logs the outcome. */
   void tryHandOver(List<Member> candidates, Duration limit) throws InterruptedException {
     try {
       Optional<Member> leader = handOver(candidates, limit);
@@ -67,7 +70,10 @@ record LeadershipTransfer(ShardReplica replica, Member self, PeerClient peers) {
     }
   }
 
-  /** A voter of the first shard may still listen here, and Ratis would refuse it each time. */
+  /**
+   * A voter of the first shard may still be a listener in this one, and Ratis would refuse it every
+   * time.
+   */
   static List<Member> electable(List<Member> candidates, Membership now) {
     return candidates.stream().filter(now::isVoter).toList();
   }
@@ -91,13 +97,14 @@ record LeadershipTransfer(ShardReplica replica, Member self, PeerClient peers) {
   }
 
   /**
-   * Spreads the leaders of the shards over the voters: only those of the highest priority that are
-   * fit lead, and of these who leads at least two more than another hands over, the shards of the
-   * highest numbers first. So it comes to an end wherever it begins, and a difference of one stays
-   * as it is.
+   * Spreads the shard leaders over the voters. Only the healthy voters with the highest priority
+   * should lead. Among these, one that leads at least two more shards than another hands shards
+   * over, highest shard number first. This converges from any state and leaves a difference of one
+   * alone.
    *
-   * <p>It acts once the leaders have been the same for a while: a leader that a person has moved
-   * stays for so long. {@link PeerMonitor} calls it each second; for one thread.
+   * <p>It acts only after the leaders have been stable for {@link #SETTLED}, so a leader moved by
+   * an operator stays at least that long. {@link PeerMonitor} calls it every second. Not
+   * thread-safe.
    */
   static final class LeaderBalancer {
 
@@ -123,7 +130,7 @@ record LeadershipTransfer(ShardReplica replica, Member self, PeerClient peers) {
       if (System.nanoTime() - sinceNanos < SETTLED.toNanos()) {
         return;
       }
-      sinceNanos = System.nanoTime(); // also where it comes to nothing
+      sinceNanos = System.nanoTime(); // even if nothing moves
       for (Move move : plan(now, self.name(), priority, fit)) {
         handOver(shards.get(move.shard()), self, move.to());
       }
@@ -145,7 +152,7 @@ record LeadershipTransfer(ShardReplica replica, Member self, PeerClient peers) {
 
     record Move(int shard, String to) {}
 
-    /** Leaders are by shard, and empty where nobody is known to lead. */
+    /** {@code leaders} is indexed by shard, with an empty name for an unknown leader. */
     static List<Move> plan(List<String> leaders, String self, int own, Map<String, Integer> fit) {
       int highest = fit.values().stream().mapToInt(Integer::intValue).max().orElse(-1);
       if (highest < own || leaders.contains("")) {

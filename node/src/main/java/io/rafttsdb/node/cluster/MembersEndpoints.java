@@ -17,7 +17,10 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The members and their changes, on any node; the leader acts. See docs/http-api.md. */
+/**
+ * Lists and changes the members. Any node accepts a request and forwards it to the leader. See
+ * docs/http-api.md.
+ */
 public final class MembersEndpoints implements AutoCloseable {
 
   static final String MEMBERS_PATH = "/api/v1/cluster/members";
@@ -28,7 +31,7 @@ public final class MembersEndpoints implements AutoCloseable {
   private static final Duration WAIT_DEFAULT = Duration.ofSeconds(20);
   private static final Duration WAIT_MAX = Duration.ofSeconds(60);
 
-  /** For a leader beyond what it waits itself. */
+  /** Extra time for a forwarded request, on top of the leader's own wait. */
   private static final Duration GRACE = Duration.ofSeconds(25);
 
   private static final Duration NO_LEADER_PAUSE = Duration.ofMillis(200);
@@ -59,8 +62,9 @@ public final class MembersEndpoints implements AutoCloseable {
         .post(LEADER_PATH, request -> answer(request, this::moveLeader));
   }
 
-  /** Where a request is handled: on a leader that belongs to a cluster. */
-  private record Here(Identity.Joined identity, ShardReplica replica, List<ShardReplica> shards) {
+  /** The identity and the replicas of this node, once it has joined a cluster. */
+  private record LocalNode(
+      Identity.Joined identity, ShardReplica replica, List<ShardReplica> shards) {
     Member self() {
       return replica.membership().present().all().stream()
           .filter(member -> member.id().equals(identity.memberId()))
@@ -71,7 +75,7 @@ public final class MembersEndpoints implements AutoCloseable {
 
   @FunctionalInterface
   private interface LeaderAction {
-    ChangeResult run(HttpRequest request, Here leader, Duration wait)
+    ChangeResult run(HttpRequest request, LocalNode leader, Duration wait)
         throws BadParameter, InterruptedException;
   }
 
@@ -83,21 +87,21 @@ public final class MembersEndpoints implements AutoCloseable {
     }
   }
 
-  private @Nullable Here here() {
+  private @Nullable LocalNode here() {
     return here(slot.replica());
   }
 
-  private @Nullable Here here(Optional<ShardReplica> replica) {
+  private @Nullable LocalNode here(Optional<ShardReplica> replica) {
     List<ShardReplica> shards = slot.shards();
     return replica.isPresent()
             && !shards.isEmpty()
             && bootstrap.identity() instanceof Identity.Joined joined
-        ? new Here(joined, replica.get(), shards)
+        ? new LocalNode(joined, replica.get(), shards)
         : null;
   }
 
   private HttpReply members(HttpRequest request) throws IOException, InterruptedException {
-    Here here = here();
+    LocalNode here = here();
     if (here == null) {
       return unavailable("this node is not ready: " + slot.notReadyReason());
     }
@@ -117,9 +121,12 @@ public final class MembersEndpoints implements AutoCloseable {
     }
   }
 
-  /** For who can't ask the member: its address may mean nothing outside of the nodes' network. */
+  /**
+   * Proxies a member's status, since its address may be unreachable from outside the nodes'
+   * network.
+   */
   private HttpReply status(HttpRequest request) throws InterruptedException {
-    Here here = here();
+    LocalNode here = here();
     if (here == null) {
       return unavailable("this node is not ready: " + slot.notReadyReason());
     }
@@ -163,10 +170,10 @@ public final class MembersEndpoints implements AutoCloseable {
     }
   }
 
-  /** Null while nobody leads, or leadership is just moving. */
+  /** Null while there is no leader or leadership is moving. */
   private @Nullable HttpReply tryOnce(HttpRequest request, LeaderAction action, Duration wait)
       throws BadParameter, InterruptedException {
-    Here here = request.path().equals(LEADER_PATH) ? here(slot.replica(request)) : here();
+    LocalNode here = request.path().equals(LEADER_PATH) ? here(slot.replica(request)) : here();
     if (here == null) {
       return unavailable("this node is not ready: " + slot.notReadyReason());
     }
@@ -203,15 +210,15 @@ public final class MembersEndpoints implements AutoCloseable {
     return HttpReply.text(503, reason).withHeader("Retry-After", "1");
   }
 
-  private ChangeResult add(HttpRequest request, Here leader, Duration wait)
+  private ChangeResult add(HttpRequest request, LocalNode leader, Duration wait)
       throws BadParameter, InterruptedException {
-    String name = needed(request, "name");
-    Address http = address("http", needed(request, "http"));
+    String name = required(request, "name");
+    Address http = address("http", required(request, "http"));
     JoinGoal goal = goal(JoinGoal.Kind.ADD, name, http, request.parameter("raft"));
     return changes.join(goal, leader.identity, leader.shards, wait);
   }
 
-  private ChangeResult replace(HttpRequest request, Here leader, Duration wait)
+  private ChangeResult replace(HttpRequest request, LocalNode leader, Duration wait)
       throws BadParameter, InterruptedException {
     String name = request.segment("name");
     List<Member> lost = leader.replica.membership().present().named(name);
@@ -231,13 +238,13 @@ public final class MembersEndpoints implements AutoCloseable {
     return changes.join(goal, leader.identity, leader.shards, wait);
   }
 
-  private ChangeResult remove(HttpRequest request, Here leader, Duration wait)
+  private ChangeResult remove(HttpRequest request, LocalNode leader, Duration wait)
       throws InterruptedException {
     boolean forced = "true".equals(request.parameter("force"));
     return changes.remove(request.segment("name"), forced, leader.self(), leader.shards);
   }
 
-  private ChangeResult moveLeader(HttpRequest request, Here leader, Duration wait)
+  private ChangeResult moveLeader(HttpRequest request, LocalNode leader, Duration wait)
       throws InterruptedException {
     return changes.moveLeader(request.parameter("to"), leader.self(), leader.replica, wait);
   }
@@ -261,7 +268,7 @@ public final class MembersEndpoints implements AutoCloseable {
     }
   }
 
-  private static String needed(HttpRequest request, String name) throws BadParameter {
+  private static String required(HttpRequest request, String name) throws BadParameter {
     String value = request.parameter(name);
     if (value == null || value.isEmpty()) {
       throw new BadParameter("the parameter " + name + " is missing");
@@ -282,7 +289,7 @@ public final class MembersEndpoints implements AutoCloseable {
     }
   }
 
-  /** Breaks off a change that is under way; the next leader, or the same request, takes it up. */
+  /** Aborts a change in progress. Repeating the request, here or on the next leader, resumes it. */
   @Override
   public void close() {
     changes.close();

@@ -14,7 +14,10 @@ import java.util.Map;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** As docs/http-api.md has it. The index is -1 without an entry that says who the members are. */
+/**
+ * The member list as described in docs/http-api.md. The index is -1 if the log has no membership
+ * entry yet.
+ */
 public record MembersReport(
     String clusterId, long index, boolean settled, String change, List<Line> members) {
 
@@ -25,7 +28,10 @@ public record MembersReport(
     members = List.copyOf(members);
   }
 
-  /** One member. What it has committed is by the leader's word, what it has applied by its own. */
+  /**
+   * One member. The commit index is as the leader knows it; the applied index is reported by the
+   * member.
+   */
   public record Line(
       Member member,
       String role,
@@ -39,7 +45,10 @@ public record MembersReport(
     return members.stream().anyMatch(line -> line.member().id().equals(memberId));
   }
 
-  /** Whether a node is not in the same or a later entry: then a majority has removed it. */
+  /**
+   * Whether this membership is at least as new as {@code knownIndex} and lacks the member, which
+   * means that a majority has removed it.
+   */
   boolean leavesOut(String memberId, UUID cluster, long knownIndex) {
     return clusterId.equals(cluster.toString())
         && index != Membership.NO_ENTRY
@@ -47,12 +56,12 @@ public record MembersReport(
         && !contains(memberId);
   }
 
-  /** What this node knows by itself, at once; of others only who they are. */
+  /** A report from local state only; does not block. */
   static MembersReport local(Identity.Joined identity, List<ShardReplica> shards, String change) {
     return report(identity, shards, change, Map.of());
   }
 
-  /** With what each member says of itself; asks them all at a time. */
+  /** A report with the applied index of each member; asks them all in parallel. */
   static MembersReport full(
       PeerClient peers, Identity.Joined identity, List<ShardReplica> shards, String change)
       throws InterruptedException {

@@ -22,33 +22,36 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Changes by this node while it leads, one at a time. For any thread; a long job has its own. */
+/**
+ * Runs membership changes on the leader, one at a time. Thread-safe; a {@link JoinJob} gets its own
+ * thread.
+ */
 final class MembershipChanges implements AutoCloseable {
 
   sealed interface ChangeResult {
 
-    /** It is as it was asked for, now or already. */
+    /** The requested state is reached, or already was. */
     record Done(String text) implements ChangeResult {}
 
-    /** It goes on; the same request again tells more. */
+    /** Still in progress; repeating the request reports how far it is. */
     record Underway(String text) implements ChangeResult {}
 
-    /** It will not be done, as things are. */
+    /** Refused in the cluster's current state. */
     record Refused(String text) implements ChangeResult {}
 
-    /** There is nobody of that name. */
+    /** No member has that name. */
     record NoMember(String text) implements ChangeResult {}
 
-    /** It can't be done now, or is not known to be; the same request may be sent again. */
+    /** Not possible now, or the outcome is unknown; the request may be retried. */
     record NotNow(String text) implements ChangeResult {}
 
-    /** Another node leads, or nobody does. */
+    /** This node is not the leader. */
     record LeaderElsewhere() implements ChangeResult {}
   }
 
   private static final Logger log = LoggerFactory.getLogger(MembershipChanges.class);
 
-  /** A voter that has not answered for so long does not count as alive. */
+  /** A voter that has been silent this long does not count as alive. */
   private static final Duration SILENCE_MAX = Duration.ofSeconds(3);
 
   private static final Duration CHANGE_LIMIT = Duration.ofSeconds(20);
@@ -73,7 +76,7 @@ final class MembershipChanges implements AutoCloseable {
     return underway().map(present -> present.job.text()).orElse("");
   }
 
-  /** Begins to make a node a voter, or looks at how the same is going. */
+  /** Starts making a node a voter, or waits for the job that is already doing so. */
   ChangeResult join(
       JoinGoal goal, Identity.Joined cluster, List<ShardReplica> shards, Duration wait)
       throws InterruptedException {
@@ -117,7 +120,10 @@ final class MembershipChanges implements AutoCloseable {
     return new Running(job, thread, result);
   }
 
-  /** Ends an addition or replacement under that name; then a lost voter stays a member. */
+  /**
+   * Removes a member, or cancels the addition or replacement of that name. After a cancellation the
+   * lost voter stays a member.
+   */
   ChangeResult remove(String name, boolean forced, Member self, List<ShardReplica> shards)
       throws InterruptedException {
     Optional<Running> underway = underway();
@@ -143,7 +149,7 @@ final class MembershipChanges implements AutoCloseable {
     RaftGroupAdmin admin = replica.membership();
     Membership now = admin.present();
     List<Member> named = now.named(name);
-    if (named.isEmpty() && !ShardMembershipReconciler.areSettled(shards)) { // asked again
+    if (named.isEmpty() && !ShardMembershipReconciler.areSettled(shards)) { // a retry
       return awaitShards(shards, deadline(), name + " is no member any more");
     }
     if (named.isEmpty()) {
@@ -163,7 +169,7 @@ final class MembershipChanges implements AutoCloseable {
             : new ChangeResult.NotNow(name + " leads, and no other voter is ready to");
       }
     }
-    new RetriedChange(replica).make(new Absence(leaving, deadline));
+    new RetriedChange(replica).make(new RemovalTarget(leaving, deadline));
     log.info("removed {}", leaving);
     return awaitShards(
         shards,
@@ -171,7 +177,7 @@ final class MembershipChanges implements AutoCloseable {
         named.size() == 1 ? name + " is no member any more" : name + REPLACED_NO_MORE);
   }
 
-  /** Ends a job, and has its node go where that is a listener already. */
+  /** Cancels a job and removes its node if that is already a listener. */
   private static ChangeResult cancel(Running running, List<ShardReplica> shards)
       throws NotLeader, Unavailable, InterruptedException {
     running.thread.interrupt();
@@ -185,7 +191,7 @@ final class MembershipChanges implements AutoCloseable {
         return new ChangeResult.Refused(
             newcomer.name() + " is a voter by now; ask again to remove it");
       }
-      new RetriedChange(replica).make(new Absence(newcomer, deadline));
+      new RetriedChange(replica).make(new RemovalTarget(newcomer, deadline));
     }
     log.info("{} was ended", goal.text());
     return awaitShards(
@@ -199,7 +205,7 @@ final class MembershipChanges implements AutoCloseable {
     return System.nanoTime() + CHANGE_LIMIT.toNanos();
   }
 
-  /** Done, once the other shards have made their members the same. */
+  /** Waits until the other shards have the same members as the first. */
   private static ChangeResult awaitShards(List<ShardReplica> shards, long deadline, String done)
       throws InterruptedException {
     while (true) {
@@ -214,7 +220,7 @@ final class MembershipChanges implements AutoCloseable {
     }
   }
 
-  private record Absence(Member leaving, long deadlineNanos) implements RetriedChange.Target {
+  private record RemovalTarget(Member leaving, long deadlineNanos) implements RetriedChange.Target {
 
     @Override
     public boolean isReached(Membership now) {
@@ -253,7 +259,7 @@ final class MembershipChanges implements AutoCloseable {
     return answering;
   }
 
-  /** Null: to whichever voter is the best. */
+  /** Transfers leadership to the named voter, or to the best one if {@code name} is null. */
   ChangeResult moveLeader(@Nullable String name, Member self, ShardReplica replica, Duration limit)
       throws InterruptedException {
     LeadershipTransfer choice = new LeadershipTransfer(replica, self, peers);
@@ -279,7 +285,7 @@ final class MembershipChanges implements AutoCloseable {
       if (replica.isLeader()) {
         return new ChangeResult.NotNow(String.valueOf(e.getMessage()));
       }
-      // A starved leader loses its place while it gives it away; whoever leads next goes on.
+      // A CPU-starved leader may be deposed during the transfer; the next leader continues.
       return name == null
           ? new ChangeResult.Done(self.name() + " leads no more")
           : new ChangeResult.LeaderElsewhere();
@@ -299,13 +305,15 @@ final class MembershipChanges implements AutoCloseable {
     }
   }
 
-  /** Tries again while another change is just ending, as it is for a moment on each new leader. */
+  /** Retries a change while another one is completing, as happens briefly on every new leader. */
   record RetriedChange(ShardReplica replica) {
 
     private static final Duration PAUSE = Duration.ofMillis(100);
     private static final int TRIES_MAX = 30;
 
-    /** What shall be. Asked before each try, since who else belongs to the cluster may change. */
+    /**
+     * The desired membership. Evaluated before each attempt, since the other members may change.
+     */
     interface Target {
 
       boolean isReached(Membership now);

@@ -8,11 +8,12 @@ import io.rafttsdb.raft.Membership;
 import java.util.List;
 import java.util.Set;
 
+/** The safety checks for adding and removing members. */
 final class MembershipRules {
 
   private MembershipRules() {}
 
-  /** Why a new name can't be added; empty where it can. */
+  /** Why the node can't be added; empty if it can. */
   static String addRefusal(Membership now, MemberAddress node, String incarnation) {
     for (Member member : now.named(node.name())) {
       if (now.isVoter(member) && !member.incarnation().equals(incarnation)) {
@@ -27,7 +28,7 @@ final class MembershipRules {
     return addressRefusal(now, node);
   }
 
-  /** Why a node can't take an address; empty where it can. */
+  /** Why the node can't use these addresses; empty if it can. */
   static String addressRefusal(Membership now, MemberAddress node) {
     List<String> own = List.of(node.http().toString(), node.raft().toString());
     for (Member member : now.all()) {
@@ -55,7 +56,10 @@ final class MembershipRules {
     return host.startsWith("127.") || host.equals("::1") || host.equals("localhost");
   }
 
-  /** Those who answer the leader are known by their ids, its own among them. */
+  /**
+   * Why a voter can't be removed; empty if it can. {@code answering} has the ids of the members
+   * that answer the leader, including its own.
+   */
   static String removeRefusal(
       Membership now, Member leaving, Set<String> answering, boolean forced) {
     List<Member> left =

@@ -11,26 +11,26 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Whether this node still belongs to the cluster: when the leader says no, or is silent, another
- * member decides that knows a later, settled membership. Such an entry is made only when a majority
- * has the change.
+ * Detects that this node was removed from the cluster. When the leader dismisses it or is silent,
+ * the node asks the other members, and believes one that has a later, settled membership without
+ * it. Such an entry is written only after a majority has the change.
  */
 public final class MembershipWatch {
 
   private static final Duration PERIOD = Duration.ofSeconds(1);
   private static final Duration SILENCE_MAX = Duration.ofSeconds(5);
 
-  /** So long the other shards may take to follow the first one. */
+  /** How long the other shards may take to follow the first one. */
   private static final Duration FOLLOW_MAX = Duration.ofMinutes(2);
 
   public enum End {
-    /** The cluster has this node no more. */
+    /** This node was removed from the cluster. */
     REMOVED,
-    /** Raft has to be started again to take its part. */
+    /** Raft must be restarted for the node to take up its role. */
     RESTART,
-    /** The state was not that of the majority; the next start has the right one. */
+    /** The state had diverged from the majority's and was replaced; a restart loads the new one. */
     REPLACED,
-    /** Raft has stopped, and nobody says that this node was removed. */
+    /** Raft has stopped, but no member reports that this node was removed. */
     STOPPED
   }
 
@@ -41,7 +41,7 @@ public final class MembershipWatch {
   private final String selfId;
   private boolean wasMember;
 
-  /** Of this node's replicas, in order: the first one's members are the cluster's. */
+  /** {@code shards} is in shard order; the members of the first shard are those of the cluster. */
   public MembershipWatch(PeerClient peers, Identity.Joined identity, List<ShardReplica> shards) {
     this.peers = peers;
     this.identity = identity;
@@ -63,7 +63,7 @@ public final class MembershipWatch {
       boolean dismissed = replica.isDismissed();
       boolean waits = replica.isWaitingToBegin();
       wasMember |= dismissed || (own.index() != Membership.NO_ENTRY && own.contains(selfId));
-      if (shards.stream().anyMatch(this::mustBeginAgain)) {
+      if (shards.stream().anyMatch(this::needsRestart)) {
         return End.RESTART;
       }
       boolean silent = replica.membership().leaderSilenceMs() > SILENCE_MAX.toMillis();
@@ -78,7 +78,7 @@ public final class MembershipWatch {
     }
   }
 
-  private boolean mustBeginAgain(ShardReplica shard) {
+  private boolean needsRestart(ShardReplica shard) {
     return shard.isWaitingToBegin() && shard.membership().present().contains(selfId);
   }
 
@@ -94,7 +94,7 @@ public final class MembershipWatch {
     return false;
   }
 
-  /** HTTP addresses of whoever was a member at some time. */
+  /** HTTP addresses of the other members, both current and from when this node joined. */
   private Set<String> others(Membership own) {
     Set<String> others = new LinkedHashSet<>();
     for (Member member : own.all()) {

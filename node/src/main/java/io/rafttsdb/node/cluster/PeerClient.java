@@ -42,21 +42,21 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import javax.net.ssl.SSLException;
 
-/** Asks other nodes, with one method for each question. For any number of threads. */
+/** The client for requests to other nodes, with one method per request. Thread-safe. */
 public record PeerClient(PeerTransport transport) implements BootstrapPeers {
 
   private static final String STATUS_PATH = "/api/v1/cluster/status";
 
-  /** Limit of one question and its answer, the connection included. */
+  /** Timeout of a request, including the time to connect. */
   private static final Duration ANSWER_LIMIT = Duration.ofSeconds(3);
 
-  /** The same of a node that writes something to its disk before it answers. */
+  /** Timeout of a bootstrap request, for which the node writes to disk before it answers. */
   private static final Duration BOOTSTRAP_LIMIT = Duration.ofSeconds(5);
 
-  /** An invited node that takes questions may be too busy to answer them for so long. */
+  /** How long to retry an invited node that accepts connections but is too busy to answer. */
   private static final Duration BUSY_LIMIT = Duration.ofMinutes(1);
 
-  /** One that nobody reaches may just be starting, or its address is wrong. */
+  /** How long to retry an unreachable node: it may be starting, or its address may be wrong. */
   private static final Duration ABSENCE_LIMIT = Duration.ofSeconds(10);
 
   private static final int ANSWER_BYTES_MAX = 1 << 20;
@@ -87,7 +87,7 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
     throw new IOException("answered with something else than its promise");
   }
 
-  /** The node may be busy or not up yet, so it is asked for a while. It answers the same again. */
+  /** Retries for a while, since the node may be busy or not up yet. An invitation is idempotent. */
   PrepareAnswer invite(Invitation invitation, RetryPolicy retry)
       throws IOException, InterruptedException {
     long start = System.nanoTime();
@@ -95,10 +95,10 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
       try {
         return invite(invitation);
       } catch (WrongNode e) {
-        throw e; // and will be the next time
+        throw e; // a retry would reach the same wrong node
       } catch (IOException e) {
         if (e.getCause() instanceof SSLException) {
-          throw e; // the certificates don't fit
+          throw e; // the certificates don't match
         }
         Duration limit = isBusy(e) ? BUSY_LIMIT : ABSENCE_LIMIT;
         if (System.nanoTime() - start > limit.toNanos()
@@ -109,13 +109,13 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
     }
   }
 
-  /** Waits a moment before a node is asked again that has not answered, or says not to. */
+  /** Pauses before a retry, or returns false to give up. */
   @FunctionalInterface
   interface RetryPolicy {
     boolean shouldRetry(String failure) throws InterruptedException;
   }
 
-  /** Whether somebody has taken the question and not answered it in time. */
+  /** Whether the connection succeeded but the answer timed out. */
   private static boolean isBusy(IOException failure) {
     return failure.getCause() instanceof HttpTimeoutException timeout
         && !(timeout instanceof HttpConnectTimeoutException);
@@ -139,14 +139,14 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
     throw new IOException("answered with something else than its membership");
   }
 
-  /** Nothing but its name is known of a node that may belong to no cluster yet. */
+  /** Addresses the node by name only, as it may not belong to a cluster yet. */
   private HttpRequest.Builder request(MemberAddress member, String path) {
     return transport
         .request(new PeerAddress("" + member.http(), PeerName.called(member.name())), path)
         .timeout(BOOTSTRAP_LIMIT);
   }
 
-  /** As JSON; a node of the first release refuses that, and gets its text. */
+  /** Posts JSON, and falls back to text for a node of the first release, which rejects JSON. */
   private <Q> HttpResponse<byte[]> post(
       MemberAddress member, String path, PeerMessage<Q> kind, Q question)
       throws IOException, InterruptedException {
@@ -160,7 +160,7 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
         : response;
   }
 
-  /** Asks at an address that an operator gave: a failure tells what may be wrong with it. */
+  /** Sends to an address that an operator gave; a failure explains what may be wrong with it. */
   private HttpResponse<byte[]> askConfigured(HttpRequest.Builder request)
       throws IOException, InterruptedException {
     try {
@@ -172,13 +172,13 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
     }
   }
 
-  /** In words, which the JDK often leaves out. */
+  /** A readable reason; the JDK's exceptions often have no message. */
   private static String reason(IOException failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof UnresolvedAddressException) {
         return "its host name can't be resolved";
       }
-      if (cause instanceof ProtocolException) { // its message has the bytes that came
+      if (cause instanceof ProtocolException) { // its message has the raw bytes received
         return "what listens there speaks no HTTP; is it the Raft port?";
       }
     }
@@ -193,7 +193,7 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
     return new String(response.body(), UTF_8).strip();
   }
 
-  /** Empty where the member is of an earlier release, which keeps no record of starts. */
+  /** Empty if the member runs an earlier release, which keeps no record of starts. */
   Optional<StartMessage> exchangeStarts(PeerAddress member, StartMessage message)
       throws IOException, InterruptedException {
     HttpResponse<byte[]> response =
@@ -207,7 +207,7 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
         : Optional.of(JsonObject.parse(checked(response).body(), PeerJson::startMessage));
   }
 
-  /** Empty where the member does not answer, or what does has another incarnation. */
+  /** Empty if the member does not answer, or answers with another incarnation. */
   Optional<NodeState> state(UUID cluster, Member member, int shard) throws InterruptedException {
     long askedNanos = System.nanoTime();
     try {
@@ -222,7 +222,7 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
     }
   }
 
-  /** Asks all of some members of a cluster at once; who does not answer is not in the result. */
+  /** Asks the members in parallel; those that don't answer are left out. */
   Map<Member, NodeState> states(UUID cluster, List<Member> members) throws InterruptedException {
     Map<Member, NodeState> states = new HashMap<>();
     askAll(members, member -> state(cluster, member, 0))
@@ -235,7 +235,7 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
     A ask(M member) throws InterruptedException;
   }
 
-  /** Asks all at once, each on a thread of its own, and waits for the last answer. */
+  /** Asks the members in parallel, each on its own thread, and waits for all answers. */
   static <M, A> Map<M, A> askAll(List<M> members, Question<M, A> question)
       throws InterruptedException {
     Map<M, FutureTask<A>> questions = new LinkedHashMap<>();
@@ -255,7 +255,7 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
     return answers;
   }
 
-  /** What the other members answer, all asked at once; who does not is left out. */
+  /** Gets {@code path} from all other members in parallel; those that don't answer are left out. */
   public <A> List<A> askOthers(ShardReplica replica, String path, JsonObject.Reader<A> reader)
       throws InterruptedException {
     List<Member> others =
@@ -282,7 +282,7 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
     return get(node, STATUS_PATH);
   }
 
-  /** The members as whichever member of a cluster has an address now knows them by itself. */
+  /** The local member list of whichever member of the cluster is at that address now. */
   Optional<MembersReport> members(UUID cluster, String http) throws InterruptedException {
     try {
       PeerAddress member = new PeerAddress(http, PeerName.anyOf(cluster));
@@ -293,7 +293,7 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
     }
   }
 
-  /** Whether anything takes connections at an address, such as that of a node's Raft. */
+  /** Whether anything accepts connections at an address, such as a node's Raft port. */
   boolean isListening(Address address) {
     try (Socket socket = new Socket()) {
       socket.connect(address.resolve(), (int) ANSWER_LIMIT.toMillis());

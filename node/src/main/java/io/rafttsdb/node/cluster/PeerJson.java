@@ -23,7 +23,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/** What nodes ask and tell each other. Addresses are {@code HOST:PORT}. */
+/** The JSON form of the messages between nodes. Addresses are {@code HOST:PORT}. */
 public final class PeerJson {
 
   private PeerJson() {}

@@ -29,9 +29,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What nodes ask or answer: JSON, but {@link EarlierText} for those of the first release. They send
- * no {@code Accept: application/json}, and refuse questions in JSON, which are then repeated as
- * text.
+ * The encodings of one type of message between nodes: {@link PeerJson}, or {@link EarlierText} for
+ * nodes of the first release. Those send no {@code Accept: application/json} and reject JSON
+ * requests, which are then repeated as text.
  */
 final class PeerMessage<T> {
 
@@ -97,7 +97,7 @@ final class PeerMessage<T> {
     }
   }
 
-  /** Answers in the form that the asking node knows. */
+  /** Replies in the encoding that the requesting node understands. */
   HttpReply reply(HttpRequest request, T answer) {
     String accepted = request.header("Accept");
     return accepted != null && accepted.contains(HttpReply.JSON)
@@ -106,16 +106,15 @@ final class PeerMessage<T> {
   }
 
   /**
-   * What nodes of the first release (a08e595) ask and tell, in texts: they send no JSON, ask for
-   * none and refuse it with 400. This can go when no cluster is upgraded from that release any
-   * more; but {@code raft-tsdb verify} reads the text of {@code /api/v1/cluster/check} from nodes
-   * of every version.
+   * The text messages of the first release (a08e595), whose nodes neither send nor ask for JSON and
+   * reject it with 400. This can go once no cluster is upgraded from that release any more, except
+   * that {@code raft-tsdb verify} reads the text of {@code /api/v1/cluster/check} from nodes of
+   * every version.
    */
   static final class EarlierText {
 
-    private static final int BLOCKS_MAX = 10_000; // more than can wait at one time
-    private static final int FILES_MAX =
-        10_000; // more than a block has: segments are of half a GiB
+    private static final int BLOCKS_MAX = 10_000; // more than can be pending at once
+    private static final int FILES_MAX = 10_000; // more than a block has: a segment is 512 MiB
     private static final Pattern FILE = Pattern.compile("(\\d{1,18}) (\\S{1,64})");
 
     private EarlierText() {}

@@ -28,13 +28,15 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Polls the other voters each second, judges disk and clock, and hands over leadership. */
+/**
+ * Polls the other voters every second, checks disk and clock, and transfers leadership if needed.
+ */
 public final class PeerMonitor implements MetricSource, AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(PeerMonitor.class);
   private static final Duration PERIOD = Duration.ofSeconds(1);
 
-  /** A node that hardly runs needs some seconds for it. */
+  /** An overloaded node needs several seconds for a transfer. */
   private static final Duration HAND_OVER_LIMIT = Duration.ofSeconds(10);
 
   private static final Duration HAND_OVER_PAUSE = Duration.ofSeconds(10);
@@ -88,7 +90,7 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
         : shards.stream().mapToLong(each -> each.storage().stats().bytes()).sum();
   }
 
-  /** Exceptions are caught here: one that got out would cancel the schedule. */
+  /** Catches exceptions, since an uncaught one would cancel the schedule. */
   private void round() {
     try {
       boolean _ = slot.checkLeader();
@@ -97,7 +99,7 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
         evaluate(shards, joined.name());
       } else {
         disk.clearPlan();
-        health.update(Set.of(), Set.of()); // nobody is asked
+        health.update(Set.of(), Set.of()); // no peer is polled
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -142,7 +144,7 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
     handOver(isClockOff ? "the clock is off" : "low disk", led, best.isEmpty() ? candidates : best);
   }
 
-  /** The other voters that nothing speaks against, with their priorities. */
+  /** The other voters with enough disk space and a good clock, with their leader priorities. */
   private static Map<String, Integer> fit(Map<String, NodeState> answers, Set<String> rightClocks) {
     Map<String, Integer> fit = new HashMap<>();
     answers.forEach((name, state) -> {
@@ -165,7 +167,7 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
     }
   }
 
-  /** Names of the other voters that have answered lately. On any thread. */
+  /** Names of the other voters that have answered recently. Any thread. */
   public Set<String> answering() {
     return health.answering();
   }
@@ -181,32 +183,32 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
     disk.close();
   }
 
-  /** Logs who leads each shard when that changes. For one thread. */
+  /** Logs leader changes. Not thread-safe. */
   static final class LeaderLog {
 
-    private final Map<Integer, String> told = new HashMap<>();
+    private final Map<Integer, String> logged = new HashMap<>();
 
     void update(int shard, @Nullable String leader, long term) {
       String line =
           leader == null
               ? "shard " + shard + " has no known leader"
               : leader + " leads shard " + shard + ", in term " + term;
-      if (!line.equals(told.put(shard, line))) {
+      if (!line.equals(logged.put(shard, line))) {
         log.info("{}", line);
       }
     }
   }
 
-  /** Which of the other voters answer. Called by one thread, read by any. */
+  /** Tracks which of the other voters answer. Updated by one thread, read by any. */
   static final class PeerHealth {
 
-    /** Who is silent for less may only be busy. */
+    /** A peer that is silent for less than this may just be busy. */
     private static final Duration SILENCE_MAX = Duration.ofSeconds(5);
 
     private final LongSupplier nanoTime;
     private final Map<String, LastAnswer> answers = new ConcurrentHashMap<>();
 
-    /** When a voter has last answered, or first been asked. */
+    /** When a voter last answered, or was first polled. */
     private record LastAnswer(long nanos, boolean isSilent) {}
 
     PeerHealth(LongSupplier nanoTime) {
@@ -248,59 +250,61 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
     }
   }
 
-  /** Compares this node's wall clock with those of the other voters. For one thread. */
+  /** Compares this node's wall clock with those of the other voters. Not thread-safe. */
   static final class ClockComparison {
 
     private static final Logger log = LoggerFactory.getLogger(ClockComparison.class);
 
-    /** An answer that took longer says too little of the time at which it was given. */
+    /** With a longer round trip, the time in an answer is too imprecise. */
     static final Duration ROUND_TRIP_MAX = Duration.ofSeconds(2);
 
-    /** How long a reading counts. */
+    /** How long a reading stays valid. */
     private static final Duration ANSWER_MAX_AGE = Duration.ofSeconds(10);
 
-    /** What another member's clock showed, less what this node's steady clock did, and when. */
-    private record Shown(long wallLessSteadyMs, long seenNanos) {}
+    /** A peer's wall clock minus this node's monotonic clock, and when it was read. */
+    private record Reading(long wallLessSteadyMs, long seenNanos) {}
 
     private final ClockGauge gauge;
-    private final Map<String, Shown> shown = new HashMap<>();
+    private final Map<String, Reading> readings = new HashMap<>();
 
     ClockComparison(ClockGauge gauge) {
       this.gauge = gauge;
     }
 
-    /** Judges this node's clock, and names the other voters that may lead by theirs. */
+    /**
+     * Judges this node's clock, and returns the other voters whose clocks are good enough to lead.
+     */
     Set<String> judge(List<Member> voters, String self, Map<String, NodeState> answers) {
       long now = System.nanoTime();
       answers.forEach((name, state) -> record(name, state));
-      shown.values().removeIf(each -> now - each.seenNanos > ANSWER_MAX_AGE.toNanos());
+      readings.values().removeIf(each -> now - each.seenNanos > ANSWER_MAX_AGE.toNanos());
       Set<String> names = new HashSet<>();
       voters.forEach(voter -> names.add(voter.name()));
       names.remove(self);
-      shown.keySet().retainAll(names);
+      readings.keySet().retainAll(names);
       long own = gauge.wallLessSteadyMs();
       List<Long> ahead = new ArrayList<>();
-      shown.values().forEach(each -> ahead.add(each.wallLessSteadyMs - own));
+      readings.values().forEach(each -> ahead.add(each.wallLessSteadyMs - own));
       ClockVerdict before = gauge.verdict();
       ClockVerdict verdict = ClockVerdict.of(before, voters.size(), ahead);
       gauge.judged(verdict, own);
       logChange(before, verdict);
       names.removeIf(name -> {
-        Shown other = shown.get(name);
+        Reading other = readings.get(name);
         return other == null || !verdict.isFit(other.wallLessSteadyMs - own);
       });
       return names;
     }
 
-    /** The answer was given in the middle between question and arrival, as well as can be known. */
+    /** Assumes that the peer read its clock halfway through the round trip. */
     private void record(String name, NodeState state) {
       if (state.timeMs() == NodeState.NO_TIME || state.roundTrip().compareTo(ROUND_TRIP_MAX) > 0) {
         return;
       }
       long middleNanos = state.arrivedNanos() - state.roundTrip().toNanos() / 2;
-      shown.put(
+      readings.put(
           name,
-          new Shown(
+          new Reading(
               state.timeMs() - TimeUnit.NANOSECONDS.toMillis(middleNanos), state.arrivedNanos()));
     }
 

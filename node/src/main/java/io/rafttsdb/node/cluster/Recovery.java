@@ -19,7 +19,10 @@ import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 
-/** Makes a cluster of one node from a member's data. Cut off, it leaves no data directory. */
+/**
+ * Creates a one-node cluster from a member's data. An interrupted run leaves no usable data
+ * directory.
+ */
 public final class Recovery {
 
   private Recovery() {}
@@ -30,7 +33,7 @@ public final class Recovery {
     }
   }
 
-  /** Of the old directory, on which no process runs, only the lock files are touched. */
+  /** No process may be using the old directory. Only its lock files are touched. */
   public static Recovered run(
       Path from,
       NodeConfig config,
@@ -84,7 +87,10 @@ public final class Recovery {
     }
   }
 
-  /** Finds the damage of each log, and cuts it away where that is accepted; empty: it is sound. */
+  /**
+   * Checks each shard's log and, if {@code acceptLoss}, cuts off the damage. An intact log gives an
+   * empty entry.
+   */
   public static List<Optional<LogRepair>> repairLogs(Path directory, boolean acceptLoss)
       throws IOException, StartRefused, DirectoryRefused {
     OldMember member = OldMember.of(directory);
@@ -103,7 +109,7 @@ public final class Recovery {
 
   record OldMember(UUID clusterId, int shards) {
 
-    /** Reads the identity; nothing is changed there. */
+    /** Reads the identity without changing the directory. */
     static OldMember of(Path directory) throws IOException, StartRefused {
       Optional<Identity> identity = DataDirectory.identityOf(directory);
       return switch (identity.orElse(null)) {

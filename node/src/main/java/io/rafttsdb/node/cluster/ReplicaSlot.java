@@ -18,7 +18,7 @@ import java.util.function.LongSupplier;
 /** The node's replicas, or why it has none. One thread sets them, any thread reads them. */
 public final class ReplicaSlot {
 
-  /** In what nodes ask of each other: which shard is meant; left out: the first. */
+  /** Selects the shard in requests between nodes; defaults to the first. */
   public static final String SHARD_PARAMETER = "shard";
 
   private volatile String waitingFor = "starting";
@@ -29,7 +29,6 @@ public final class ReplicaSlot {
     this(System::nanoTime);
   }
 
-  /** By a clock as {@link System#nanoTime}. */
   public ReplicaSlot(LongSupplier nanoTime) {
     this.watch = new LeaderWatch(nanoTime);
   }
@@ -48,18 +47,18 @@ public final class ReplicaSlot {
     shards = List.copyOf(started);
   }
 
-  /** One for each shard, in order; empty where the node has none. */
+  /** One replica per shard, in shard order; empty if the node has none. */
   public List<ShardReplica> shards() {
     return shards;
   }
 
-  /** That of the first shard, which is the home of the members and the settings. */
+  /** The replica of the first shard, which holds the members and the settings. */
   public Optional<ShardReplica> replica() {
     List<ShardReplica> present = shards;
     return present.isEmpty() ? Optional.empty() : Optional.of(present.getFirst());
   }
 
-  /** That of the shard which a request names; empty where this node has none. */
+  /** The replica of the shard that a request names; empty if this node has none. */
   public Optional<ShardReplica> replica(HttpRequest request) {
     String text = request.parameter(SHARD_PARAMETER);
     List<ShardReplica> present = shards;
@@ -78,8 +77,8 @@ public final class ReplicaSlot {
   }
 
   /**
-   * Empty where the node can serve. One shard without a leader is no reason, as the other nodes
-   * have none either; {@link LeaderWatch#LEADERLESS_MAX} without any leader is.
+   * Empty if the node can serve. A single leaderless shard is not a reason, as it is leaderless on
+   * the other nodes too; {@link LeaderWatch#LEADERLESS_MAX} without any leader is.
    */
   public String notReadyReason() {
     List<ShardReplica> present = shards;
@@ -101,12 +100,15 @@ public final class ReplicaSlot {
             + " s: it is cut off from the other members, or a majority of them does not run";
   }
 
-  /** Whether any shard had a leader lately; to be called once a second. */
+  /** Whether any shard had a leader recently. Must be called once a second. */
   public boolean checkLeader() {
     return watch.update(hasLeader(shards));
   }
 
-  /** Whether a refused client should ask another node: this one has no leader, or is not ready. */
+  /**
+   * Whether a refused client should try another node, because this one has no leader or is not
+   * ready.
+   */
   public boolean isElsewhereBetter() {
     return !hasLeader(shards) || !notReadyReason().isEmpty();
   }
@@ -116,13 +118,14 @@ public final class ReplicaSlot {
   }
 
   /**
-   * Since when this node knows no leader of any shard: then clients should go elsewhere. It learns
-   * it late: a follower forgets its leader when it stands for election, up to 6 s after it last
-   * heard from it, and a leader steps down when a majority has been silent for 3 s. For any thread.
+   * Tracks how long this node has known no leader of any shard, in which case clients should go
+   * elsewhere. The node notices late: a follower forgets its leader when it stands for election, up
+   * to 6 s after it last heard from it, and a leader steps down when a majority has been silent for
+   * 3 s. Thread-safe.
    */
   static final class LeaderWatch {
 
-    /** An election takes less: the node is cut off, or the majority is. */
+    /** Longer than an election: this node is cut off, or there is no majority. */
     static final Duration LEADERLESS_MAX = Duration.ofSeconds(10);
 
     private final LongSupplier nanoTime;
@@ -133,7 +136,7 @@ public final class ReplicaSlot {
       this.ledNanos = nanoTime.getAsLong();
     }
 
-    /** To be told once a second: it can't know what was between two calls. */
+    /** Must be called once a second, as it can't see what happens between calls. */
     boolean update(boolean isLed) {
       long now = nanoTime.getAsLong();
       if (isLed) {
@@ -143,7 +146,7 @@ public final class ReplicaSlot {
     }
   }
 
-  /** Raft, the log and the storage of each replica. */
+  /** The Raft, log and storage metrics of each replica. */
   public record ReplicaSource(ReplicaSlot slot, long headBytesMax) implements MetricSource {
 
     private static final String PREFIX = "raft_tsdb_";

@@ -27,12 +27,15 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** {@code /api/v1/cluster/settings} as this node has applied them; the leader changes them. */
+/**
+ * {@code /api/v1/cluster/settings}: GET returns the locally applied settings; POST changes them
+ * through the leader.
+ */
 public record SettingsEndpoint(ReplicaSlot slot, LeaderProxy leader, ClusterStore store) {
 
   private static final String PATH = "/api/v1/cluster/settings";
 
-  /** Keys of those that belong to the evaluation of rules begin so; their names follow. */
+  /** Key prefix of the rule evaluation settings; the name of the setting follows. */
   public static final String RULES = "settings/";
 
   private static final Duration CHANGE_LIMIT = Duration.ofSeconds(30);
@@ -47,7 +50,7 @@ public record SettingsEndpoint(ReplicaSlot slot, LeaderProxy leader, ClusterStor
   }
 
   private HttpReply present(Shard storage) throws IOException {
-    long index = storage.publishedIndex(); // what is read next is as new, or newer
+    long index = storage.publishedIndex(); // the settings are at least this new
     Settings settings = storage.settings();
     if (settings == null) {
       return unavailable("the cluster waits for its first settings");
@@ -82,7 +85,7 @@ public record SettingsEndpoint(ReplicaSlot slot, LeaderProxy leader, ClusterStor
     }
   }
 
-  /** Those of rules, as this node has applied them. */
+  /** Parses the rule settings from the key-values under {@link #RULES}. */
   public static RuleSettings ruleSettings(List<KeyValue> values) {
     Map<String, String> texts = new TreeMap<>();
     values.forEach(each -> texts.put(each.key().substring(RULES.length()), each.value()));
@@ -97,10 +100,10 @@ public record SettingsEndpoint(ReplicaSlot slot, LeaderProxy leader, ClusterStor
             .map(each -> new Transaction.Change(RULES + each.getKey(), each.getValue()))
             .toList();
     var _ = store.commit(new Transaction(List.of(), changes, null));
-    var _ = store.read(RULES); // until this node has them, too
+    var _ = store.read(RULES); // waits until this node has applied them
   }
 
-  /** Makes a change on the leader, which gets the request where it is another node. */
+  /** Makes the change if this node leads, and otherwise forwards the request to the leader. */
   public HttpReply change(HttpRequest request, SettingsChange change)
       throws IOException, InterruptedException {
     ShardReplica replica = slot.replica().orElse(null);

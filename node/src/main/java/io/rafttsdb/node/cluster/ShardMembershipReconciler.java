@@ -26,15 +26,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes the members of the other shards those of the first one, their home: on the leader of each,
- * step by step, on a thread of its own. It looks at the home's members behind a barrier of that
- * shard, so that a node which has not heard of the newest brings no older ones back; a change of
- * leader at any point is taken up by the next one's rounds. A step is tried once, against the very
- * members that it was found by.
+ * Brings the membership of every other shard in line with that of the first, the home shard. It
+ * acts on the leader of each shard, step by step, on its own thread. It reads the home shard's
+ * members after a read barrier, so that a lagging node can't bring back an older membership. After
+ * a leader change at any point, the new leader continues. A step is tried once, and only against
+ * the membership it was computed from.
  *
- * <p>The home shard makes a node a voter only when it has caught up in every shard, and a change of
- * members is answered when all shards have followed. A removed node runs until then, since a shard
- * may need its vote; it hands over what it leads.
+ * <p>The home shard promotes a node only after it has caught up in every shard, and a membership
+ * change is answered once all shards have followed. A removed node keeps running until then, since
+ * a shard may need its vote; it hands over the shards it leads.
  */
 public final class ShardMembershipReconciler implements AutoCloseable {
 
@@ -65,7 +65,7 @@ public final class ShardMembershipReconciler implements AutoCloseable {
     return lagging(shards).isEmpty();
   }
 
-  /** The first shard of which that is not so. */
+  /** The first shard whose membership is unsettled or differs from the home shard's. */
   static Optional<ShardReplica> lagging(List<ShardReplica> shards) {
     Membership home = shards.getFirst().membership().present();
     return shards.stream()
@@ -76,7 +76,7 @@ public final class ShardMembershipReconciler implements AutoCloseable {
         .findFirst();
   }
 
-  /** Exceptions are caught here: one that got out would cancel the schedule. */
+  /** Catches exceptions, since an uncaught one would cancel the schedule. */
   private void round() {
     try {
       List<ShardReplica> shards = slot.shards();
@@ -102,7 +102,9 @@ public final class ShardMembershipReconciler implements AutoCloseable {
     }
   }
 
-  /** The home shard tells a node nothing of its own removal; others know. */
+  /**
+   * A node is not notified of its own removal from the home shard, so it asks the other members.
+   */
   private boolean isRemoved(ShardReplica home) throws InterruptedException {
     if (!home.isDismissed() && home.membership().leaderSilenceMs() < SILENCE_MAX.toMillis()) {
       return false;
@@ -150,7 +152,7 @@ public final class ShardMembershipReconciler implements AutoCloseable {
     }
   }
 
-  /** Tried once: another leader may have gone on to newer members than this step knows. */
+  /** Not retried: another leader may have moved on to a newer membership than this step knows. */
   private void apply(ReconcileStep step, ShardReplica home, ShardReplica shard, Membership now)
       throws ReplicaFailure.NotLeader, Unavailable, InterruptedException {
     if (step.voters().stream().noneMatch(voter -> voter.id().equals(shard.self().id()))) {
@@ -164,14 +166,17 @@ public final class ShardMembershipReconciler implements AutoCloseable {
     log.info("shard {}: voters {}, listeners {}", shard.shard(), step.voters(), step.listeners());
   }
 
-  /** This node is the one to go. */
+  /** Hands over a shard that this node is leaving. */
   private void handOver(ShardReplica shard, List<Member> voters) throws InterruptedException {
     List<Member> others =
         voters.stream().filter(voter -> !voter.id().equals(shard.self().id())).toList();
     new LeadershipTransfer(shard, shard.self(), peers).tryHandOver(others, HAND_OVER_LIMIT);
   }
 
-  /** Whoever is new receives what there is before the change ends, however long that takes. */
+  /**
+   * A new listener must receive the existing state before the change completes, however long that
+   * takes.
+   */
   private RaftGroupAdmin.WaitPolicy catchUpTimeout(
       List<Member> newcomers, ShardReplica home, ShardReplica shard) {
     if (newcomers.isEmpty()) {
@@ -205,8 +210,8 @@ public final class ShardMembershipReconciler implements AutoCloseable {
   }
 
   /**
-   * Waits for new listeners while they answer now and then, and the first shard has them. Giving up
-   * costs the shard its leader, so there is no limit to the whole. For one thread.
+   * Waits for new listeners as long as they keep answering and are members of the home shard. There
+   * is no overall timeout, because giving up costs the shard its leader. Not thread-safe.
    */
   static final class CatchUpTimeout implements RaftGroupAdmin.WaitPolicy {
 
@@ -218,7 +223,7 @@ public final class ShardMembershipReconciler implements AutoCloseable {
     private final LongSupplier nanoTime;
     private final Map<String, Long> seenNanos = new HashMap<>();
 
-    /** Begins now, with the members of the first shard as this node knows them. */
+    /** Starts now. {@code home} supplies the home shard's members as this node knows them. */
     CatchUpTimeout(
         List<Member> newcomers,
         Supplier<Membership> home,
@@ -248,14 +253,14 @@ public final class ShardMembershipReconciler implements AutoCloseable {
   }
 
   /**
-   * The next change of another shard's members on its way to those of the first shard:
+   * The next membership change that brings a shard closer to the home shard:
    *
    * <ol>
-   *   <li>a listener that has caught up becomes a voter, where it is one in the first shard,
-   *   <li>who is no member there goes, in the same step in which the last new voter comes, so that
-   *       there is never a voter less than there will be,
-   *   <li>whoever is new and answers becomes a listener, in a step of its own: it receives what
-   *       there is before the step ends, and nobody else should wait for that.
+   *   <li>A listener that has caught up is promoted if it is a voter in the home shard.
+   *   <li>Nodes that are not in the home shard are removed in the step that promotes the last new
+   *       voter, so that there are never fewer voters than at the end.
+   *   <li>New nodes that answer become listeners in a separate step: it completes only after they
+   *       have received the existing state, and no other change should wait for that.
    * </ol>
    *
    * <p>A pure function.
@@ -267,7 +272,7 @@ public final class ShardMembershipReconciler implements AutoCloseable {
       listeners = List.copyOf(listeners);
     }
 
-    /** Empty: nothing is to be done, or nobody answers or has caught up. */
+    /** Empty if there is nothing to do, or no new node answers or has caught up. */
     static Optional<ReconcileStep> next(
         Membership home, Membership now, Predicate<Member> answers, Predicate<Member> caughtUp) {
       ReconcileStep present = ofPresentMembers(home, now, caughtUp);

@@ -28,14 +28,16 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.function.Consumer;
 
-/** Asks for state, blocks and files of other replicas, which the caller verifies. */
+/**
+ * Fetches reports, snapshots and blocks from a shard's other replicas. The caller verifies them.
+ */
 public final class ShardPeers implements PeerReports, SnapshotSource {
 
   private static final Duration REPORT_LIMIT = Duration.ofSeconds(2);
   private static final int REPORT_BYTES_MAX = 4 << 20;
   private static final Duration CONNECT_LIMIT = Duration.ofSeconds(5);
 
-  /** A node that sends nothing for so long in the middle of a file ends the transfer. */
+  /** A file transfer is aborted when the peer sends nothing for this long. */
   private static final Duration STALL_LIMIT = Duration.ofSeconds(30);
 
   private final PeerTransport transport;
@@ -177,7 +179,7 @@ public final class ShardPeers implements PeerReports, SnapshotSource {
       return new FilterInputStream(connection.getInputStream()) {
         @Override
         public void close() {
-          connection.disconnect(); // never reads what is left of gigabytes nobody wants
+          connection.disconnect(); // avoids draining the rest, which may be gigabytes
         }
       };
     } catch (IOException e) {

@@ -18,10 +18,11 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Files for other members. Of a snapshot: {@code GET /api/v1/cluster/snapshot}, the manifest, which
- * {@code pin=true} keeps for a while, and {@code snapshot/file?snapshot=NAME&path=PATH}; 503
- * without one. Of a block: {@code /api/v1/cluster/block/{ulid}}, names and sizes, and {@code
- * file?name=NAME} below it; 404 without it. Files are given with {@code Range}.
+ * Serves snapshots and blocks to other members. {@code GET /api/v1/cluster/snapshot} returns the
+ * manifest, or 503 if there is no snapshot; {@code pin=true} keeps the snapshot for a while. {@code
+ * snapshot/file?snapshot=NAME&path=PATH} returns one of its files. {@code
+ * /api/v1/cluster/block/{ulid}} lists a block's file names and sizes, or answers 404, and {@code
+ * file?name=NAME} under it returns a file. File requests support {@code Range}.
  */
 public record SnapshotEndpoints(Function<HttpRequest, Optional<ServedFiles>> files) {
 
@@ -87,7 +88,7 @@ public record SnapshotEndpoints(Function<HttpRequest, Optional<ServedFiles>> fil
         request, () -> served == null ? Optional.empty() : served.openBlockFile(ulid, name));
   }
 
-  /** With {@code Range: bytes=N-} a pull goes on where it broke off. Other ranges are ignored. */
+  /** Serves a file. {@code Range: bytes=N-} resumes a download; other ranges are ignored. */
   static final class ServedFile {
     private static final Pattern FROM = Pattern.compile("bytes=(\\d{1,18})-");
     private static final int OK = 200;
@@ -97,7 +98,7 @@ public record SnapshotEndpoints(Function<HttpRequest, Optional<ServedFiles>> fil
 
     private ServedFile() {}
 
-    /** Opens the file, as often as it is called; empty where there is none. */
+    /** Opens the file afresh on each call; empty if it does not exist. */
     @FunctionalInterface
     interface Opening {
       Optional<FileChannel> open() throws IOException;
@@ -124,13 +125,13 @@ public record SnapshotEndpoints(Function<HttpRequest, Optional<ServedFiles>> fil
           .withHeader("Content-Range", "bytes " + offset + "-" + (sizeBytes - 1) + "/" + sizeBytes);
     }
 
-    /** Negative where the whole file is asked for. */
+    /** Negative if the whole file is requested. */
     private static long offset(@Nullable String range) {
       Matcher from = FROM.matcher(range == null ? "" : range.strip());
       return from.matches() ? Long.parseLong(from.group(1)) : -1;
     }
 
-    /** The file is opened here, so that an answer which nobody fetches holds none. */
+    /** Reopens the file, so that a reply that is never sent leaks no file descriptor. */
     private static void write(Opening opening, long offset, OutputStream out) throws IOException {
       try (FileChannel file =
           opening.open().orElseThrow(() -> new IOException("the file has gone"))) {

@@ -26,7 +26,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Exchanges the members' starts, before and while a node takes part in Raft. */
+/**
+ * Exchanges start histories with the other members, before and while the node takes part in Raft.
+ * See {@link RollbackDetector}.
+ */
 public final class StartExchange implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(StartExchange.class);
@@ -39,7 +42,10 @@ public final class StartExchange implements AutoCloseable {
   /** A copy of a running node's disk is detected when it is older than this. */
   private static final Duration BEAT_PERIOD = Duration.ofMinutes(10);
 
-  /** Then a node starts without a majority: Raft has none either, or works where HTTP fails. */
+  /**
+   * After this long a node starts without hearing from a majority: either Raft has no majority
+   * either, or it works although HTTP doesn't.
+   */
   private static final Duration SILENCE_MAX = Duration.ofSeconds(15);
 
   private final RollbackDetector detector;
@@ -51,10 +57,10 @@ public final class StartExchange implements AutoCloseable {
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().name("starts").daemon().factory());
 
-  /** Gets a permit for each message that comes in: its sender can be asked at once. */
+  /** Released for each incoming message, whose sender is evidently up and can be asked at once. */
   private final Semaphore messages = new Semaphore(0);
 
-  private boolean started; // of the joining thread
+  private boolean started; // owned by the join thread
 
   // owned by the thread
   private final Map<String, StartMark> sentTo = new HashMap<>();
@@ -94,7 +100,10 @@ public final class StartExchange implements AutoCloseable {
     return HttpReply.json(PeerJson.of(detector.message(self, message.from())));
   }
 
-  /** Waits for a majority, or {@link #SILENCE_MAX}. Why this node must not take part, or empty. */
+  /**
+   * Waits for a majority, at most {@link #SILENCE_MAX}. Returns why this node must not take part,
+   * or an empty string.
+   */
   public String awaitOthers(Identity.Joined self) throws InterruptedException {
     if (!started) {
       started = true;
@@ -117,7 +126,7 @@ public final class StartExchange implements AutoCloseable {
     return detector.refusal();
   }
 
-  /** The voters that the log last had, or those of the bootstrap. */
+  /** The other voters as last seen in the log, or else those from the bootstrap. */
   private List<StartsFile.Voter> others(Identity.Joined self) {
     if (!detector.others().isEmpty()) {
       return detector.others();
@@ -138,7 +147,7 @@ public final class StartExchange implements AutoCloseable {
         .count();
   }
 
-  /** Whether the member has stored it, or is of an earlier version, which has no such endpoint. */
+  /** Whether the member received the message, or runs an earlier version without this endpoint. */
   private boolean send(Identity.Joined self, StartsFile.Voter member) throws InterruptedException {
     try {
       peers
@@ -164,7 +173,7 @@ public final class StartExchange implements AutoCloseable {
             this::round, PERIOD.toMillis(), PERIOD.toMillis(), TimeUnit.MILLISECONDS);
   }
 
-  /** Exceptions are caught here: one that got out would cancel the schedule. */
+  /** Catches exceptions, since an uncaught one would cancel the schedule. */
   private void round() {
     try {
       List<ShardReplica> shards = slot.shards();
@@ -204,15 +213,15 @@ public final class StartExchange implements AutoCloseable {
   }
 
   /**
-   * Detects that a node's disk was put back to an older copy, as from a backup or the snapshot of a
-   * virtual machine. Such a node has forgotten its votes and what it acknowledged: with a member
-   * that never had these entries it would make a majority without them.
+   * Detects that a node's disk was rolled back to an older copy, such as a backup or a VM snapshot.
+   * Such a node has forgotten its votes and the entries it acknowledged: together with a member
+   * that never had those entries, it could form a majority that loses them.
    *
-   * <p>Each start has a random id, and a counter that grows while the node runs. The other members
-   * keep the position that a node last reported, on their disks, and send it back; a node whose own
-   * history lacks it runs on a copy. A member that has no position of the node proves nothing.
+   * <p>Each start has a random id and a counter that grows while the node runs. The other members
+   * persist the position that a node last reported and send it back. A node whose own history lacks
+   * that position is running on a copy. A member that has no position for the node proves nothing.
    *
-   * <p>For any thread.
+   * <p>Thread-safe.
    */
   static final class RollbackDetector {
 
@@ -244,18 +253,18 @@ public final class StartExchange implements AutoCloseable {
       }
     }
 
-    /** From now on this node votes and acknowledges. Returns false where it must not. */
+    /** Marks the node as voting and acknowledging from now on. Returns false if it must not. */
     synchronized boolean takePart() {
       takesPart = record.refusal().isEmpty();
       return takesPart;
     }
 
-    /** Why this node must not take part; empty where nobody says so. */
+    /** Why this node must not take part; empty if no rollback was detected. */
     synchronized String refusal() {
       return record.refusal();
     }
 
-    /** The newest start; null where none could be written. */
+    /** The newest start; null if none could be written. */
     synchronized @Nullable StartMark newest() {
       return record.own().isEmpty() ? null : record.own().newest();
     }
@@ -274,7 +283,10 @@ public final class StartExchange implements AutoCloseable {
       return new StartMessage(self.memberId(), record.own(), record.told().get(to));
     }
 
-    /** Takes down what another member says of itself, and judges this one by what it remembers. */
+    /**
+     * Records another member's newest start, and checks this node's history against what that
+     * member remembers.
+     */
     synchronized void receive(StartMessage message) {
       StartMark remembered = message.remembered();
       if (remembered != null && record.own().lacks(remembered)) {
@@ -310,14 +322,16 @@ public final class StartExchange implements AutoCloseable {
               + (", start it, and have it replaced: raft-tsdb replace-node " + name);
       StartsFile refused = record.refused(reason);
       save(refused);
-      record = refused; // whatever the disk says
+      record = refused; // even if the write failed
       log.error("{}", reason);
       if (takesPart) {
         fatal.fatal(reason, null);
       }
     }
 
-    /** Where the write fails, the record stays what the disk has, and the others get that. */
+    /**
+     * If the write fails, the record stays as it is on disk, and that is what the others are sent.
+     */
     private void save(StartsFile next) {
       try {
         next.write(directory);

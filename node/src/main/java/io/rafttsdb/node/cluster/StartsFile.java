@@ -15,15 +15,16 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file {@code starts} (docs/format/starts.md): this node's, the other voters by its log, and
- * what each member said, the last one last. With a refusal the node takes part no more.
+ * The file {@code starts} (docs/format/starts.md): this node's start history, the other voters
+ * according to its log, and the start that each member last reported, most recent report last. Once
+ * it has a refusal, the node no longer takes part in Raft.
  */
 record StartsFile(
     StartHistory own, List<Voter> others, Map<String, StartMark> told, String refusal) {
 
   static final StartsFile NONE = new StartsFile(StartHistory.NONE, List.of(), Map.of(), "");
 
-  /** Members report regularly, so that the entry dropped first is that of a former one. */
+  /** Members report regularly, so the entry evicted first belongs to a former member. */
   private static final int TOLD_MAX = 64;
 
   private static final String KIND = "starts";
@@ -57,7 +58,7 @@ record StartsFile(
     return new StartsFile(own, others, told, reason);
   }
 
-  /** That of a data directory, or none; where the file is damaged the node does not start. */
+  /** Returns {@link #NONE} if the file is missing. A corrupt file keeps the node from starting. */
   static StartsFile read(Path directory) throws IOException, StartRefused {
     Path file = directory.resolve(FILE);
     if (!Files.exists(file)) {
@@ -118,7 +119,7 @@ record StartsFile(
     return parts;
   }
 
-  /** The last starts of a node, oldest first, numbered one after the other. */
+  /** The latest starts of a node, oldest first, numbered consecutively. */
   record StartHistory(List<StartMark> starts) {
 
     static final StartHistory NONE = new StartHistory(List.of());
@@ -168,20 +169,24 @@ record StartsFile(
       return new StartHistory(more);
     }
 
-    /** Whether this is an older copy of a disk that somebody remembers, or went on from one. */
+    /**
+     * Whether this history comes from a copy of the disk that is older than the remembered start.
+     */
     boolean lacks(StartMark remembered) {
       if (isEmpty() || remembered.number() > newest().number()) {
         return true;
       }
       long place = remembered.number() - starts.getFirst().number();
       if (place < 0) {
-        return false; // so long ago that nobody can tell
+        return false; // too old to check
       }
       StartMark own = starts.get((int) place);
       return !own.id().equals(remembered.id()) || own.beats() < remembered.beats();
     }
 
-    /** Tells an older copy of a disk apart: each start draws an id, and counts while it runs. */
+    /**
+     * A position in a node's history. Each start has a random id and counts beats while it runs.
+     */
     record StartMark(long number, String id, long beats) {
 
       private static final Pattern TEXT = Pattern.compile("(\\d{1,18}) ([0-9a-f]{16}) (\\d{1,18})");
@@ -201,7 +206,7 @@ record StartsFile(
       }
     }
 
-    /** A member's starts, and what it remembers of the other's; null: nothing. */
+    /** A member's starts, and the recipient's start as the member remembers it, if any. */
     record StartMessage(String from, StartHistory history, @Nullable StartMark remembered) {}
   }
 }

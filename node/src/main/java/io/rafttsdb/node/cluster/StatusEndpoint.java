@@ -27,8 +27,8 @@ import java.util.Set;
 import java.util.function.ToLongFunction;
 
 /**
- * {@code GET /api/v1/cluster/status}: Raft is told of the first shard, or of the one that the
- * parameter {@code shard} names; {@code shards} has all of them.
+ * {@code GET /api/v1/cluster/status}. The top-level Raft fields describe the first shard, or the
+ * one that the parameter {@code shard} names; {@code shards} lists all of them.
  */
 public record StatusEndpoint(
     Bootstrap bootstrap,
@@ -141,8 +141,8 @@ public record StatusEndpoint(
   }
 
   /**
-   * What {@link StatusEndpoint} told, with the round trip. Before a replica runs the role is none
-   * and the applied index -1. A limit of 0 means that the node did not say it.
+   * A peer's parsed status, with the round-trip time. Until its replica runs, the role is "none"
+   * and the applied index -1. A Head limit of 0 means that the node reported none.
    */
   record NodeState(
       String incarnation,
@@ -188,7 +188,10 @@ public record StatusEndpoint(
     /** States that a Ratis division never leaves. */
     private static final Set<String> DEAD = Set.of("CLOSING", "CLOSED", "EXCEPTION");
 
-    /** Prometheus says by it why it is not ready; a node that stops answers nobody any more. */
+    /**
+     * Prometheus's header for why it is not ready. Always false here: a stopping node no longer
+     * answers.
+     */
     private static final String STOPPING_HEADER = "X-Prometheus-Stopping";
 
     public void register(Router.Builder router) {
@@ -200,11 +203,11 @@ public record StatusEndpoint(
           .map(ShardReplica::status)
           .filter(status -> status.logFailed() || DEAD.contains(status.lifecycle()))
           .findFirst()
-          .map(HealthEndpoints::sick)
+          .map(HealthEndpoints::unhealthy)
           .orElseGet(() -> HttpReply.text(200, "raft-tsdb is Healthy."));
     }
 
-    private static HttpReply sick(ReplicaStatus status) {
+    private static HttpReply unhealthy(ReplicaStatus status) {
       return HttpReply.text(503, "raft-tsdb is not healthy: " + status.reason());
     }
 

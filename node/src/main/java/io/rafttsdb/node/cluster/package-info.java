@@ -1,7 +1,8 @@
 /**
- * A node's place in the cluster: the identity in its data directory, the bootstrap, the members and
- * who leads, and what nodes ask each other. {@link PeerClient} has the questions, classes that end
- * in Endpoint or Endpoints the answers.
+ * Cluster membership: a node's identity, the bootstrap, membership changes, leadership, and the
+ * requests between nodes. Begin with {@link Bootstrap} and {@link MembershipChanges}. {@link
+ * PeerClient} and {@link ShardPeers} send the requests, and the classes named Endpoint or Endpoints
+ * answer them.
  */
 @NullMarked
 package io.rafttsdb.node.cluster;

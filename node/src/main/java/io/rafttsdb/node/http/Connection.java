@@ -56,7 +56,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     DRAIN
   }
 
-  /** What is read of a refused request before the connection is cut. */
+  /** How much of a refused request is drained before the connection is closed. */
   private static final long DISCARDED_BYTES_MAX = 64L << 20;
 
   private static final int BODY_BYTES_FIRST = 64 << 10;
@@ -72,16 +72,16 @@ final class Connection extends ChannelInboundHandlerAdapter {
     DISCARDING
   }
 
-  /** Asked by those who look after the node: answered also where there is no room to stay. */
+  /** Paths for monitoring and administration, served even when the connection limit is reached. */
   private static final List<String> URGENT = List.of("/-/", "/metrics", "/api/v1/cluster/");
 
   private final HttpServer.Parts parts;
   private final Channel channel;
-  // What came with the last read from the socket while a request runs; nothing more is read then.
+  // Messages from the last socket read while a request runs; nothing more is read until it ends.
   private final ArrayDeque<Object> pipelined = new ArrayDeque<>();
   private State state = State.IDLE;
   private @Nullable HttpRequest head;
-  private @Nullable UserLabel userLabel; // of the request that has the head
+  private @Nullable UserLabel userLabel; // of the request being read
   private boolean counted;
   private byte[] body = NO_BODY;
   private int bodyLength;
@@ -97,13 +97,13 @@ final class Connection extends ChannelInboundHandlerAdapter {
   private volatile boolean isIdle = true;
   private volatile long idleSinceNanos;
 
-  /** Another one has its place: it ends after an answer. Written by any thread. */
-  private volatile boolean givesWay;
+  /** Evicted for a newer connection: closes after the current reply. Written by any thread. */
+  private volatile boolean isEvicted;
 
-  /** It has had a long request line, whose memory is given back with it. */
+  /** It had a long request line, whose memory is freed only when the connection closes. */
   private volatile boolean endsAfterAnswer;
 
-  /** There was no room when it came: it stays if it turns out to be a node's. */
+  /** Accepted over the limit: stays open only if it turns out to come from a node. */
   private volatile boolean isOnTrial;
 
   /** The client has closed its side, and may still read. */
@@ -125,14 +125,14 @@ final class Connection extends ChannelInboundHandlerAdapter {
     return true;
   }
 
-  /** For how long nothing was asked; negative while something is. On any thread. */
+  /** How long the connection has been idle; negative during a request. Any thread. */
   long idleNanos(long now) {
     return isIdle ? now - idleSinceNanos : -1;
   }
 
-  /** Ends it, now or after what is being answered. On any thread. */
-  void giveWay() {
-    givesWay = true;
+  /** Closes the connection, now or after the current reply. Any thread. */
+  void evict() {
+    isEvicted = true;
     channel.pipeline().fireUserEventTriggered(Signal.DRAIN);
   }
 
@@ -141,12 +141,12 @@ final class Connection extends ChannelInboundHandlerAdapter {
     return isNode;
   }
 
-  /** Whether it may go on after an answer. On any thread. */
+  /** Whether the connection may stay open after a reply. Any thread. */
   boolean mayStay() {
-    return !endsAfterAnswer && (isNode || (!isOnTrial && !givesWay));
+    return !endsAfterAnswer && (isNode || (!isOnTrial && !isEvicted));
   }
 
-  /** Whether the next bytes are of the line or the headers of a request. */
+  /** Whether the next bytes belong to a request line or headers. */
   boolean awaitsHead() {
     return state == State.IDLE;
   }
@@ -205,12 +205,12 @@ final class Connection extends ChannelInboundHandlerAdapter {
     state = State.READING;
     isIdle = false;
     head = request;
-    var _ = request.setUri(withoutPrefix(request.uri())); // before anybody decides by it
+    var _ = request.setUri(withoutPrefix(request.uri())); // before any check uses the path
     recognize(ctx, request);
     switch (check(ctx, request)) {
       case Pass(UserLabel label) -> userLabel = label;
       case Refusal(int answer, String reason) -> {
-        // A node hands on what it is answered, and its client has done nothing wrong.
+        // A forwarding node relays this status, and its client did nothing wrong.
         int status = request.headers().contains(PeerFilter.TO) ? 503 : answer;
         refuse(ctx, status, reason);
         return;
@@ -226,7 +226,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
       refuse(ctx, 503, "too many connections, try again later, or ask another node");
       return;
     }
-    // Probes are answered under overload too: a refused one would make it worse by a restart.
+    // Probes bypass the limit: a failed one would cause a restart and make an overload worse.
     counted = !request.uri().startsWith("/-/");
     if (counted && !parts.requests().tryAcquire()) {
       counted = false;
@@ -252,7 +252,10 @@ final class Connection extends ChannelInboundHandlerAdapter {
     return filter == null ? null : filter.refusal(path(request), request.headers());
   }
 
-  /** A Mimir serves Prometheus's API below this prefix, so that what is set up for one works. */
+  /**
+   * Mimir serves the Prometheus API under this prefix; accepting it lets clients set up for Mimir
+   * work.
+   */
   private static String withoutPrefix(String uri) {
     if (!uri.startsWith(PREFIX)) {
       return uri;
@@ -270,7 +273,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     return question < 0 ? uri : uri.substring(0, question);
   }
 
-  /** A node's connection stays when others have to give way. */
+  /** Detects a connection from another node, which is never evicted. */
   private void recognize(ChannelHandlerContext ctx, HttpRequest request) {
     if (parts.access() != null && hasCertificate == null) {
       SslHandler tls = ctx.pipeline().get(SslHandler.class);
@@ -284,7 +287,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** Without TLS only what anybody may ask is answered, such as the probes of a container. */
+  /**
+   * On a secured server, plain HTTP reaches only the public endpoints, such as container probes.
+   */
   private Decision check(ChannelHandlerContext ctx, HttpRequest request) {
     ServerSecurity.AccessCheck access = parts.access();
     if (access == null) {
@@ -299,7 +304,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
         : decision;
   }
 
-  /** Whoever shows one that the server does not trust gets no connection. */
+  /** Any certificate seen here is trusted: an untrusted one fails the handshake. */
   private static boolean showsCertificate(SslHandler tls) {
     try {
       return tls.engine().getSession().getPeerCertificates().length > 0;
@@ -361,9 +366,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
     head = null;
     body = NO_BODY;
     bodyLength = 0;
-    counted = false; // the task gives back what it holds
+    counted = false; // the task releases the permits
     (task.computes() ? parts.computing() : parts.threads()).execute(task);
-    ctx.read(); // once: to hear of the client's end; what comes instead is kept in pipelined
+    ctx.read(); // once, to notice a disconnect; any data is queued in pipelined
   }
 
   /** The task's answer is written; called on the event loop. */
@@ -408,7 +413,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
   private void refuse(ChannelHandlerContext ctx, int status, String text) {
     HttpRequest request = head;
     String method = request == null ? "" : request.method().name();
-    giveBack();
+    releaseRequest();
     state = State.DISCARDING;
     ByteBuf bytes = Unpooled.copiedBuffer(text + "\n", UTF_8);
     DefaultFullHttpResponse reply =
@@ -430,8 +435,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
   }
 
   /**
-   * Reads on after a refusal: closing with unread bytes would reset the connection, and the client
-   * might never see the answer.
+   * Drains the request after a refusal: closing with unread bytes would reset the connection, and
+   * the client might never see the reply.
    */
   private void discard(ChannelHandlerContext ctx, HttpContent content) {
     discardedBytes += content.content().readableBytes();
@@ -448,7 +453,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  private void giveBack() {
+  private void releaseRequest() {
     if (counted) {
       parts.requests().release();
       counted = false;
@@ -461,7 +466,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
   @Override
   public void channelInactive(ChannelHandlerContext ctx) {
-    giveBack();
+    releaseRequest();
     peerGone();
     pipelined.forEach(ReferenceCountUtil::release);
     pipelined.clear();

@@ -9,47 +9,52 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How many connections a server has room for: each is an open file of the process, and the log, the
- * blocks and the other nodes come first. Clients have a part of it. Where that is taken, the client
- * that has asked nothing for the longest gives way to the new one; where all are being answered,
- * the new one may stay if it turns out to be a node. To refuse the new client instead would keep
- * out who wants something for those who don't. Other nodes never give way. For any thread.
+ * Limits a server's connections by the available file descriptors, which the log, the blocks and
+ * other nodes need first. Clients get a share. When that is used up, the longest-idle client is
+ * evicted for the new one; if none is idle, the new connection stays only if it turns out to come
+ * from a node. Refusing the new client instead would let idle clients lock out active ones.
+ * Connections of nodes are never evicted. Thread-safe.
  */
 public final class ConnectionLimiter {
 
-  /** Files that the node can open at any time: a segment of the log, a snapshot, a merge. */
+  /** File descriptors reserved for the node itself: a log segment, a snapshot, a compaction. */
   static final int FILES_KEPT = 64;
 
-  /** A request may need one more: a connection to the leader, or a block's file. */
-  private static final int FILES_EACH = 2;
+  /**
+   * Descriptors per connection: a request may also need a connection to the leader or a block file.
+   */
+  private static final int FILES_PER_CONNECTION = 2;
 
-  /** Let in whatever the files say: a node that nobody can ask helps nobody. */
+  /** Admitted however few descriptors are left: an unreachable node is useless. */
   private static final int CLIENTS_MIN = 8;
 
-  /** On top of the clients' room: one for so many of theirs, and never less than these. */
-  private static final int CLIENTS_A_NODE = 3;
+  /**
+   * On top of the client limit, nodes get one connection per this many clients, and at least {@link
+   * #NODES_MIN}.
+   */
+  private static final int CLIENTS_PER_NODE = 3;
 
   private static final int NODES_MIN = 4;
 
-  private static final Duration LOOK_PERIOD = Duration.ofSeconds(1);
-  private static final Duration TELL_PERIOD = Duration.ofMinutes(1);
+  private static final Duration UPDATE_PERIOD = Duration.ofSeconds(1);
+  private static final Duration WARN_PERIOD = Duration.ofMinutes(1);
 
-  /** Who has just come may still be about to ask. */
+  /** A new connection may be about to send its request. */
   static final Duration IDLE_MIN = Duration.ofSeconds(1);
 
   private static final Logger LOG = LoggerFactory.getLogger(ConnectionLimiter.class);
 
   enum Place {
     TAKEN,
-    /** Ask once, and stay if it is a node's. */
+    /** Over the limit: gets one request, and stays only if it comes from a node. */
     ON_TRIAL,
     NONE
   }
 
-  /** The connections at one moment; what was refused and closed for others, since the start. */
+  /** The current connections, and the totals refused and evicted since the start. */
   public record Counts(int clients, int nodes, int clientsMax, long refused, long gaveWay) {}
 
-  private final int most;
+  private final int clientsLimit;
   private final LongSupplier filesLeft;
   private final LongSupplier nanoTime;
 
@@ -59,20 +64,20 @@ public final class ConnectionLimiter {
   private int clientsMax;
   private long refused;
   private long gaveWay;
-  private long lookedNanos;
-  private long toldNanos;
+  private long updatedNanos;
+  private long warnedNanos;
 
-  /** Room for so many clients, or as many as the process may open files for. */
-  public ConnectionLimiter(int most, LongSupplier filesLeft) {
-    this(most, filesLeft, System::nanoTime);
+  /** Allows {@code clientsLimit} clients, or fewer if file descriptors are short. */
+  public ConnectionLimiter(int clientsLimit, LongSupplier filesLeft) {
+    this(clientsLimit, filesLeft, System::nanoTime);
   }
 
-  ConnectionLimiter(int most, LongSupplier filesLeft, LongSupplier nanoTime) {
-    this.most = most;
+  ConnectionLimiter(int clientsLimit, LongSupplier filesLeft, LongSupplier nanoTime) {
+    this.clientsLimit = clientsLimit;
     this.filesLeft = filesLeft;
     this.nanoTime = nanoTime;
-    this.toldNanos = nanoTime.getAsLong() - TELL_PERIOD.toNanos();
-    look(nanoTime.getAsLong());
+    this.warnedNanos = nanoTime.getAsLong() - WARN_PERIOD.toNanos();
+    updateLimit(nanoTime.getAsLong());
   }
 
   long nanoTime() {
@@ -81,15 +86,15 @@ public final class ConnectionLimiter {
 
   synchronized Place enter(Connection connection) {
     long now = nanoTime.getAsLong();
-    if (now - lookedNanos >= LOOK_PERIOD.toNanos()) {
-      look(now);
+    if (now - updatedNanos >= UPDATE_PERIOD.toNanos()) {
+      updateLimit(now);
     }
     Connection idlest = isFull() ? idlest(now) : null;
     while (idlest != null) {
       clients.remove(idlest);
-      idlest.giveWay();
+      idlest.evict();
       gaveWay++;
-      tell(now);
+      warn(now);
       idlest = isFull() ? idlest(now) : null;
     }
     if (clients.size() + nodes.size() >= clientsMax + nodesMin()) {
@@ -114,7 +119,7 @@ public final class ConnectionLimiter {
 
   synchronized void refuse() {
     refused++;
-    tell(nanoTime.getAsLong());
+    warn(nanoTime.getAsLong());
   }
 
   public synchronized Counts counts() {
@@ -126,17 +131,18 @@ public final class ConnectionLimiter {
   }
 
   private int nodesMin() {
-    return Math.max(NODES_MIN, clientsMax / CLIENTS_A_NODE);
+    return Math.max(NODES_MIN, clientsMax / CLIENTS_PER_NODE);
   }
 
-  /** What the node itself has open grows and shrinks. */
-  private void look(long now) {
-    lookedNanos = now;
+  /** Recomputes the limit, since the number of files that the node has open varies. */
+  private void updateLimit(long now) {
+    updatedNanos = now;
     int open = clients.size() + nodes.size();
     long all =
-        (Math.min(Integer.MAX_VALUE, filesLeft.getAsLong()) + open - FILES_KEPT) / FILES_EACH;
-    long ofClients = all * CLIENTS_A_NODE / (CLIENTS_A_NODE + 1);
-    clientsMax = (int) Math.min(most, Math.max(CLIENTS_MIN, ofClients));
+        (Math.min(Integer.MAX_VALUE, filesLeft.getAsLong()) + open - FILES_KEPT)
+            / FILES_PER_CONNECTION;
+    long ofClients = all * CLIENTS_PER_NODE / (CLIENTS_PER_NODE + 1);
+    clientsMax = (int) Math.min(clientsLimit, Math.max(CLIENTS_MIN, ofClients));
   }
 
   private @Nullable Connection idlest(long now) {
@@ -152,17 +158,17 @@ public final class ConnectionLimiter {
     return idlest;
   }
 
-  private void tell(long now) {
-    if (now - toldNanos < TELL_PERIOD.toNanos()) {
+  private void warn(long now) {
+    if (now - warnedNanos < WARN_PERIOD.toNanos()) {
       return;
     }
-    toldNanos = now;
+    warnedNanos = now;
     LOG.warn(
         "no room for more connections than those of {} clients and {} nodes: {}. Since the start {}"
             + " idle ones were closed for others, {} were refused",
         clients.size(),
         nodes.size(),
-        clientsMax < most
+        clientsMax < clientsLimit
             ? "the process may have too few files open, allow it more (LimitNOFILE of systemd,"
                 + " ulimit -n)"
             : "clients should keep fewer",

@@ -1,21 +1,20 @@
 package io.rafttsdb.node.http;
 
-import io.rafttsdb.node.http.HttpServer.LongRequestLimiter;
 import java.time.Duration;
 
 /**
- * Limits of one server. What is beyond one is refused, never queued.
+ * Limits of one server. A request over a limit is refused, never queued.
  *
- * @param connections of clients, where the process may open files enough; see {@link
+ * @param connections client connections, if there are enough file descriptors; see {@link
  *     ConnectionLimiter}
  * @param requestsInFlight requests being read or handled; beyond it 503
- * @param bodyBytesInFlight bytes of the bodies of these; beyond it 503
+ * @param bodyBytesInFlight total body bytes of those requests; beyond it 503
  * @param bodyBytes bytes of one body; beyond it 413
- * @param lineBytes bytes of a request line; beyond it 414. Few may be long at a time: {@link
- *     LongRequestLimiter}
+ * @param lineBytes bytes of a request line; beyond it 414. Only a few long lines are allowed at a
+ *     time; see {@link HttpServer.LongRequestLimiter}
  * @param headerBytes bytes of all headers of a request; beyond it 431
- * @param idle how long a connection may stand still between two requests, in the middle of one that
- *     comes, or with a client that takes no more of an answer
+ * @param idle how long a connection may stall: between requests, while a request is being received,
+ *     or while the client does not read the reply
  */
 public record HttpLimits(
     int connections,
@@ -26,7 +25,7 @@ public record HttpLimits(
     int headerBytes,
     Duration idle) {
 
-  /** The longest body is one of OTLP, which may be sent without compression. */
+  /** The largest bodies are OTLP requests, which may be sent uncompressed. */
   public static final HttpLimits DEFAULT =
       new HttpLimits(4096, 1024, 128L << 20, 64 << 20, 1 << 20, 64 << 10, Duration.ofMinutes(2));
 

@@ -10,11 +10,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a handler answers.
+ * A handler's reply.
  *
- * @param headers beyond the content type, the length and what the server adds by itself
- * @param afterwards run once, when the reply was sent or can't be: gives back what it holds; null
- *     where that is nothing
+ * @param headers in addition to the content type, the length and those the server adds
+ * @param afterwards releases what the reply holds; run once, after sending succeeds or fails. Null
+ *     if it holds nothing
  */
 public record HttpReply(
     int status,
@@ -29,11 +29,11 @@ public record HttpReply(
 
   public sealed interface Body {}
 
-  /** A body that is there; nobody writes to the bytes any more. */
+  /** A complete body; the bytes must not be changed afterwards. */
   @SuppressWarnings("ArrayRecordComponent") // handed through once, never compared
   public record Bytes(byte[] bytes) implements Body {}
 
-  /** A body that is made while it is sent, so that it is never in memory as a whole. */
+  /** A body that is generated while it is sent, so that it is never fully in memory. */
   public record Streamed(BodyWriter writer) implements Body {}
 
   @FunctionalInterface
@@ -41,7 +41,7 @@ public record HttpReply(
 
     /**
      * Writes the whole body. The stream is buffered, blocks while the client is slow, and is closed
-     * by the server. What is thrown after the first {@link HttpServer#CHUNK_BYTES} bytes closes the
+     * by the server. An exception after the first {@link HttpServer#CHUNK_BYTES} bytes closes the
      * connection, because the status line is on its way by then; before that it is answered as 500,
      * or as {@link BodyFailure} says.
      */
@@ -62,7 +62,7 @@ public record HttpReply(
     return new HttpReply(status, contentType, Map.of(), new Bytes(body));
   }
 
-  /** One or more lines of plain text; a line end is added where it lacks. */
+  /** A plain-text reply; a missing final newline is added. */
   public static HttpReply text(int status, String text) {
     String lines = text.endsWith("\n") ? text : text + "\n";
     return of(status, TEXT, lines.getBytes(UTF_8));
@@ -91,8 +91,8 @@ public record HttpReply(
   }
 
   /**
-   * This reply, which holds something that others wait for: a client that takes too long for it is
-   * cut off.
+   * Marks this reply as holding a resource that others wait for. A client that reads it too slowly
+   * is disconnected.
    */
   public HttpReply holding(Runnable release) {
     return new HttpReply(status, contentType, headers, body, release);
@@ -102,7 +102,7 @@ public record HttpReply(
     return afterwards != null;
   }
 
-  /** Why a body can't be written, and what is answered where nothing of it was sent yet. */
+  /** A failure while writing a body, with the reply to send instead if nothing was sent yet. */
   public static final class BodyFailure extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -13,7 +13,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request, read to its end.
+ * A fully received request.
  *
  * @param method as sent, upper case; HEAD arrives at handlers as GET
  * @param path still percent-encoded, without the query part
@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * @param segments what the named segments of the route matched, decoded
  * @param body belongs to the request; nobody else changes it
  * @param client who sent it
- * @param userLabel of the user whose secret came with it, never of what else a client says; null
- *     for nodes, for users without one, and where there are no users
+ * @param userLabel the label of the authenticated user, never taken from anything else the client
+ *     sends; null for nodes, for users without a label, and if no users are configured
  */
 @SuppressWarnings("ArrayRecordComponent") // handed through once, never compared
 public record HttpRequest(
@@ -36,7 +36,7 @@ public record HttpRequest(
     Client client,
     @Nullable UserLabel userLabel) {
 
-  /** Null where it was not sent. */
+  /** The first value; null if the parameter is missing. */
   public @Nullable String parameter(String name) {
     List<String> values = parameters.get(name);
     return values == null ? null : values.getFirst();
@@ -47,7 +47,7 @@ public record HttpRequest(
     return parameters.getOrDefault(name, List.of());
   }
 
-  /** The same request with other values of a parameter, of which there is one at least. */
+  /** A copy with the values of one parameter replaced; {@code values} must not be empty. */
   public HttpRequest with(String parameter, List<String> values) {
     Map<String, List<String>> changed = new LinkedHashMap<>(parameters);
     changed.put(parameter, List.copyOf(values));
@@ -58,7 +58,7 @@ public record HttpRequest(
     return new HttpRequest(method, path, others, headers, segments, body, client, userLabel);
   }
 
-  /** By its name in any case, null where it was not sent. */
+  /** The name is case-insensitive. Null if the header is missing. */
   public @Nullable String header(String name) {
     return headers.get(name.toLowerCase(Locale.ROOT));
   }
@@ -73,26 +73,26 @@ public record HttpRequest(
 
   public interface Client {
 
-    /** Its address without the port; empty where it is not known. */
+    /** The address without the port; empty if unknown. */
     String address();
 
     /**
-     * Has something quick done if it closes its side of the connection before the request is
-     * answered; now where it has. In place of what was to be done before. On any thread, more than
-     * once perhaps.
+     * Registers a quick action to run if the client closes its side of the connection before the
+     * reply, or at once if it already has. Replaces any earlier action. It may run on any thread,
+     * and more than once.
      */
     void whenGone(Runnable action);
   }
 
-  /** Reads {@code a=1&b=2} of a URL or of a form body. A semicolon separates nothing. */
+  /** Parses {@code a=1&b=2} from a URL or a form body. A semicolon is not a separator. */
   static final class Parameters {
 
     private static final String FORM = "application/x-www-form-urlencoded";
 
-    /** Parameters of one request, so that a body of ampersands makes no million objects. */
+    /** Limit per request, so that a huge form can't allocate millions of objects. */
     static final int COUNT_MAX = 10_000;
 
-    private static final int TOLD_MAX = 100;
+    private static final int QUOTED_CHARS_MAX = 100;
 
     private final Map<String, List<String>> values = new LinkedHashMap<>();
     private int count;
@@ -100,8 +100,8 @@ public record HttpRequest(
     private Parameters() {}
 
     /**
-     * Parameters of a form body and then of the URL. An IllegalArgumentException where there are
-     * too many, or one is not encoded as it must be.
+     * The parameters of the form body, then those of the URL. Throws IllegalArgumentException if
+     * there are too many or one is badly encoded.
      */
     static Map<String, List<String>> of(String query, byte[] form) {
       Parameters parameters = new Parameters();
@@ -143,7 +143,8 @@ public record HttpRequest(
       try {
         return URLDecoder.decode(text, UTF_8);
       } catch (IllegalArgumentException e) {
-        String some = text.length() <= TOLD_MAX ? text : text.substring(0, TOLD_MAX) + "...";
+        String some =
+            text.length() <= QUOTED_CHARS_MAX ? text : text.substring(0, QUOTED_CHARS_MAX) + "...";
         throw new IllegalArgumentException(
             "expected two hexadecimal digits after each % (%25 is a % itself), got \""
                 + some

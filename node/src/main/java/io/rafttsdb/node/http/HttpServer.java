@@ -37,21 +37,21 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Listens on one address and answers HTTP/1.1 requests by a {@link Router}: keep-alive and
- * pipelining, at most one request of a connection at a time, gzip where the client takes it.
+ * An HTTP/1.1 server that dispatches to a {@link Router}. Supports keep-alive, pipelining (one
+ * request per connection runs at a time) and gzip.
  */
 public final class HttpServer implements AutoCloseable {
 
   /** Size of the pieces in which long bodies are read and sent. */
   public static final int CHUNK_BYTES = 64 << 10;
 
-  /** How long {@link #close()} waits for requests that run. */
+  /** How long {@link #close()} waits for running requests. */
   public static final Duration CLOSE_LIMIT = Duration.ofSeconds(10);
 
   private static final int BACKLOG = 1024;
   private static final int IO_THREADS_MAX = 4;
 
-  /** Platform threads for requests; beyond them all get virtual ones. */
+  /** Platform threads for CPU-bound handlers; when all are busy, virtual threads are used. */
   private static final int COMPUTING_THREADS_MAX = 32;
 
   private static final long THREAD_IDLE_MAX_SECONDS = 60;
@@ -70,8 +70,7 @@ public final class HttpServer implements AutoCloseable {
   }
 
   /**
-   * Starts to listen without TLS, for whoever comes; port 0 takes a free one, which {@link
-   * #address} tells.
+   * Starts a server without TLS or access checks. Port 0 picks a free port; see {@link #address}.
    */
   public static HttpServer start(
       InetSocketAddress address, Router router, HttpLimits limits, Listener listener)
@@ -79,7 +78,7 @@ public final class HttpServer implements AutoCloseable {
     return start(address, router, limits, listener, null, NodeHooks.of(null, limits));
   }
 
-  /** The same with TLS, where there is security. */
+  /** Starts a server, with TLS and access checks unless {@code security} is null. */
   public static HttpServer start(
       InetSocketAddress address,
       Router router,
@@ -147,7 +146,7 @@ public final class HttpServer implements AutoCloseable {
     return parts.limits().requestsInFlight() - parts.requests().availablePermits();
   }
 
-  /** Bytes of the bodies of these. */
+  /** Total body bytes of the requests in flight. */
   public long bodyBytesInFlight() {
     return (long) bodyBytesMax(parts.limits()) - parts.bodyBytes().availablePermits();
   }
@@ -166,8 +165,8 @@ public final class HttpServer implements AutoCloseable {
   }
 
   /**
-   * Stops to listen, lets the requests end that have begun, and closes all connections; what runs
-   * longer than the limit is interrupted. May be called again.
+   * Stops listening, lets running requests finish, and closes all connections. Requests still
+   * running after the limit are interrupted. Idempotent.
    */
   public void close(Duration limit) {
     parts.draining().set(true);
@@ -203,7 +202,7 @@ public final class HttpServer implements AutoCloseable {
         long idleMs = limits.idle().toMillis();
         channel.pipeline().addLast(new IdleStateHandler(true, 0, 0, idleMs, TimeUnit.MILLISECONDS));
         if (tls != null) {
-          channel.pipeline().addLast(new OptionalSslHandler(tls)); // to tell others what is missing
+          channel.pipeline().addLast(new OptionalSslHandler(tls)); // plain HTTP gets an error
         }
         channel.pipeline().addLast(new LongRequestLimiter(parts.longHeads(), connection));
         channel.pipeline().addLast(new HttpServerCodec(decoder));
@@ -217,11 +216,11 @@ public final class HttpServer implements AutoCloseable {
   }
 
   /**
-   * What all connections of one server share; permits are for what may still come.
+   * State shared by all connections of a server. The semaphores count the remaining capacity.
    *
-   * @param access null: there is no TLS, and whoever reaches the server may ask anything
-   * @param computing platform threads for handlers that compute; what finds none goes to the others
-   * @param longHeads connections that may still have a long request line
+   * @param access null without TLS; every request is then allowed
+   * @param computing platform threads for CPU-bound handlers; overflows to {@code threads}
+   * @param longHeads permits for connections with a long request line
    */
   record Parts(
       Router router,
@@ -237,12 +236,11 @@ public final class HttpServer implements AutoCloseable {
       Semaphore longHeads) {}
 
   /**
-   * What a server learns from the node that it belongs to.
+   * What a server needs from its node.
    *
-   * @param filter for what other nodes ask; null: the server is no node's, and answers whoever asks
-   * @param limiter of its connections
-   * @param isElsewhereBetter whether a client that was refused does better to ask another node: its
-   *     connection then ends, so that the next one may lead there
+   * @param filter checks requests from other nodes; null if the server belongs to no node
+   * @param isElsewhereBetter whether a refused client should try another node. Its connection is
+   *     then closed, so that the next one may reach another node
    */
   public record NodeHooks(
       @Nullable PeerFilter filter, ConnectionLimiter limiter, BooleanSupplier isElsewhereBetter) {
@@ -253,7 +251,7 @@ public final class HttpServer implements AutoCloseable {
     }
   }
 
-  /** Hears of each answer, for metrics. Called on any thread; must not block. */
+  /** Notified of each reply, for metrics. Called on any thread; must not block. */
   @FunctionalInterface
   public interface Listener {
 
@@ -271,20 +269,20 @@ public final class HttpServer implements AutoCloseable {
   }
 
   /**
-   * Lets only some connections at a time have a request line of unusual length, such as Grafana's
-   * with all chosen values of a variable: until its end it is in the heap, where no other limit
-   * counts it. Such a connection ends after its answer, and what was kept for it with it.
+   * Limits how many connections may have an unusually long request line, such as Grafana sends with
+   * all selected values of a variable. The line is buffered on the heap, where no other limit
+   * counts it. Such a connection is closed after its reply, which frees the buffer.
    *
-   * <p>Stands before the codec; for one connection, on its event loop.
+   * <p>Sits before the codec. One instance per connection, used on its event loop.
    */
   static final class LongRequestLimiter extends ChannelInboundHandlerAdapter {
 
     static final int CONNECTIONS_MAX = 32;
 
-    /** What line and headers of others have together. */
+    /** The most that the request line and headers of an ordinary request take together. */
     static final int USUAL_BYTES = 128 << 10;
 
-    /** What is read of a refused one before the connection is cut. */
+    /** How much of a refused request is drained before the connection is closed. */
     private static final int DISCARDED_BYTES_MAX = 2 << 20;
 
     private final Semaphore room;
@@ -320,11 +318,14 @@ public final class HttpServer implements AutoCloseable {
       }
       ctx.fireChannelRead(message);
       if (!connection.awaitsHead()) {
-        headBytes = 0; // it has come whole; the next one may come all at once after the answer
+        headBytes = 0; // the head is complete; the next one may arrive all at once after the reply
       }
     }
 
-    /** Reads on, as who still sends might never see why it is refused; but not for ever. */
+    /**
+     * Drains the input up to a limit, since a client that is still sending might never see the
+     * refusal.
+     */
     private void discard(ChannelHandlerContext ctx, Object message, int more) {
       ReferenceCountUtil.release(message);
       discardedBytes += more;

@@ -4,9 +4,9 @@ import io.rafttsdb.raft.Member;
 import java.util.UUID;
 
 /**
- * Where another node is asked, and who shall answer there.
+ * The address of another node, and the node that is expected to answer there.
  *
- * @param address host:port of its HTTP
+ * @param address host:port of its HTTP server
  */
 public record PeerAddress(String address, PeerName name) {
 

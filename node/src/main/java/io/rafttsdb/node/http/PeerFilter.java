@@ -14,21 +14,21 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a request of another node in only where it is meant for this one, before any handler sees
- * it, and says in each answer who gives it. What users ask names nobody and passes.
+ * Rejects peer requests that are addressed to another node, before any handler sees them, and adds
+ * this node's name to every reply. Requests from users name no node and always pass.
  */
 public final class PeerFilter {
 
-  /** Whom a request of a node is meant for: a {@link PeerName}. */
+  /** The {@link PeerName} of the node that a peer request is addressed to. */
   static final String TO = "X-Raft-Tsdb-To";
 
   static final String FROM = "X-Raft-Tsdb-From";
 
-  /** Nodes that name nobody, as older ones do, are known by what they send along. */
+  /** Older nodes send no {@link #TO}; these headers identify their requests. */
   private static final List<String> MARKS =
       List.of("X-Raft-Tsdb-Forwarded-Ms-Left", "X-Raft-Tsdb-Hops");
 
-  /** And by what only nodes ask for that changes something. */
+  /** So do these paths, which change state and are used only by nodes. */
   private static final Set<String> COMMANDS =
       Set.of(
           "/api/v1/cluster/restore",
@@ -40,10 +40,11 @@ public final class PeerFilter {
   private final Consumer<PeerName> missed;
 
   /**
-   * All are quick, as they are asked for each request.
+   * The callbacks must be fast, as they run for each request.
    *
-   * @param areAllNamed whether all members name whom they ask, so that one who does not is none
-   * @param missed told whom another node has looked for here in vain
+   * @param areAllNamed whether all members send {@link #TO}, so that a peer request without it is
+   *     not from a member
+   * @param missed receives the addressee of a request that was meant for another node
    */
   public PeerFilter(
       Supplier<PeerName> self, BooleanSupplier areAllNamed, Consumer<PeerName> missed) {
@@ -52,7 +53,7 @@ public final class PeerFilter {
     this.missed = missed;
   }
 
-  /** Why a request goes no further, where it is another node's and not for this one; or null. */
+  /** Why a peer request is rejected; null if the request may pass. */
   @Nullable String refusal(String path, HttpHeaders headers) {
     String to = headers.get(TO);
     if (to == null) {
@@ -78,12 +79,12 @@ public final class PeerFilter {
     return COMMANDS.contains(path) || isOfNode(headers);
   }
 
-  /** Whether another node asks, by what it says; what is told without TLS is believed. */
+  /** Whether the headers claim that a node sent the request. Without TLS the claim is trusted. */
   static boolean isOfNode(HttpHeaders headers) {
     return headers.contains(TO) || MARKS.stream().anyMatch(headers::contains);
   }
 
-  /** Signs what passes; for all connections. */
+  /** A sharable handler that adds {@link #FROM} to every reply. */
   ChannelHandler signature() {
     return new Signature();
   }

@@ -4,12 +4,12 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 
 /**
- * How nodes name each other: an address says nothing, since another node may have it by now. What
- * is not known of a node is empty, and fits any.
+ * Identifies a node in peer requests. An address is not enough, since another node may have taken
+ * it over. An unknown part is empty and matches any value.
  *
- * @param cluster its UUID
- * @param member as the operator calls it
- * @param incarnation of the member's data directory
+ * @param cluster the cluster's UUID
+ * @param member the name that the operator gave the node
+ * @param incarnation that of the member's data directory
  */
 public record PeerName(String cluster, String member, String incarnation) {
 
@@ -25,17 +25,17 @@ public record PeerName(String cluster, String member, String incarnation) {
     }
   }
 
-  /** Whichever member of a cluster. */
+  /** Matches any member of the cluster. */
   public static PeerName anyOf(UUID cluster) {
     return new PeerName(cluster.toString(), "", "");
   }
 
-  /** A node of which only the operator's word is known. */
+  /** A node known only by its configured name. */
   public static PeerName called(String member) {
     return new PeerName("", member, "");
   }
 
-  /** Whether a node is whom this name means, by all that this name says. */
+  /** Whether the node matches every known part of this name. */
   boolean means(PeerName node) {
     return fits(cluster, node.cluster)
         && fits(member, node.member)

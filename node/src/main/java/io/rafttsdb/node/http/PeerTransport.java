@@ -21,9 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How a node asks the others over HTTP, on pooled connections, and never by a proxy. Each request
- * names whom it is meant for, and only that node's answer is one: anything else that answers at its
- * address is a {@link WrongNode}. For any number of threads.
+ * The HTTP client between nodes, with pooled connections and no proxy. Each request names its
+ * addressee, and a reply from anything else at that address throws {@link WrongNode}. Thread-safe.
  */
 public final class PeerTransport implements AutoCloseable {
 
@@ -35,12 +34,12 @@ public final class PeerTransport implements AutoCloseable {
   private final BooleanSupplier areAllNamed;
   private final HttpClient client;
 
-  /** The last wrong node that the log has. */
-  private final AtomicReference<String> told = new AtomicReference<>("");
+  /** The last wrong-node message that was logged, to avoid repeating it. */
+  private final AtomicReference<String> lastLogged = new AtomicReference<>("");
 
   /**
-   * By plain HTTP where there is no TLS. An answer without a name is none once each member says who
-   * it is.
+   * Uses plain HTTP if {@code tls} is null. Once {@code areAllNamed}, a reply without a node's name
+   * is rejected.
    */
   public PeerTransport(@Nullable SSLContext tls, BooleanSupplier areAllNamed) {
     this.tls = tls;
@@ -54,7 +53,7 @@ public final class PeerTransport implements AutoCloseable {
     this.client = builder.sslContext(tls == null ? trustingNobody() : tls).build();
   }
 
-  /** For plain HTTP: without a context the client reads all authorities that Java knows. */
+  /** For plain HTTP: without a context the client would load Java's whole trust store. */
   private static SSLContext trustingNobody() {
     try {
       SSLContext context = SSLContext.getInstance("TLS");
@@ -74,7 +73,7 @@ public final class PeerTransport implements AutoCloseable {
     return HttpRequest.newBuilder(uri(to, path)).header(PeerFilter.TO, to.name().toString());
   }
 
-  /** Asks, as {@link HttpClient#send} does, with what {@link #request} has begun. */
+  /** Like {@link HttpClient#send}, for a request built with {@link #request}. */
   public <T> HttpResponse<T> send(HttpRequest request, BodyHandler<T> body)
       throws IOException, InterruptedException {
     String to =
@@ -90,9 +89,9 @@ public final class PeerTransport implements AutoCloseable {
   }
 
   /**
-   * Gets something on a connection of its own, which can tell a node that stands still in the
-   * middle of an answer from one that has much to say. The settings are made before it connects;
-   * the head of the answer is here then.
+   * Sends a GET on a dedicated connection, whose read timeout can tell a stalled peer from a long
+   * reply. {@code settings} is applied before connecting. Returns once the reply's headers have
+   * arrived.
    */
   public HttpURLConnection open(PeerAddress to, String path, Consumer<HttpURLConnection> settings)
       throws IOException {
@@ -120,8 +119,8 @@ public final class PeerTransport implements AutoCloseable {
     String found = found(asked, from, status);
     if (!found.isEmpty()) {
       String message = "expected " + asked + ", got " + found;
-      if (!message.equals(told.getAndSet(message))) {
-        // Its askers only say that it does not answer.
+      if (!message.equals(lastLogged.getAndSet(message))) {
+        // Callers only report that the node does not answer.
         if (PeerName.called(asked.name().member()).toString().equals(from)) {
           log.info("{} has not joined the cluster yet, or has lost its data", asked);
         } else {
@@ -132,7 +131,7 @@ public final class PeerTransport implements AutoCloseable {
     }
   }
 
-  /** What has answered instead of the node that was asked; empty where it was that. */
+  /** Describes what answered in place of the expected node; empty if it was that node. */
   private String found(PeerAddress asked, @Nullable String from, int status) {
     if (from == null) {
       return areAllNamed.getAsBoolean() ? status + " of something that is no raft-tsdb node" : "";
@@ -145,16 +144,13 @@ public final class PeerTransport implements AutoCloseable {
     }
   }
 
-  /** Ends what is under way with an error. */
+  /** Fails the requests in flight. */
   @Override
   public void close() {
     client.shutdownNow();
   }
 
-  /**
-   * What answers is not the node that was asked, but another one, or no node at all, such as a
-   * proxy.
-   */
+  /** The reply came from another node than expected, or from something else, such as a proxy. */
   public static final class WrongNode extends IOException {
     private static final long serialVersionUID = 1L;
 

@@ -27,16 +27,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends one reply and waits until the connection has taken all but the end of it, so that a slow
- * client holds back the thread that makes the answer, not the memory. For the request's thread
- * only.
+ * Sends one reply, blocking until all but its last part is written, so that a slow client stalls
+ * the request's thread instead of filling memory. Used only by that thread.
  */
 final class ReplySender {
 
-  /** Smaller bodies than this fit a packet as they are. */
+  /** A smaller body fits into one packet uncompressed. */
   private static final int GZIP_BYTES_MIN = 1400;
 
-  /** How long a client may take for a reply that holds what others wait for. */
+  /** How long a client may take to read a reply that holds a shared resource. */
   private static final Duration HELD_TIME_MAX = Duration.ofMinutes(10);
 
   private static final Logger LOG = LoggerFactory.getLogger(ReplySender.class);
@@ -47,7 +46,7 @@ final class ReplySender {
   private final boolean headOnly;
   private boolean keepAlive;
   private int status;
-  private long endNanos; // of a reply that holds something
+  private long endNanos; // deadline, if isHolding
   private boolean isHolding;
 
   ReplySender(Channel channel, HttpVersion version, boolean gzip, boolean headOnly) {
@@ -57,19 +56,22 @@ final class ReplySender {
     this.headOnly = headOnly;
   }
 
-  /** Whether a client knows no chunks: the connection's end is that of a body without a length. */
+  /**
+   * Whether the client predates chunked encoding, so that a body without a length ends by closing
+   * the connection.
+   */
   static boolean isOld(HttpVersion version) {
     return version.compareTo(HttpVersion.HTTP_1_1) < 0;
   }
 
-  /** What was sent; 0 before. */
+  /** The status that was sent; 0 until then. */
   int status() {
     return status;
   }
 
   /**
-   * {@code sent} is done when the connection has taken all of it, or fails. An {@link #isOld old}
-   * client that gets a stream is not kept alive.
+   * {@code sent} completes when the whole reply is written, or fails. An {@link #isOld old} client
+   * that gets a stream is not kept alive.
    */
   void send(HttpReply reply, boolean keepAlive, ChannelPromise sent) throws IOException {
     this.keepAlive = keepAlive;
@@ -114,7 +116,7 @@ final class ReplySender {
     var _ = channel.writeAndFlush(response, sent);
   }
 
-  /** As a whole it would be copied as a whole to outside of the heap. */
+  /** Sends a large body in pieces; otherwise all of it would be copied off-heap at once. */
   private void sendPieces(HttpReply reply, ByteBuf body, boolean compressed, ChannelPromise sent)
       throws IOException {
     HttpResponse response = head(reply);
@@ -168,7 +170,7 @@ final class ReplySender {
     status = reply.status();
   }
 
-  /** Text that is not encoded yet; other bodies gain nothing by it. */
+  /** Only text that is not already encoded is worth compressing. */
   private static boolean isCompressible(HttpReply reply) {
     String type = reply.contentType();
     return (type.startsWith("text/") || type.startsWith(HttpReply.JSON))
@@ -191,7 +193,8 @@ final class ReplySender {
   }
 
   /**
-   * Holds a body back until it is too large to be sent with its length, then sends it in chunks.
+   * Buffers a body to send it with a Content-Length, and switches to chunks if it outgrows the
+   * buffer.
    */
   private final class BodyStream extends OutputStream {
     private final HttpReply reply;
@@ -288,7 +291,7 @@ final class ReplySender {
     }
   }
 
-  /** gzip at the level that costs least. */
+  /** gzip at the fastest level. */
   private static final class FastGzip extends GZIPOutputStream {
     FastGzip(OutputStream out) throws IOException {
       super(out, HttpServer.CHUNK_BYTES);

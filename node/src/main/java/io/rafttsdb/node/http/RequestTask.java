@@ -21,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Handles one request that was read to its end, on a thread of its own. The answer's last bytes are
- * not waited for there: the connection goes on as soon as it has taken them.
+ * Handles one fully received request on its own thread. The thread does not wait for the reply's
+ * last bytes; the connection continues as soon as they are written.
  */
 final class RequestTask implements Runnable, HttpRequest.Client {
   private static final Logger LOG = LoggerFactory.getLogger(RequestTask.class);
@@ -69,14 +69,14 @@ final class RequestTask implements Runnable, HttpRequest.Client {
     return question < 0 ? uri : uri.substring(0, question);
   }
 
-  /** Whether it is for a platform thread. */
+  /** Whether the handler is CPU-bound and should get a platform thread. */
   boolean computes() {
     return match instanceof Router.Match.Found found && found.handler().computes();
   }
 
   /**
-   * Whether the handler has been through for so long, so that standing still is the client's fault.
-   * Before that what a connection stood still was the handler's time.
+   * Whether the handler returned at least this long ago, so that a stall is the client's fault.
+   * Before that, an idle connection was only waiting for the handler.
    */
   boolean isReplyingFor(Duration time) {
     return replying && System.nanoTime() - replyingSinceNanos >= time.toNanos();
@@ -118,8 +118,8 @@ final class RequestTask implements Runnable, HttpRequest.Client {
       replyingSinceNanos = System.nanoTime();
       replying = true;
       Runnable release = afterwards;
-      // Whoever completes it goes on: the event loop, which need not be woken once more for that,
-      // or this thread once the event loop has ended.
+      // The listener runs on the thread that completes the promise: the event loop, which saves
+      // another wake-up, or this thread if the event loop has shut down.
       ChannelPromise sent = new DefaultChannelPromise(channel, ImmediateEventExecutor.INSTANCE);
       var _ =
           sent.addListener(
@@ -136,12 +136,12 @@ final class RequestTask implements Runnable, HttpRequest.Client {
     end(afterwards, sender.status(), start, false);
   }
 
-  /** The thread goes on to other requests: nobody may interrupt it for this one any more. */
+  /** The thread moves on to other requests and must no longer be interrupted for this one. */
   private synchronized void forgetClient() {
     whenGone = null;
   }
 
-  /** Gives back what the request held. On any thread. */
+  /** Releases the request's resources. Any thread. */
   private void end(@Nullable Runnable afterwards, int status, long startNanos, boolean keepAlive) {
     try {
       if (afterwards != null) {
@@ -151,16 +151,16 @@ final class RequestTask implements Runnable, HttpRequest.Client {
       if (counted) {
         parts.requests().release();
       }
-      tell(head.method().name(), status, System.nanoTime() - startNanos);
+      notifyListener(head.method().name(), status, System.nanoTime() - startNanos);
     } finally {
       finish(keepAlive); // whatever happens, the connection goes on or ends
     }
   }
 
   /**
-   * Whether the connection goes on after an answer. A client that is refused by a node that can't
-   * serve now is let go, since whoever chose this node for it, a load balancer or the name service,
-   * chooses for each connection. Other nodes know whom they ask.
+   * Whether to keep the connection alive. If this node can't serve, a refused client is
+   * disconnected, because a load balancer or DNS picks a node per connection. Other nodes pick
+   * their peer themselves.
    */
   private boolean mayStay(HttpReply reply) {
     return !parts.draining().get()
@@ -175,7 +175,7 @@ final class RequestTask implements Runnable, HttpRequest.Client {
         || !(reply.body() instanceof HttpReply.Streamed);
   }
 
-  private void tell(String method, int status, long nanos) {
+  private void notifyListener(String method, int status, long nanos) {
     parts
         .listener()
         .answered(new HttpServer.Listener.Exchange(route, method, status, nanos, body.length));
@@ -277,18 +277,18 @@ final class RequestTask implements Runnable, HttpRequest.Client {
     return false;
   }
 
-  /** A browser asks so whether it may use the API, of whatever path. */
+  /** Whether this is a CORS preflight, which is answered for any API path. */
   private boolean isPreflight(String method) {
-    return method.equals("OPTIONS") && isOfApi();
+    return method.equals("OPTIONS") && isApiRequest();
   }
 
-  private boolean isOfApi() {
+  private boolean isApiRequest() {
     return head.uri().startsWith("/api/");
   }
 
-  /** As Prometheus answers a browser of another origin. */
+  /** Adds the same CORS headers as Prometheus. */
   private HttpReply withCors(HttpReply reply) {
-    if (!isOfApi()) {
+    if (!isApiRequest()) {
       return reply;
     }
     HttpReply varied = reply.withHeader("Vary", "Origin");

@@ -12,9 +12,9 @@ import java.util.stream.Stream;
 
 /**
  * Finds the handler of a path: exact paths, and patterns with segments in braces, such as {@code
- * /api/v1/label/{name}/values}, each of which matches one segment that is not empty. The last one
- * matches all that follow if its name ends in dots: {@code /rules/{names...}}. An exact path comes
- * before a pattern. Immutable.
+ * /api/v1/label/{name}/values}, each of which matches one segment that is not empty. A last segment
+ * whose name ends in dots matches the rest of the path: {@code /rules/{names...}}. An exact path
+ * takes precedence over a pattern. Immutable.
  */
 public final class Router {
 
@@ -59,7 +59,7 @@ public final class Router {
 
     record Unknown() implements Match {}
 
-    /** A name in the path is not well escaped. */
+    /** A path segment has invalid percent-encoding. */
     record Malformed(String reason) implements Match {}
   }
 
@@ -92,7 +92,7 @@ public final class Router {
 
   private static boolean fits(List<String> segments, List<String> parts) {
     int count = segments.size();
-    if (parts.size() != count && (parts.size() < count || !isOfSeveral(segments.getLast()))) {
+    if (parts.size() != count && (parts.size() < count || !matchesRest(segments.getLast()))) {
       return false;
     }
     for (int i = 0; i < parts.size(); i++) {
@@ -108,24 +108,24 @@ public final class Router {
     Map<String, String> named = new HashMap<>();
     for (int i = 0; i < segments.size(); i++) {
       String name = segments.get(i);
-      if (isNamed(name) && !isOfSeveral(name)) {
+      if (isNamed(name) && !matchesRest(name)) {
         named.put(name.substring(1, name.length() - 1), decoded(parts.get(i)));
       }
     }
     return Map.copyOf(named);
   }
 
-  /** What stands between the slashes of a path, decoded: an encoded slash separates nothing. */
+  /** The decoded segments of a path; an encoded slash is not a separator. */
   public static List<String> segments(String path) {
     return Stream.of(path.split("/", -1)).skip(1).map(Router::decoded).toList();
   }
 
-  /** In a path a plus sign is a plus sign. */
+  /** Unlike in a query, a plus sign in a path is literal. */
   private static String decoded(String segment) {
     return URLDecoder.decode(segment.replace("+", "%2B"), StandardCharsets.UTF_8);
   }
 
-  private static boolean isOfSeveral(String segment) {
+  private static boolean matchesRest(String segment) {
     return segment.endsWith("...}");
   }
 
@@ -161,17 +161,20 @@ public final class Router {
       return add("POST", pattern, handler);
     }
 
-    /** A route for data: no body is read as a form, though curl says of each that it is one. */
+    /**
+     * A POST route whose body is never parsed as a form, although curl labels every body as one by
+     * default.
+     */
     public Builder postData(String pattern, Handler handler) {
       return add("POST", pattern, new DataHandler(handler));
     }
 
-    /** The same for PUT. */
+    /** Like {@link #postData}, for PUT. */
     public Builder putData(String pattern, Handler handler) {
       return add("PUT", pattern, new DataHandler(handler));
     }
 
-    /** A route for both; a form body's fields join the URL's parameters. */
+    /** A route for GET and POST; the fields of a form body are added to the URL's parameters. */
     public Builder getOrPost(String pattern, Handler handler) {
       return get(pattern, handler).post(pattern, handler);
     }
@@ -197,22 +200,22 @@ public final class Router {
   }
 
   /**
-   * Answers one kind of request. Called on a thread of the request's own, a virtual one unless
-   * {@link #computes}: it may block, but what computes for long belongs on a platform thread, as
-   * the JDK does not time-share virtual ones.
+   * Handles one route. Each request has its own thread, a virtual one unless {@link #computes}. A
+   * handler may block, but long computations belong on a platform thread, since the JDK does not
+   * time-slice virtual threads.
    */
   @FunctionalInterface
   public interface Handler {
 
-    /** What is thrown is answered as 500 with its message, and logged. */
+    /** An exception is logged and answered with 500 and its message. */
     HttpReply handle(HttpRequest request) throws Exception;
 
-    /** Whether a body that says it is a form has parameters, and not data. */
+    /** Whether a body labelled as a form is parsed into parameters. */
     default boolean takesForms() {
       return true;
     }
 
-    /** Whether it is called on a platform thread, as long as there is a free one. */
+    /** Whether the handler is CPU-bound; it then runs on a platform thread if one is free. */
     default boolean computes() {
       return false;
     }

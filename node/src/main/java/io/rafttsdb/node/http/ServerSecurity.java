@@ -10,11 +10,11 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What secures a server on an open network: TLS, in which a client may show a certificate, and a
+ * Secures a server on an untrusted network: TLS with optional client certificates, and an access
  * check of every request.
  *
- * @param key has the server's certificate; asked at each new connection
- * @param trust says whether a client's certificate is a node's; another one ends the connection
+ * @param key provides the server's certificate; consulted for each new connection
+ * @param trust accepts the client certificates of nodes; any other certificate ends the connection
  */
 public record ServerSecurity(
     X509ExtendedKeyManager key, X509ExtendedTrustManager trust, AccessCheck access) {
@@ -28,8 +28,8 @@ public record ServerSecurity(
   }
 
   /**
-   * Decides who may ask what, by the head of a request: one that may not pass is answered before
-   * its body is read. Called on the connections' threads, so it must not block.
+   * Authorizes a request by its head, so that a refusal is sent before the body is read. Called on
+   * the event loops; must not block.
    */
   @FunctionalInterface
   public interface AccessCheck {
@@ -50,7 +50,7 @@ public record ServerSecurity(
       public static final Pass TO_ALL = new Pass(null);
     }
 
-    /** With 401 for nobody known, 403 for somebody who may not do this. */
+    /** 401 for an unknown user, 403 for a user who lacks the permission. */
     record Refusal(int status, String reason) implements Decision {}
   }
 }

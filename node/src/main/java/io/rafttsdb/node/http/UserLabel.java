@@ -3,8 +3,8 @@ package io.rafttsdb.node.http;
 import java.util.regex.Pattern;
 
 /**
- * The label to whose series a user is restricted, such as {@code tenant=x}: he reads no others, and
- * what he writes gets it.
+ * The label that a user is restricted to, such as {@code tenant=x}. The user reads only series with
+ * this label, and it is added to everything the user writes.
  */
 public record UserLabel(String name, String value) {
 

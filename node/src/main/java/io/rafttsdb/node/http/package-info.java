@@ -1,6 +1,7 @@
 /**
- * The HTTP/1.1 server of a node: connections on Netty's threads, each request on a virtual thread
- * of its own, plain blocking handlers. Knows nothing of what is served.
+ * A node's HTTP/1.1 server, and its client for other nodes ({@link PeerTransport}). Connections run
+ * on Netty's threads, and each request runs a blocking handler on its own thread. The package does
+ * not depend on what is served. Begin with {@link HttpServer} and {@link Router}.
  */
 @NullMarked
 package io.rafttsdb.node.http;

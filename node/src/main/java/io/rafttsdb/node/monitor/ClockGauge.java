@@ -7,7 +7,7 @@ import java.util.Collection;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
-/** This node's wall clock, and what was last found of it. One thread judges, any thread reads. */
+/** This node's wall clock and the latest verdict on it. Updated by one thread, read by any. */
 public final class ClockGauge {
 
   private final InstantSource clock;
@@ -15,11 +15,12 @@ public final class ClockGauge {
   private volatile Judged judged;
 
   /**
-   * A verdict, and the wall clock less the steady one at that time: it changes where that is set.
+   * A verdict, and the wall clock minus the monotonic clock at that time, which changes if the wall
+   * clock is stepped.
    */
   private record Judged(ClockVerdict verdict, long wallLessSteadyMs) {}
 
-  /** {@code nanos} is a clock that is never set, as System.nanoTime. */
+  /** {@code nanos} is a monotonic clock, such as System.nanoTime. */
   public ClockGauge(InstantSource clock, LongSupplier nanos) {
     this.clock = clock;
     this.nanos = nanos;
@@ -30,7 +31,10 @@ public final class ClockGauge {
     return clock.millis();
   }
 
-  /** The wall clock less the steady one: two of these differ by what the wall clock was set. */
+  /**
+   * The wall clock minus the monotonic clock. Two readings differ by how far the wall clock was
+   * stepped.
+   */
   public long wallLessSteadyMs() {
     return clock.millis() - TimeUnit.NANOSECONDS.toMillis(nanos.getAsLong());
   }
@@ -43,7 +47,7 @@ public final class ClockGauge {
     return judged.verdict;
   }
 
-  /** Why no samples are taken by this clock; empty where they are. */
+  /** Why samples are refused because of this clock; empty if they are accepted. */
   public String refusal() {
     Judged last = judged;
     String refusal = last.verdict.refusal();
@@ -55,7 +59,7 @@ public final class ClockGauge {
     return refusal;
   }
 
-  /** Whether commands may be chosen by what this clock shows now. */
+  /** Whether the current time can be trusted for planning commands. */
   public boolean isTrusted() {
     Judged last = judged;
     return last.verdict.kind() == ClockVerdict.Kind.FIT && !hasJumped(last);
@@ -68,8 +72,8 @@ public final class ClockGauge {
   }
 
   /**
-   * What a node's wall clock is worth, by how far it is ahead of the median of all that are known.
-   * Where two are in the middle, the nearer one counts.
+   * A verdict on a node's wall clock, based on how far it is ahead of the median of all known
+   * clocks. With an even number of clocks, the nearer of the two middle ones counts.
    */
   public record ClockVerdict(Kind kind, long offsetMs) {
 
@@ -84,9 +88,9 @@ public final class ClockGauge {
       FIT,
       /** Off the median: the node must not lead. */
       UNFIT,
-      /** Off one half of the clocks and near the other: nobody can tell which half is right. */
+      /** Far from half of the clocks and near the other half, so it is unclear which are right. */
       DISPUTED,
-      /** Less than a majority of the clocks is known: nobody is judged. */
+      /** Fewer than a majority of the clocks are known, so there is no verdict. */
       UNKNOWN
     }
 
@@ -98,7 +102,7 @@ public final class ClockGauge {
       if (known < voters / 2 + 1) {
         return NONE;
       }
-      long[] ahead = new long[known]; // this clock's own is the 0 that is there already
+      long[] ahead = new long[known]; // one element stays 0, for this clock
       int next = 1;
       for (long each : othersAheadMs) {
         ahead[next++] = each;
@@ -116,14 +120,14 @@ public final class ClockGauge {
       return new ClockVerdict(kind, near);
     }
 
-    /** Whether another clock, which is so far ahead of this one, is one that may lead. */
+    /** Whether a peer whose clock is {@code aheadMs} ahead of this one may lead. */
     public boolean isFit(long aheadMs) {
       return kind != Kind.UNKNOWN
           && kind != Kind.DISPUTED
           && Math.abs(offsetMs + aheadMs) <= OFFSET_MAX.toMillis();
     }
 
-    /** Why a node whose clock was judged so takes no samples; empty where it does. */
+    /** Why a node with this verdict refuses samples; empty if it accepts them. */
     String refusal() {
       return switch (kind) {
         case FIT, UNKNOWN -> "";

@@ -7,55 +7,64 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** The disk as last measured, and what was decided by it. Any thread sets and reads. */
+/** The latest disk measurement and the decision based on it. Thread-safe. */
 public final class DiskGauge implements DiskRoom {
 
-  /** What is left on a disk, and should be for what must be written in any case. */
+  /** The free space of a disk, and the reserve kept for writes that can't be refused. */
   public record DiskState(long freeBytes, long reserveBytes, long freeFiles, Level level) {
 
     /** What a node may still be asked to write. */
     public enum Level {
       /** Everything. */
       ROOM,
-      /** Less than the reserve is left: samples belong elsewhere. */
+      /** Less than the reserve is free: samples should go elsewhere. */
       LOW,
-      /** So little that the log could fail: only the commands that make room belong there. */
+      /**
+       * So little is free that the log could fail: only commands that free space may be written.
+       */
       FULL
     }
 
-    /** Before anything was measured: nothing is held against a node. */
+    /** The state before the first measurement, which assumes that there is room. */
     public static final DiskState UNKNOWN =
         new DiskState(Long.MAX_VALUE, 0, FreeSpace.UNBOUNDED, Level.ROOM);
 
-    /** For segments of the log, two snapshots and some blocks. */
+    /** Inodes reserved for log segments, two snapshots and some blocks. */
     public static final long FILES_RESERVE = 1000;
 
-    /** Segments of the log that may be begun before a snapshot lets older ones go. */
+    /** Log segments that may be started before a snapshot allows older ones to be deleted. */
     private static final int SEGMENTS = 2;
 
-    /** A node is full below this part of its reserve. */
-    private static final int FULL_PART = 2;
+    /** A disk is full below the reserve divided by this. */
+    private static final int FULL_DIVISOR = 2;
 
-    /** Hysteresis: it has room again only with this part of the reserve more. */
-    private static final int BACK_PART = 8;
+    /**
+     * Hysteresis: a disk has room again only above the reserve plus the reserve divided by this.
+     */
+    private static final int HYSTERESIS_DIVISOR = 8;
 
-    /** For commands that make room: the log allocates 4 MiB, into which several thousand fit. */
+    /**
+     * Kept for commands that free space. The log allocates 4 MiB, which holds several thousand of
+     * them.
+     */
     private static final long LOG_BYTES = 12L << 20;
 
     private static final long LOG_FILES = 50;
 
-    /** For segments of the log, a snapshot, which is smaller than the Head, and others. */
+    /** The reserve: log segments, a snapshot (which is smaller than the Head) and a margin. */
     public static long reserve(long segmentBytes, long headBytes, long marginBytes) {
       return SEGMENTS * segmentBytes + headBytes + marginBytes;
     }
 
-    /** What is left beyond the reserve; not above 0 where that is touched, be it that of files. */
+    /**
+     * Free bytes beyond the reserve; at most 0 if either bytes or inodes are below their reserve.
+     */
     public long roomBytes() {
       long room = freeBytes - reserveBytes;
       return freeFiles < FILES_RESERVE ? Math.min(0, room) : room;
     }
 
-    /** The same beyond what the log needs at the least. */
+    /** Like {@link #roomBytes}, but beyond only the minimum that the log needs. */
     public long urgentBytes() {
       long room = freeBytes - LOG_BYTES;
       return freeFiles < LOG_FILES ? Math.min(0, room) : room;
@@ -69,14 +78,14 @@ public final class DiskGauge implements DiskRoom {
     }
 
     private Level next(long free, long reserve) {
-      if (free < reserve / FULL_PART) {
+      if (free < reserve / FULL_DIVISOR) {
         return Level.FULL;
       }
-      boolean isBack = level == Level.ROOM || free >= reserve + reserve / BACK_PART;
+      boolean isBack = level == Level.ROOM || free >= reserve + reserve / HYSTERESIS_DIVISOR;
       return free >= reserve && isBack ? Level.ROOM : Level.LOW;
     }
 
-    /** What is left, and what should be, of that which there is too little of. */
+    /** Describes the free amount and the reserve of whichever is short, bytes or inodes. */
     String inWords() {
       return freeFiles < FILES_RESERVE && freeBytes >= reserveBytes
           ? freeFiles + " files (inodes) free and keeps " + FILES_RESERVE + " in reserve"
@@ -99,15 +108,15 @@ public final class DiskGauge implements DiskRoom {
     plan = next;
   }
 
-  /** Whether this node, as the leader, was found to take no samples for want of room. */
+  /** Whether this node, as the leader, has decided to refuse samples for lack of disk space. */
   public boolean isRefusing() {
     return !plan.refusal().isEmpty();
   }
 
-  /** Why no samples are taken here while this node leads; empty where they are. */
+  /** Why this node refuses samples while it leads; empty if it accepts them. */
   public String refusal() {
     String planned = plan.refusal();
-    return planned.isEmpty() ? DiskPlan.ofFull(state) : planned; // the log waits for no plan
+    return planned.isEmpty() ? DiskPlan.ofFull(state) : planned; // a full disk can't wait
   }
 
   @Override
@@ -130,15 +139,15 @@ public final class DiskGauge implements DiskRoom {
     }
 
     /**
-     * For a node that does not lead. It stops only where the others are enough without it: else
-     * nobody would be left who answers reads and takes the commands that make room.
+     * The plan for a follower. A full follower stops only if the others form a majority without it;
+     * otherwise no node would be left to serve reads and the commands that free space.
      *
-     * <p>Nodes that decide at the same time don't count on each other, as long as each has said
-     * that it is full before it asks the others: of those that stop, the one that was full last has
-     * heard that of all the rest, so it has found a majority beside them.
+     * <p>Nodes that decide concurrently can't count on each other, provided each reports itself
+     * full before it polls the others. Of the nodes that stop, the last to become full has seen
+     * that all the rest are full, so the majority it found excludes them.
      *
-     * @param withRoom who said that they take part and have room, when they were asked after this
-     *     node had said that it is full
+     * @param withRoom the nodes that reported taking part in Raft and having room, when polled
+     *     after this node reported itself full
      */
     public static DiskPlan ofFollower(
         DiskState own, String self, Set<String> voters, Set<String> withRoom) {
@@ -147,7 +156,7 @@ public final class DiskGauge implements DiskRoom {
           "", List.of(), own.level() == Level.FULL && others >= majorityOf(voters.size()));
     }
 
-    /** The leader never stops: it may be all that answers reads and takes commands. */
+    /** The leader never stops: it may be the only node that serves reads and commands. */
     public static DiskPlan ofLeader(
         DiskState own, String self, Set<String> voters, DiskReports others) {
       boolean ownRoom = own.level() == Level.ROOM;
@@ -185,7 +194,7 @@ public final class DiskGauge implements DiskRoom {
       return new DiskPlan(refusal, candidates, false);
     }
 
-    /** Why a leader takes no samples, whatever the others have: its log is about to fail. */
+    /** Why a leader refuses samples regardless of the other nodes: its log is about to fail. */
     static String ofFull(DiskState own) {
       return own.level() == Level.FULL
           ? "low disk: the leader has " + own.inWords() + "; another node is to take over"
@@ -197,9 +206,9 @@ public final class DiskGauge implements DiskRoom {
     }
 
     /**
-     * Names of other voters who said that they have room, or not, and of those who take no part in
-     * Raft. Who was silent lately is in neither of the first two: that is no evidence of a full
-     * disk.
+     * The other voters that reported room, that reported none, and that take no part in Raft. A
+     * voter that was silent recently is in neither of the first two sets: silence is no evidence of
+     * a full disk.
      */
     public record DiskReports(Set<String> withRoom, Set<String> withoutRoom, Set<String> absent) {
 

@@ -11,21 +11,21 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** What can still be written to where a node has its data. */
+/** The free bytes and inodes of the file system that holds a node's data. */
 @FunctionalInterface
 public interface FreeSpace {
 
-  /** Files that can be made where nothing bounds their number, or nobody tells it. */
+  /** The result of {@link #files} if the number of inodes is unlimited or unknown. */
   long UNBOUNDED = Long.MAX_VALUE;
 
   long bytes() throws IOException;
 
-  /** Files and directories that can still be made: a disk without inodes is as full as any. */
+  /** Free inodes: a disk without any is full, too. */
   default long files() throws IOException {
     return UNBOUNDED;
   }
 
-  /** That of the file system which a directory is on. */
+  /** The free space of the file system that holds the directory. */
   static FreeSpace of(Path directory) {
     return new FreeSpace() {
       @Override
@@ -41,20 +41,19 @@ public interface FreeSpace {
   }
 
   /**
-   * The inodes left on a file system, which Java does not tell: by statvfs(3) of Linux, whose
-   * result has the same first fields with every C library of 64 bits.
+   * Reads the free inodes, for which Java has no API, with Linux's statvfs(3). The first fields of
+   * its result are the same in every 64-bit C library.
    */
   static final class FreeInodes {
 
     private static final long STATVFS_BYTES_MAX = 256;
-    private static final long FILES_OFFSET =
-        40; // f_files: all inodes; 0 where they are not bounded
+    private static final long FILES_OFFSET = 40; // f_files: all inodes; 0 if unlimited
     private static final long AVAILABLE_OFFSET = 56; // f_favail
     private static final @Nullable MethodHandle STATVFS = statvfs();
 
     private FreeInodes() {}
 
-    @SuppressWarnings("restricted") // the signature is that of the manual
+    @SuppressWarnings("restricted") // the signature matches statvfs(3)
     private static @Nullable MethodHandle statvfs() {
       if (!System.getProperty("os.name").equals("Linux") || ValueLayout.ADDRESS.byteSize() != 8) {
         return null;
@@ -69,11 +68,11 @@ public interface FreeSpace {
             .map(address -> linker.downcallHandle(address, shape))
             .orElse(null);
       } catch (UnsupportedOperationException | IllegalCallerException e) {
-        return null; // no linker for this machine, or the user allows no native calls
+        return null; // no linker for this platform, or native access is denied
       }
     }
 
-    /** Those of the file system that a path is on; {@link FreeSpace#UNBOUNDED} where none tells. */
+    /** The free inodes of a path's file system; {@link FreeSpace#UNBOUNDED} if unknown. */
     static long of(Path path) throws IOException {
       MethodHandle statvfs = STATVFS;
       if (statvfs == null) {

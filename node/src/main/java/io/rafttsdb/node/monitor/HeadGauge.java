@@ -14,23 +14,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the Heads within their memory while this node leads: it cuts them early, then lets no new
- * series in, and in the end hardly anything. Series that are there go on as long as can be, for by
- * their samples time goes on, and with it what fills the Head leaves it again. For any thread.
+ * Keeps the Heads within their memory limit while this node leads: first it cuts them early, then
+ * it refuses new series, and finally almost all writes. Existing series are accepted as long as
+ * possible, because their samples advance time, which is what lets old data leave the Head.
+ * Thread-safe.
  *
- * <p>The leader decides, and never apply: replicas have different limits, and decide the same.
+ * <p>The leader decides this, never apply: replicas may have different limits, but must apply
+ * identically.
  */
 public final class HeadGauge {
 
   private static final Logger LOG = LoggerFactory.getLogger(HeadGauge.class);
 
-  /** Between two new series that are let into a closed Head: all that were there may have ended. */
+  /**
+   * A closed Head admits one new series per this period, since all existing series may have ended.
+   */
   private static final Duration SERIES_PAUSE = Duration.ofMinutes(1);
 
-  /** Between two requests that are let into a full Head. */
+  /** A full Head admits one request per this period. */
   private static final Duration REQUEST_PAUSE = Duration.ofSeconds(1);
 
-  /** Between two looks at who fills it. */
+  /** Minimum time between two cardinality counts. */
   private static final Duration CARDINALITY_PERIOD = Duration.ofMinutes(1);
 
   private final Supplier<List<ShardReplica>> shards;
@@ -60,7 +64,7 @@ public final class HeadGauge {
     }
   }
 
-  /** Of a node's replicas, whose Heads may take so many bytes together. */
+  /** {@code limitBytes} applies to the Heads of all shards together. */
   public HeadGauge(Supplier<List<ShardReplica>> shards, long limitBytes, LongSupplier nanoTime) {
     this.shards = shards;
     this.ownLimitBytes = limitBytes;
@@ -71,7 +75,9 @@ public final class HeadGauge {
     this.cardinality = new RateLimit(CARDINALITY_PERIOD);
   }
 
-  /** To be called once a second, by one thread, with the limits that other voters have told. */
+  /**
+   * Must be called once a second, by one thread, with the limits that the other voters reported.
+   */
   public void update(LongStream others) {
     limitBytes = others.filter(each -> each > 0).reduce(ownLimitBytes, Math::min);
     Level before = room.level();
@@ -119,7 +125,7 @@ public final class HeadGauge {
     return filledBy;
   }
 
-  /** Why a request is not taken now; empty where it is. */
+  /** Why a write request is refused now; empty if it is accepted. */
   public String refusal() {
     HeadRoom now = room();
     return now.level() != Level.FULL || request.tryAcquire()
@@ -127,7 +133,7 @@ public final class HeadGauge {
         : describe(now) + "; more heap for every node makes room at once";
   }
 
-  /** Why a series that is not there yet is not taken now; empty where it is. */
+  /** Why a new series is refused now; empty if it is accepted. */
   public String seriesRefusal() {
     HeadRoom now = room;
     if (now.level().compareTo(Level.CLOSED) < 0 || series.tryAcquire()) {
@@ -152,37 +158,40 @@ public final class HeadGauge {
   public record HeadRoom(long bytes, long limitBytes, Level level) {
 
     public enum Level {
-      /** Everything. */
+      /** All writes are accepted. */
       ROOM,
-      /** Everything; but the Head is cut as early as can be, so that less of a backlog is taken. */
+      /**
+       * All writes are accepted, but the Head is cut as early as possible, so it takes in less of a
+       * backlog.
+       */
       LARGE,
-      /** Samples of series that are there: whoever makes new ones fills it. */
+      /** Only samples of existing series are accepted, since new series are what fills the Head. */
       CLOSED,
-      /** Hardly anything. */
+      /** Almost all writes are refused. */
       FULL
     }
 
     public static final HeadRoom UNKNOWN = new HeadRoom(0, Long.MAX_VALUE, Level.ROOM);
 
-    private static final double LARGE_PART = 0.7;
+    private static final double LARGE_FRACTION = 0.7;
 
-    /** What lies above has to last until the Head was cut and the block is built. */
-    private static final double CLOSED_PART = 0.85;
+    /** The memory above this must last until the Head is cut and the block is built. */
+    private static final double CLOSED_FRACTION = 0.85;
 
-    private static final double OPEN_PART = 0.75;
+    private static final double REOPEN_FRACTION = 0.75;
 
-    /** As measured next. An immutable Head is one that was cut off and is in memory still. */
+    /** The state after a new measurement. An immutable Head has been cut but is still in memory. */
     public HeadRoom next(long nowBytes, long nowLimitBytes, boolean hasImmutableHead) {
       double part = (double) nowBytes / nowLimitBytes;
       boolean staysClosed =
-          level.compareTo(Level.CLOSED) >= 0 && (part >= OPEN_PART || hasImmutableHead);
+          level.compareTo(Level.CLOSED) >= 0 && (part >= REOPEN_FRACTION || hasImmutableHead);
       Level now;
       if (part >= 1) {
         now = Level.FULL;
-      } else if (part >= CLOSED_PART || staysClosed) {
+      } else if (part >= CLOSED_FRACTION || staysClosed) {
         now = Level.CLOSED;
       } else {
-        now = part >= LARGE_PART ? Level.LARGE : Level.ROOM;
+        now = part >= LARGE_FRACTION ? Level.LARGE : Level.ROOM;
       }
       return new HeadRoom(nowBytes, nowLimitBytes, now);
     }
@@ -193,10 +202,10 @@ public final class HeadGauge {
 
     private static final String METRIC_NAME = "__name__";
 
-    /** Longer names are cut in what is told. */
+    /** Longer names are truncated in messages. */
     private static final int NAME_CHARS_MAX = 100;
 
-    /** Of all shards; looks at each value of each label once. */
+    /** Counts over all shards; visits each value of each label once. */
     static HeadCardinality of(List<LabelCounts> shards) {
       Largest metric = new Largest();
       Largest label = new Largest();
@@ -230,7 +239,7 @@ public final class HeadGauge {
       }
     }
 
-    /** For errors and the status; empty where there are no series. */
+    /** For errors and the status; empty if there are no series. */
     String text() {
       if (metricSeries == 0) {
         return "";

@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** Processor, memory and load as Linux tells them under /proc, named as by node_exporter. */
+/** CPU, memory and load from Linux's /proc, under node_exporter's names. */
 public final class HostMetrics implements MetricSource {
 
   /** The unit of /proc/stat, the same on every architecture that Java runs on. */
@@ -125,7 +125,7 @@ public final class HostMetrics implements MetricSource {
     }
     boolean some = line.startsWith("some");
     if (resource.equals("cpu") && !some) {
-      return; // of the whole machine it means nothing
+      return; // "full" is undefined for CPU at the system level
     }
     sink.counter(
         "node_pressure_" + resource + (some ? "_waiting" : "_stalled") + "_seconds_total",
@@ -157,19 +157,19 @@ public final class HostMetrics implements MetricSource {
   /** Reads the small text files of the kernel. */
   record ProcFiles(Path root) {
 
-    /** No file read here is longer on a machine of hundreds of cores; what follows is left out. */
+    /** Enough for a machine with hundreds of cores; the rest of a longer file is ignored. */
     private static final int BYTES_MAX = 1 << 20;
 
-    /** The lines of a file, or none where it can't be read. */
+    /** The lines of a file; empty if it can't be read. */
     List<String> lines(String name) {
       try (InputStream in = Files.newInputStream(root.resolve(name))) {
         return new String(in.readNBytes(BYTES_MAX), UTF_8).lines().toList();
       } catch (IOException e) {
-        return List.of(); // not this kind of system, or not ours to read
+        return List.of(); // not Linux, or no permission
       }
     }
 
-    /** Names in a directory; 0 where it can't be read. */
+    /** The number of entries in a directory; 0 if it can't be read. */
     long count(String name) {
       try (var files = Files.list(root.resolve(name))) {
         return files.count();
@@ -182,7 +182,7 @@ public final class HostMetrics implements MetricSource {
       return line.strip().split("\\s+");
     }
 
-    /** A decimal number, or NaN where the text is none. */
+    /** Parses a decimal number; NaN if the text is not one. */
     static double number(String text) {
       try {
         return Double.parseDouble(text);
@@ -192,14 +192,16 @@ public final class HostMetrics implements MetricSource {
     }
   }
 
-  /** Disks, networks and the data directory's file system, named as by node_exporter. */
+  /**
+   * Disks, network interfaces and the data directory's file system, under node_exporter's names.
+   */
   public static final class HostDevices implements MetricSource {
 
     private static final double SECTOR_BYTES = 512;
     private static final double MILLISECONDS = 1e3;
     private static final int DEVICES_MAX = 256;
 
-    /** Partitions and devices in memory, which node_exporter leaves out too. */
+    /** Partitions and virtual devices, which node_exporter ignores too. */
     private static final Pattern IGNORED_DISK =
         Pattern.compile("(z?ram|loop|fd|(h|s|v|xv)d[a-z])\\d+|nvme\\d+n\\d+p\\d+");
 
@@ -283,7 +285,7 @@ public final class HostMetrics implements MetricSource {
       }
     }
 
-    /** The longest mount point that the directory lies under, or the root. */
+    /** The longest mount point that contains the directory, or the root. */
     private String mountPoint() throws IOException {
       Path directory = dataDirectory.toRealPath();
       List<String> mounts = proc.lines("self/mounts");

@@ -17,13 +17,15 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 
 /**
- * Counters and timers of the node's own parts, kept in a Dropwizard registry and told with their
- * labels. A name there is the metric's name with its labels: {@code requests_total{code=204}}.
- * Thread-safe; getting the same instrument again is quick.
+ * The node's own counters and timers, kept in a Dropwizard registry and exported with their labels.
+ * The registry key is the metric name followed by its labels: {@code requests_total[code, 204]}.
+ * Thread-safe; looking up an existing instrument is cheap.
  */
 public final class Instruments implements MetricSource {
 
-  /** Labels come from fixed sets, routes and status codes; more than this is a defect. */
+  /**
+   * Label values come from fixed sets such as routes and status codes, so exceeding this is a bug.
+   */
   static final int INSTRUMENTS_MAX = 10_000;
 
   private static final double NANOS = 1e9;
@@ -38,12 +40,15 @@ public final class Instruments implements MetricSource {
     this.registry = registry;
   }
 
-  /** The counter of this name and these labels, names and values in turn. */
+  /** The counter with this name and these labels, given as alternating names and values. */
   public Counter counter(String name, String help, String... labels) {
     return (Counter) instrument(name, help, labels, Counter::new);
   }
 
-  /** The timer of this name and these labels; told as a summary with quantiles of late minutes. */
+  /**
+   * The timer with this name and these labels, exported as a summary with quantiles of the last
+   * minutes.
+   */
   public SummedTimer timer(String name, String help, String... labels) {
     return (SummedTimer) instrument(name, help, labels, SummedTimer::new);
   }
@@ -107,7 +112,7 @@ public final class Instruments implements MetricSource {
   /** Counts and times what the HTTP server answers, by the route that matched. */
   public record HttpMetrics(Instruments instruments) implements HttpServer.Listener {
 
-    /** A client may send any word: these are told apart, the others are one. */
+    /** A client may send any method name; all but these are counted as "other". */
     private static final Set<String> METHODS =
         Set.of("GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS");
 

@@ -10,20 +10,21 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 
 /**
- * Memory that requests share. It is counted, not measured: who is about to take memory asks first.
+ * A memory budget shared by requests. Memory is accounted, not measured: a request reserves it
+ * before allocating.
  *
- * <p>Only who has nothing yet waits ({@link #take}). Who has a share and needs more gets it at once
- * or is refused, so that no two wait for what the other one has; it may give all back and begin
- * anew with what it needed. For any number of threads.
+ * <p>Only a request that holds nothing may wait ({@link #take}). One that has a share and needs
+ * more gets it at once or is refused, so requests can't deadlock. It may then release everything
+ * and start over with the size it needed. Thread-safe.
  */
 public final class MemoryPool {
 
-  /** Up to so much is given without a turn: small requests go on while a large one waits. */
+  /** Requests up to this size skip the queue, so that they proceed while a large one waits. */
   private static final long SMALL_BYTES = 4 << 20;
 
   private static final long STEP_BYTES = 1 << 20;
 
-  /** An eighth is always left for the small ones beside a large one. */
+  /** A single request leaves an eighth of the pool for small ones. */
   private static final int OTHERS_SHARE = 8;
 
   private final LongSupplier bytesMax;
@@ -31,26 +32,29 @@ public final class MemoryPool {
   private final Condition freed = lock.newCondition();
 
   // Under the lock.
-  private final Deque<Long> turns = new ArrayDeque<>(); // by number
-  private long lastTurn;
+  private final Deque<Long> waiters = new ArrayDeque<>(); // waiting requests, FIFO
+  private long lastTicket;
   private long taken;
-  private long most;
+  private long peak;
   private long refusedTaken;
   private long refusedTooLarge;
 
-  /** The size is asked for each time: it may change. */
+  /** {@code bytesMax} is read on every use, as it may change. */
   public MemoryPool(LongSupplier bytesMax) {
     this.bytesMax = bytesMax;
   }
 
-  /** Requests were refused since the memory was taken, or since they need more than there is. */
+  /**
+   * Pool statistics. Refusals are counted by cause: others held the memory, or the request was too
+   * large.
+   */
   public record Numbers(
       long takenBytes, long mostBytes, long bytesMax, long refusedTaken, long refusedTooLarge) {}
 
   public Numbers numbers() {
     lock.lock();
     try {
-      return new Numbers(taken, most, bytesMax.getAsLong(), refusedTaken, refusedTooLarge);
+      return new Numbers(taken, peak, bytesMax.getAsLong(), refusedTaken, refusedTooLarge);
     } finally {
       lock.unlock();
     }
@@ -59,20 +63,23 @@ public final class MemoryPool {
   public int waiting() {
     lock.lock();
     try {
-      return turns.size();
+      return waiters.size();
     } finally {
       lock.unlock();
     }
   }
 
-  /** Waits for a share, in turn; refused where there is none in time, or never. */
+  /**
+   * Waits in FIFO order for a share. Throws {@link MemoryRefused} on timeout, or if the request can
+   * never fit.
+   */
   public Share take(long bytes, Duration wait) throws InterruptedException {
     long nanos = wait.toNanos();
     lock.lockInterruptibly();
-    Long turn = ++lastTurn;
+    Long ticket = ++lastTicket;
     try {
-      turns.add(turn);
-      while (!isFree(bytes) || (bytes > SMALL_BYTES && !turn.equals(turns.peek()))) {
+      waiters.add(ticket);
+      while (!isFree(bytes) || (bytes > SMALL_BYTES && !ticket.equals(waiters.peek()))) {
         checkSize(bytes);
         if (nanos <= 0) {
           throw taken(bytes);
@@ -82,8 +89,8 @@ public final class MemoryPool {
       add(bytes);
       return new Share(bytes);
     } finally {
-      turns.remove(turn);
-      freed.signalAll(); // the next turn may be one that fits
+      waiters.remove(ticket);
+      freed.signalAll(); // the next in the queue may fit
       lock.unlock();
     }
   }
@@ -99,7 +106,7 @@ public final class MemoryPool {
 
   private void add(long bytes) {
     taken += bytes;
-    most = Math.max(most, taken);
+    peak = Math.max(peak, taken);
   }
 
   private void checkSize(long bytes) {
@@ -130,16 +137,16 @@ public final class MemoryPool {
     return Math.ceilDiv(bytes, 1L << 20) + " MiB";
   }
 
-  /** What one request has, in steps, so that counting costs little. For any number of threads. */
+  /** One request's reservation. It grows in steps, which keeps accounting cheap. Thread-safe. */
   public final class Share implements AutoCloseable {
     private final AtomicLong used = new AtomicLong();
-    private final AtomicLong bytes = new AtomicLong(); // used, or more; written under the lock
+    private final AtomicLong bytes = new AtomicLong(); // at least used; written under the lock
 
     private Share(long bytes) {
       this.bytes.set(bytes);
     }
 
-    /** Counts what is about to be taken; never waits. What is refused was not counted. */
+    /** Accounts for memory about to be allocated; never waits. A refused amount is not counted. */
     public void add(long more) {
       if (used.addAndGet(more) > bytes.get()) {
         try {
@@ -156,7 +163,7 @@ public final class MemoryPool {
       try {
         long missing = used.get() - bytes.get();
         if (missing <= 0) {
-          return; // another thread of the request was here
+          return; // another thread of the request has extended it
         }
         long rounded = Math.ceilDiv(missing, STEP_BYTES) * STEP_BYTES;
         long more = isFree(rounded) ? rounded : missing;
@@ -175,12 +182,15 @@ public final class MemoryPool {
       return used.get();
     }
 
-    /** Counts less; it stays this request's until {@link #keepUsed}. */
+    /** Accounts for freed memory, which stays reserved until {@link #keepUsed}. */
     public void remove(long less) {
       used.addAndGet(-less);
     }
 
-    /** For work whose size shows only later; what the request does not use yet counts too. */
+    /**
+     * For work of unknown size: adds and returns a fraction of the free memory, including this
+     * share's unused part.
+     */
     public long addPartOfFree(int divisor) {
       lock.lock();
       try {
@@ -205,7 +215,7 @@ public final class MemoryPool {
       keep(0);
     }
 
-    /** Gives back what is neither used nor within some bytes. */
+    /** Shrinks the reservation to what is used, but not below {@code least} bytes. */
     public void keep(long least) {
       lock.lock();
       try {
@@ -218,7 +228,7 @@ public final class MemoryPool {
       }
     }
 
-    /** Gives all back. May be called again. */
+    /** Releases the whole share. Idempotent. */
     @Override
     public void close() {
       used.set(0);
@@ -226,15 +236,15 @@ public final class MemoryPool {
     }
   }
 
-  /** There is no memory for what was asked. The message is for the user. Has no stack trace. */
+  /** The requested memory is not available. The message is for the user. Has no stack trace. */
   public static final class MemoryRefused extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
 
     public enum Kind {
-      /** Others have it now. */
+      /** Other requests hold the memory now. */
       TAKEN,
-      /** More than there is for all together. */
+      /** More than one request may have. */
       TOO_LARGE
     }
 
@@ -251,7 +261,7 @@ public final class MemoryPool {
       return kind;
     }
 
-    /** What the request would have had with what it asked for last; it may need more. */
+    /** The size of the share including the refused amount; the request may need still more. */
     public long neededBytes() {
       return neededBytes;
     }

@@ -6,7 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Puts points of one name together. Labels are names and values in turn. For one thread. */
+/** Groups points into metric families. Labels are alternating names and values. Not thread-safe. */
 public final class MetricSink {
 
   private record Open(String help, MetricFamily.Type type, List<MetricFamily.Point> points) {}
@@ -23,7 +23,7 @@ public final class MetricSink {
     this.shared = shared;
   }
 
-  /** The same sink, for points that have these labels before their own. */
+  /** A view of this sink that puts these labels before each point's own. */
   public MetricSink with(String... labels) {
     return new MetricSink(families, labels(labels));
   }
@@ -32,7 +32,7 @@ public final class MetricSink {
     add(name, help, MetricFamily.Type.GAUGE, new MetricFamily.Point("", labels(labels), value));
   }
 
-  /** A whole number; beyond 2^53 the nearest that a sample can hold. */
+  /** Values beyond 2^53 are rounded to the nearest double. */
   public void gauge(String name, String help, long value, String... labels) {
     gauge(name, help, (double) value, labels);
   }
@@ -54,7 +54,7 @@ public final class MetricSink {
         new MetricFamily.Point("_count", labels(labels), (double) count));
   }
 
-  /** Beside the {@link #summary} of these labels. */
+  /** Adds a quantile to the {@link #summary} with these labels. */
   public void quantile(String name, String help, double quantile, double value, String... labels) {
     Map<String, String> withQuantile = labels(labels);
     withQuantile.put("quantile", TextFormat.number(quantile));
@@ -81,7 +81,7 @@ public final class MetricSink {
     return labels;
   }
 
-  /** What came so far, in the order of first appearance. */
+  /** The families collected so far, in order of first appearance. */
   List<MetricFamily> families() {
     List<MetricFamily> all = new ArrayList<>();
     families.forEach(
@@ -89,7 +89,7 @@ public final class MetricSink {
     return all;
   }
 
-  /** All points of one metric at one moment. Its name has the base unit in it. */
+  /** All points of one metric at one moment. The name includes the base unit. */
   public record MetricFamily(String name, String help, Type type, List<Point> points) {
 
     public MetricFamily {
@@ -112,7 +112,10 @@ public final class MetricSink {
       }
     }
 
-    /** After the family's name a summary's points have {@code _sum} and {@code _count}. */
+    /**
+     * The suffix follows the family's name: {@code _sum} or {@code _count} in a summary, otherwise
+     * empty.
+     */
     public record Point(String suffix, Map<String, String> labels, double value) {}
   }
 }

@@ -3,6 +3,6 @@ package io.rafttsdb.node.monitor;
 @FunctionalInterface
 public interface MetricSource {
 
-  /** On any thread, several at once; never waits. What can't be read is left out. */
+  /** May be called concurrently and must not block. Metrics that can't be read are left out. */
   void collect(MetricSink sink);
 }

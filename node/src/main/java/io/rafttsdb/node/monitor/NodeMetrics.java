@@ -8,7 +8,7 @@ import io.rafttsdb.node.monitor.MetricSink.MetricFamily;
 import java.util.List;
 import java.util.Map;
 
-/** All sources of a node. Thread-safe, as they are. */
+/** Collects all of a node's metric sources and serves {@code /metrics}. Thread-safe. */
 public final class NodeMetrics {
 
   private final List<MetricSource> sources;
@@ -72,7 +72,10 @@ public final class NodeMetrics {
       text.append('}');
     }
 
-    /** Reads back to the same bits: whole numbers have no point and no exponent. */
+    /**
+     * Formats a value so that it parses back exactly. Integers below 1e15 have no point or
+     * exponent.
+     */
     static String number(double value) {
       if (value == Double.POSITIVE_INFINITY) {
         return "+Inf";

@@ -10,7 +10,7 @@ import java.lang.management.ThreadMXBean;
 import java.nio.file.Path;
 import java.util.List;
 
-/** This process, under the names that every Prometheus client uses. */
+/** Process metrics, under the names that every Prometheus client uses. */
 public final class ProcessMetrics implements MetricSource {
 
   private static final double KIB = 1024;
@@ -81,7 +81,7 @@ public final class ProcessMetrics implements MetricSource {
     }
   }
 
-  /** The Java machine, under the names of Prometheus's Java client. */
+  /** JVM metrics, under the names of Prometheus's Java client. */
   public static final class JvmMetrics implements MetricSource {
 
     @Override

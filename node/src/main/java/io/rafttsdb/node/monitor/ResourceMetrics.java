@@ -6,7 +6,7 @@ import io.rafttsdb.node.monitor.ClockGauge.ClockVerdict.Kind;
 import io.rafttsdb.node.monitor.DiskGauge.DiskState;
 import io.rafttsdb.node.monitor.HeadGauge.HeadRoom.Level;
 
-/** Disk, clock, processor, connections and Head memory of this node, as its gauges have them. */
+/** Exports this node's disk, clock, CPU, connection and Head memory gauges. */
 public record ResourceMetrics(
     DiskGauge disk, ClockGauge clock, CpuGauge cpu, ConnectionLimiter connections, HeadGauge head)
     implements MetricSource {

@@ -17,11 +17,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes the node's own metrics into the cluster, as a Prometheus that scraped this node would: one
- * sample a metric, all at the time of the round, with the labels job and instance.
+ * Writes the node's own metrics into the cluster, as a Prometheus scraping this node would: one
+ * sample per series, all with the timestamp of the round, and with the labels job and instance.
  *
- * <p>One thread makes one round after the other, so that nothing piles up while the cluster does
- * not answer; what a failed round would have written is lost.
+ * <p>Rounds run one after another on one thread, so nothing piles up while the cluster is
+ * unavailable. The samples of a failed round are lost.
  */
 public final class SelfMonitor implements AutoCloseable {
 
@@ -46,11 +46,11 @@ public final class SelfMonitor implements AutoCloseable {
   @FunctionalInterface
   public interface Target {
 
-    /** Empty where all is stored, else what the answer says. */
+    /** Returns an empty string if everything was stored, and otherwise the error text. */
     String write(RemoteWriteRequest request) throws Exception;
   }
 
-  /** There are no rounds before the node can serve for the first time. */
+  /** Rounds are skipped while {@code begun} is false. */
   public SelfMonitor(
       NodeMetrics metrics,
       String instance,
@@ -66,13 +66,13 @@ public final class SelfMonitor implements AutoCloseable {
     this.instruments = instruments;
   }
 
-  /** Begins, with a first round at once; to be called once. */
+  /** Starts with an immediate first round. Call only once. */
   public void start(Duration interval) {
     var _ =
         thread.scheduleWithFixedDelay(this::round, 0, interval.toMillis(), TimeUnit.MILLISECONDS);
   }
 
-  /** Exceptions are caught here: one that got out would cancel the schedule. */
+  /** Catches exceptions, since an uncaught one would cancel the schedule. */
   private void round() {
     if (!begun.getAsBoolean()) {
       return;

@@ -1,6 +1,6 @@
 /**
- * What a node knows of itself: measures of disk, processor, memory and clock, by which the other
- * packages decide what it may do, and its metrics.
+ * A node's metrics, and the gauges of disk, CPU, memory and clock by which the other packages
+ * decide what it may do. Begin with {@link NodeMetrics}, {@link DiskGauge} and {@link HeadGauge}.
  */
 @NullMarked
 package io.rafttsdb.node.monitor;

@@ -12,13 +12,13 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * {@code GET /}: a page with queries and graphs, the metrics, the nodes and the blocks. It asks the
- * node's API as everybody may and needs nothing from elsewhere. Its files lie in the jar below
- * {@code web/}; they are built from {@code ui/}.
+ * {@code GET /}: the web UI, with queries and graphs, metrics, nodes and blocks. It uses only the
+ * node's public API and loads nothing from other hosts. Its files are built from {@code ui/} and
+ * packaged in the jar under {@code web/}.
  */
 public final class WebPage {
 
-  /** Nothing of another origin, and no script but that of the page, whatever a label says. */
+  /** Blocks other origins and inline scripts, whatever a label may contain. */
   private static final String POLICY = "default-src 'self'; frame-ancestors 'self'";
 
   private static final String PAGE = "index.html";
@@ -43,13 +43,13 @@ public final class WebPage {
 
   private WebPage() {}
 
-  /** Adds the page and its files; links to Prometheus's own page open it, too. */
+  /** Registers the page and its files. Links to Prometheus's {@code /graph} open it too. */
   public static void register(Router.Builder router) {
     router.get("/", request -> file(PAGE, request)).get("/graph", request -> file(PAGE, request));
     FILES.keySet().forEach(name -> router.get("/" + name, request -> file(name, request)));
   }
 
-  /** A browser asks each time, since another version may run there tomorrow, but loads once. */
+  /** The browser revalidates by ETag on every load, since the node may have been upgraded. */
   private static HttpReply file(String name, HttpRequest request) throws IOException {
     try (InputStream in = WebPage.class.getResourceAsStream("/web/" + name)) {
       if (in == null) {

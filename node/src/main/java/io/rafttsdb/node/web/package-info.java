@@ -1,4 +1,4 @@
-/** The page that a node shows in a browser. */
+/** Serves the web UI. */
 @NullMarked
 package io.rafttsdb.node.web;
 
