@@ -82,7 +82,7 @@ public class BlockBenchmark {
   public void write() throws IOException, InterruptedException {
     directory = Files.createTempDirectory("blocks");
     WindowOfChunks window = new WindowOfChunks(SERIES, RANGE_MS);
-    DevopsValues values = new DevopsValues(0, SERIES);
+    DevopsSeries.Values values = new DevopsSeries.Values(0, SERIES);
     for (int step = 0; step < STEPS; step++) {
       values.step();
       for (int i = 0; i < SERIES; i++) {

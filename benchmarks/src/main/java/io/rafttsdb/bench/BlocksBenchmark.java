@@ -17,14 +17,22 @@ import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * {@code benchmarks/run blocks}: writes the devops series into blocks, compacts them and reads them
@@ -35,13 +43,13 @@ final class BlocksBenchmark {
   private static final long RANGE_MS = Settings.BLOCK_RANGE_DEFAULT_MS;
   private static final int STEPS_PER_RANGE = (int) (RANGE_MS / Workload.STEP_MS);
 
-  private final BlocksOptions options;
+  private final Options options;
   private final Path blocks;
   private final Compactor compactor;
   private final long endMs;
   private long ulids;
 
-  private BlocksBenchmark(BlocksOptions options, InstantSource clock) throws IOException {
+  private BlocksBenchmark(Options options, InstantSource clock) throws IOException {
     this.options = options;
     this.blocks = options.data().resolve("blocks");
     this.compactor = new Compactor(new LocalDisk(), blocks, Pace.UNBOUNDED);
@@ -56,7 +64,7 @@ final class BlocksBenchmark {
    * @param arguments {@code --series N}, {@code --hours N}, {@code --data DIR}
    */
   public static void main(String[] arguments) throws Exception {
-    BlocksOptions options = BlocksOptions.parse(arguments);
+    Options options = Options.parse(arguments);
     new BlocksBenchmark(options, InstantSource.system()).run();
   }
 
@@ -85,17 +93,18 @@ final class BlocksBenchmark {
   }
 
   /** The values of all series, in order. Prometheus is sent the same values. */
-  private List<DevopsValues> values() {
-    List<DevopsValues> groups = new ArrayList<>();
-    for (int first = 0; first < options.series(); first += BlocksOptions.SAMPLES_PER_REQUEST) {
-      groups.add(new DevopsValues(first, BlocksOptions.SAMPLES_PER_REQUEST));
+  private List<DevopsSeries.Values> values() {
+    List<DevopsSeries.Values> groups = new ArrayList<>();
+    for (int first = 0; first < options.series(); first += Options.SAMPLES_PER_REQUEST) {
+      groups.add(new DevopsSeries.Values(first, Options.SAMPLES_PER_REQUEST));
     }
     return groups;
   }
 
-  private static void append(WindowOfChunks window, List<DevopsValues> groups, long timestampMs) {
+  private static void append(
+      WindowOfChunks window, List<DevopsSeries.Values> groups, long timestampMs) {
     int number = 0;
-    for (DevopsValues group : groups) {
+    for (DevopsSeries.Values group : groups) {
       group.step();
       for (int i = 0; i < group.count(); i++) {
         window.append(number++, timestampMs, group.get(i));
@@ -106,7 +115,7 @@ final class BlocksBenchmark {
   private List<BlockMeta> writeBlocks(long startMs) throws IOException, InterruptedException {
     Timing timing = new Timing("write");
     WindowOfChunks window = new WindowOfChunks(options.series(), RANGE_MS);
-    List<DevopsValues> groups = values();
+    List<DevopsSeries.Values> groups = values();
     List<BlockMeta> metas = new ArrayList<>();
     for (long fromMs = startMs; fromMs < endMs; fromMs += RANGE_MS) {
       window.clear();
@@ -181,7 +190,7 @@ final class BlocksBenchmark {
 
   /** The hard case: two blocks of which every chunk overlaps one of the other. */
   private void mergeOverlap(long startMs) throws IOException, InterruptedException {
-    List<DevopsValues> groups = values();
+    List<DevopsSeries.Values> groups = values();
     WindowOfChunks even = new WindowOfChunks(options.series(), RANGE_MS);
     WindowOfChunks odd = new WindowOfChunks(options.series(), RANGE_MS);
     for (int step = 0; step < STEPS_PER_RANGE; step++) {
@@ -251,6 +260,165 @@ final class BlocksBenchmark {
           seconds,
           samples / seconds,
           bytes / 1e6 / seconds);
+    }
+  }
+
+  /** The size of some blocks on disk. */
+  record BlockFigures(int blocks, long samples, long chunkBytes, long indexBytes) {
+
+    /** Measures block directories written by raft-tsdb or Prometheus. */
+    static BlockFigures of(List<Path> directories) throws IOException {
+      long samples = 0;
+      long chunkBytes = 0;
+      long indexBytes = 0;
+      for (Path directory : directories) {
+        try (Block block = Block.open(directory)) {
+          BlockMeta meta = block.meta();
+          samples += meta.stats().samples();
+        }
+        indexBytes += Files.size(directory.resolve("index"));
+        try (Stream<Path> segments = Files.list(directory.resolve("chunks"))) {
+          for (Path segment : segments.toList()) {
+            chunkBytes += Files.size(segment);
+          }
+        }
+      }
+      return new BlockFigures(directories.size(), samples, chunkBytes, indexBytes);
+    }
+
+    long bytes() {
+      return chunkBytes + indexBytes;
+    }
+
+    String line(String name) {
+      return String.format(
+          Locale.ROOT,
+          "%-32s %3d blocks %,12d samples  chunks %.3f  index %.3f  together %.3f bytes/sample",
+          name,
+          blocks,
+          samples,
+          (double) chunkBytes / samples,
+          (double) indexBytes / samples,
+          (double) bytes() / samples);
+    }
+  }
+
+  /** Remote-writes the samples to Prometheus and measures the blocks of its snapshot. */
+  static final class PrometheusBlocks {
+
+    private static final int CONNECTIONS = 2;
+
+    private final Options options;
+    private final long endMs;
+
+    PrometheusBlocks(Options options, long endMs) {
+      this.options = options;
+      this.endMs = endMs;
+    }
+
+    /** Prints the block sizes, or a notice if Prometheus is not installed. */
+    void run() throws IOException, InterruptedException {
+      Contender prometheus =
+          new Contender.Prometheus(Contender.program("prometheus", "PROMETHEUS_HOME"));
+      Optional<String> missing = prometheus.missing();
+      if (missing.isPresent()) {
+        System.out.println("skipped: prometheus: " + missing.get());
+        return;
+      }
+      try (RunningContender running = RunningContender.start(prometheus, options.data())) {
+        Workload workload =
+            new Workload(
+                "blocks",
+                options.series(),
+                options.steps(),
+                Options.SAMPLES_PER_REQUEST,
+                CONNECTIONS);
+        IngestRun.write(workload, running.url(), InstantSource.fixed(Instant.ofEpochMilli(endMs)));
+        snapshot(running.url().resolve("/api/v1/admin/tsdb/snapshot"));
+        BlockFigures figures = BlockFigures.of(blocksBelow(running.data()));
+        System.out.println(figures.line("prometheus, its snapshot"));
+      }
+    }
+
+    private static void snapshot(URI url) throws IOException, InterruptedException {
+      HttpResponse<String> response =
+          HttpClient.newHttpClient()
+              .send(
+                  HttpRequest.newBuilder(url).POST(BodyPublishers.noBody()).build(),
+                  BodyHandlers.ofString());
+      if (response.statusCode() != 200) {
+        throw new IOException("snapshot: " + response.statusCode() + " " + response.body());
+      }
+    }
+
+    /** The block directories of the only snapshot. */
+    private static List<Path> blocksBelow(Path data) throws IOException {
+      try (Stream<Path> files = Files.walk(data.resolve("data/snapshots"), 2)) {
+        return files
+            .filter(file -> Ulid.isUlid(String.valueOf(file.getFileName())))
+            .sorted()
+            .toList();
+      }
+    }
+  }
+
+  /**
+   * The command-line options.
+   *
+   * @param series a multiple of the samples per request
+   * @param hours hours of data, at one sample every 15 s; must be even
+   * @param data a directory on the disk to measure; emptied first
+   */
+  record Options(int series, int hours, Path data) {
+
+    static final int SAMPLES_PER_REQUEST = 2_000;
+
+    private static final long MS_PER_HOUR = 3_600_000;
+    private static final int SERIES_DEFAULT = 10_000;
+    private static final int HOURS_DEFAULT = 12;
+
+    Options {
+      if (series < 1 || series % SAMPLES_PER_REQUEST != 0 || hours < 2 || hours % 2 != 0) {
+        throw new IllegalArgumentException(
+            series
+                + " series for "
+                + hours
+                + " hours, expected a multiple of "
+                + SAMPLES_PER_REQUEST
+                + " for an even number of hours");
+      }
+    }
+
+    /** Samples per series. */
+    int steps() {
+      return (int) (hours * MS_PER_HOUR / Workload.STEP_MS);
+    }
+
+    /**
+     * The options of a command line.
+     *
+     * @throws IllegalArgumentException on an unknown option or value
+     */
+    static Options parse(String[] arguments) {
+      int series = SERIES_DEFAULT;
+      int hours = HOURS_DEFAULT;
+      Path data =
+          Path.of(System.getProperty("raft-tsdb.home", ".")).resolve("benchmarks/target/data");
+      for (int i = 0; i < arguments.length; i += 2) {
+        if (i + 1 == arguments.length) {
+          throw new IllegalArgumentException(arguments[i] + " needs a value");
+        }
+        String value = arguments[i + 1];
+        switch (arguments[i]) {
+          case "--series" -> series = Integer.parseInt(value);
+          case "--hours" -> hours = Integer.parseInt(value);
+          case "--data" -> data = Path.of(value);
+          default ->
+              throw new IllegalArgumentException(
+                  "unknown option " + arguments[i] + ", expected --series, --hours or --data");
+        }
+      }
+      return new Options(series, hours, data);
     }
   }
 }

@@ -4,6 +4,7 @@ import io.rafttsdb.client.TimeSeries;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
 
 /**
@@ -137,5 +138,43 @@ final class DevopsSeries {
       labels.put(more[i], more[i + 1]);
     }
     return new OfHost(Map.copyOf(labels), counter);
+  }
+
+  /** Generates the values of a range of series, step by step: counters grow, gauges random-walk. */
+  static final class Values {
+
+    private final int firstSeries;
+    private final double[] values;
+    private final SplittableRandom random;
+
+    Values(int firstSeries, int seriesCount) {
+      this.firstSeries = firstSeries;
+      this.values = new double[seriesCount];
+      this.random = new SplittableRandom(firstSeries);
+      for (int i = 0; i < seriesCount; i++) {
+        values[i] = isCounter(firstSeries + i) ? random.nextInt(1_000_000) : 50;
+      }
+    }
+
+    int count() {
+      return values.length;
+    }
+
+    /** Advances all series by one step. */
+    void step() {
+      for (int i = 0; i < values.length; i++) {
+        if (isCounter(firstSeries + i)) {
+          values[i] += random.nextInt(1000);
+        } else if (random.nextInt(10) != 0) { // one gauge in ten keeps its value
+          double walked = values[i] + random.nextInt(-200, 201) / 100.0;
+          values[i] = Math.clamp(walked, 0, 100);
+        }
+      }
+    }
+
+    /** The current value of the series at an offset from the first. */
+    double get(int offset) {
+      return values[offset];
+    }
   }
 }

@@ -91,7 +91,7 @@ final class HalfDay implements AutoCloseable {
 
   private void fill(int series) throws IOException, InterruptedException {
     SampleBatch.Builder batch = new SampleBatch.Builder();
-    DevopsValues values = new DevopsValues(0, series);
+    DevopsSeries.Values values = new DevopsSeries.Values(0, series);
     long[] refs = new long[series];
     for (int step = 0; step < STEPS; step++) {
       long timestampMs = START_MS + step * Workload.STEP_MS;

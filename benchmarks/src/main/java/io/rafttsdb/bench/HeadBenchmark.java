@@ -36,7 +36,7 @@ final class HeadBenchmark {
   private static final double NANOS_PER_MS = 1e6;
   private static final double NANOS_PER_SECOND = 1e9;
 
-  private final HeadOptions options;
+  private final Options options;
   private final Shard tsdb;
   private final long[] refs;
   private final double[] values;
@@ -46,7 +46,7 @@ final class HeadBenchmark {
   private long flushedCount;
   private long flushedNanos;
 
-  private HeadBenchmark(HeadOptions options) throws IOException {
+  private HeadBenchmark(Options options) throws IOException {
     this.options = options;
     Files.createDirectories(options.data());
     new LocalDisk().delete(snapshot());
@@ -70,7 +70,7 @@ final class HeadBenchmark {
    *     DIR}
    */
   public static void main(String[] arguments) throws Exception {
-    new HeadBenchmark(HeadOptions.parse(arguments)).run();
+    new HeadBenchmark(Options.parse(arguments)).run();
   }
 
   private void run() throws IOException, JMException {
@@ -106,7 +106,7 @@ final class HeadBenchmark {
           batch.series(refs[i]);
         }
         batch.sample(START_MS + step * Workload.STEP_MS, Double.doubleToRawLongBits(values[i]));
-        if (batch.rowCount() == HeadOptions.SERIES_PER_REQUEST) {
+        if (batch.rowCount() == Options.SERIES_PER_REQUEST) {
           append();
         }
       }
@@ -231,7 +231,7 @@ final class HeadBenchmark {
   private void cuts() throws IOException {
     for (int i = 0; i < options.series(); i++) {
       batch.series(refs[i]).sample(START_MS + 1, 1);
-      if (batch.rowCount() == HeadOptions.SERIES_PER_REQUEST) {
+      if (batch.rowCount() == Options.SERIES_PER_REQUEST) {
         append();
       }
     }
@@ -246,5 +246,65 @@ final class HeadBenchmark {
             new Ulid(2, 2), ImmutableHeadRange.Kind.OUT_OF_ORDER, START_MS, BORDER_MS);
     timed("cut of what came out of order", () -> tsdb.cutOutOfOrder(List.of(late)));
     publish();
+  }
+
+  /**
+   * The command-line options.
+   *
+   * @param series a multiple of the series per request
+   * @param samples per series, one every 15 s; a Head holds at most five hours
+   * @param classes how many lines of the class histogram to print
+   * @param data a directory on the disk to measure; emptied first
+   */
+  record Options(int series, int samples, int classes, Path data) {
+
+    static final int SERIES_PER_REQUEST = 2_000;
+
+    private static final int SERIES_DEFAULT = 1_000_000;
+    private static final int SAMPLES_MAX = 1_200;
+
+    Options {
+      if (series < 1 || series % SERIES_PER_REQUEST != 0 || samples < 1 || samples > SAMPLES_MAX) {
+        throw new IllegalArgumentException(
+            series
+                + " series of "
+                + samples
+                + " samples, expected a multiple of "
+                + SERIES_PER_REQUEST
+                + " with at most "
+                + SAMPLES_MAX);
+      }
+    }
+
+    /**
+     * The options of a command line.
+     *
+     * @throws IllegalArgumentException on an unknown option or value
+     */
+    static Options parse(String[] arguments) {
+      int series = SERIES_DEFAULT;
+      int samples = SAMPLES_MAX;
+      int classes = 0;
+      Path data =
+          Path.of(System.getProperty("raft-tsdb.home", ".")).resolve("benchmarks/target/data");
+      for (int i = 0; i < arguments.length; i += 2) {
+        if (i + 1 == arguments.length) {
+          throw new IllegalArgumentException(arguments[i] + " needs a value");
+        }
+        String value = arguments[i + 1];
+        switch (arguments[i]) {
+          case "--series" -> series = Integer.parseInt(value);
+          case "--samples" -> samples = Integer.parseInt(value);
+          case "--classes" -> classes = Integer.parseInt(value);
+          case "--data" -> data = Path.of(value);
+          default ->
+              throw new IllegalArgumentException(
+                  "unknown option "
+                      + arguments[i]
+                      + ", expected --series, --samples, --classes or --data");
+        }
+      }
+      return new Options(series, samples, classes, data);
+    }
   }
 }

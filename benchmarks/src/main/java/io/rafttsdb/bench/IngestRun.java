@@ -151,4 +151,37 @@ final class IngestRun {
     }
     throw new IOException("503 for " + RETRIES_MAX + " attempts");
   }
+
+  /**
+   * The series that share a request. Their requests are built and sent one at a time, in timestamp
+   * order.
+   */
+  static final class SeriesGroup {
+
+    private final SnappyTemplate template;
+    private final DevopsSeries.Values values;
+    private int nextStep;
+
+    SeriesGroup(int firstSeries, int seriesCount) {
+      this.template = SnappyTemplate.of(firstSeries, seriesCount);
+      this.values = new DevopsSeries.Values(firstSeries, seriesCount);
+    }
+
+    /** Waits until all earlier steps have been {@link #sent}, then builds the body for this one. */
+    synchronized byte[] await(int step, long timestampMs) throws InterruptedException {
+      while (nextStep != step) {
+        wait();
+      }
+      values.step();
+      for (int i = 0; i < values.count(); i++) {
+        template.set(i, timestampMs, values.get(i));
+      }
+      return template.body();
+    }
+
+    synchronized void sent() {
+      nextStep++;
+      notifyAll();
+    }
+  }
 }
