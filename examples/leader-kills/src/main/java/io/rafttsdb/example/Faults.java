@@ -1,5 +1,6 @@
 package io.rafttsdb.example;
 
+import io.rafttsdb.example.LocalCluster.LocalNode;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;

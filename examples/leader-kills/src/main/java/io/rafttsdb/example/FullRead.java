@@ -6,6 +6,7 @@ import io.rafttsdb.client.ReadOptions;
 import io.rafttsdb.client.ReadQuery;
 import io.rafttsdb.client.SampleStream;
 import io.rafttsdb.client.TimeSeries;
+import io.rafttsdb.example.Outcomes.BitTable;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
