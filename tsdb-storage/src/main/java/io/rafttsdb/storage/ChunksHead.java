@@ -14,9 +14,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Where a shard's full Head chunks go, so that the heap holds only open ones: {@code
- * chunks_head/<number>/}, one for each engine, as one may be loaded while another still answers. It
- * ends with its engine; what a crash left is deleted when the next engine begins. For any thread.
+ * The directory for a shard's full Head chunks, so that only open chunks stay on the heap. Each engine gets its own {@code chunks_head/<number>/}, because one may be loaded while another still serves queries. It is deleted when its engine closes, or after a crash when the next engine starts. Thread-safe.
  */
 public final class ChunksHead {
 
@@ -27,19 +25,21 @@ public final class ChunksHead {
   private final long fileBytesMax;
   private final Executor unmapper;
 
-  /** Numbers of the engines that are open. Under this object's lock. */
+  /**
+ * Numbers of the open engines. Guarded by this.
+ */
   private final Set<Integer> open = new TreeSet<>();
 
   /**
-   * The directory is made where its parent is, on the file system of the snapshots, for this object
-   * alone. Deleted files are unmapped by an executor: all threads of the process stop for a moment
-   * then.
-   */
+ * Creates {@code root} on first use. Its parent must exist, it must be on the same file system as the snapshots, and nothing else may use it. Deleted files are unmapped on the executor, because unmapping briefly pauses all threads of the process.
+ */
   public ChunksHead(Path root, Executor unmapper) {
     this(new LocalDisk(), root, HeadChunkFiles.FILE_BYTES, unmapper);
   }
 
-  /** The same on any disk, with another length of a file after which the next is begun. */
+  /**
+ * Uses the given disk, and starts a new file after {@code fileBytesMax}.
+ */
   public ChunksHead(Disk disk, Path root, long fileBytesMax, Executor unmapper) {
     this.disk = disk;
     this.root = root;
@@ -51,12 +51,16 @@ public final class ChunksHead {
     return disk;
   }
 
-  /** A store of an engine whose state names no chunk. */
+  /**
+ * Returns a store without chunks, for an empty engine.
+ */
   synchronized ChunkStore empty() throws IOException {
     return open(begin());
   }
 
-  /** With the full chunks of a snapshot, if any. One that is damaged at an end is refused. */
+  /**
+ * Returns a store with a snapshot's full chunks, if any. Throws if a file's header or end is damaged.
+ */
   synchronized ChunkStore restored(Path linked) throws IOException {
     int number = begin();
     if (Files.isDirectory(linked)) {
@@ -69,7 +73,9 @@ public final class ChunksHead {
     return root.resolve(String.valueOf(number));
   }
 
-  /** Makes a new directory, and deletes those that no engine has. */
+  /**
+ * Creates the next numbered directory, and deletes those of engines that are not open.
+ */
   private int begin() throws IOException {
     if (!Files.isDirectory(root)) {
       disk.createDirectory(root);

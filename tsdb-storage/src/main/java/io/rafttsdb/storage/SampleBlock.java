@@ -14,11 +14,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A block made of samples in any order, which are in memory until it is written. For one thread.
+ * Builds a block from samples in any order, holding them in memory until written. Not thread-safe.
  */
 public final class SampleBlock implements AutoCloseable {
 
-  /** From its oldest to its newest sample. */
+  /**
+ * Longest time from the oldest to the newest sample.
+ */
   public static final Duration SPAN_MAX = Duration.ofDays(31);
 
   private final Shard samples = new Shard();
@@ -28,7 +30,9 @@ public final class SampleBlock implements AutoCloseable {
     samples.configure(new Settings(SPAN_MAX.toMillis(), SPAN_MAX.toMillis()));
   }
 
-  /** Says which samples are not taken: with times that are there already, with other values. */
+  /**
+ * Adds samples. The result lists the rejected ones, such as another value for a stored timestamp.
+ */
   public AppendResult add(SampleBatch batch) {
     AppendResult result = samples.append(batch);
     samples.publish(++batches);
@@ -36,9 +40,8 @@ public final class SampleBlock implements AutoCloseable {
   }
 
   /**
-   * Writes and forces it as a directory of its name in one that is there. False, and no block,
-   * without samples.
-   */
+ * Writes and forces the block as subdirectory {@code name} of an existing directory. Returns false, and writes no block, if there are no samples.
+ */
   public boolean writeTo(Path directory, Ulid name) throws IOException, InterruptedException {
     try (TsdbSnapshot snapshot = samples.snapshot()) {
       List<Ulid> written =

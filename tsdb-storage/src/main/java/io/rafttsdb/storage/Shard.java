@@ -50,17 +50,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * The storage of one shard. Its state is a function of the log entries applied: settings, batches,
  * cuts and deletions, in order. A snapshot of another node replaces all of it at once ({@link
- * #install}); whoever uses the shard goes on with the same object.
+ * #install}); callers keep using the same object.
  *
  * <p>One thread, the apply thread, calls {@link #configure}, {@link #raiseTo}, {@link #append},
  * {@link #commit}, {@link #cut}, {@link #cutOutOfOrder}, {@link #delete}, {@link #built}, {@link
  * #compact}, {@link #drop}, {@link #importBlock}, {@link #restore}, {@link #publish} and {@link
  * #snapshot}; no reader ever makes it wait. All other methods may be called on any thread, and
- * answer from the state after the last published entry, never from the midst of one.
+ * answer from the state after the last published entry, never from a partly applied one.
  *
- * <p>The apply thread reads no file but one: a repeat of a sample older than its series' open chunk
- * is looked for in a full chunk, which may be on disk. Where that can't be read, {@link #append}
- * throws an {@link java.io.UncheckedIOException} in the midst of its work, and the node has to end.
+ * <p>The apply thread reads from disk in only one case: a repeated sample older than its series' open chunk is looked up in a full chunk, which may be on disk. If that read fails, {@link #append}
+ * throws an {@link java.io.UncheckedIOException} with the batch partly applied, and the node must stop.
  */
 public final class Shard implements Closeable {
 
@@ -69,7 +68,9 @@ public final class Shard implements Closeable {
   private final Disk disk;
   private volatile State state;
 
-  /** What {@link #install} exchanges. Each call works on one of them from beginning to end. */
+  /**
+ * What {@link #install} replaces as a unit. Each call uses one instance throughout.
+ */
   private record State(Head head, HeadQuerier reader, ShardQuerier queries) {
     static State of(Head head, Blocks blocks) {
       HeadQuerier reader = new HeadQuerier(head);
@@ -82,7 +83,9 @@ public final class Shard implements Closeable {
     this(Blocks.NONE);
   }
 
-  /** An empty shard that keeps in memory what is not in these blocks of parts below the Head. */
+  /**
+ * An empty shard that keeps the Head in memory and reads older data from the given blocks.
+ */
   public Shard(Blocks blocks) {
     this(new Head(), blocks, new LocalDisk());
   }
@@ -96,7 +99,9 @@ public final class Shard implements Closeable {
     return empty(chunks, Blocks.NONE);
   }
 
-  /** An empty shard whose full chunks go to a directory. */
+  /**
+ * An empty shard that flushes full chunks to disk.
+ */
   public static Shard empty(ChunksHead chunks, Blocks blocks) throws IOException {
     return new Shard(new Head(chunks.empty()), blocks, chunks.disk());
   }
@@ -105,7 +110,9 @@ public final class Shard implements Closeable {
     return load(imageFile, Blocks.NONE);
   }
 
-  /** In the state that {@link TsdbSnapshot#writeTo} wrote, all in memory but the blocks. */
+  /**
+ * Loads an image written by {@link TsdbSnapshot#writeTo}; all but the blocks stays in memory.
+ */
   public static Shard load(Path imageFile, Blocks blocks) throws IOException {
     return new Shard(ImageReader.read(imageFile), blocks, new LocalDisk());
   }
@@ -115,10 +122,8 @@ public final class Shard implements Closeable {
   }
 
   /**
-   * In the state that {@link TsdbSnapshot#writeSnapshot} wrote, or with the image alone {@link
-   * TsdbSnapshot#writeTo}. The snapshot's files stay; full chunks are links to them at first. A
-   * {@link CorruptFile} is damaged: get another snapshot.
-   */
+ * Loads a directory written by {@link TsdbSnapshot#writeSnapshot}, or one with only an image from {@link TsdbSnapshot#writeTo}. The snapshot's files stay; its chunk files are hard-linked. On {@link CorruptFile} the snapshot is damaged: fetch another.
+ */
   public static Shard load(Path snapshot, ChunksHead chunks, Blocks blocks) throws IOException {
     ChunkStore store = chunks.restored(snapshot.resolve(TsdbSnapshot.CHUNKS_NAME));
     try {
@@ -130,72 +135,50 @@ public final class Shard implements Closeable {
     }
   }
 
-  /** Takes the first settings, or later ones with the same block range; else refuses them. */
+  /**
+ * Applies settings. Returns false if they would change the block range, which is set once.
+ */
   public boolean configure(Settings settings) {
     return state.head.configure(settings);
   }
 
   /**
-   * From this entry on what came with the version may be written. Refused unless it is one more
-   * than the present one, since members are asked for one step after the other.
-   */
+ * Enables the features of a cluster version from this entry on. Returns false unless it is the current version plus one, because members are checked one version at a time.
+ */
   public boolean raiseTo(int clusterVersion) {
     return state.head.raiseTo(clusterVersion);
   }
 
   /**
-   * Stores the samples of one request. Each is judged by itself, against the samples before it:
-   *
-   * <ul>
-   *   <li>cut off already, or further behind the newest sample of all than {@link
-   *       Settings#lateMaxMs}, as that was before this batch, and outside of the window for samples
-   *       out of order: out of bounds, or with such a window too old;
-   *   <li>newer than its series' newest and not so old: stored; a series that is not there is
-   *       created;
-   *   <li>there already, and not cut off, with the same bits: accepted, nothing changes; with other
-   *       bits: a duplicate;
-   *   <li>otherwise: stored out of order.
-   * </ul>
-   *
-   * <p>Before {@link io.rafttsdb.storage.model.ClusterVersions#LATE_SAMPLES} a sample could be half
-   * a block range behind, and out of order only inside of the window.
-   *
-   * <p>A start is stored as a newest sample of its series, else left out without a word.
-   *
-   * <p>What was cut off is not looked at. So inside of the window a sample may be stored out of
-   * order at a timestamp at which an immutable head or a block has one: that one is seen.
-   *
-   * <p>Then exemplars and metadata are taken up. An exemplar is refused whose series is not there,
-   * which has labels of too many characters, or which comes before the newest of its series that is
-   * kept; a repeat of that one changes nothing. They are kept for a fixed number, the newest of all
-   * series together, and nothing else ends them: no cut, no delete, no retention. Of a metric
-   * family the last metadata stays; a family for which there is no room is refused.
-   *
-   * <p>Nothing at all is stored without settings or with a ref that no series has.
-   */
+ * Stores the samples of one request. Each is validated on its own, against the samples before it: <ul><li>before the last cut, or more than {@link Settings#lateMaxMs} behind the shard's newest sample (as of the start of the batch), and outside the out-of-order window: rejected as out of bounds, or as too old if a window is configured; <li>not that old, and newer than its series' newest sample: stored, creating the series if needed; <li>at a timestamp that the Head already has: accepted without effect if the bits are equal, otherwise rejected as a duplicate; <li>otherwise: stored out of order. </ul>
+ *
+ * <p>Before {@link io.rafttsdb.storage.model.ClusterVersions#LATE_SAMPLES} a sample could be half a block range behind, and out of order only within the window.
+ *
+ * <p>A start sample is stored if it is the newest of its series, and silently dropped otherwise.
+ *
+ * <p>Data that was cut off is not consulted. So within the window an out-of-order sample may be stored at a timestamp that an immutable head or a block already has; queries see the earlier one.
+ *
+ * <p>Exemplars and metadata follow the samples. An exemplar is rejected if its series does not exist, its labels are too long, or it sorts before the newest retained exemplar of its series; a repeat of that one changes nothing. A fixed number of the newest exemplars is kept across all series; cuts, deletes and retention do not affect them. The latest metadata of each metric family is kept; a family that does not fit is rejected.
+ *
+ * <p>Nothing is stored if there are no settings or the batch has an unknown ref.
+ */
   public AppendResult append(SampleBatch batch) {
     return state.head.append(batch);
   }
 
   /**
-   * Takes changes of key-values and samples together, or nothing of both where a condition does not
-   * hold or a limit would be passed. The samples are judged one by one as by {@link #append}.
-   */
+ * Applies key-value changes and samples atomically, or neither if a condition fails or a limit would be exceeded. The samples are validated one by one, as in {@link #append}.
+ */
   public Transaction.Outcome commit(Transaction transaction) {
     return state.head.commit(transaction);
   }
 
   /**
-   * Cuts all samples before a time off the Head, so that it becomes the block of this name. It
-   * changes no answer: the part is queried like the Head until {@link #forget}. Afterwards nothing
-   * before the time is accepted; series that have no samples left lose their refs for ever.
-   *
-   * <p>Refused, and nothing changed, unless the time is a multiple of the block range, after the
-   * last cut and at least half a block range older than the newest sample, and fewer than two parts
-   * wait for {@link #built}.
-   *
-   * @param upToMs end of the part, exclusive
-   */
+ * Cuts all samples before a time off the Head, to become block {@code ulid}. Query results do not change: the immutable head is queried like the Head until {@link #forget}. Afterwards nothing before that time is accepted, and series with no samples left lose their refs permanently.
+ *
+ * <p>Refused without effect unless the time is a multiple of the block range, after the last cut and at least half a block range older than the newest sample, and fewer than two parts wait for {@link #built}.
+ * @param upToMs end of the part, exclusive
+ */
   public CutResult cut(long upToMs, Ulid ulid) {
     if (state.head.manifest().isTaken(ulid)) {
       return new CutResult.Refused("the name " + ulid + " is taken");
@@ -208,14 +191,10 @@ public final class Shard implements Closeable {
   }
 
   /**
-   * Cuts off what came out of order for some block ranges that were cut off before, so that each
-   * becomes the block of its name.
-   *
-   * <p>Refused, and nothing changed, unless the ranges are of {@link #outOfOrderRanges}, ascending,
-   * of the length of block ranges and end at or before {@link #cutUpToMs}, no other part of samples
-   * out of order waits, and none in order that overlaps one of them: so that samples in order come
-   * first in the manifest too.
-   */
+ * Cuts off the out-of-order samples of block ranges that were already cut, one new block per range.
+ *
+ * <p>Refused without effect unless the ranges are among {@link #outOfOrderRanges}, ascending, one block range long and end at or before {@link #cutUpToMs}, and neither another out-of-order part nor an overlapping in-order part is waiting. This keeps in-order samples first in the manifest.
+ */
   public CutResult cutOutOfOrder(List<ImmutableHeadRange> ranges) {
     for (ImmutableHeadRange range : ranges) {
       if (state.head.manifest().isTaken(range.ulid())) {
@@ -239,10 +218,8 @@ public final class Shard implements Closeable {
   }
 
   /**
-   * Deletes the samples in [minMs, maxMs] that are there, of all series that fulfil the matchers:
-   * in the Head and in immutable heads in memory at once; the parts below bear the delete until a
-   * compaction carries it out. A repeat of a deleted sample is accepted and stays deleted.
-   */
+ * Deletes the existing samples in [minMs, maxMs] of all matching series. This takes effect at once in the Head and the immutable heads; blocks get a pending tombstone until a compaction applies it. A repeat of a deleted sample is accepted and stays deleted.
+ */
   public ManifestChange delete(List<Matcher> matchers, long minMs, long maxMs) {
     ManifestChange change = state.head.manifest().delete(matchers, minMs, maxMs);
     if (change instanceof Accepted(Manifest changed)) {
@@ -252,7 +229,9 @@ public final class Shard implements Closeable {
     return change;
   }
 
-  /** Enters a block that was ordered: a majority of the nodes has built it and found the same. */
+  /**
+ * Records that a majority of the nodes has built a planned block with identical results.
+ */
   public ManifestChange built(Ulid ulid, BlockFacts facts) {
     ManifestChange change = rearranged(state.head.manifest().built(ulid, facts));
     if (change instanceof Accepted) {
@@ -261,7 +240,9 @@ public final class Shard implements Closeable {
     return change;
   }
 
-  /** Sources are in the manifest's order, and count until {@link #built} enters the result. */
+  /**
+ * Plans a merge. Sources are in manifest order, and stay in use until the result is {@link #built}.
+ */
   public ManifestChange compact(Ulid result, List<Ulid> sources) {
     return rearranged(state.head.manifest().compact(result, sources));
   }
@@ -271,26 +252,21 @@ public final class Shard implements Closeable {
   }
 
   /**
-   * Enters a block of another storage, which a majority has on disk. It changes nothing about what
-   * is accepted, and may have any range, that of the Head included: where samples have equal times
-   * those that came in order count, and those that were here before.
-   *
-   * <p>Refused where another block has its name. The same again is accepted.
-   */
+ * Adds an external block that a majority has on disk. It does not affect which writes are accepted, and may cover any range, including the Head's. On equal timestamps, in-order samples and data that was here before win.
+ *
+ * <p>Refused if another block has the same name. Idempotent.
+ */
   public ManifestChange importBlock(Ulid ulid, long minMs, long endMs, BlockFacts facts) {
     return changed(state.head.manifest().enter(ulid, minMs, endMs, facts));
   }
 
   /**
-   * Prepares a shard for the blocks of a backup: writes go on where that ended. Nothing before the
-   * end is accepted from then on but by {@link #importBlock}, and what senders may still have
-   * ({@link Settings#lateMaxMs}); samples that are there stay.
-   *
-   * <p>Refused where anything was cut off or imported already. The same again is accepted.
-   *
-   * @param upToMs end of the backup, exclusive; not necessarily a multiple of the block range
-   * @param newestMs its newest sample
-   */
+ * Prepares the shard for the blocks of a backup, so that writes continue where the backup ended. From then on, older data is accepted only through {@link #importBlock} or within the senders' backlog ({@link Settings#lateMaxMs}). Existing samples stay.
+ *
+ * <p>Refused if anything was already cut off or imported. Idempotent.
+ * @param upToMs end of the backup, exclusive; not necessarily a multiple of the block range
+ * @param newestMs timestamp of the backup's newest sample
+ */
   public ManifestChange restore(long upToMs, long newestMs) {
     boolean isImported =
         state.head.cutUpToMs() == Long.MIN_VALUE && !state.head.manifest().parts().isEmpty();
@@ -307,12 +283,16 @@ public final class Shard implements Closeable {
     return taken(change, state.head::manifest);
   }
 
-  /** For a change that leaves all samples as they are: a result that is kept still holds. */
+  /**
+ * Applies a change that affects no sample, so that cached query results stay valid.
+ */
   private ManifestChange rearranged(ManifestChange change) {
     return taken(change, state.head::rearranged);
   }
 
-  /** Takes up a changed manifest; a part that it names no more is not to be seen in memory. */
+  /**
+ * Installs an accepted manifest, and forgets the immutable heads that it no longer lists.
+ */
   private ManifestChange taken(ManifestChange change, Consumer<Manifest> taker) {
     if (change instanceof Accepted(Manifest manifest)) {
       Set<Ulid> gone = state.head.manifest().blocks();
@@ -324,41 +304,37 @@ public final class Shard implements Closeable {
   }
 
   /**
-   * Drops an immutable head from this node's memory, with the next entry that is published. The
-   * node's own matter, no part of the state: for a node that has the part's block verified, forced
-   * to disk and among those that it queries. Nothing happens where there is no such part.
-   */
+ * Drops an immutable head from memory at the next published entry; does nothing if there is no such head. Node-local, not replicated: call it once this node has verified the block, forced it to disk and made it available to queries.
+ */
   public void forget(Ulid ulid) {
     state.head.forget(ulid);
   }
 
-  /** Everything since the last entry, of a lower index, becomes visible at once. */
+  /**
+ * Atomically makes all changes since the last entry visible. Indexes must increase.
+ */
   public void publish(long index) {
     state.head.publish(index);
   }
 
-  /** The state after the last published entry, taken only between two entries. */
+  /**
+ * Captures the state after the last published entry. Call only between two entries.
+ */
   public TsdbSnapshot snapshot() {
     return new TsdbSnapshot(state.head.snapshot(), disk);
   }
 
   /**
-   * Brings full chunks to disk, lets their memory go, and deletes the files of those that nobody
-   * needs any more; says how many were brought there. The node's own matter: no answer and no state
-   * hash depends on it. To be called again and again, on one thread, which waits for the disk.
-   * After an {@link IOException} no chunk goes to disk any more; none is lost by it.
-   */
+ * Writes full chunks to disk, frees their memory, deletes chunk files that are no longer needed, and returns the number of chunks written. Node-local: it affects neither query results nor the state hash. Call it periodically from one thread; it blocks on the disk. After an {@link IOException} no more chunks are flushed, but none is lost.
+ */
   public int flushChunks() throws IOException {
     return state.head.flushChunks();
   }
 
   /**
-   * Goes on from the state of a snapshot, while nothing is applied. Queries that have captured the
-   * former state read on; one that is just about to may end with {@link
-   * io.rafttsdb.storage.model.QueryFailure.EngineClosed}, and can be repeated.
-   *
-   * @param loaded gives its state away: not to be used or closed any more
-   */
+ * Replaces the state with a loaded snapshot; no entry may be applied meanwhile. Queries that have captured the old state continue. One that is about to may fail with {@link io.rafttsdb.storage.model.QueryFailure.EngineClosed} and can be retried.
+ * @param loaded hands over its state, and must not be used or closed afterwards
+ */
   public void install(Shard loaded) throws IOException {
     State replaced = state;
     state = loaded.state;
@@ -366,10 +342,8 @@ public final class Shard implements Closeable {
   }
 
   /**
-   * Closes the files of full chunks and deletes them: another shard begins with those of a
-   * snapshot. Query results and snapshots that are open can be read on; blocks are closed by
-   * whoever opened them. Closing twice is closing once.
-   */
+ * Closes and deletes the head chunk files; the next shard starts from those of a snapshot. Open query results and snapshots stay readable. Blocks are closed by their owner. Idempotent.
+ */
   @Override
   public void close() throws IOException {
     state.head.close();
@@ -379,17 +353,16 @@ public final class Shard implements Closeable {
     return state.reader.publishedIndex();
   }
 
-  /** Names the state after the last published entry, for {@link #changedFromMs}. */
+  /**
+ * Identifies the state after the last published entry, for {@link #changedFromMs}.
+ */
   public SampleChanges.Mark mark() {
     return state.reader.mark();
   }
 
   /**
-   * What {@link #select} gives of samples before this time is what it gave in an earlier state; the
-   * largest number: all is, the smallest: none need be. Apply notes it for each entry: exactly for
-   * samples that are stored, nothing for cuts and merges, which change none, and as though all had
-   * changed for deletes, imports and whatever else.
-   */
+ * Returns the time before which {@link #select} gives the same samples as at the mark: {@link Long#MAX_VALUE} if nothing changed, {@link Long#MIN_VALUE} if anything may have. Stored samples are tracked exactly, cuts and merges change nothing, and deletes, imports and all other entries count as changing everything.
+ */
   public long changedFromMs(SampleChanges.Mark since) {
     return state.reader.changedFromMs(since);
   }
@@ -398,12 +371,16 @@ public final class Shard implements Closeable {
     return state.reader.settings();
   }
 
-  /** What all members know; {@link io.rafttsdb.storage.model.ClusterVersions#NONE} at first. */
+  /**
+ * The version that all members support; initially {@link io.rafttsdb.storage.model.ClusterVersions#NONE}.
+ */
   public int clusterVersion() {
     return state.reader.clusterVersion();
   }
 
-  /** Key-values whose keys begin so, sorted by key. */
+  /**
+ * Returns the key-values whose keys start with the prefix, sorted by key.
+ */
   public List<KeyValue> keyValues(String prefix) {
     return state.head.keyValues(prefix);
   }
@@ -413,7 +390,7 @@ public final class Shard implements Closeable {
     return state.reader.cutUpToMs();
   }
 
-  /** The immutable heads that have no block in the manifest yet, in the order of their cuts. */
+  /** The immutable heads that have no block in the manifest yet, in cut order. */
   public List<ImmutableHeadRange> waiting() {
     return state.reader.waiting();
   }
@@ -422,12 +399,16 @@ public final class Shard implements Closeable {
     return state.reader.state().manifest();
   }
 
-  /** Starts of the block ranges of which the Head has samples out of order, ascending. */
+  /**
+ * Starts of the block ranges in which the Head has out-of-order samples, ascending.
+ */
   public List<Long> outOfOrderRanges() {
     return state.reader.outOfOrderRanges();
   }
 
-  /** Those in this node's memory: the ones in order by time, then the others by their cuts. */
+  /**
+ * The immutable heads in memory: in-order ones by time, then out-of-order ones in cut order.
+ */
   public List<ImmutableHead> immutableHeads() {
     return state.reader.parts();
   }
@@ -441,7 +422,9 @@ public final class Shard implements Closeable {
     return state.reader.stats();
   }
 
-  /** Memory that the Head takes on this node, without the immutable heads; less than it has. */
+  /**
+ * A low estimate of the Head's memory on this node, without the immutable heads.
+ */
   public long memoryBytes() {
     return state.head.memoryBytes();
   }
@@ -451,9 +434,8 @@ public final class Shard implements Closeable {
   }
 
   /**
-   * The exemplars in [minMs, maxMs] of the series that fulfil all matchers of any of the selectors.
-   * They come from the state after one entry, that of no less than what {@link #select} would see.
-   */
+ * Returns the exemplars in [minMs, maxMs] of the series that match any selector. They come from one published state, at least as new as the one that {@link #select} would see.
+ */
   public SelectedExemplars exemplars(List<List<Matcher>> selectors, long minMs, long maxMs) {
     return state.reader.exemplars(selectors, minMs, maxMs);
   }
@@ -467,74 +449,87 @@ public final class Shard implements Closeable {
   }
 
   /**
-   * Selects the series of all selections, each sorted by labels, from the state after one entry. A
-   * series is there when one of its chunks reaches into the time range; it may then have no sample
-   * in it.
-   *
-   * @throws LimitExceeded on more than seriesMax series, those of several selections counted each
-   *     time
-   * @throws QueryOvertaken where writes overtook the query many times; it may be tried again
-   */
+ * Returns the series of each selection, sorted by labels, all from one published state. A series is included if one of its chunks overlaps the time range, so it may have no sample in that range.
+ * @throws LimitExceeded on more than seriesMax series, counted once per selection
+ * @throws QueryOvertaken if writes overtook the query too often; it may be retried
+ */
   public SelectedSeries select(List<Selection> selections, int seriesMax) {
     return state.queries.select(selections, seriesMax);
   }
 
   /**
-   * Label sets of the series that any of the selections has, sorted, as {@link #select} has them.
-   */
+ * Returns the sorted label sets of the series that {@link #select} would return.
+ */
   public List<Labels> series(List<Selection> selections) {
     return state.queries.series(selections);
   }
 
-  /** Label names of the series that any of the selections has, sorted bytewise. */
+  /**
+ * Returns the label names of the selected series, sorted bytewise.
+ */
   public List<String> labelNames(List<Selection> selections) {
     return state.queries.labelNames(selections);
   }
 
-  /** Values of a label in the series that any of the selections has, sorted bytewise. */
+  /**
+ * Returns the values of a label in the selected series, sorted bytewise.
+ */
   public List<String> labelValues(String name, List<Selection> selections) {
     return state.queries.labelValues(name, selections);
   }
 
-  /** Ref of a label set, or {@link SampleBatch#NO_REF}; perhaps of an entry being applied. */
+  /**
+ * Returns the ref of a label set, or {@link SampleBatch#NO_REF}. May see an unpublished entry.
+ */
   public long refOf(Labels labels) {
     return state.head.refOf(labels);
   }
 
   /**
-   * Time of the newest sample that came in order, perhaps of an entry that is being applied; the
-   * smallest number where no series has the ref.
-   */
+ * Returns the timestamp of the newest in-order sample, or {@link Long#MIN_VALUE} for an unknown ref. May see an unpublished entry.
+ */
   public long newestMsOf(long ref) {
     return state.head.newestMsOf(ref);
   }
 
-  /** Judges a sample of a replica, of a series that is there; apply judges it again. */
+  /**
+ * Predicts the verdict on an HA replica's sample of an existing series; apply decides finally.
+ */
   public ReplicaVerdict judge(long ref, Replica replica, long timestampMs) {
     return state.head.judge(ref, replica, timestampMs);
   }
 
-  /** After how long the owner of a series is late; 0 where it has none. */
+  /**
+ * How long the owner of a series may be silent before it is late; 0 if there is no owner.
+ */
   public long lateMsOf(long ref) {
     return state.head.lateMsOf(ref);
   }
 
-  /** Whether the newest sample of a series is 0; perhaps of an entry that is being applied. */
+  /**
+ * Whether the newest sample of a series is 0. May see an unpublished entry.
+ */
   public boolean isZero(long ref) {
     return state.head.isZero(ref);
   }
 
-  /** What replicas own, and how they came to it. Looks at all series. */
+  /**
+ * Counts owned series and takeovers per HA replica. Scans all series.
+ */
   public List<ReplicaStats> replicaStats() {
     return state.head.replicaStats();
   }
 
-  /** Labels of the series of a ref, or null where no visible series has it (any more). */
+  /**
+ * Returns the labels of a series, or null if the ref is unpublished, unknown or dropped.
+ */
   public @Nullable Labels labelsOf(long ref) {
     return state.head.labelsOf(ref);
   }
 
-  /** Canonical bytes of each label, not to be written to; null where no series has the ref. */
+  /**
+ * Returns the canonical bytes of each label, not to be modified; null for an unknown ref.
+ */
   public byte @Nullable [][] labelBytesOf(long ref) {
     return state.head.labelBytesOf(ref);
   }

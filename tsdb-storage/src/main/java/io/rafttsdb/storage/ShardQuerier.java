@@ -19,10 +19,14 @@ import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 
-/** Answers queries from the Head and the blocks of one state together. On any thread. */
+/**
+ * Answers queries from the Head and the blocks of the same state. Thread-safe.
+ */
 record ShardQuerier(HeadQuerier head, Blocks blocks) {
 
-  /** States that a query may find to be past before it gives up; each is replaced by an entry. */
+  /**
+ * Attempts before a query gives up. A retry is needed when an entry made its state stale.
+ */
   private static final int TRIES_MAX = 64;
 
   SelectedSeries select(List<Selection> selections, int seriesMax) {
@@ -65,23 +69,22 @@ record ShardQuerier(HeadQuerier head, Blocks blocks) {
   }
 
   /**
-   * The blocks that a captured state needs; empty where one is gone because the state is past, so
-   * that a newer one has to be captured. {@link MissingBlock} where the present state needs it too.
-   */
+ * Opens the blocks that a captured state needs. Returns empty if one is gone because the state is stale, so that the caller retries. Throws {@link MissingBlock} if the current state needs it too.
+ */
   private Optional<BlocksView> blocksOf(
       SelectedHeadSeries captured, List<Selection> selections, int tries) {
     try {
       return Optional.of(
           BlocksView.of(captured.manifest(), captured.inMemory(), blocks, selections));
     } catch (MissingBlock e) {
-      if (tries == TRIES_MAX || isPresent(captured)) {
+      if (tries == TRIES_MAX || isCurrent(captured)) {
         throw e;
       }
       return Optional.empty();
     }
   }
 
-  private boolean isPresent(SelectedHeadSeries captured) {
+  private boolean isCurrent(SelectedHeadSeries captured) {
     SelectedHeadSeries now = head.state();
     return now.manifest().equals(captured.manifest()) && now.inMemory().equals(captured.inMemory());
   }
@@ -116,13 +119,15 @@ record ShardQuerier(HeadQuerier head, Blocks blocks) {
     return sorted;
   }
 
-  /** Adds to what the Head has what the blocks have in the same state. */
+  /**
+ * Combines the Head's result with that of the blocks of the same state.
+ */
   private <T> T lookUp(
       List<Selection> selections, Supplier<T> inHead, BiConsumer<BlocksView, T> addBlocks) {
     for (int tries = 1; ; tries++) {
       SelectedHeadSeries before = head.state();
       T found = inHead.get();
-      if (!isPresent(before)) {
+      if (!isCurrent(before)) {
         if (tries == TRIES_MAX) {
           throw new QueryOvertaken(TRIES_MAX);
         }

@@ -35,8 +35,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link Shard} as it was after one log entry. May be handed to another thread; keeps memory and
- * files alive until it is closed and let go.
+ * A {@link Shard} as of one log entry. May be handed to another thread. It pins memory and files until it is closed and unreachable.
  */
 public final class TsdbSnapshot implements AutoCloseable {
 
@@ -80,21 +79,16 @@ public final class TsdbSnapshot implements AutoCloseable {
   }
 
   /**
-   * Writes and forces an image that {@link Shard#load} reads without any other file, and gives the
-   * {@link #stateHash}. Forcing the directory and renaming are the caller's, and removing what a
-   * failure left.
-   */
+ * Writes and forces a self-contained image for {@link Shard#load}, and returns the {@link #stateHash}. The caller renames it, forces the directory and cleans up after a failure.
+ */
   public byte[] writeTo(Path file) throws IOException {
     disk.delete(file);
     return write(file, Set.of());
   }
 
   /**
-   * Writes what {@link Shard#load} reads from a directory, an image and hard links to the files of
-   * full chunks, forces it, and gives the {@link #stateHash}. The present file of full chunks ends
-   * with that. Renaming the directory, which is on their file system, and forcing its parent are
-   * the caller's.
-   */
+ * Writes and forces an image and hard links to the head chunk files, for {@link Shard#load}, and returns the {@link #stateHash}. This rotates the current chunk file. The directory must be on the chunk files' file system; the caller renames it and forces its parent.
+ */
   public byte[] writeSnapshot(Path directory) throws IOException {
     Path chunks = directory.resolve(CHUNKS_NAME);
     disk.createDirectory(chunks);
@@ -111,33 +105,29 @@ public final class TsdbSnapshot implements AutoCloseable {
   }
 
   /**
-   * SHA-256 of everything that applying reads, but for the entry's index: equal for equal
-   * histories, wherever chunks are. One on disk that can't be read is an {@link
-   * java.io.UncheckedIOException}.
-   */
+ * SHA-256 of all state that apply depends on, except the entry's index. Equal histories give equal hashes, wherever their chunks are. Throws {@link java.io.UncheckedIOException} if a chunk on disk can't be read.
+ */
   public byte[] stateHash() {
     return ImageWriter.hash(head);
   }
 
   /**
-   * Writes and forces this state as blocks that a Prometheus server or promtool opens: hard links
-   * of the blocks, or copies on another file system, with what is deleted of them as tombstones,
-   * and new blocks of what is in memory.
-   *
-   * @param blocks those of the moment of this state: writing takes its time, and meanwhile blocks
-   *     come and go
-   * @param headName name of the block that the Head becomes; empty: the Head is left out
-   * @return names of the blocks, in the manifest's order
-   * @throws MissingBlock where a block is not on this node
-   * @throws InterruptedException where the pace or an interrupt ended it
-   */
+ * Writes and forces this state as blocks that Prometheus or promtool can open. Existing blocks are hard-linked (copied across file systems), with pending deletes as tombstones; data in memory becomes new blocks.
+ * @param blocks the blocks as of this state: the export is slow, and blocks change meanwhile
+ * @param headName name for the Head's block; empty to leave the Head out
+ * @return names of the blocks, in manifest order
+ * @throws MissingBlock if a block is not on this node
+ * @throws InterruptedException if the pace or an interrupt stopped the export
+ */
   public List<Ulid> writeBlocks(
       Disk disk, Path directory, Blocks blocks, Optional<Ulid> headName, Pace pace)
       throws IOException, InterruptedException {
     return new BlockExport(disk, directory, blocks, pace).write(head, headName);
   }
 
-  /** Closing twice is closing once. */
+  /**
+ * Idempotent.
+ */
   @Override
   public void close() {
     head.close();
@@ -209,7 +199,7 @@ public final class TsdbSnapshot implements AutoCloseable {
         written.add(ulid);
         return true;
       } catch (InterruptedIOException | ClosedByInterruptException e) {
-        boolean _ = Thread.interrupted(); // so that what is left behind can be deleted
+        boolean _ = Thread.interrupted(); // clear the flag so that cleanup can delete files
         InterruptedException ended =
             new InterruptedException("block " + ulid + " was not exported");
         ended.initCause(e);
@@ -217,15 +207,17 @@ public final class TsdbSnapshot implements AutoCloseable {
       }
     }
 
-    /** A block that this node has not built yet is stood in for by what it is made of. */
-    private void writeParents(HeadSnapshot snapshot, ManifestPart part, PartDeletes borne)
+    /**
+ * Exports the sources of a block that this node has not built yet, in its place.
+ */
+    private void writeParents(HeadSnapshot snapshot, ManifestPart part, PartDeletes pending)
         throws IOException, InterruptedException {
       if (part.parents().isEmpty()) {
         throw new MissingBlock(part.ulid(), "it is not in the data directory");
       }
       for (Parent parent : part.parents()) {
         List<BlockDelete> deletes = new ArrayList<>(parent.carriedOut());
-        deletes.addAll(borne.deletes());
+        deletes.addAll(pending.deletes());
         PartDeletes all = new PartDeletes(deletes);
         if (!buildImmutableHeads(snapshot, parent.ulid(), all) && !link(parent.ulid(), all)) {
           throw new MissingBlock(part.ulid(), "it is not built yet");

@@ -1,4 +1,6 @@
-/** The storage engine of one shard, and the only door to it: {@link io.rafttsdb.storage.Shard}. */
+/**
+ * The storage engine of one shard. Begin with {@link io.rafttsdb.storage.Shard}, its only entry point.
+ */
 @NullMarked
 package io.rafttsdb.storage;
 

@@ -6,8 +6,7 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
 /**
- * Reads what {@link BitWriter} wrote. The array may be longer than what is read, and may still be
- * written to behind it. Beyond its end there is {@link CorruptChunk}. For one thread.
+ * Reads what {@link BitWriter} wrote. The array may extend past the bits read, and may still be written there. Reading past its end throws {@link CorruptChunk}. Not thread-safe.
  */
 class BitReader {
 
@@ -67,7 +66,9 @@ class BitReader {
     return BitWriter.VARBIT_BITS[ones];
   }
 
-  /** From the top of a long downwards: at least 57 of the chunk's bits, or all up to its end. */
+  /**
+ * Returns the next bits, left-aligned: at least 57, or all that remain.
+ */
   final long peek() {
     return wordAt(bit >>> 3) << (bit & 7);
   }
@@ -79,7 +80,9 @@ class BitReader {
     bit += bits;
   }
 
-  /** Checks that all samples were read, and that nothing is behind them. */
+  /**
+ * Checks that all samples were read and nothing follows them.
+ */
   final void checkEnd(int read, int count) {
     int size = XorWriter.sizeBytes(bit);
     int unused = size * Byte.SIZE - bit;

@@ -6,19 +6,20 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
- * Writes bits, from the highest of each byte down, and numbers in Prometheus's variable widths
- * (tsdb/chunkenc/varbit.go), to an array that grows. Bits once written never change, and an array
- * that became too small stays as it is, so that others may read it meanwhile.
+ * Writes bits, most significant first, and Prometheus's variable-width integers (tsdb/chunkenc/varbit.go) to a growing array. Written bits never change and an outgrown array is left intact, so other threads may read meanwhile.
  *
- * <p>{@link XorWriter} has the same inside it: one object less for each series of floats. For one
- * thread.
+ * <p>{@link XorWriter} inlines the same logic to save an object per float series. Not thread-safe.
  */
 final class BitWriter {
 
-  /** Bits of a number by the count of ones before it; after 8 ones no zero follows. */
+  /**
+ * Payload bits by the number of ones in the prefix.
+ */
   static final int[] VARBIT_BITS = {0, 3, 6, 9, 12, 18, 25, 56, 64};
 
-  /** The prefix without a zero at its end. */
+  /**
+ * The longest prefix, which has no terminating zero.
+ */
   static final int VARBIT_ONES_MAX = 8;
 
   private static final int CAPACITY_FIRST_BYTES = 128;
@@ -32,19 +33,25 @@ final class BitWriter {
   private byte[] bytes;
   private int bitLength;
 
-  /** A writer after some bytes that are 0 as yet. */
+  /**
+ * Starts after a header of zero bytes.
+ */
   BitWriter(int headerBytes) {
     bytes = new byte[CAPACITY_FIRST_BYTES];
     bitLength = headerBytes * Byte.SIZE;
   }
 
-  /** A writer that goes on in a copy of what has been written. */
+  /**
+ * Continues in a copy of the given bytes.
+ */
   BitWriter(byte[] written, int bitLength) {
     this.bytes = Arrays.copyOf(written, capacityFor(bitLength));
     this.bitLength = bitLength;
   }
 
-  /** The array written to, not a copy; another one after it has grown. */
+  /**
+ * The live array, not a copy; replaced when it grows.
+ */
   byte[] array() {
     return bytes;
   }
@@ -53,7 +60,9 @@ final class BitWriter {
     return bitLength;
   }
 
-  /** Makes the array's length a function of what was written, as in a writer continued here. */
+  /**
+ * Grows the array so that its length depends only on the bits written, as in a restored writer.
+ */
   void settle() {
     int capacity = capacityFor(bitLength);
     if (capacity > bytes.length) {
@@ -70,7 +79,9 @@ final class BitWriter {
     return capacity;
   }
 
-  /** Writes the lower bits of a value whose other bits are 0; 1 to 64 of them. */
+  /**
+ * Writes the low 1 to 64 bits of a value, whose other bits must be 0.
+ */
   void put(long value, int bits) {
     settle();
     int at = bitLength >>> 3;

@@ -3,10 +3,9 @@ package io.rafttsdb.storage.chunk;
 import io.rafttsdb.storage.model.SampleCursor;
 
 /**
- * A whole chunk that is never written to again, as Prometheus stores it: with the count of samples
- * in the first two bytes. The data is not copied.
+ * A complete, immutable chunk in Prometheus's format, with the sample count in its first two bytes. The data is not copied.
  */
-@SuppressWarnings("ArrayRecordComponent") // handed through, compared by tests with care
+@SuppressWarnings("ArrayRecordComponent") // passed through; tests compare it explicitly
 public record Chunk(Encoding encoding, long minMs, long maxMs, byte[] data)
     implements ChunkPointer {
 
@@ -28,13 +27,17 @@ public record Chunk(Encoding encoding, long minMs, long maxMs, byte[] data)
     return (data[0] & 0xff) << 8 | (data[1] & 0xff);
   }
 
-  /** Walks the samples. Bytes that are no samples give {@link CorruptChunk} when it gets there. */
+  /**
+ * The cursor throws {@link CorruptChunk} when it reaches invalid bytes.
+ */
   @Override
   public SampleCursor samples() {
     return encoding.samples(data, sampleCount());
   }
 
-  /** The bytes of a chunk can't be samples; the message says which sample and where. */
+  /**
+ * A chunk's bytes can't be decoded; the message names the sample and position.
+ */
   public static final class CorruptChunk extends RuntimeException {
 
     private static final long serialVersionUID = 1L;

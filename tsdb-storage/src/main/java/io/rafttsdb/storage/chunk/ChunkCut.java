@@ -1,9 +1,7 @@
 package io.rafttsdb.storage.chunk;
 
 /**
- * When a chunk ends and the next begins: Prometheus's rules for its Head (tsdb/head_append.go), so
- * that blocks get the same chunks. A function of the series' samples alone: no restart, snapshot or
- * reader changes where a chunk is cut.
+ * Decides when a chunk ends, by the rules of Prometheus's Head (tsdb/head_append.go), so that blocks get the same chunks. It depends only on the series' samples: restarts, snapshots and readers have no effect.
  */
 public final class ChunkCut {
 
@@ -20,7 +18,9 @@ public final class ChunkCut {
 
   private ChunkCut() {}
 
-  /** Whether the next sample begins a new chunk, after one whose end is exclusive. */
+  /**
+ * Whether the next sample starts a new chunk. {@code endMs} is exclusive.
+ */
   public static boolean isDue(int sampleCount, int sizeBytes, long endMs, long nextTimestampMs) {
     return nextTimestampMs >= endMs || sampleCount >= SAMPLES_MAX || sizeBytes > SIZE_BYTES_FULL;
   }
@@ -34,12 +34,16 @@ public final class ChunkCut {
     return endMs > timestampMs ? endMs : Long.MAX_VALUE;
   }
 
-  /** End of a chunk of SAMPLES_PREDICT samples, so that all up to the range's end get as many. */
+  /**
+ * Predicts the end of a chunk with SAMPLES_PREDICT samples, so that the range's chunks are even.
+ */
   public static long predictedEndMs(long startMs, long newestMs, long endMs) {
     return predictedEndMs(startMs, newestMs, endMs, (double) SAMPLES_TARGET / SAMPLES_PREDICT);
   }
 
-  /** End of a chunk that should hold so many times as much as it holds now, about 1 or more. */
+  /**
+ * Predicts the end of a chunk that should grow by {@code ratioToFull}, about 1 or more.
+ */
   static long predictedEndMs(long startMs, long newestMs, long endMs, double ratioToFull) {
     double chunks = (endMs - startMs) / ((newestMs - startMs + 1) * ratioToFull);
     if (chunks <= 1) {

@@ -9,12 +9,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes chunks of a stream of samples, as Prometheus re-encodes what overlapped or was deleted in
- * part: a chunk ends at {@link ChunkCut#SAMPLES_TARGET} samples or where the kind of samples
- * changes, or before a histogram that can't be in one with those before, or at a border of ranges
- * where such are given; size does not matter.
+ * Encodes a stream of samples into chunks, as Prometheus re-encodes overlapping or partly deleted chunks. A chunk ends at {@link ChunkCut#SAMPLES_TARGET} samples, when the sample kind changes, before an incompatible histogram, or at a range boundary if a range is given. Size does not matter.
  *
- * <p>For one thread.
+ * <p>Not thread-safe.
  */
 public final class ChunkEncoder {
 
@@ -24,20 +21,28 @@ public final class ChunkEncoder {
   private final long rangeMs;
   private final XorWriter floats = new XorWriter();
 
-  /** Whether the cursor stands on a sample that no chunk has yet. */
+  /**
+ * Whether the cursor is on a sample that is not encoded yet.
+ */
   private boolean ahead;
 
   private boolean begun;
 
-  /** What the chunk before found out of the present histogram, which did not fit. */
+  /**
+ * Counter state for the next chunk, if the previous one rejected the current histogram.
+ */
   private @Nullable CounterState refused;
 
-  /** Encodes samples in order of time, each time once; the cursor was not moved yet. */
+  /**
+ * Encodes a fresh cursor whose timestamps strictly increase.
+ */
   public ChunkEncoder(SampleCursor samples) {
     this(samples, NO_RANGES);
   }
 
-  /** The same with chunks none of which crosses a border of aligned ranges. */
+  /**
+ * Also ends chunks at multiples of {@code rangeMs}.
+ */
   public ChunkEncoder(SampleCursor samples, long rangeMs) {
     this.samples = samples;
     this.rangeMs = rangeMs;
@@ -70,7 +75,7 @@ public final class ChunkEncoder {
       maxMs = samples.timestampMs();
       floats.append(maxMs, samples.valueBits());
       advance(maxMs);
-    } while (mayGoOn(SampleKind.FLOAT, floats.count(), minMs));
+    } while (canAppend(SampleKind.FLOAT, floats.count(), minMs));
     refused = null;
     return new Chunk(Encoding.XOR, minMs, maxMs, floats.toBytes());
   }
@@ -80,7 +85,7 @@ public final class ChunkEncoder {
     HistogramWriter writer = new HistogramWriter(firstState(), minMs, samples.histogram());
     advance(minMs);
     refused = null;
-    while (mayGoOn(writer.kind(), writer.count(), minMs)) {
+    while (canAppend(writer.kind(), writer.count(), minMs)) {
       NativeHistogram next = samples.histogram();
       Continuation continuation = writer.continuation(next);
       if (!continuation.fits()) {
@@ -94,15 +99,19 @@ public final class ChunkEncoder {
     return new Chunk(Encoding.of(writer.kind()), minMs, writer.timestampMs(), writer.toBytes());
   }
 
-  /** Whether the next sample may be in the chunk of so many that begins at a time. */
-  private boolean mayGoOn(SampleKind kind, int count, long minMs) {
+  /**
+ * Whether the next sample may join a chunk of {@code count} samples that starts at minMs.
+ */
+  private boolean canAppend(SampleKind kind, int count, long minMs) {
     return ahead
         && count < ChunkCut.SAMPLES_TARGET
         && samples.kind() == kind
         && (rangeMs == NO_RANGES || samples.timestampMs() < ChunkCut.rangeEndMs(minMs, rangeMs));
   }
 
-  /** What the next chunk says: what the one before found out, if its first sample did not fit. */
+  /**
+ * The next chunk's counter state: the reason its first sample did not fit, or else its hint.
+ */
   private CounterState firstState() {
     CounterState known = refused;
     if (known != null) {

@@ -3,7 +3,9 @@ package io.rafttsdb.storage.chunk;
 import io.rafttsdb.storage.model.SampleCursor;
 import java.io.IOException;
 
-/** Where a chunk is; its bytes are fetched when they are needed. A {@link Chunk} has them. */
+/**
+ * A reference to a chunk whose bytes are loaded on demand. A {@link Chunk} already has them.
+ */
 public interface ChunkPointer {
 
   long minMs();

@@ -10,13 +10,11 @@ import io.rafttsdb.storage.model.SampleKind;
 import java.util.Arrays;
 
 /**
- * How a histogram can follow those of a chunk: by Prometheus's rules (tsdb/chunkenc), found out
- * without changing anything.
- *
- * @param fits whether the chunk can take it
- * @param layout layout of the chunk with it; meaningless where it does not fit
- * @param ifRefused what a new chunk says that begins with it because it does not fit
- * @param ifCut what a new chunk says that begins with it because of time or size
+ * Whether and how a histogram can be appended to a chunk, by Prometheus's rules (tsdb/chunkenc). Computing it changes nothing.
+ * @param fits whether the chunk can take the histogram
+ * @param layout the chunk's layout after the append; meaningless if it does not fit
+ * @param ifRefused counter state of a new chunk started because the histogram does not fit
+ * @param ifCut counter state of a new chunk started because of time or size
  */
 public record Continuation(
     boolean fits, BucketLayout layout, CounterState ifRefused, CounterState ifCut) {
@@ -44,9 +42,8 @@ public record Continuation(
   }
 
   /**
-   * A counter's histogram takes the shortest spans on the sides where it lacks a bucket, a gauge's
-   * on both as soon as it lacks one.
-   */
+ * Widens the layout. A counter histogram gets minimal spans on each side where it lacks a bucket; a gauge histogram gets them on both sides if it lacks any.
+ */
   private static BucketLayout merged(BucketLayout chunk, BucketLayout next, boolean isGauge) {
     SpansMerge positive = SpansMerge.of(chunk.positive(), next.positive());
     SpansMerge negative = SpansMerge.of(chunk.negative(), next.negative());
@@ -90,9 +87,8 @@ public record Continuation(
   }
 
   /**
-   * With float counts, Prometheus takes what it does not know for no reset where it cuts a chunk,
-   * and no reset for what it does not know where it refuses to go on.
-   */
+ * For float histograms Prometheus treats "unknown" as "no reset" when it cuts a chunk, and "no reset" as "unknown" when it rejects the append.
+ */
   private static Continuation refused(
       NativeHistogram next, BucketLayout layout, CounterState found) {
     boolean vague = next.kind() == SampleKind.FLOAT_HISTOGRAM && found != CounterState.RESET;
@@ -150,7 +146,9 @@ public record Continuation(
     return isFloat ? Double.longBitsToDouble(bits) == 0 : bits == 0;
   }
 
-  /** Whether the count of a bucket is less than before, or a bucket with a count is gone. */
+  /**
+ * Whether a bucket's count decreased or a non-empty bucket disappeared.
+ */
   private static boolean fell(
       boolean areFloats, BucketSpans before, long[] was, BucketSpans after, long[] is) {
     int[] beforeIndexes = before.bucketIndexes();
@@ -169,9 +167,8 @@ public record Continuation(
   }
 
   /**
-   * How the buckets of a chunk and those of a histogram lie to each other, on one side. The union
-   * has the shortest form, in an order that both keep.
-   */
+ * Compares the buckets of a chunk and a histogram on one side (positive or negative). The union has minimal spans and preserves the order of both.
+ */
   record SpansMerge(boolean inChunkOnly, boolean inHistogramOnly, BucketSpans union) {
 
     static SpansMerge of(BucketSpans chunk, BucketSpans histogram) {
@@ -195,13 +192,21 @@ public record Continuation(
     }
   }
 
-  /** What a histogram chunk says of all its samples, in the two highest bits of its third byte. */
+  /**
+ * The counter reset header of a histogram chunk: the top two bits of its third byte.
+ */
   public enum CounterState {
-    /** Nothing is known of how the first sample follows the chunk before. */
+    /**
+ * It is unknown whether a reset precedes the first sample.
+ */
     UNKNOWN(0b00, CounterResetHint.NOT_RESET),
-    /** It follows without a reset. */
+    /**
+ * No reset precedes the first sample.
+ */
     NOT_RESET(0b01, CounterResetHint.NOT_RESET),
-    /** The counter was reset before it. */
+    /**
+ * A reset precedes the first sample.
+ */
     RESET(0b10, CounterResetHint.NOT_RESET),
     GAUGE(0b11, CounterResetHint.GAUGE);
 
@@ -224,15 +229,16 @@ public record Continuation(
       };
     }
 
-    /** The byte; its other bits are 0. */
+    /**
+ * The header byte; its other bits are 0.
+ */
     byte flags() {
       return (byte) (code << SHIFT);
     }
 
     /**
-     * The hint of a sample of such a chunk. That of a counter's first sample is unknown even where
-     * the chunk knows it: the chunk before may be gone, or another may have come between.
-     */
+ * Returns a sample's hint. For a counter's first sample it is unknown whatever the header says, because the previous chunk may be gone or another may have been inserted.
+ */
     CounterResetHint hint(boolean first) {
       return first && this != GAUGE ? CounterResetHint.UNKNOWN : laterHint;
     }

@@ -5,7 +5,9 @@ import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.SampleKind;
 import java.util.Arrays;
 
-/** How a chunk's samples are encoded; the code is the byte that files have. */
+/**
+ * A chunk's encoding; the code is the byte stored in files.
+ */
 public enum Encoding {
   XOR(1, SampleKind.FLOAT),
   HISTOGRAM(2, SampleKind.HISTOGRAM),
@@ -35,16 +37,20 @@ public enum Encoding {
     };
   }
 
-  /** Walks the first samples of a chunk, which may still be written to behind them. */
+  /**
+ * Iterates over the first {@code count} samples of a chunk that may still be appended to.
+ */
   public SampleCursor samples(byte[] bytes, int count) {
     return this == XOR ? new XorReader(bytes, count) : new HistogramReader(kind, bytes, count);
   }
 
-  /** A whole chunk of the first samples of one that may still be written to behind them. */
+  /**
+ * Copies the first {@code count} samples of a possibly open chunk into a complete chunk.
+ */
   public byte[] cutAfter(byte[] bytes, int count) {
     SampleCursor samples = samples(bytes, count);
     while (samples.next()) {
-      // Only where the last one ends is of interest.
+      // Only the end position is needed.
     }
     int bits =
         samples instanceof XorReader floats
@@ -55,7 +61,9 @@ public enum Encoding {
     return exact;
   }
 
-  /** {@link CorruptChunk} where no known encoding has the code. */
+  /**
+ * Throws {@link CorruptChunk} for an unknown code.
+ */
   public static Encoding of(int code) {
     return switch (code) {
       case 1 -> XOR;

@@ -13,9 +13,7 @@ import java.util.Arrays;
 import java.util.Locale;
 
 /**
- * The newest histogram of a chunk and how it changed: what the next one is written or read against.
- * Writing and reading leave the same state, but for the counts behind a stale marker, after which a
- * chunk has none but stale markers. For one thread.
+ * The codec state of a histogram chunk: the newest histogram and its deltas, against which the next is encoded. Writing and reading leave the same state, except for the counts after a stale marker, which only stale markers can follow. Not thread-safe.
  */
 sealed interface HistogramFields {
 
@@ -29,14 +27,18 @@ sealed interface HistogramFields {
 
   void writeFirst(BitWriter out, NativeHistogram histogram);
 
-  /** Writes a later histogram, of this layout or a stale marker. */
+  /**
+ * Writes a later histogram, which has this layout or is a stale marker.
+ */
   void writeNext(BitWriter out, NativeHistogram histogram);
 
   void readFirst(BitReader in);
 
   void readNext(BitReader in);
 
-  /** The newest histogram, which is no stale marker. */
+  /**
+ * The newest histogram, which must not be a stale marker.
+ */
   NativeHistogram histogram(CounterResetHint hint);
 
   long sumBits();
@@ -59,10 +61,8 @@ sealed interface HistogramFields {
   int stateBytes();
 
   /**
-   * Fields of integer histograms: counts and buckets as changes of their changes, the sum XORed
-   * (Prometheus, tsdb/chunkenc/histogram.go). The second sample needs no case of its own: the
-   * change before it is 0.
-   */
+ * Integer histograms: counts and buckets as delta-of-deltas, the sum XORed (Prometheus, tsdb/chunkenc/histogram.go). The second sample needs no special case: the previous delta is 0.
+ */
   static final class IntegerFields implements HistogramFields {
 
     private static final int SUM = 0;
@@ -71,7 +71,9 @@ sealed interface HistogramFields {
     private final int positives;
     private final XorFields sum = new XorFields(1);
 
-    /** The positive buckets, each less the one before it, then the negative ones likewise. */
+    /**
+ * Positive, then negative buckets, each as a delta from the previous bucket.
+ */
     private final long[] buckets;
 
     private final long[] bucketChanges;
@@ -190,7 +192,9 @@ sealed interface HistogramFields {
     private static final int ZERO_COUNT = 1;
     private static final int SUM = 2;
 
-    /** The first of the buckets, the positive ones before the negative ones. */
+    /**
+ * Index of the first bucket; positive buckets precede negative ones.
+ */
     private static final int BUCKETS = 3;
 
     private final BucketLayout layout;
@@ -272,9 +276,8 @@ sealed interface HistogramFields {
   }
 
   /**
-   * Floats written as what differs from the value before, each with a window of significant bits of
-   * its own (Gorilla, VLDB 2015, section 4.1). Writing and reading leave the same state.
-   */
+ * XOR-encoded floats, each field with its own window of significant bits (Gorilla, VLDB 2015, section 4.1). Writing and reading leave the same state.
+ */
   static final class XorFields {
 
     private static final byte NO_WINDOW = (byte) 0xff;

@@ -10,12 +10,9 @@ import io.rafttsdb.storage.model.SampleKind;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Walks the samples of a histogram chunk that {@link HistogramWriter} or Prometheus wrote. The
- * array may be longer than the chunk, and may still be written to behind the samples that this
- * reader was made for.
+ * Iterates over a histogram chunk written by {@link HistogramWriter} or Prometheus. The array may be longer than the chunk, and may still be appended to past the samples being read.
  *
- * <p>For one thread. Bytes that are no samples give {@link CorruptChunk}, or wrong samples where
- * nothing tells; memory is taken for no more buckets than the chunk has bits.
+ * <p>Not thread-safe. Invalid bytes throw {@link CorruptChunk} or, if undetectable, yield wrong samples. It never allocates more buckets than the chunk has bits.
  */
 public final class HistogramReader implements SequentialCursor {
 
@@ -32,7 +29,9 @@ public final class HistogramReader implements SequentialCursor {
   long deltaMs;
   private @Nullable NativeHistogram current;
 
-  /** Reads {@code count} samples; the chunk's own count in its header is not looked at. */
+  /**
+ * Reads {@code count} samples, ignoring the count in the chunk's header.
+ */
   public HistogramReader(SampleKind kind, byte[] bytes, int count) {
     if (bytes.length < HistogramWriter.HEADER_BYTES) {
       throw new CorruptChunk("expected a histogram chunk, found " + bytes.length + " bytes");
@@ -112,7 +111,9 @@ public final class HistogramReader implements SequentialCursor {
     return in.bitLength();
   }
 
-  /** Goes on with the chunk once all samples were read; the reader is of no use then. */
+  /**
+ * Returns a writer that continues the chunk. Read all samples first; the reader is then unusable.
+ */
   public HistogramWriter toWriter() {
     in.checkEnd(read, count);
     if (state.flags() != bytes[HistogramWriter.FLAGS]) {

@@ -8,17 +8,11 @@ import io.rafttsdb.storage.model.SampleKind;
 import java.util.Arrays;
 
 /**
- * Writes the samples of one histogram chunk, in Prometheus's encodings 2 and 3
- * (tsdb/chunkenc/histogram.go and float_histogram.go). All samples of a chunk have its layout. One
- * that lacks buckets of the chunk gets them, empty; one that has more makes the chunk be written
- * again with them.
+ * Writes one histogram chunk in Prometheus's encoding 2 or 3 (tsdb/chunkenc/histogram.go and float_histogram.go). All samples share the chunk's layout. A histogram that lacks buckets is padded with empty ones; one with new buckets causes the chunk to be re-encoded.
  *
- * <p>The chunk grows in an array that others may read while it is written, as in {@link XorWriter}:
- * bits once written never change, and a chunk written again gets a new array, in which the same
- * samples come first. The first two bytes, the count of samples, are 0 there; {@link #toBytes} sets
- * them in its copy.
+ * <p>As in {@link XorWriter}, other threads may read the array while it is written: written bits never change, and a re-encoded chunk gets a new array that starts with the same samples. The sample count in the first two bytes stays 0 there; {@link #toBytes} sets it in its copy.
  *
- * <p>For one thread.
+ * <p>Not thread-safe.
  */
 public final class HistogramWriter {
 
@@ -38,9 +32,8 @@ public final class HistogramWriter {
   private long deltaMs;
 
   /**
-   * The chunk shall say {@link CounterState#GAUGE} for gauges alone, {@link CounterState#RESET}
-   * where the hint says so, else what {@link #continuation} of the chunk before gave.
-   */
+ * The state must be {@link CounterState#GAUGE} exactly for gauges, {@link CounterState#RESET} if the hint says so, and otherwise what the previous chunk's {@link #continuation} returned.
+ */
   public HistogramWriter(CounterState state, long firstMs, NativeHistogram histogram) {
     if ((state == CounterState.GAUGE) != (histogram.hint() == CounterResetHint.GAUGE)) {
       throw new IllegalArgumentException(
@@ -84,7 +77,9 @@ public final class HistogramWriter {
         : continuation;
   }
 
-  /** Adds a histogram that fits, by its {@link #continuation}. Order is the caller's matter. */
+  /**
+ * Appends a histogram that fits according to its {@link #continuation}. Order is not checked.
+ */
   public void append(long nextMs, NativeHistogram next, Continuation continuation) {
     if (!continuation.fits()) {
       throw new IllegalArgumentException("a histogram that does not fit: " + next);
@@ -137,12 +132,16 @@ public final class HistogramWriter {
     return XorWriter.sizeBytes(out.bitLength());
   }
 
-  /** The array that the chunk grows in, not a copy; another one after it has grown. */
+  /**
+ * The live array, not a copy; replaced when it grows.
+ */
   public byte[] array() {
     return out.array();
   }
 
-  /** Memory of the writer's state beside the array: a function of the chunk. */
+  /**
+ * Memory of the writer's state without the array; depends only on the chunk's contents.
+ */
   public int stateBytes() {
     return fields.stateBytes();
   }

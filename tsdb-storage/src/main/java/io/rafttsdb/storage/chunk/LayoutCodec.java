@@ -9,7 +9,9 @@ final class LayoutCodec {
 
   private static final int THRESHOLD_ZERO = 0;
 
-  /** The threshold's eight bytes follow. */
+  /**
+ * Marks a threshold whose eight raw bytes follow.
+ */
   private static final int THRESHOLD_RAW = 255;
 
   /** A power of two is stored as its exponent plus this. */
@@ -17,7 +19,9 @@ final class LayoutCodec {
 
   private static final long MANTISSA = (1L << 52) - 1;
 
-  /** Bounds are stored as thousandths where they are whole ones of at most this many. */
+  /**
+ * A bound that is a whole number of thousandths, up to this many, is stored as that number.
+ */
   private static final double THOUSANDTHS_MAX = 33_554_430;
 
   private static final double THOUSAND = 1000;
@@ -37,7 +41,9 @@ final class LayoutCodec {
     }
   }
 
-  /** A layout whose buckets can all be in what is left. */
+  /**
+ * Reads a layout, and checks that the remaining bits can hold its buckets.
+ */
   static BucketLayout read(BitReader in) {
     long thresholdBits = readThreshold(in);
     long schema = in.takeVarbitInt();
@@ -62,7 +68,7 @@ final class LayoutCodec {
   }
 
   private static void writeThreshold(BitWriter out, long bits) {
-    int exponent = (int) (bits >>> 52) - 1023; // of a positive number, and far off for others
+    int exponent = (int) (bits >>> 52) - 1023; // far out of range if negative
     int code = exponent + THRESHOLD_EXPONENT_BIAS;
     if (bits == 0) {
       out.put(THRESHOLD_ZERO, Byte.SIZE);
@@ -113,7 +119,9 @@ final class LayoutCodec {
     return (int) number;
   }
 
-  /** A count of things of two bits or more each. */
+  /**
+ * Reads the count of a list whose items take at least two bits each.
+ */
   private static int lengthOf(BitReader in, String what) {
     long count = in.takeVarbitUint();
     if (count < 0 || count > in.remaining() / 2) {

@@ -5,23 +5,17 @@ import io.rafttsdb.storage.model.NativeHistogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The open chunk of native histograms of a series in the Head, and when it ends: Prometheus's rules
- * (tsdb/head_append.go), which go by bytes where those of floats go by samples. A chunk ends
+ * A series' open histogram chunk in the Head, and the rules for cutting it. These are Prometheus's (tsdb/head_append.go), and go by bytes where those for floats go by samples. A chunk ends <ul><li>before an incompatible histogram ({@link Continuation}); <li>once it has {@link #SAMPLES_MIN} samples: at a time planned when it is a quarter full, or at twice the target size; <li>at the end of its aligned time range, however few samples it has. </ul>
  *
- * <ul>
- *   <li>before a histogram that can't be in it ({@link Continuation});
- *   <li>with {@link #SAMPLES_MIN} samples at least, at a time that is planned once it is a quarter
- *       full, or at twice the size that it should have;
- *   <li>with its aligned range of time, however few samples it has.
- * </ul>
- *
- * <p>A function of the series' samples alone. For one thread.
+ * <p>Depends only on the series' samples. Not thread-safe.
  */
 public final class OpenHistograms {
 
   public static final int SIZE_BYTES_TARGET = 1024;
 
-  /** A chunk with fewer samples does not end for its size. */
+  /**
+ * A chunk with fewer samples is not cut for its size.
+ */
   public static final int SAMPLES_MIN = 10;
 
   private final long rangeMs;
@@ -30,9 +24,8 @@ public final class OpenHistograms {
   private long endMs;
 
   /**
-   * Whether the end was planned. As in Prometheus, a chunk that begins because the one before could
-   * not go on takes this over, and is not planned again if the one before was.
-   */
+ * Whether the end has been planned. As in Prometheus, a chunk started by an incompatible histogram inherits this flag, and is not planned again if its predecessor was.
+ */
   private boolean planned;
 
   /** The first chunk of a series, or the first after floats. */
@@ -43,7 +36,9 @@ public final class OpenHistograms {
     endMs = ChunkCut.rangeEndMs(timestampMs, rangeMs);
   }
 
-  /** An open chunk as it was, with {@link #endMs} and {@link #isPlanned} of then. */
+  /**
+ * Restores an open chunk with its saved {@link #endMs} and {@link #isPlanned}.
+ */
   public OpenHistograms(
       HistogramWriter writer, long minMs, long endMs, boolean planned, long rangeMs) {
     this.writer = writer;
@@ -53,7 +48,9 @@ public final class OpenHistograms {
     this.rangeMs = rangeMs;
   }
 
-  /** Adds a newer histogram of the same kind. Returns the chunk that ended before it, or null. */
+  /**
+ * Appends a newer histogram of the same kind. Returns the chunk that this closed, or null.
+ */
   public byte @Nullable [] append(long timestampMs, NativeHistogram histogram) {
     plan();
     Continuation continuation = writer.continuation(histogram);
@@ -86,7 +83,9 @@ public final class OpenHistograms {
         && (writer.count() >= SAMPLES_MIN || timestampMs >= ChunkCut.rangeEndMs(minMs, rangeMs));
   }
 
-  /** What a chunk says that begins with a histogram, of which so much is known. */
+  /**
+ * Counter state of a new chunk: from the first histogram's hint if decisive, else {@code known}.
+ */
   private static CounterState stateOf(NativeHistogram first, CounterState known) {
     return switch (first.hint()) {
       case GAUGE -> CounterState.GAUGE;
@@ -95,7 +94,9 @@ public final class OpenHistograms {
     };
   }
 
-  /** The writer of the open chunk; another one after a chunk has ended. */
+  /**
+ * The open chunk's writer; replaced with each new chunk.
+ */
   public HistogramWriter writer() {
     return writer;
   }

@@ -6,11 +6,9 @@ import io.rafttsdb.storage.model.SampleCursor.SequentialCursor;
 import java.util.Arrays;
 
 /**
- * Walks the samples of a chunk that {@link XorWriter} or Prometheus wrote. The array may be longer
- * than the chunk, and may still be written to behind the samples that this reader was made for.
+ * Iterates over a chunk written by {@link XorWriter} or Prometheus. The array may be longer than the chunk, and may still be appended to past the samples being read.
  *
- * <p>For one thread. Bytes that are no samples give {@link CorruptChunk}, or wrong samples where
- * nothing tells; never more samples than asked for.
+ * <p>Not thread-safe. Invalid bytes throw {@link CorruptChunk} or, if undetectable, yield wrong samples, but never more samples than requested.
  */
 public final class XorReader extends BitReader implements SequentialCursor {
 
@@ -18,7 +16,7 @@ public final class XorReader extends BitReader implements SequentialCursor {
   private static final int[] DOD_BITS = {0, JITTER_BITS, 17, 20, 64};
 
   private final int count;
-  private byte[] padded = {}; // the same with room behind it, once many samples are read at once
+  private byte[] padded = {}; // padded copy, made on the first bulk read
   private int read;
   private boolean ended;
   private long timestampMs;
@@ -27,7 +25,9 @@ public final class XorReader extends BitReader implements SequentialCursor {
   int leading = XorWriter.NO_WINDOW;
   int trailing;
 
-  /** Reads {@code count} samples; the chunk's own count in its header is not looked at. */
+  /**
+ * Reads {@code count} samples, ignoring the count in the chunk's header.
+ */
   public XorReader(byte[] bytes, int count) {
     super(bytes, XorWriter.HEADER_BYTES);
     this.count = count;
@@ -56,7 +56,9 @@ public final class XorReader extends BitReader implements SequentialCursor {
     return true;
   }
 
-  /** As any sequential cursor does it, without a call for each sample that is not known before. */
+  /**
+ * Same as the default method, but avoids a virtual call per sample.
+ */
   @Override
   public boolean seek(long atOrAfterMs) {
     if (isOnSample() && timestampMs >= atOrAfterMs) {
@@ -83,10 +85,8 @@ public final class XorReader extends BitReader implements SequentialCursor {
   }
 
   /**
-   * The same without a look for the chunk's end at each field, and with few enough variables for
-   * the processor's registers. The first two samples, what is rare and what is corrupt are left to
-   * {@link #next}.
-   */
+ * The fast path: no end check per field, and few enough variables to stay in registers. The first two samples, rare encodings and corrupt data are left to {@link #next}.
+ */
   private void addAhead(FloatRun run, long maxMs) {
     if (read < 2) {
       return;
@@ -120,7 +120,7 @@ public final class XorReader extends BitReader implements SequentialCursor {
       } else {
         break;
       }
-      // At least 56 bits are there, the first of them the value's.
+      // At least 56 bits are loaded, starting with the value's first.
       long changed = 0;
       if (ahead >= 0) {
         next++;
@@ -157,7 +157,9 @@ public final class XorReader extends BitReader implements SequentialCursor {
     valueBits = value;
   }
 
-  /** Of a delta of deltas, which reaches one further up than down. */
+  /**
+ * Sign-extends a delta-of-delta, whose range reaches one further up than down.
+ */
   private static long signed(long field, int bits) {
     long half = 1L << (bits - 1);
     return field > half ? field - (half << 1) : field;
@@ -189,7 +191,9 @@ public final class XorReader extends BitReader implements SequentialCursor {
     return read;
   }
 
-  /** Goes on with the chunk once all samples were read. */
+  /**
+ * Returns a writer that continues the chunk. Read all samples first.
+ */
   public XorWriter toWriter() {
     checkEnd(read, count);
     return new XorWriter(this, bytes);

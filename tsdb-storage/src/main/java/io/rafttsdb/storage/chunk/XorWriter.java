@@ -6,14 +6,11 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
- * Writes the samples of one chunk after the other in Prometheus's XOR encoding (Gorilla, VLDB 2015,
- * section 4.1, with the widths of Prometheus tsdb/chunkenc/xor.go).
+ * Writes chunks, one at a time, in Prometheus's XOR encoding (Gorilla, VLDB 2015, section 4.1, with the widths of Prometheus tsdb/chunkenc/xor.go).
  *
- * <p>The chunk grows in an array that others may read while it is written: bits once written never
- * change, and an array that became too small stays as it is. The first two bytes, the count of
- * samples, are 0 there; {@link #toBytes} sets them in its copy.
+ * <p>Other threads may read the array while it is written: written bits never change, and an outgrown array is left intact. The sample count in the first two bytes stays 0 there; {@link #toBytes} sets it in its copy.
  *
- * <p>For one thread.
+ * <p>Not thread-safe.
  */
 public final class XorWriter {
 
@@ -25,10 +22,14 @@ public final class XorWriter {
 
   private static final int CAPACITY_FIRST_BYTES = 64;
 
-  /** What the first sample takes, about: count, time and value as they are. */
+  /**
+ * Approximate size of the header and the first sample, which is not compressed.
+ */
   private static final int SAMPLE_FIRST_BYTES = 16;
 
-  /** An array that is expected to last for the rest of the chunk has so much more than expected. */
+  /**
+ * Margin added to the estimated size of an array.
+ */
   private static final int SPARE_BYTES = 16;
 
   private static final int ACCOUNTED_BYTES = 64;
@@ -45,7 +46,7 @@ public final class XorWriter {
   private byte[] bytes = new byte[CAPACITY_FIRST_BYTES];
   private int bitLength = HEADER_BYTES * Byte.SIZE;
 
-  // Of the least size: there is one such object a series.
+  // The smallest possible types, since every series has a writer.
   private char count;
   private byte leading = NO_WINDOW;
   private byte trailing;
@@ -68,7 +69,9 @@ public final class XorWriter {
     valueBits = read.valueBits();
   }
 
-  /** Leaves the present chunk and its array behind, and begins an empty chunk in a new array. */
+  /**
+ * Starts an empty chunk in a new array, leaving the old array intact.
+ */
   public void begin() {
     bytes = new byte[CAPACITY_FIRST_BYTES];
     bitLength = HEADER_BYTES * Byte.SIZE;
@@ -77,7 +80,9 @@ public final class XorWriter {
     trailing = 0;
   }
 
-  /** Adds a sample. Any timestamp and any bits can be written; order is the caller's matter. */
+  /**
+ * Appends a sample with any timestamp and bits. Order is not checked.
+ */
   public void append(long nextTimestampMs, long nextValueBits) {
     if (count == 0) {
       putVarint((nextTimestampMs << 1) ^ (nextTimestampMs >> 63));
@@ -88,7 +93,7 @@ public final class XorWriter {
       if (count == 1) {
         putVarint(nextDeltaMs);
       } else if (nextDeltaMs == deltaMs) {
-        bitLength++; // a bit of 0, as all behind the last sample are
+        bitLength++; // writes a 0: unwritten bits already are 0
       } else {
         putDeltaOfDelta(nextDeltaMs - deltaMs);
       }
@@ -103,7 +108,9 @@ public final class XorWriter {
     }
   }
 
-  /** Reads what {@link #append} will touch, so that it is in the processor's cache by then. */
+  /**
+ * Prefetches the bytes that {@link #append} will write to.
+ */
   public int touch() {
     return bytes[bitLength >>> 3];
   }
@@ -124,12 +131,16 @@ public final class XorWriter {
     return (bitLength + 7) >>> 3;
   }
 
-  /** The array that the chunk grows in, not a copy; another one after it has grown. */
+  /**
+ * The live array, not a copy; replaced when it grows.
+ */
   public byte[] array() {
     return bytes;
   }
 
-  /** Of the newest sample, like {@link #valueBits}: both are meaningless in an empty chunk. */
+  /**
+ * Timestamp of the newest sample. Like {@link #valueBits}, meaningless in an empty chunk.
+ */
   public long timestampMs() {
     return timestampMs;
   }
@@ -145,7 +156,9 @@ public final class XorWriter {
     return exact;
   }
 
-  /** Makes a copy of an array that a chunk grew in a whole chunk of so many bits and samples. */
+  /**
+ * Completes a copy of a writer's array: sets the sample count and clears the trailing bits.
+ */
   public static void endAt(byte[] chunk, int bitLength, int count) {
     chunk[0] = (byte) (count >>> 8);
     chunk[1] = (byte) count;
@@ -159,10 +172,8 @@ public final class XorWriter {
   }
 
   /**
-   * Length of an array for four times as many samples like those before, or as many as the chunk
-   * will have. So there are few arrays, each of which costs the collector some microseconds, and
-   * the last one, which stays longest, fits.
-   */
+ * Estimates the capacity for four times as many similar samples, or for a full chunk. This keeps arrays few, since each costs the garbage collector microseconds, and makes the last and longest-lived one fit well.
+ */
   private int nextCapacity() {
     int samples =
         count < ChunkCut.SAMPLES_TARGET
@@ -173,7 +184,9 @@ public final class XorWriter {
     return Math.min(neededBytes() + more + SPARE_BYTES, most);
   }
 
-  /** A function of the chunk alone, unlike the array's length. */
+  /**
+ * Accounted memory. Unlike the array's length, it depends only on the chunk's contents.
+ */
   public int accountedBytes() {
     return (neededBytes() + ACCOUNTED_BYTES - 1) & -ACCOUNTED_BYTES;
   }
@@ -220,7 +233,9 @@ public final class XorWriter {
     }
   }
 
-  /** As one where they fit: a read of bytes that were just written in part stalls the processor. */
+  /**
+ * Writes both fields at once if they fit: reading partly written bytes back stalls the CPU.
+ */
   private void put(long header, int headerBits, long value, int bits) {
     if (headerBits + bits <= Long.SIZE) {
       put(header << bits | value, headerBits + bits);
@@ -230,7 +245,9 @@ public final class XorWriter {
     }
   }
 
-  /** Writes the lower bits of a value whose other bits are 0; 1 to 64 of them. */
+  /**
+ * Writes the low 1 to 64 bits of a value, whose other bits must be 0.
+ */
   private void put(long value, int bits) {
     int at = bitLength >>> 3;
     int free = 64 - (bitLength & 7);

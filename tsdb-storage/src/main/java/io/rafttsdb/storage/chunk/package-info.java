@@ -1,4 +1,6 @@
-/** Chunks of floats and of native histograms: how samples become bytes, and when a chunk ends. */
+/**
+ * Chunk encodings for floats and native histograms, and the rules for cutting chunks. Begin with {@link io.rafttsdb.storage.chunk.XorWriter} and {@link io.rafttsdb.storage.chunk.ChunkCut}.
+ */
 @NullMarked
 package io.rafttsdb.storage.chunk;
 

@@ -22,19 +22,22 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Judges the samples of a request, one after the other, and stores those that are good. What it
- * comes to is a function of the Head and the request.
+ * Validates the samples of a request in order and stores the valid ones. The outcome depends only on the Head and the request.
  *
  * <p>Owned by the apply thread.
  */
 final class BatchAppender {
 
-  /** What {@code up} is of a target that was reached, and of one that was not. */
+  /**
+ * Value of {@code up} after a successful scrape; DOWN is that after a failed one.
+ */
   private static final long UP = Double.doubleToRawLongBits(1);
 
   private static final long DOWN = Double.doubleToRawLongBits(0);
 
-  /** Rows whose series are brought into the processor's cache together. */
+  /**
+ * Rows whose series are prefetched into the CPU cache together.
+ */
   private static final int TOUCH_ROWS = 64;
 
   private final HeadContents contents;
@@ -80,7 +83,9 @@ final class BatchAppender {
     return verdicts.result(batch.hasAttachments() ? appendAttachments(batch) : Attached.NONE);
   }
 
-  /** Fills in the series of the rows that have a ref. Gives the first ref without one, if any. */
+  /**
+ * Resolves the rows that have a ref to their series. Returns the first unknown ref, if any.
+ */
   private long findByRef(SampleBatch batch, @Nullable MemSeries[] named) {
     for (int row = 0; row < named.length; row++) {
       long ref = batch.ref(row);
@@ -137,7 +142,7 @@ final class BatchAppender {
           verdicts.refused(row, i, histogram != null, beyond);
           continue;
         }
-        series = create(labels); // readers of older states know it by its ref
+        series = create(labels); // older states exclude it by its ref: no undo note
       } else if (!noted) {
         contents.ring.note(series.ref, series.total(), series.newestMs(), series.outOfOrder());
       }
@@ -155,7 +160,9 @@ final class BatchAppender {
     }
   }
 
-  /** Makes a replica the owner of a series, if the samples of its row say so. */
+  /**
+ * Makes the sender the owner of the series if its row justifies a takeover.
+ */
   private void takeOver(
       MemSeries series,
       Sender sender,
@@ -190,11 +197,13 @@ final class BatchAppender {
               : present.takenOver(id, newestMs);
       series.ownership(changed);
       contents.replicas.takenOver(id, reason);
-      contents.changedBesideSamples();
+      contents.changedWithoutSamples();
     }
   }
 
-  /** Whether the owner could not reach the target, and this replica did. */
+  /**
+ * Whether the owner failed to scrape the target and this replica succeeded.
+ */
   private static boolean isUpAgain(MemSeries series, SampleBatch batch, int sample) {
     return batch.histogram(sample) == null
         && batch.valueBits(sample) == UP
@@ -213,14 +222,16 @@ final class BatchAppender {
     return judge(series, sender, settings.ingest(), timestampMs) != ReplicaVerdict.TAKEN;
   }
 
-  /** Notes who owns the series, before a sample of the replica is stored. */
+  /**
+ * Updates the series' ownership before a sample of the replica is stored.
+ */
   private void own(
       MemSeries series, Replica replica, SampleBatch batch, int sample, IngestSettings settings) {
     Ownership present = series.ownership();
     if (present == null) {
       int id = contents.replicas.enter(replica);
       if (id == Replicas.NOBODY) {
-        return; // stored as though it named none
+        return; // no free id: store it as if it had no replica
       }
       present = Ownership.begun(id, (int) settings.failoverTimeoutMs());
     }
@@ -244,7 +255,9 @@ final class BatchAppender {
     return others == null || others.newestMs() < timestampMs;
   }
 
-  /** Judges a sample that is not in order, unless it is to be stored: then true. */
+  /**
+ * Returns true if a sample that is not in order should be stored; else records its verdict.
+ */
   private boolean isNew(
       @Nullable MemSeries series,
       SampleBatch batch,
@@ -298,7 +311,9 @@ final class BatchAppender {
     }
   }
 
-  /** Counts a chunk that a sample began, and a series that has its newest chunk elsewhere now. */
+  /**
+ * Counts a new chunk, and moves the series' count to that chunk's block range.
+ */
   private void countChunk(
       MemSeries series, @Nullable HeadChunk before, long timestampMs, int grown) {
     int openBytes = series.openCapacityBytes();
@@ -323,16 +338,15 @@ final class BatchAppender {
 
   private MemSeries create(Labels labels) {
     long ref = contents.table.nextRef();
-    byte[][] shared = contents.index.add(ref, labels); // readers leave out refs to come
+    byte[][] shared = contents.index.add(ref, labels); // readers skip unpublished refs
     MemSeries series = new MemSeries(contents.table.pageFor(ref), ref, shared);
     contents.table.add(series, labels);
     return series;
   }
 
   /**
-   * Takes up what a request has beside samples, after these. An exemplar is refused unless the Head
-   * has its series then: by its samples of this request or of earlier ones.
-   */
+ * Stores a request's exemplars and metadata, after its samples. An exemplar is rejected unless its series is in the Head by then.
+ */
   private Attached appendAttachments(SampleBatch batch) {
     int stored = 0;
     int repeated = 0;
@@ -340,7 +354,7 @@ final class BatchAppender {
     int tooLong = 0;
     int withoutSeries = 0;
     for (RowExemplar each : batch.exemplars()) {
-      if (isOfAnother(batch, each.row())) {
+      if (isOwnedByOtherReplica(batch, each.row())) {
         repeated++;
         continue;
       }
@@ -357,14 +371,16 @@ final class BatchAppender {
       }
     }
     if (stored > 0) {
-      contents.changedBesideSamples();
+      contents.changedWithoutSamples();
     }
     int refused = contents.addMetadata(batch.metadata());
     return new Attached(stored, repeated, outOfOrder, tooLong, withoutSeries, refused);
   }
 
-  /** Whether another replica than the row's owns its series. */
-  private boolean isOfAnother(SampleBatch batch, int row) {
+  /**
+ * Whether the row's series is owned by a replica other than its sender.
+ */
+  private boolean isOwnedByOtherReplica(SampleBatch batch, int row) {
     Sender sender = batch.sender(row);
     if (sender == null) {
       return false;
@@ -415,20 +431,23 @@ final class BatchAppender {
   }
 
   /**
-   * From which times on samples are accepted, as it is at the start of a request.
-   *
-   * @param minValidMs samples from here on may begin a series or go on with one
-   * @param takesLate whether samples from there on may come out of order as well
-   * @param windowStartMs samples from here on may come out of order; of no meaning without a window
-   */
+ * The oldest acceptable timestamps, fixed at the start of a request.
+ * @param minValidMs samples from this time on may create or extend a series
+ * @param takesLate whether those samples may also be out of order
+ * @param windowStartMs start of the out-of-order window; meaningless without a window
+ */
   record Bounds(long minValidMs, boolean takesLate, boolean hasWindow, long windowStartMs) {
 
-    /** So long before a time, or the least there is. */
+    /**
+ * Subtracts, saturating at {@link Long#MIN_VALUE}.
+ */
     static long behind(long timeMs, long lengthMs) {
       return timeMs < Long.MIN_VALUE + lengthMs ? Long.MIN_VALUE : timeMs - lengthMs;
     }
 
-    /** Why a sample is refused whatever is stored, or null. */
+    /**
+ * Why a sample is rejected regardless of what is stored, or null.
+ */
     @Nullable Reason refusalOf(long timestampMs) {
       if (timestampMs >= minValidMs || (hasWindow && timestampMs >= windowStartMs)) {
         return null;
@@ -436,7 +455,9 @@ final class BatchAppender {
       return hasWindow ? Reason.TOO_OLD : Reason.OUT_OF_BOUNDS;
     }
 
-    /** Why a sample that is not there is refused where it would be out of order, or null. */
+    /**
+ * Why a new out-of-order sample is rejected, or null.
+ */
     @Nullable Reason refusalOutOfOrder(long timestampMs) {
       if (takesLate && timestampMs >= minValidMs) {
         return null;

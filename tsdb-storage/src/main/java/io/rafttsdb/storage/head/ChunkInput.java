@@ -28,7 +28,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the pieces of a Head image. What is wrong is {@link CorruptFile}. For one thread. */
+/**
+ * Reads the pieces of a Head image; invalid data throws {@link CorruptFile}. Not thread-safe.
+ */
 final class ChunkInput {
 
   private final FileScanner input;
@@ -57,7 +59,9 @@ final class ChunkInput {
     };
   }
 
-  /** A label set, or null where it stood before. */
+  /**
+ * Reads a label set; returns null if the image had it earlier.
+ */
   @Nullable Labels labels() throws IOException {
     int length = input.length(ImageFormat.LABELS_BYTES_MAX, "a label set");
     return length == ImageFormat.LABELS_KNOWN ? null : ImageFormat.labels(input, length - 1);
@@ -98,7 +102,9 @@ final class ChunkInput {
     }
   }
 
-  /** A closed chunk of a series' samples in order, none before a time, after another one. */
+  /**
+ * Reads a closed in-order chunk, which must follow {@code previous} and not start before fromMs.
+ */
   HeadChunk closed(long ref, @Nullable HeadChunk previous, long samplesBefore, long fromMs)
       throws IOException {
     Times times = times();
@@ -131,9 +137,8 @@ final class ChunkInput {
   }
 
   /**
-   * Chunks before one on disk are there too. An image carries one whose file was deleted before the
-   * others were linked.
-   */
+ * Flushes a chunk if needed, because all chunks before one on disk must be on disk too. An image has a chunk inline if its file was deleted before the others were linked.
+ */
   @Nullable DiskChunk onDisk(long ref, @Nullable HeadChunk chunk) throws IOException {
     return switch (chunk) {
       case null -> null;
@@ -188,7 +193,9 @@ final class ChunkInput {
     return new Chunk(times.encoding, times.minMs, times.maxMs, bytes(times.encoding));
   }
 
-  /** What a series has out of order; every sample is looked at. */
+  /**
+ * Reads the out-of-order samples of a series, validating each.
+ */
   OutOfOrder outOfOrder() throws IOException {
     List<Chunk> chunks = new ArrayList<>();
     for (long left = input.uvarint(); left != 0; left--) {
@@ -246,13 +253,13 @@ final class ChunkInput {
     try {
       SampleCursor samples = chunk.samples();
       samples.next();
-      boolean isSound = samples.timestampMs() == chunk.minMs();
+      boolean isValid = samples.timestampMs() == chunk.minMs();
       long lastMs = samples.timestampMs();
       while (samples.next()) {
-        isSound &= samples.timestampMs() > lastMs;
+        isValid &= samples.timestampMs() > lastMs;
         lastMs = samples.timestampMs();
       }
-      if (!isSound || lastMs != chunk.maxMs()) {
+      if (!isValid || lastMs != chunk.maxMs()) {
         throw input.corrupt(
             "samples from " + chunk.minMs() + " to " + chunk.maxMs(), "others in the chunk before");
       }
@@ -262,9 +269,8 @@ final class ChunkInput {
   }
 
   /**
-   * Reads the chunks of a live series, and the samples of the open one, which leaves its writer
-   * where it stood.
-   */
+ * Reads the chunks of a live series, and decodes the open one to restore its writer's state.
+ */
   MemSeries series(long ref, Labels labels) throws IOException {
     long count = input.uvarint();
     if (count == 0) {

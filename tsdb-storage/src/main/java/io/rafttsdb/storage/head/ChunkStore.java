@@ -27,30 +27,34 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a Head's full chunks go: to files, or nowhere. Which chunk is where is this node's own
- * matter and changes no answer.
+ * Flushes a Head's full chunks to files or, without files, leaves them in memory. Where a chunk is stored is node-local and affects no query result.
  *
- * <p>The apply thread adds chunks and never waits. Flushing, linking and closing: on any thread,
- * they wait for the disk and for each other. Reading: on any thread, never waiting for those.
+ * <p>The apply thread adds chunks and never blocks. Flush, link and close may run on any thread, and block on the disk and on each other. Reads may run on any thread and never wait for them.
  */
 public final class ChunkStore implements Closeable {
 
   public static final ChunkStore MEMORY = new ChunkStore(null, () -> {});
 
-  /** Chunks that are forced together, so that a long queue takes no more memory besides. */
+  /**
+ * Chunks forced together; bounds the extra memory that a long queue needs.
+ */
   private static final int PORTION_CHUNKS = 1 << 16;
 
   private final @Nullable HeadChunkFiles files;
   private final Closeable afterClose;
   private final FlushQueue queue = new FlushQueue();
-  private final SparedMemory spared = new SparedMemory();
+  private final FreedMemory freed = new FreedMemory();
 
-  /** By the number of a file, start of the newest chunk that was ever put in it. Under the lock. */
+  /**
+ * Per file number, the start time of the newest chunk written to it. Guarded by this.
+ */
   private final Map<Integer, Long> newestMs = new HashMap<>();
 
   private boolean isClosed;
 
-  /** Chunks that were brought to disk while an image was read. */
+  /**
+ * Chunks flushed while an image was being read.
+ */
   private long restoredCount;
 
   private ChunkStore(@Nullable HeadChunkFiles files, Closeable afterClose) {
@@ -58,17 +62,23 @@ public final class ChunkStore implements Closeable {
     this.afterClose = afterClose;
   }
 
-  /** Chunks go to these files, which are closed with this, and the other thing after them. */
+  /**
+ * A store over these files. Closing it closes them, then {@code afterClose}.
+ */
   public static ChunkStore of(HeadChunkFiles files, Closeable afterClose) {
     return new ChunkStore(files, afterClose);
   }
 
-  /** The right to read, to be taken before a state is captured. */
+  /**
+ * Acquires a read lease. Do so before capturing a state.
+ */
   ChunkLease acquire() throws UsedAfterClose {
     return files == null ? ChunkLease.MEMORY : new ChunkLease(files.acquire());
   }
 
-  /** The same for those who can't go on without: {@link EngineClosed} where it was closed. */
+  /**
+ * Like {@link #acquire}, but throws {@link EngineClosed} if the store is closed.
+ */
   ChunkLease lease() {
     try {
       return acquire();
@@ -77,7 +87,9 @@ public final class ChunkStore implements Closeable {
     }
   }
 
-  /** The bytes of a closed chunk of which the caller knows that its file is not deleted. */
+  /**
+ * Reads a closed chunk. The caller must know that its file has not been deleted.
+ */
   byte[] bytes(long ref, HeadChunk chunk) throws IOException {
     byte[] memory = chunk.bytes();
     if (memory != null) {
@@ -88,22 +100,26 @@ public final class ChunkStore implements Closeable {
     }
   }
 
-  SparedMemory spared() {
-    return spared;
+  FreedMemory freed() {
+    return freed;
   }
 
   boolean hasFiles() {
     return files != null;
   }
 
-  /** Takes up the closed chunks before one that are in memory. For the apply thread. */
+  /**
+ * Queues the in-memory chunks before {@code after} for flushing. Apply thread only.
+ */
   void add(long ref, MemoryChunk after) {
     if (files != null) {
       queue.add(ref, after);
     }
   }
 
-  /** Brings closed chunks up to one to disk, where an image carries them but names a later one. */
+  /**
+ * Flushes closed chunks up to {@code last}, which an image has inline before a chunk on disk.
+ */
   DiskChunk append(long ref, MemoryChunk last) throws IOException {
     if (files == null) {
       throw new IllegalStateException("no files for the chunks of series " + ref);
@@ -114,10 +130,12 @@ public final class ChunkStore implements Closeable {
     return append(files, ref, closed);
   }
 
-  /** Finds the chunks that an image names, and deletes the files that have none of them. */
+  /**
+ * Verifies that the files hold all chunks that an image refers to, and deletes unneeded files.
+ */
   void restore(Path image, SeriesTable table, long namedCount) throws IOException {
     if (files == null) {
-      return; // then the image names none
+      return; // without files the image refers to no chunk
     }
     files.rotate();
     NamedChunks named = new NamedChunks(table, Math.toIntExact(namedCount + restoredCount));
@@ -134,9 +152,8 @@ public final class ChunkStore implements Closeable {
   }
 
   /**
-   * Brings added chunks to disk, lets go of them in memory, and deletes files that nobody needs.
-   * Upon an error nothing goes to disk any more, and no chunk is lost. Returns how many went there.
-   */
+ * Flushes the queued chunks, frees their memory, deletes unneeded files, and returns the number flushed. After an error nothing more is flushed, but no chunk is lost.
+ */
   synchronized int flushChunks(Supplier<HeadState> published) throws IOException {
     if (files == null || isClosed) {
       return 0;
@@ -148,23 +165,25 @@ public final class ChunkStore implements Closeable {
     }
     long floorMs = published.get().floorMs();
     deleteUnneeded(files, floorMs);
-    spared.forget(floorMs, published.get().rangeMs());
+    freed.forget(floorMs, published.get().rangeMs());
     return flushed;
   }
 
-  /** Chunks before another one, and the last of them as it is on disk once it is forced. */
+  /**
+ * The closed chunks before {@code after}, and the disk form of the last, valid once forced.
+ */
   private record Appended(MemoryChunk after, List<MemoryChunk> closed, DiskChunk onDisk) {}
 
   private int flushChunks(HeadChunkFiles into, List<FlushQueue.Item> portion, HeadState state)
       throws IOException {
-    // The last item of a series stands for those before.
+    // A series' last item covers its earlier ones.
     Map<Long, MemoryChunk> series = new LinkedHashMap<>();
     portion.forEach(item -> series.put(item.ref(), item.after()));
     List<Appended> appended = new ArrayList<>(series.size());
     for (Map.Entry<Long, MemoryChunk> each : series.entrySet()) {
       MemoryChunk after = each.getValue();
       List<MemoryChunk> closed = after.closedBefore();
-      if (!closed.isEmpty() && closed.getLast().minMs >= state.floorMs() && areShort(closed)) {
+      if (!closed.isEmpty() && closed.getLast().minMs >= state.floorMs() && fitInFile(closed)) {
         appended.add(new Appended(after, closed, append(into, each.getKey(), closed)));
       }
     }
@@ -172,18 +191,22 @@ public final class ChunkStore implements Closeable {
     int count = 0;
     for (Appended each : appended) {
       each.after.flushed(each.closed.getLast(), each.onDisk);
-      each.closed.forEach(chunk -> spared.add(chunk, state.rangeMs()));
+      each.closed.forEach(chunk -> freed.add(chunk, state.rangeMs()));
       count += each.closed.size();
     }
     return count;
   }
 
-  /** Whether files take them; else they stay in memory, and those after them. */
-  private static boolean areShort(List<MemoryChunk> chunks) {
+  /**
+ * Whether the chunks fit in a file. If not, they and all later ones stay in memory.
+ */
+  private static boolean fitInFile(List<MemoryChunk> chunks) {
     return chunks.stream().allMatch(chunk -> chunk.lengthBytes() <= HeadChunkFiles.CHUNK_BYTES_MAX);
   }
 
-  /** Appends chunks of a series that follow each other, and returns the last. */
+  /**
+ * Appends consecutive chunks of a series, and returns the last.
+ */
   private DiskChunk append(HeadChunkFiles into, long ref, List<MemoryChunk> closed)
       throws IOException {
     DiskChunk onDisk = (DiskChunk) closed.getFirst().previous();
@@ -213,7 +236,9 @@ public final class ChunkStore implements Closeable {
     }
   }
 
-  /** Ends the file that grows, and links all. Whatever files of these numbers hold can be named. */
+  /**
+ * Rotates the current file, hard-links all files, and returns the numbers an image may refer to.
+ */
   synchronized Set<Integer> link(Path into) throws IOException {
     if (files == null) {
       return Set.of();
@@ -222,7 +247,9 @@ public final class ChunkStore implements Closeable {
     return Set.copyOf(files.link(into));
   }
 
-  /** Nothing goes to disk and no lease is given from now on. Closing twice is closing once. */
+  /**
+ * Stops flushing and refuses new leases. Idempotent.
+ */
   @Override
   public synchronized void close() throws IOException {
     if (files == null || isClosed) {
@@ -234,49 +261,55 @@ public final class ChunkStore implements Closeable {
   }
 
   /**
-   * By how much less memory the Head takes than its {@link HeadTotals} say, which count every chunk
-   * as though it were in memory: this node's own matter. Kept by block range, as a cut takes whole
-   * ranges away. On any thread.
-   */
-  static final class SparedMemory {
+ * Memory freed by flushing. {@link HeadTotals} counts every chunk as in memory; this is the node-local correction. SeriesEntry per block range, because a cut removes whole ranges. Thread-safe.
+ */
+  static final class FreedMemory {
 
-    /** By the number of the range, from 1970 on: what was cut off may end within one. */
+    /**
+ * Keyed by range number since the epoch, because a cut may end within a range.
+ */
     private final ConcurrentSkipListMap<Long, Long> bytes = new ConcurrentSkipListMap<>();
 
     void add(HeadChunk chunk, long rangeMs) {
-      long spared = chunk.lengthBytes() + (long) HeadChunk.CHUNK_BYTES - DiskChunk.KNOWN_BYTES;
-      bytes.merge(Math.floorDiv(chunk.minMs, rangeMs), spared, Long::sum);
+      long freed = chunk.lengthBytes() + (long) HeadChunk.CHUNK_BYTES - DiskChunk.KNOWN_BYTES;
+      bytes.merge(Math.floorDiv(chunk.minMs, rangeMs), freed, Long::sum);
     }
 
-    /** Of all chunks from a time on, before which its range has none. */
+    /**
+ * Sums the ranges from that of {@code startMs} on; that range must have no earlier chunk.
+ */
     long since(long startMs, long rangeMs) {
       long sum = 0;
-      for (long spared : bytes.tailMap(Math.floorDiv(startMs, rangeMs), true).values()) {
-        sum += spared;
+      for (long freed : bytes.tailMap(Math.floorDiv(startMs, rangeMs), true).values()) {
+        sum += freed;
       }
       return sum;
     }
 
-    /** Forgets the chunks before a time, before which its range has none. */
+    /**
+ * Drops the ranges before that of {@code endMs}; that range must have no earlier chunk.
+ */
     void forget(long endMs, long rangeMs) {
       bytes.headMap(Math.floorDiv(endMs, rangeMs), false).clear();
     }
   }
 
   /**
-   * Closed chunks that are to go to disk. The apply thread adds, another thread takes; neither
-   * waits for the other. What finds no room is not lost, it stays in memory until the next of its
-   * series is taken.
-   */
+ * Closed chunks waiting to be flushed. The apply thread adds and another thread takes; neither blocks. If the queue is full, a chunk stays in memory and is flushed with the next one of its series.
+ */
   static final class FlushQueue {
 
-    /** Chunks at most: some hundred MiB of references, were it ever full. */
+    /**
+ * A full queue would take a few hundred MiB of references.
+ */
     static final int CHUNKS_MAX = 1 << 22;
 
     private final Queue<Item> items = new ConcurrentLinkedQueue<>();
     private final AtomicInteger count = new AtomicInteger();
 
-    /** A series, and a chunk of it before which closed ones are in memory. */
+    /**
+ * A series, and a chunk whose closed predecessors are still in memory.
+ */
     record Item(long ref, MemoryChunk after) {}
 
     void add(long ref, MemoryChunk after) {
@@ -305,13 +338,13 @@ public final class ChunkStore implements Closeable {
   }
 
   /**
-   * The right to read the chunks of a Head, in memory or on disk. It is taken before a state is
-   * captured; then all chunks of that state, and of later ones, can be read until it is closed,
-   * whatever is flushed or deleted meanwhile. Closing twice is closing once. On any thread.
-   */
+ * Keeps a Head's chunks readable, in memory or on disk. Acquire it before capturing a state: all chunks of that and later states stay readable until it is closed, whatever is flushed or deleted meanwhile. Thread-safe; close is idempotent.
+ */
   public static final class ChunkLease implements AutoCloseable {
 
-    /** Of a Head that has nothing on disk. */
+    /**
+ * The lease of a Head that has nothing on disk.
+ */
     static final ChunkLease MEMORY = new ChunkLease(null);
 
     private final @Nullable HeadChunkLease files;
@@ -320,7 +353,9 @@ public final class ChunkStore implements Closeable {
       this.files = files;
     }
 
-    /** The bytes of a chunk; of an open one the array that grows. */
+    /**
+ * Returns a chunk's bytes; for an open chunk, the array that is still being written.
+ */
     byte[] bytes(long ref, HeadChunk chunk) throws IOException {
       return switch (chunk) {
         case MemoryChunk inMemory -> inMemory.bytes();

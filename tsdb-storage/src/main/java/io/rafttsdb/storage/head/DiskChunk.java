@@ -9,24 +9,24 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A full chunk on disk, as far as it is known without reading it. Immutable.
+ * The metadata of a full chunk on disk. Immutable.
  *
- * <p>Such an object lives as long as somebody looks at it. What stays in memory of all chunks of a
- * series that are on disk is one array, which the next {@link MemoryChunk} has. It says of each,
- * the newest first, in about {@link #KNOWN_BYTES}:
+ * <p>Instances are transient. All flushed chunks of a series are packed into one array, held by the following {@link MemoryChunk}. Entries are newest first, about {@link #KNOWN_BYTES} each:
  *
  * <pre>
  *   time between its last sample and the next chunk's first, ms   uvarint
  *   time between its first sample and its last, ms                uvarint
  *   count of samples                                              uvarint
- *   length, bytes, shifted by two; the encoding in these          uvarint
- *   number of its file, place in it                               2 uvarints
+ *   length, bytes, shifted by two; low bits: encoding             uvarint
+ *   file number, offset in the file                               2 uvarints
  *   checksum                                                      4 bytes
  * </pre>
  */
 final class DiskChunk extends HeadChunk {
 
-  /** What is kept of a chunk of a usual length and age, about. */
+  /**
+ * Approximate size of a typical packed entry.
+ */
   static final int KNOWN_BYTES = 18;
 
   private static final int ENCODING_BITS = 2;
@@ -38,10 +38,14 @@ final class DiskChunk extends HeadChunk {
   private final long maxMs;
   private final ChunkFacts facts;
 
-  /** The one before, until both are {@link #packed}; null where that was done, or there is none. */
+  /**
+ * The previous chunk until both are {@link #packed}; null afterwards, or if there is none.
+ */
   private final @Nullable DiskChunk linked;
 
-  /** An array as described above, of which the part from a place on tells of the chunks before. */
+  /**
+ * A packed array, whose entries from {@code olderStart} on describe the earlier chunks.
+ */
   private final byte[] packed;
 
   private final int olderStart;
@@ -65,7 +69,9 @@ final class DiskChunk extends HeadChunk {
     this.olderStart = olderStart;
   }
 
-  /** Many may be made, one after the other, that are packed together then. */
+  /**
+ * Links to the previous chunk, so that a whole chain can be packed at once later.
+ */
   DiskChunk(
       Encoding encoding,
       @Nullable DiskChunk previous,
@@ -77,7 +83,9 @@ final class DiskChunk extends HeadChunk {
     this(encoding, samplesBefore, minMs, maxMs, place, facts, previous, NONE, 0);
   }
 
-  /** This chunk and all before it, in an array for the one after it, which begins then. */
+  /**
+ * Packs this chunk and all earlier ones for the next chunk, which starts at the given time.
+ */
   byte[] packed(long nextMinMs) {
     int count = 1;
     DiskChunk oldest = this;
@@ -112,7 +120,9 @@ final class DiskChunk extends HeadChunk {
         : linked.packed(minMs);
   }
 
-  /** The newest chunk in the array that the next one has. */
+  /**
+ * Unpacks the newest entry of the array that {@code next} holds.
+ */
   static DiskChunk newest(byte[] packed, HeadChunk next) {
     return read(packed, 0, next);
   }
@@ -137,7 +147,9 @@ final class DiskChunk extends HeadChunk {
         in.position());
   }
 
-  /** The next chunk's array without a chunk and all before it; null where nothing is left. */
+  /**
+ * Returns the packed array without {@code chunk} and all earlier ones; null if nothing is left.
+ */
   static byte @Nullable [] without(HeadChunk chunk, byte[] packed, HeadChunk next) {
     int end = 0;
     DiskChunk each = newest(packed, next);
@@ -156,7 +168,9 @@ final class DiskChunk extends HeadChunk {
     return olderStart == packed.length ? null : read(packed, olderStart, this);
   }
 
-  /** This chunk, with others before all that it knows of; while an image is read. */
+  /**
+ * Returns this chunk with older chunks put before its oldest. Used while reading an image.
+ */
   DiskChunk withOldest(DiskChunk chunks) {
     DiskChunk oldest = this;
     for (DiskChunk each = previous(); each != null; each = each.previous()) {

@@ -17,50 +17,58 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest exemplars of all series together: each that is stored takes the place of the oldest
- * one, once there are so many, whatever the series. They outlive their series in the Head, and no
- * delete and no retention touches them. So they are kept by labels, not by ref, and a cut need not
- * look for them. Rules are Prometheus's, judged in apply, but that of exemplars with one time and
- * value the bytes of their labels decide the order: Prometheus compares hashes, which its build
- * chooses.
+ * A FIFO of the newest exemplars of all series: once it is full, each new one evicts the oldest, whatever its series. Exemplars outlive their series in the Head, and deletes and retention do not affect them. So they are keyed by labels, not by ref, and a cut can ignore them.
  *
- * <p>What it comes to is a function of what was stored. The limits are the format's, the same on
- * every replica: another value of one would make replicas differ.
+ * <p>The rules are Prometheus's, checked in apply, except that exemplars with equal time and value are ordered by their label bytes: Prometheus compares hashes, which depend on its build.
  *
- * <p>Owned by the apply thread; readers have an {@link ExemplarSlice}.
+ * <p>The contents depend only on what was stored. The limits are part of the format: changing one would make replicas diverge.
+ *
+ * <p>Owned by the apply thread; readers get an {@link ExemplarSlice}.
  */
 final class ExemplarBuffer {
 
-  /** In an image, in place of the number of a series: one that did not stand before. */
+  /**
+ * In an image, replaces the series number for a series that has not appeared yet.
+ */
   private static final int NEW_SERIES = 0;
 
-  /** Exemplars of a shard, as Prometheus's storage.exemplars.exemplars-limit. */
+  /**
+ * Per shard; the counterpart of Prometheus's storage.exemplars.exemplars-limit.
+ */
   static final int EXEMPLARS_MAX = 100_000;
 
   static final long BYTES_MAX = 64 << 20;
 
-  /** Accounted memory of an exemplar beside its labels: objects and a place. */
+  /**
+ * Accounted memory of an exemplar without its labels: objects and an array slot.
+ */
   private static final int EXEMPLAR_BYTES = 112;
 
-  /** Accounted memory of a series that has some, beside its labels. */
+  /**
+ * Accounted memory of a series with exemplars, without its labels.
+ */
   private static final int SERIES_BYTES = 144;
 
   enum Verdict {
     STORED,
-    /** It is the newest of its series; nothing changed. */
+    /**
+ * Equal to the newest of its series; nothing changed.
+ */
     REPEATED,
-    /** It comes before the newest of its series. */
+    /**
+ * Sorts before the newest of its series.
+ */
     OUT_OF_ORDER,
     /** Its labels have too many characters. */
     TOO_LONG
   }
 
-  private static final class Kept {
+  private static final class SeriesEntry {
     final Labels labels;
     Exemplar newest;
     int count;
 
-    Kept(Labels labels, Exemplar newest) {
+    SeriesEntry(Labels labels, Exemplar newest) {
       this.labels = labels;
       this.newest = newest;
     }
@@ -68,7 +76,7 @@ final class ExemplarBuffer {
 
   private final int countMax;
   private final long bytesMax;
-  private final Map<Labels, Kept> series = new HashMap<>();
+  private final Map<Labels, SeriesEntry> series = new HashMap<>();
   private @Nullable SeriesExemplar[][] blocks = new SeriesExemplar[0][];
   private int start;
   private int end;
@@ -88,7 +96,7 @@ final class ExemplarBuffer {
     if (exemplar.isTooLong()) {
       return Verdict.TOO_LONG;
     }
-    Kept kept = series.get(labels);
+    SeriesEntry kept = series.get(labels);
     if (kept != null) {
       int order = Exemplar.ORDER.compare(exemplar, kept.newest);
       if (order <= 0) {
@@ -96,7 +104,7 @@ final class ExemplarBuffer {
       }
       kept.newest = exemplar;
     } else {
-      kept = new Kept(labels, exemplar);
+      kept = new SeriesEntry(labels, exemplar);
       series.put(labels, kept);
       bytes += seriesBytes(labels);
     }
@@ -119,14 +127,16 @@ final class ExemplarBuffer {
     end++;
   }
 
-  /** Its place is not cleared, as readers of older states may look there. */
+  /**
+ * Leaves the slot filled, because readers of older states may still read it.
+ */
   private void dropOldest() {
     SeriesExemplar oldest = blocks[0][start];
     if (oldest == null) {
       throw new IllegalStateException("no exemplar at place " + start + " of up to " + end);
     }
     bytes -= exemplarBytes(oldest.exemplar());
-    Kept kept = series.get(oldest.series());
+    SeriesEntry kept = series.get(oldest.series());
     if (kept != null && --kept.count == 0) {
       series.remove(kept.labels);
       bytes -= seriesBytes(kept.labels);
@@ -156,7 +166,9 @@ final class ExemplarBuffer {
     return present;
   }
 
-  /** Reads what {@link ExemplarSlice#write} wrote; an empty buffer takes and keeps all of it. */
+  /**
+ * Reads what {@link ExemplarSlice#write} wrote into this buffer, which must be empty.
+ */
   void read(FileScanner input) throws IOException {
     List<Labels> known = new ArrayList<>();
     long timestampMs = 0;
@@ -185,10 +197,8 @@ final class ExemplarBuffer {
   }
 
   /**
-   * The exemplars of one state, in the order in which they were stored. What {@link ExemplarBuffer}
-   * stores later lies behind the end, in the same arrays; so this never changes, and may be read on
-   * any thread that got it after it was published.
-   */
+ * The exemplars of one state, in insertion order. {@link ExemplarBuffer} shares the arrays but writes only past the slice's end, so a published slice never changes and can be read on any thread.
+ */
   static final class ExemplarSlice {
 
     static final int BLOCK = 1 << 10;
@@ -200,7 +210,9 @@ final class ExemplarBuffer {
     private final int end;
     private final long bytes;
 
-    /** The places are those in the first array; only the last one may grow. */
+    /**
+ * Positions count from the start of the first array; only the last array may still be filled.
+ */
     ExemplarSlice(@Nullable SeriesExemplar[][] blocks, int start, int end, long bytes) {
       this.blocks = blocks;
       this.start = start;
@@ -225,7 +237,9 @@ final class ExemplarBuffer {
       return each;
     }
 
-    /** Writes them as docs/format/head-image.md says. */
+    /**
+ * Writes the format of docs/format/head-image.md.
+ */
     void write(DiskOutput output) throws IOException {
       Map<Labels, Integer> numbers = new HashMap<>();
       long timestampMs = 0;
@@ -251,7 +265,9 @@ final class ExemplarBuffer {
       }
     }
 
-    /** The exemplars of series that fulfil all matchers of any selector, sorted by labels. */
+    /**
+ * Returns the exemplars of the series that match any selector, sorted by labels.
+ */
     List<SeriesExemplars> select(List<List<Matcher>> selectors, long minMs, long maxMs) {
       Map<Labels, Boolean> wanted = new HashMap<>();
       Map<Labels, List<Exemplar>> found = new HashMap<>();
@@ -276,6 +292,8 @@ final class ExemplarBuffer {
     }
   }
 
-  /** The series is one object for all exemplars of it that are kept. */
+  /**
+ * All retained exemplars of a series share one labels object.
+ */
   record SeriesExemplar(Labels series, Exemplar exemplar) {}
 }

@@ -27,23 +27,23 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest samples of all series: open chunks in memory, full ones there or in files; what a log
- * entry changes.
+ * The newest samples of all series, and the state that log entries change. Open chunks are in memory, full ones in memory or in files.
  *
- * <p>Owned by the apply thread: every method changes state and may be called by it alone, but
- * {@link #published}, {@link #keyValues}, {@link #refOf}, {@link #labelsOf}, {@link #forget} and
- * {@link #flushChunks}. Queries go through {@link HeadQuerier}. The state is a function of the
- * calls: no clock, no chance, no order of a hash table, and not where a chunk is.
+ * <p>Owned by the apply thread, except for {@link #published}, {@link #keyValues}, {@link #refOf}, {@link #labelsOf}, {@link #forget}, {@link #flushChunks} and the other methods marked thread-safe. Queries go through {@link HeadQuerier}. The state is deterministic: it depends on no clock, randomness, hash table order or chunk location.
  */
 public final class Head implements Closeable {
 
   /** Index before the first {@link #publish}. */
   public static final long NOTHING_PUBLISHED = -1;
 
-  /** Notes for readers: 3 MiB, and the changes of about a tenth of a second at full speed. */
+  /**
+ * Capacity of the undo ring: 3 MiB, about 0.1 s of changes at full speed.
+ */
   static final int RING_NOTES = 1 << 17;
 
-  /** Series that head GC looks at with each entry, at least: some tens of microseconds. */
+  /**
+ * Fewest series that head GC visits per entry; takes tens of microseconds.
+ */
   private static final int GC_SERIES_MIN = 512;
 
   final HeadContents contents;
@@ -54,7 +54,9 @@ public final class Head implements Closeable {
     this(RING_NOTES);
   }
 
-  /** The undo ring keeps so many changes of series for readers, a power of two. */
+  /**
+ * {@code ringNotes} is the capacity of the undo ring, a power of two.
+ */
   public Head(int ringNotes) {
     this(ringNotes, ChunkStore.MEMORY);
   }
@@ -68,33 +70,39 @@ public final class Head implements Closeable {
     this(new HeadContents(ringNotes, chunks), NOTHING_PUBLISHED);
   }
 
-  /** A Head whose contents are as they are after an entry. */
+  /**
+ * A Head over contents that are in their state after the given entry.
+ */
   Head(HeadContents contents, long entryIndex) {
     this.contents = contents;
     this.appender = new BatchAppender(contents);
     this.published = contents.state(entryIndex);
   }
 
-  /** Sets the first settings, or later ones with the same block range; false where refused. */
+  /**
+ * Applies settings; returns false if they would change the block range.
+ */
   public boolean configure(Settings wanted) {
     return contents.configure(wanted);
   }
 
-  /** Raises the cluster version by one step; false where it is another one. */
+  /**
+ * Raises the cluster version; returns false unless it is the next one.
+ */
   public boolean raiseTo(int clusterVersion) {
     return contents.raiseTo(clusterVersion);
   }
 
   /**
-   * Stores samples one by one, or none where a ref or the settings are lacking. An {@link
-   * java.io.UncheckedIOException} says that this node's disk failed in the midst: this node has to
-   * end.
-   */
+ * Stores samples one by one, or none if a ref is unknown or there are no settings. An {@link java.io.UncheckedIOException} means that the disk failed mid-batch, and the node must stop.
+ */
   public AppendResult append(SampleBatch batch) {
     return appender.append(batch);
   }
 
-  /** Takes all of a transaction, or nothing where a condition does not hold. */
+  /**
+ * Applies all of a transaction, or nothing if a condition fails.
+ */
   public Outcome commit(Transaction transaction) {
     if (contents.clusterVersion() < ClusterVersions.KEY_VALUES) {
       return new Outcome.Refused("not all members know transactions: upgrade them");
@@ -116,30 +124,25 @@ public final class Head implements Closeable {
     }
   }
 
-  /** Key-values whose keys begin so, sorted by key, after the last entry. On any thread. */
+  /**
+ * Returns the published key-values with the prefix, sorted by key. Thread-safe.
+ */
   public List<KeyValue> keyValues(String prefix) {
     return published.keyValues().startingWith(prefix);
   }
 
   /**
-   * Cuts off everything in order before a time, so that it becomes the block of this name. Moves
-   * nothing: the chunks stay linked where they are, and a scan of one column finds the series that
-   * have none left.
-   *
-   * @param upToMs a multiple of the block range, after the last cut, and at least half a block
-   *     range older than the newest sample, so that the cut refuses nothing that was good before it
-   */
+ * Cuts off all in-order samples before a time, to become block {@code ulid}. No data moves: the chunks stay linked where they are, and a scan of one column finds the series left empty.
+ * @param upToMs a multiple of the block range, after the last cut, and at least half a block range older than the newest sample, so that the cut rejects no sample that was acceptable before
+ */
   public CutResult cut(long upToMs, Ulid ulid) {
     return contents.cut(upToMs, ulid);
   }
 
   /**
-   * Cuts off what came out of order for some block ranges, each so that it becomes the block of its
-   * name. Takes a fraction of a microsecond for each series that has such samples.
-   *
-   * @param wanted ranges that were cut off before, ascending, each with such samples; whose parts
-   *     in order have their blocks
-   */
+ * Cuts off the out-of-order samples of some block ranges, one new block per range. Takes less than a microsecond per series with such samples.
+ * @param wanted ascending ranges that have such samples, were already cut, and whose in-order blocks are built
+ */
   public CutResult cutOutOfOrder(List<ImmutableHeadRange> wanted) {
     return contents.cutOutOfOrder(wanted);
   }
@@ -148,7 +151,9 @@ public final class Head implements Closeable {
     return contents.immutableHeads.cutUpToMs();
   }
 
-  /** Cuts off an empty past, so that blocks may be put there. Returns why not, or null. */
+  /**
+ * Cuts off an empty past to make room for a backup's blocks. Returns the refusal, or null.
+ */
   public @Nullable String cutEmpty(long upToMs, long newestMs) {
     return contents.cutEmpty(upToMs, newestMs);
   }
@@ -161,16 +166,16 @@ public final class Head implements Closeable {
     contents.manifest(changed);
   }
 
-  /** Takes a manifest of the same samples, in other parts. */
+  /**
+ * Installs a manifest that has the same samples in different parts.
+ */
   public void rearranged(Manifest changed) {
     contents.rearranged(changed);
   }
 
   /**
-   * Deletes the samples in [minMs, maxMs] that are there, of the series that fulfil all matchers:
-   * hides them in queries, at once in the Head and in the immutable heads in memory. They stay
-   * stored, so that a repeat of one changes nothing.
-   */
+ * Deletes the existing samples in [minMs, maxMs] of the matching series, in the Head and the immutable heads. They are hidden from queries at once but stay stored, so that a repeat changes nothing.
+ */
   public void delete(List<Matcher> matchers, long minMs, long maxMs) {
     if (minMs > maxMs) {
       throw new IllegalArgumentException("empty time range [" + minMs + ", " + maxMs + "]");
@@ -197,34 +202,38 @@ public final class Head implements Closeable {
     return series == null ? Labels.EMPTY : series.labels();
   }
 
-  /** Ends the waiting of a part whose block is in the manifest. Whether it was waiting. */
+  /**
+ * Marks a part as built. Returns whether it was waiting.
+ */
   public boolean built(Ulid ulid) {
-    contents.changedBesideSamples();
+    contents.changedWithoutSamples();
     return contents.immutableHeads.built(ulid);
   }
 
-  /** Drops a part from memory with the next entry that is published. On any thread. */
+  /** Drops a part from memory with the next entry that is published. Thread-safe. */
   public void forget(Ulid ulid) {
     contents.immutableHeads.forget(ulid);
   }
 
   /**
-   * Brings full chunks to disk and deletes files that no state from the published one on needs.
-   * Returns how many went there. Upon an error no more do, and none is lost. On any thread, one at
-   * a time.
-   */
+ * Flushes full chunks, deletes files that neither the published nor a later state needs, and returns the number flushed. After an error nothing more is flushed, but no chunk is lost. Any thread, one at a time.
+ */
   public int flushChunks() throws IOException {
     return contents.chunks.flushChunks(() -> published);
   }
 
-  /** Memory that {@link HeadQuerier#stats} says, less what is on disk. On any thread. */
+  /**
+ * The memory reported by {@link HeadQuerier#stats}, minus what was flushed. Thread-safe.
+ */
   public long memoryBytes() {
     HeadState state = published;
-    long spared = contents.chunks.spared().since(state.cutUpToMs(), state.rangeMs());
-    return state.stats().bytes() - spared;
+    long freed = contents.chunks.freed().since(state.cutUpToMs(), state.rangeMs());
+    return state.stats().bytes() - freed;
   }
 
-  /** Copies pointers and counts of the published state, after which nothing may be applied yet. */
+  /**
+ * Copies pointers and counts of the published state. Nothing may have been applied since.
+ */
   public HeadSnapshot snapshot() {
     if (contents.isChanged()) {
       throw new IllegalStateException(
@@ -236,9 +245,8 @@ public final class Head implements Closeable {
   }
 
   /**
-   * Ends a log entry: makes everything since the last one visible at once. Then goes on with
-   * freeing memory, by about as many series as samples came.
-   */
+ * Ends a log entry and makes its changes visible atomically. Then runs a step of head GC, over about as many series as samples were stored.
+ */
   public void publish(long entryIndex) {
     if (entryIndex <= published.index()) {
       throw new IllegalArgumentException(
@@ -249,26 +257,27 @@ public final class Head implements Closeable {
     contents.immutableHeads.collectGarbage(GC_SERIES_MIN + appender.takeStoredCount());
   }
 
-  /** On any thread. */
+  /** Thread-safe. */
   HeadState published() {
     return published;
   }
 
-  /** Ref of a label set, or {@link SampleBatch#NO_REF}. On any thread. */
+  /** Ref of a label set, or {@link SampleBatch#NO_REF}. Thread-safe. */
   public long refOf(Labels labels) {
     return contents.table.refOf(labels);
   }
 
   /**
-   * Time of the newest sample in order, or the smallest number where there is no such series;
-   * perhaps of an entry that is not published yet. On any thread.
-   */
+ * Returns the timestamp of the newest in-order sample, or {@link Long#MIN_VALUE} for an unknown series. May see an unpublished entry. Thread-safe.
+ */
   public long newestMsOf(long ref) {
     SeriesPage page = contents.table.page(ref);
     return page == null || !page.isLive(ref) ? Long.MIN_VALUE : page.newestMs(ref);
   }
 
-  /** Judges a sample of a replica, of a series that is there; apply judges it again. */
+  /**
+ * Predicts the verdict on an HA replica's sample of an existing series; apply decides finally.
+ */
   public ReplicaVerdict judge(long ref, Replica replica, long timestampMs) {
     MemSeries series = contents.table.series(ref);
     Settings settings = published.settings();
@@ -278,31 +287,39 @@ public final class Head implements Closeable {
             series, replica, settings.ingest(), published.cutUpToMs(), timestampMs);
   }
 
-  /** After how long the owner of a series is late; 0 where it has none. On any thread. */
+  /**
+ * How long the owner of a series may be silent before it is late; 0 without an owner. Thread-safe.
+ */
   public long lateMsOf(long ref) {
     MemSeries series = contents.table.series(ref);
     Ownership ownership = series == null ? null : series.ownership();
     return ownership == null ? 0 : ownership.lateMs();
   }
 
-  /** Whether the newest sample of a series is 0, as far as this thread sees it. */
+  /**
+ * Whether the newest sample of a series is 0. May be stale off the apply thread.
+ */
   public boolean isZero(long ref) {
     MemSeries series = contents.table.series(ref);
     return series != null && series.endsWith(0, null);
   }
 
-  /** What replicas own and how they came to it, as this node has applied it. On any thread. */
+  /**
+ * Counts owned series, and the takeovers that this node applied, per HA replica. Thread-safe.
+ */
   public List<ReplicaStats> replicaStats() {
     return contents.replicas.stats(contents.table, published.nextRef());
   }
 
-  /** Labels of a ref that is visible and not dropped. On any thread. */
+  /**
+ * Returns the labels of a published, live series, or null. Thread-safe.
+ */
   public @Nullable Labels labelsOf(long ref) {
     MemSeries series = visible(ref);
     return series == null ? null : series.labels();
   }
 
-  /** The canonical bytes of each label, shared, not to be written to. On any thread. */
+  /** The canonical bytes of each label, shared, not to be modified. Thread-safe. */
   public byte @Nullable [][] labelBytesOf(long ref) {
     MemSeries series = visible(ref);
     return series == null ? null : series.labelBytes();
@@ -314,7 +331,9 @@ public final class Head implements Closeable {
         : contents.table.series(ref);
   }
 
-  /** Closes the files of full chunks; query results and snapshots that are open can be read on. */
+  /**
+ * Closes the head chunk files. Open query results and snapshots stay readable.
+ */
   @Override
   public void close() throws IOException {
     contents.chunks.close();

@@ -6,7 +6,7 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A chunk of a series, which knows the one before it. Its bytes are in memory, or in a file.
+ * A chunk of a series, linked to the previous one. Its bytes are in memory, or in a file.
  *
  * <pre>
  *   state     object                                  may become
@@ -15,22 +15,26 @@ import org.jspecify.annotations.Nullable;
  *   on disk   {@link DiskChunk}, made when asked for  (stays so)
  * </pre>
  *
- * Which of the last two it is, is this node's own matter: times and {@link ChunkFacts} are the same
+ * Whether a closed chunk is on disk is node-local: times and {@link ChunkFacts} are the same
  * in both.
  *
- * <p>A reader that got the series' newest chunk by an acquiring read may use all that is here, but
+ * <p>A reader that got the series' newest chunk with an acquire read may call every method, except
  * {@link #closedMaxMs} of the newest.
  */
 abstract sealed class HeadChunk permits MemoryChunk, DiskChunk {
 
-  /** Accounted memory of a chunk beside its bytes: an object and the array's header. */
+  /**
+ * Accounted memory of a chunk without its bytes: the object and the array header.
+ */
   static final int CHUNK_BYTES = 56;
 
   private static final int ENCODING_BITS = 2;
 
   final long minMs;
 
-  /** In one number, as there is such an object a series. */
+  /**
+ * Packed into one field to save memory, since every series has a chunk object.
+ */
   private final long samplesBeforeAndEncoding;
 
   HeadChunk(Encoding encoding, long samplesBefore, long minMs) {
@@ -38,7 +42,9 @@ abstract sealed class HeadChunk permits MemoryChunk, DiskChunk {
     this.minMs = minMs;
   }
 
-  /** Samples of the series before this chunk, counted from any start. */
+  /**
+ * Samples of the series before this chunk, from an arbitrary origin.
+ */
   final long samplesBefore() {
     return samplesBeforeAndEncoding >> ENCODING_BITS;
   }
@@ -47,13 +53,17 @@ abstract sealed class HeadChunk permits MemoryChunk, DiskChunk {
     return Encoding.of((int) samplesBeforeAndEncoding & (1 << ENCODING_BITS) - 1);
   }
 
-  /** The chunk before. Null where there is none, or no part that is still there needs it. */
+  /**
+ * The previous chunk; null if there is none or head GC has unlinked it.
+ */
   abstract @Nullable HeadChunk previous();
 
-  /** The array in memory; null where the chunk is on disk. */
+  /** The array in memory; null if the chunk is on disk. */
   abstract byte @Nullable [] bytes();
 
-  /** Whether the bytes are a whole chunk. What follows is for closed chunks. */
+  /**
+ * Whether the chunk is complete. The methods below are valid only for closed chunks.
+ */
   abstract boolean isClosed();
 
   abstract long closedMaxMs();
@@ -64,10 +74,14 @@ abstract sealed class HeadChunk permits MemoryChunk, DiskChunk {
 
   abstract ChunkFacts facts();
 
-  /** This closed chunk and those before it, with so many samples more before them. */
+  /**
+ * Copies this closed chunk and all earlier ones, adding {@code more} to their sample offsets.
+ */
   abstract HeadChunk recounted(long more);
 
-  /** What tells whether bytes are those of a full chunk. The checksum is their CRC-32C. */
+  /**
+ * Identifies the bytes of a full chunk. The checksum is their CRC-32C.
+ */
   record ChunkFacts(int sampleCount, int lengthBytes, int checksum) {
 
     static ChunkFacts of(byte[] bytes) {

@@ -17,10 +17,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a Head consists of, as it is in the midst of an entry.
+ * The mutable state of a Head, including the changes of the entry being applied.
  *
- * <p>Owned by the apply thread; readers may use {@link #table}, {@link #index}, {@link #ring} and
- * {@link #chunks}, as far as these say.
+ * <p>Owned by the apply thread. Readers may use {@link #table}, {@link #index}, {@link #ring} and {@link #chunks} as far as those classes allow.
  */
 final class HeadContents {
 
@@ -42,17 +41,23 @@ final class HeadContents {
   private MetadataTable metadata = MetadataTable.EMPTY;
   private KeyValueTable keyValues = KeyValueTable.EMPTY;
 
-  /** What lies below; the Head only publishes it together with what is in memory. */
+  /**
+ * SeriesEntry here only to be published atomically with the data in memory.
+ */
   private Manifest manifest = Manifest.EMPTY;
 
   private boolean isChanged;
 
-  /** No older sample has changed since the last state. */
+  /**
+ * No sample before this time has changed since the last published state.
+ */
   private long changedFromMs = Long.MAX_VALUE;
 
   private SampleChanges changes = SampleChanges.none();
 
-  /** The undo ring keeps so many changes of series for readers, a power of two. */
+  /**
+ * {@code ringNotes} is the capacity of the undo ring, a power of two.
+ */
   HeadContents(int ringNotes, ChunkStore chunks) {
     this.ring = new Isolation(ringNotes);
     this.outOfOrder = new OutOfOrderSeries(table, ring, totals);
@@ -101,13 +106,17 @@ final class HeadContents {
     manifest = changed;
   }
 
-  /** The same samples, in other parts. */
+  /**
+ * Installs a manifest that has the same samples in different parts.
+ */
   void rearranged(Manifest changed) {
-    changedBesideSamples();
+    changedWithoutSamples();
     manifest = changed;
   }
 
-  /** Takes up what metric families are about, and returns how many entries were refused. */
+  /**
+ * Stores metric metadata, and returns how many entries were rejected.
+ */
   int addMetadata(List<MetricMetadata> entries) {
     MetadataTable.Changed change = metadata.with(entries);
     if (change.table() != metadata) {
@@ -117,7 +126,7 @@ final class HeadContents {
   }
 
   void metadata(MetadataTable changed) {
-    changedBesideSamples();
+    changedWithoutSamples();
     metadata = changed;
   }
 
@@ -126,16 +135,18 @@ final class HeadContents {
   }
 
   void keyValues(KeyValueTable changed) {
-    changedBesideSamples();
+    changedWithoutSamples();
     keyValues = changed;
   }
 
-  /** Whatever a query answers may be different from now on. */
+  /**
+ * Records that any query result may have changed.
+ */
   void changed() {
     changedFrom(Long.MIN_VALUE);
   }
 
-  void changedBesideSamples() {
+  void changedWithoutSamples() {
     changedFrom(Long.MAX_VALUE);
   }
 
@@ -162,9 +173,8 @@ final class HeadContents {
   }
 
   /**
-   * Samples before this are refused: cut off, or too far behind the newest of all. Members of both
-   * versions have to agree on each entry, so the rule changes with the cluster's.
-   */
+ * Older samples are rejected: they were cut off, or are too far behind the shard's newest. Old and new members must agree on each entry, so the rule depends on the cluster version.
+ */
   private long minValidMs() {
     Settings present = settings;
     if (present == null) {
@@ -179,7 +189,9 @@ final class HeadContents {
     return clusterVersion >= ClusterVersions.LATE_SAMPLES;
   }
 
-  /** The oldest time that a sender may still have samples of, or that of one that is here. */
+  /**
+ * The earlier of {@code presentMs} and the oldest time that a sender's backlog may hold.
+ */
   long oldestMs(long presentMs) {
     Settings present = settings;
     return present == null
@@ -196,7 +208,9 @@ final class HeadContents {
     return Bounds.behind(maxMs, present.blockRangeMs() / 2);
   }
 
-  /** Takes up a live series from an image; false where its label set is there already. */
+  /**
+ * Adds a live series from an image; returns false if its label set already exists.
+ */
   boolean restore(MemSeries series, Labels labels, OutOfOrder others) {
     if (table.refOf(labels) != SampleBatch.NO_REF) {
       return false;
@@ -215,7 +229,9 @@ final class HeadContents {
     return true;
   }
 
-  /** Counts the chunks that a series has in the Head, in order. */
+  /**
+ * Adds the in-order chunks of a series to the totals.
+ */
   private void countChunks(MemSeries series) {
     HeadChunk newest = series.newest();
     long end = series.total();
@@ -224,12 +240,14 @@ final class HeadContents {
       totals.chunk(chunk.minMs, end - chunk.samplesBefore(), arrayBytes);
       end = chunk.samplesBefore();
       if (chunk instanceof DiskChunk) {
-        chunks.spared().add(chunk, totals.rangeMs());
+        chunks.freed().add(chunk, totals.rangeMs());
       }
     }
   }
 
-  /** Makes all series of an image found, and has those chunks brought to disk that are full. */
+  /**
+ * Indexes all series of an image, and queues their full chunks for flushing.
+ */
   void indexRestored() {
     table.forEach(
         1,
@@ -248,7 +266,7 @@ final class HeadContents {
     if (refusal != null) {
       return new CutResult.Refused(refusal);
     }
-    changedBesideSamples();
+    changedWithoutSamples();
     RangeTotals taken = totals.cut(upToMs);
     if (taken.samples == 0) {
       immutableHeads.moveTo(upToMs);
@@ -289,7 +307,7 @@ final class HeadContents {
       }
       lastMs = range.upToMs();
     }
-    changedBesideSamples();
+    changedWithoutSamples();
     for (ImmutableHeadRange range : wanted) {
       immutableHeads.add(outOfOrder.cut(range, immutableHeads.cutUpToMs()));
     }
@@ -297,9 +315,8 @@ final class HeadContents {
   }
 
   /**
-   * Cuts off an empty past: what lies before is refused from then on, but for what senders may
-   * still have. Samples that are there stay. The same again changes nothing, until the next cut.
-   */
+ * Cuts off an empty past: older samples are then rejected, except for the senders' backlog. Existing samples stay. Idempotent until the next cut.
+ */
   @Nullable String cutEmpty(long upToMs, long newestMs) {
     long cutUpToMs = immutableHeads.cutUpToMs();
     if (settings == null) {
@@ -322,12 +339,14 @@ final class HeadContents {
     changed();
     maxMs = Math.max(maxMs, newestMs);
     immutableHeads.moveTo(
-        takesLate() ? besideBorders(Math.min(upToMs, oldestMs(oldestMs))) : upToMs);
+        takesLate() ? offRangeBoundary(Math.min(upToMs, oldestMs(oldestMs))) : upToMs);
     return null;
   }
 
-  /** Cuts are at borders of block ranges, so that this is known not to be one. */
-  private long besideBorders(long timeMs) {
+  /**
+ * Moves a time off a block range boundary, which distinguishes it from a regular cut.
+ */
+  private long offRangeBoundary(long timeMs) {
     return timeMs == totals.rangeStartMs(timeMs) ? timeMs - 1 : timeMs;
   }
 
@@ -351,7 +370,9 @@ final class HeadContents {
     return immutableHeads.refusal(upToMs, ulid);
   }
 
-  /** The present state, which is no longer a changed one. */
+  /**
+ * Builds the state to publish, and resets the change tracking.
+ */
   HeadState state(long entryIndex) {
     isChanged = false;
     if (changedFromMs < Long.MAX_VALUE) {

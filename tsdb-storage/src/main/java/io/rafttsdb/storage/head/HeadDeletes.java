@@ -7,20 +7,11 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * What was deleted of the series' samples in order, in the Head and in immutable heads: intervals
- * by ref. In columns, so that a deletion of a million series is a copy of arrays (24 MB), where a
- * field in each series would be a million objects to touch and to note for readers. Immutable, and
- * published with the entry's state, so that a query needs no further isolation.
+ * Tombstones of in-order samples in the Head and the immutable heads: intervals by ref. They are stored in columns, so deleting a million series copies arrays (24 MB), where a field per series would mean a million objects to touch and undo notes to write. Immutable and published with the entry's state, so queries need no further isolation.
  *
- * <p>The samples stay in their chunks: a repeat of a deleted one is recognized and stays deleted.
- * Rows of the Head are in the state hash; those of immutable heads are this node's own matter. A
- * row goes with its part, or when the Head is cut beyond it. Samples out of order have their
- * deleted intervals in {@link OutOfOrder}, as their insertion does not follow time: what is
- * inserted into such an interval later is hidden too, while the series has others in the Head.
+ * <p>The samples stay in their chunks: a repeat of a deleted one is recognized and stays deleted. The Head's rows are part of the state hash; those of immutable heads are node-local. A row is dropped with its part, or when the Head is cut beyond it. Out-of-order samples keep their tombstones in {@link OutOfOrder}, because they do not arrive in time order.
  *
- * <p>A series is not found by a chunk that is deleted as a whole, but by one of which a sample is
- * left. A block is built without what was deleted before the cut; later deletes are attached to it
- * as predicates. So its bytes depend on the log alone.
+ * <p>A chunk makes a query find its series unless it is deleted as a whole. A block is built without what was deleted before the cut; later deletes are attached to it as predicates. So its bytes depend only on the log.
  */
 final class HeadDeletes {
 
@@ -28,7 +19,9 @@ final class HeadDeletes {
 
   private final Rows rows;
 
-  /** Rows in order of refs, those of one ref in order of time and apart from each other. */
+  /**
+ * Rows sorted by ref; those of one ref are sorted by time and disjoint.
+ */
   static final class Rows {
     long[] refs;
     long[] minMs;
@@ -97,7 +90,9 @@ final class HeadDeletes {
     return new Intervals(found);
   }
 
-  /** What is deleted of a series in [fromMs, upToMs). */
+  /**
+ * Returns the deleted intervals of a series, clipped to [fromMs, upToMs).
+ */
   Intervals of(long ref, long fromMs, long upToMs) {
     Intervals all = of(ref);
     List<Interval> clipped = new ArrayList<>();

@@ -11,10 +11,7 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Frees what nothing needs any more below a time: links to chunks, dropped series, their pages and
- * their places in the label index. It goes on in small steps between entries, so that apply never
- * stands still for it, and changes no answer: whoever still reads that deep is told by {@link
- * HeadState#forgottenCount} or finds the chunks in {@link UnlinkedChunks}.
+ * Frees what is no longer needed before a time: chunk links, dropped series, their pages and their postings. It runs in small steps between entries, so apply never pauses for long. It changes no query result: a reader of such old data either notices through {@link HeadState#forgottenCount} or finds the chunks in {@link UnlinkedChunks}.
  *
  * <p>Owned by the apply thread.
  */
@@ -26,14 +23,18 @@ final class HeadGc {
 
   private final LongPredicate isHeld;
 
-  /** Later series have no chunks so old. */
+  /**
+ * Series from this ref on are too new to have chunks to collect.
+ */
   private final long endRef;
 
   private long nextRef = 1;
   private int removed;
   private @Nullable IndexRemoval removal;
 
-  /** {@code isHeld} says whether something in memory needs a dropped series of a ref. */
+  /**
+ * {@code isHeld} tests whether a part in memory still needs the dropped series of a ref.
+ */
   HeadGc(SeriesTable table, LabelIndex index, UnlinkedChunks unlinked, LongPredicate isHeld) {
     this.isHeld = isHeld;
     this.table = table;
@@ -42,7 +43,9 @@ final class HeadGc {
     this.endRef = table.nextRef();
   }
 
-  /** Looks at so many series, or refs in the index, about. Returns whether it is done. */
+  /**
+ * Visits about {@code limit} series or index entries. Returns whether the GC is complete.
+ */
   boolean step(long limit) {
     if (nextRef < endRef) {
       long startRef = table.presentFrom(nextRef, endRef);
@@ -69,10 +72,10 @@ final class HeadGc {
       return;
     }
     if (!(series.newest() instanceof MemoryChunk holder)) {
-      return; // cut off as a whole, and gone with the series
+      return; // entirely cut off; freed with the series
     }
     if (holder.minMs < unlinked.floorMs) {
-      return; // who holds a part finds what is before it by this link alone
+      return; // a part's readers reach earlier chunks only through this link
     }
     HeadChunk old = holder.previous();
     while (old != null && old.minMs >= unlinked.floorMs) {
@@ -86,15 +89,10 @@ final class HeadGc {
   }
 
   /**
-   * Chunks that {@link HeadGc} unlinked, for whoever holds a forgotten {@link ImmutableInOrderHead}
-   * or a {@link HeadSnapshot} and has not read it to the end: per series the newest chunk below a
-   * time. Each knows the one of the next garbage collection, so that who holds one finds all that
-   * is unlinked later; it is garbage when the last of them is.
-   *
-   * <p>The apply thread publishes this object in the parts that it stands for and in the one before
-   * it, then keeps a series' chunk here with release, then clears the series' link with release. So
-   * a reader that finds a link cleared, reading it with acquire, finds the chunk here.
-   */
+ * Chunks that {@link HeadGc} unlinked, kept for those still reading a forgotten {@link ImmutableInOrderHead} or a {@link HeadSnapshot}: per series, the newest chunk before a time. Each instance links to that of the next GC, so its holder also finds everything unlinked later. It becomes garbage with its last holder.
+ *
+ * <p>The apply thread first publishes this object to its parts and to the previous instance, then stores a series' chunk here with release, then clears the series' link with release. So a reader that sees a cleared link with acquire finds the chunk here.
+ */
   static final class UnlinkedChunks {
 
     private static final VarHandle CHUNK = MethodHandles.arrayElementVarHandle(HeadChunk[].class);
@@ -104,14 +102,18 @@ final class HeadGc {
 
     private final Map<Long, @Nullable HeadChunk[]> pages = new ConcurrentHashMap<>();
 
-    /** That of the next garbage collection, whose time is not lower. */
+    /**
+ * The instance of the next GC, whose floor is not lower.
+ */
     private volatile @Nullable UnlinkedChunks next;
 
     UnlinkedChunks(long floorMs) {
       this.floorMs = floorMs;
     }
 
-    /** The one after this, empty yet. For the apply thread, once. */
+    /**
+ * Creates the next instance, empty. Called once, by the apply thread.
+ */
     UnlinkedChunks next(long nextFloorMs) {
       UnlinkedChunks begun = new UnlinkedChunks(nextFloorMs);
       next = begun;
@@ -119,10 +121,8 @@ final class HeadGc {
     }
 
     /**
-     * The chunk before one whose link was found null, by this garbage collection or a later one;
-     * null where it was unlinked before, or there was none. Of those that went as far as the chunk,
-     * the last that unlinked something of the series is the one that cleared its link.
-     */
+ * Finds the predecessor of a chunk whose link this or a later GC cleared; null if it had none or was unlinked earlier. Among the GCs whose floor is not above the chunk, the last one that unlinked anything of the series cleared that link.
+ */
     @Nullable HeadChunk before(long ref, HeadChunk chunk) {
       HeadChunk found = null;
       for (UnlinkedChunks each = this;
@@ -134,7 +134,9 @@ final class HeadGc {
       return found;
     }
 
-    /** Keeps the newest chunk of a series that is unlinked. For the apply thread. */
+    /**
+ * Stores the newest unlinked chunk of a series. Apply thread only.
+ */
     void keep(long ref, HeadChunk chunk) {
       @Nullable HeadChunk[] page =
           pages.computeIfAbsent(
@@ -142,7 +144,9 @@ final class HeadGc {
       CHUNK.setRelease(page, slotOf(ref), chunk);
     }
 
-    /** That chunk, or null where the series had none or its link is still whole. */
+    /**
+ * Returns the stored chunk; null if the series had none or is not unlinked yet.
+ */
     @Nullable HeadChunk get(long ref) {
       @Nullable HeadChunk[] page = pages.get(ref >>> SeriesPage.BITS);
       return page == null ? null : (HeadChunk) CHUNK.getAcquire(page, slotOf(ref));

@@ -35,15 +35,18 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers queries from a {@link Head}, each from its state after exactly one log entry. On any
- * thread, many at a time; it never makes the apply thread wait.
+ * Answers queries on a {@link Head}, each from the state after exactly one log entry. Thread-safe; never blocks the apply thread.
  */
 public final class HeadQuerier {
 
-  /** A query that was overtaken by writes so often gives up. */
+  /**
+ * Attempts before a query that writes keep overtaking gives up.
+ */
   static final int QUERY_TRIES_MAX = 64;
 
-  /** Series whose labels cost as much to read as to look for a selection's in one list. */
+  /**
+ * Reading the labels of this many series costs as much as probing one postings list.
+ */
   private static final long SERIES_PER_LIST = 8;
 
   private final Head head;
@@ -88,12 +91,14 @@ public final class HeadQuerier {
     return head.published().cutUpToMs();
   }
 
-  /** Parts that wait for their blocks, in the order of their cuts. */
+  /** Parts that wait for their blocks, in cut order. */
   public List<ImmutableHeadRange> waiting() {
     return head.published().waiting();
   }
 
-  /** The exemplars in [minMs, maxMs] of the series that any selector has, from one state. */
+  /**
+ * Returns the exemplars in [minMs, maxMs] of the series matching any selector, from one state.
+ */
   public SelectedExemplars exemplars(List<List<Matcher>> selectors, long minMs, long maxMs) {
     HeadState state = head.published();
     return new SelectedExemplars(state.index(), state.exemplars().select(selectors, minMs, maxMs));
@@ -116,20 +121,23 @@ public final class HeadQuerier {
         exemplars.count(), exemplars.bytes(), metadata.count(), metadata.bytes());
   }
 
-  /** Starts of the block ranges of which the Head has samples out of order, ascending. */
+  /**
+ * Starts of the block ranges in which the Head has out-of-order samples, ascending.
+ */
   public List<Long> outOfOrderRanges() {
     return head.published().outOfOrderRanges();
   }
 
-  /** Immutable heads in memory: those in order by time, then the others by their cuts. */
+  /**
+ * The immutable heads in memory: in-order ones by time, then out-of-order ones in cut order.
+ */
   public List<ImmutableHead> parts() {
     return head.published().immutableHeads();
   }
 
   /**
-   * Selects the series from one state; those of several selections count each time. Their samples
-   * can be read until the result is closed.
-   */
+ * Selects series from one state. A series counts against the limit once per selection. Samples are readable until the result is closed.
+ */
   public SelectedHeadSeries select(List<Selection> selections, int seriesMax) {
     ChunkLease lease = head.contents.chunks.lease();
     try {
@@ -155,7 +163,9 @@ public final class HeadQuerier {
     return SelectedHeadSeries.of(selected.state, result, lease);
   }
 
-  /** The series of a selection, sorted; one that was dropped and came again is one of them. */
+  /**
+ * Returns the sorted series of a selection, joining a dropped series with its re-created one.
+ */
   private static List<HeadSeriesView> views(
       Selected selected, int k, Selection selection, ChunkLease lease) {
     SeriesCounts counts = selected.counts.get(k);
@@ -166,7 +176,7 @@ public final class HeadQuerier {
         found.add(series);
       }
     }
-    // Equal ones stay in order of refs.
+    // The sort is stable, so equal label sets stay in ref order.
     found.sort((a, b) -> LabelBytes.compare(a.labelBytes(), b.labelBytes()));
     List<HeadSeriesView> views = new ArrayList<>(found.size());
     HeadSeriesView last = null;
@@ -182,7 +192,9 @@ public final class HeadQuerier {
     return views;
   }
 
-  /** The newest published state, with nothing of its series. */
+  /**
+ * The newest published state, without series.
+ */
   public SelectedHeadSeries state() {
     return SelectedHeadSeries.of(head.published(), List.of(), ChunkLease.MEMORY);
   }
@@ -221,9 +233,8 @@ public final class HeadQuerier {
   }
 
   /**
-   * Names or values. All candidates have {@code listCount} lists of series; {@code texts} adds
-   * those of one label set.
-   */
+ * Finds label names or values. {@code listCount} is the number of postings lists of all candidates; {@code texts} adds the names or values of one label set.
+ */
   private Set<String> labels(
       List<Selection> selections,
       long listCount,
@@ -238,7 +249,7 @@ public final class HeadQuerier {
       for (Selection selection : selections) {
         Refs within = selection.matchers().isEmpty() ? null : query.select(selection.matchers());
         LiveLabels live = new LiveLabels(head.contents.table, state, notes, selection, within);
-        // What a selection costs must not depend on how many others there are.
+        // A selection's cost must not depend on how many other series exist.
         boolean isSmall = within != null && within.count() <= SERIES_PER_LIST * listCount;
         complete =
             complete
@@ -247,7 +258,7 @@ public final class HeadQuerier {
                     : live.addTo(found, candidates.apply(state.nextRef())));
       }
       if (complete
-          && head.published().forgottenCount() == state.forgottenCount()) { // as answer has it
+          && head.published().forgottenCount() == state.forgottenCount()) { // see answer()
         return found;
       }
     }
@@ -255,19 +266,15 @@ public final class HeadQuerier {
   }
 
   /**
-   * Answers from one state. What was cut off may be freed meanwhile, if a later state does without
-   * it: chunks unlinked, series taken from the table and the index. All of that is done after a
-   * state that says so (forgottenCount) was published, in the order of the apply thread and with
-   * release or by a volatile write; so an answer that met any of it finds such a state at its end,
-   * and is made again.
-   */
+ * Computes an answer from one state. Meanwhile head GC may free cut-off data that a later state no longer needs: it unlinks chunks and removes series from the table and the index. The apply thread does so only after publishing a state with a higher forgottenCount, and with release or volatile writes. So a query that saw any of it finds that state at its end, and retries.
+ */
   private <T> T answer(List<Selection> selections, Function<Selected, T> from) {
     for (int tries = 0; tries < QUERY_TRIES_MAX; tries++) {
       HeadState state = head.published();
       List<Refs> refs = select(selections, state);
       HeadState later = head.published();
       if (later.nextRef() == state.nextRef() && later.forgottenCount() == state.forgottenCount()) {
-        state = later; // the same series; and fewer notes to read
+        state = later; // same series, fewer notes to read
       }
       List<SeriesCounts> counts = counts(refs, state);
       if (counts != null) {
@@ -296,18 +303,16 @@ public final class HeadQuerier {
       all.add(counts);
     }
     for (SeriesCounts counts : all) {
-      counts.takeBack(notes);
+      counts.rollBack(notes);
     }
     return all;
   }
 
   /**
-   * What a query sees of the Head and of the immutable heads in memory, and what lies below them in
-   * the same state.
-   *
-   * @param inMemory the parts of the manifest whose samples are among the series
-   * @param series one list per selection, each sorted by labels; to be read until this is closed
-   */
+ * A query's view of the Head and the immutable heads, with the manifest of the same state.
+ * @param inMemory the parts of the manifest whose samples {@code series} includes
+ * @param series one list per selection, each sorted by labels; readable until this is closed
+ */
   public record SelectedHeadSeries(
       long index,
       Manifest manifest,

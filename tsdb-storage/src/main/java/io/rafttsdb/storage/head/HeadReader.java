@@ -11,11 +11,15 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
 
-/** The series of a Head, or of what was cut off it, as a block is built from them. */
+/**
+ * Presents a Head or an immutable head as the source from which a block is built.
+ */
 @FunctionalInterface
 interface HeadReader extends BlockReader {
 
-  /** A series, whose chunks are looked up when it is its turn. */
+  /**
+ * A series whose chunks are looked up lazily.
+ */
   record UnreadSeries(Labels labels, Supplier<ChunkSeries> chunks) {}
 
   List<UnreadSeries> all();

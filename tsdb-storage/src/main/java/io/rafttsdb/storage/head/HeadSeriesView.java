@@ -24,9 +24,7 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A series as the Head and the immutable heads in memory had it after one log entry; its samples in
- * the range of a selection. Read by one thread at a time or by several: labels that are made twice
- * are equal.
+ * One series of the Head and the immutable heads as of one log entry, limited to a selection's time range. May be shared between threads: the race on the cached labels is benign.
  */
 public final class HeadSeriesView implements SeriesView {
 
@@ -38,7 +36,9 @@ public final class HeadSeriesView implements SeriesView {
   private final long rangeMs;
   private @Nullable Labels labels;
 
-  /** Of equal timestamps the first of the samples out of order counts, after those in order. */
+  /**
+ * On equal timestamps in-order samples win, then the first of {@code outOfOrder}.
+ */
   HeadSeriesView(
       byte[][] labelBytes,
       List<CapturedChunk> inOrder,
@@ -54,7 +54,9 @@ public final class HeadSeriesView implements SeriesView {
     this.rangeMs = rangeMs;
   }
 
-  /** Samples out of order, in an immutable head or, where the part is null, in the Head. */
+  /**
+ * Out-of-order samples of an immutable head, or of the Head if {@code part} is null.
+ */
   record OutOfOrderSamples(@Nullable Ulid part, OutOfOrder samples) {}
 
   @Override
@@ -92,7 +94,9 @@ public final class HeadSeriesView implements SeriesView {
     return new MergedSeries(parts()).chunks();
   }
 
-  /** The samples in order, where there are any; then those out of order, of each part apart. */
+  /**
+ * Returns the in-order samples, if any, then the out-of-order samples of each part.
+ */
   public List<HeadPart> parts() {
     if (outOfOrder.isEmpty()) {
       return List.of(new HeadPart(this, null));
@@ -105,7 +109,9 @@ public final class HeadSeriesView implements SeriesView {
     return parts;
   }
 
-  /** What the Head and the immutable heads have in order, or what one of them has out of order. */
+  /**
+ * Either all in-order samples in memory, or the out-of-order samples of one head.
+ */
   public static final class HeadPart implements MergedSeries.Part {
     private final HeadSeriesView series;
     private final @Nullable OutOfOrderSamples outOfOrder;
@@ -115,7 +121,9 @@ public final class HeadSeriesView implements SeriesView {
       this.outOfOrder = outOfOrder;
     }
 
-    /** Samples in order come before all that overlap them, those out of order in the Head after. */
+    /**
+ * Merge priority: in-order samples rank first, the Head's out-of-order samples last.
+ */
     public int rank(ToIntFunction<Ulid> rankOf) {
       if (outOfOrder == null) {
         return Integer.MIN_VALUE;
@@ -140,7 +148,9 @@ public final class HeadSeriesView implements SeriesView {
     }
   }
 
-  /** The first samples of a chunk, as far as a captured state has it. */
+  /**
+ * The prefix of a chunk that belongs to a captured state.
+ */
   record CapturedChunk(long ref, HeadChunk chunk, int count, long maxMs, ChunkLease lease)
       implements ChunkPointer {
 
@@ -149,7 +159,9 @@ public final class HeadSeriesView implements SeriesView {
       return chunk.minMs;
     }
 
-    /** Reads it where it is; one in memory is not copied. */
+    /**
+ * Reads in place; a chunk in memory is not copied.
+ */
     @Override
     public SampleCursor samples() throws IOException {
       return chunk.encoding().samples(lease.bytes(ref, chunk), count);
@@ -158,7 +170,7 @@ public final class HeadSeriesView implements SeriesView {
     @Override
     public Chunk load() throws IOException {
       byte[] bytes = lease.bytes(ref, chunk);
-      // An array that grows has no count of samples; of a chunk that ended later, another one.
+      // An open chunk has no sample count in its header; one closed later may have a higher count.
       byte[] exact =
           XorReader.countOf(bytes) == count ? bytes : chunk.encoding().cutAfter(bytes, count);
       return new Chunk(chunk.encoding(), chunk.minMs, maxMs, exact);

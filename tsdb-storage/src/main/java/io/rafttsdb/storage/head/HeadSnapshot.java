@@ -27,12 +27,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Head after one log entry, with the immutable heads in memory: pointers to the chunks, and how
- * far the open ones are filled. Made by the apply thread between entries, read on any thread it is
- * handed to.
+ * The Head and the immutable heads as of one log entry: pointers to the chunks, and the fill level of the open ones. Created by the apply thread between entries; may be handed to any thread.
  *
- * <p>It keeps the memory of its chunks alive, and those that are on disk, so it should be closed
- * soon.
+ * <p>It pins its chunks in memory and on disk, so close it promptly.
  */
 public final class HeadSnapshot implements AutoCloseable {
 
@@ -45,18 +42,26 @@ public final class HeadSnapshot implements AutoCloseable {
   private final int[] openCounts;
   private final int[] openBitLengths;
 
-  /** Null at series without such samples; no column where all are. */
+  /**
+ * Null for series without out-of-order samples; the column is null if no series has any.
+ */
   private @Nullable OutOfOrder @Nullable [] outOfOrder;
 
-  /** Null at series whose open chunk is of floats; no column where all are. */
+  /**
+ * Null for series whose open chunk has floats; the column is null if all have.
+ */
   private @Nullable OpenHistogramChunk @Nullable [] histograms;
 
-  /** Null at series that no replica wrote; no column where all are. */
+  /**
+ * Null for series that no HA replica wrote; the column is null if none did.
+ */
   private @Nullable Ownership @Nullable [] ownerships;
 
   private int count;
 
-  /** The lease was taken before the state was, and is closed with this. */
+  /**
+ * The lease must have been acquired before the state was captured; it is closed with this.
+ */
   HeadSnapshot(
       HeadState state,
       SeriesTable table,
@@ -77,10 +82,8 @@ public final class HeadSnapshot implements AutoCloseable {
   }
 
   /**
-   * The series of a page, gathered before they go into the columns. Each store of a reference into
-   * a column, which the collector sees as old from the start, would cost a fence; a copy of many
-   * does not.
-   */
+ * Staging arrays for one page. The columns are large enough to start in the old generation, where each reference store costs a fence; a bulk copy does not.
+ */
   private static final class Portion {
     final MemSeries[] series = new MemSeries[SeriesPage.SERIES];
     final @Nullable HeadChunk[] newest = new HeadChunk[SeriesPage.SERIES];
@@ -90,7 +93,7 @@ public final class HeadSnapshot implements AutoCloseable {
   private void add(SeriesPage page, Portion portion) {
     int start = count;
     int size = page.copyTo(portion.series);
-    // In loops that do little: the processor waits for the memory of many series at once so.
+    // Tight loops let the CPU overlap the cache misses of many series.
     for (int i = 0; i < size; i++) {
       portion.newest[i] = portion.series[i].newest();
     }
@@ -155,7 +158,9 @@ public final class HeadSnapshot implements AutoCloseable {
     return state.cutUpToMs();
   }
 
-  /** Start of the oldest time that the Head, without the immutable heads, has samples of. */
+  /**
+ * A lower bound of the Head's timestamps, without the immutable heads.
+ */
   public long oldestMs() {
     List<Long> outOfOrder = state.outOfOrderRanges();
     long inOrderMs = state.stats().minMs();
@@ -170,7 +175,9 @@ public final class HeadSnapshot implements AutoCloseable {
     return state.immutableHeads();
   }
 
-  /** The samples of the Head alone; open chunks are copied as far as they were filled. */
+  /**
+ * The samples of the Head alone. Open chunks are copied up to their captured fill level.
+ */
   public BlockReader samples() {
     HeadReader reader = this::live;
     return reader;
@@ -188,7 +195,9 @@ public final class HeadSnapshot implements AutoCloseable {
     return live;
   }
 
-  /** Where a sample in order and one out of order have the same time, the first counts. */
+  /**
+ * On equal timestamps the in-order sample wins over the out-of-order one.
+ */
   private ChunkSeries chunkSeries(Labels labels, int i) {
     Intervals deleted = state.deletes().of(series[i].ref);
     ChunkSeries inOrder = new ChunkSeries(labels, inOrder(i), deleted);
@@ -230,13 +239,17 @@ public final class HeadSnapshot implements AutoCloseable {
     return new Chunk(open.encoding(), open.minMs, maxMs, bytes);
   }
 
-  /** The array that an open chunk had; what came later is behind its bits. */
+  /**
+ * Returns the array of an open chunk. Later samples may follow the captured bits.
+ */
   byte[] openArray(HeadChunk open, int i) throws IOException {
     OpenHistogramChunk ofHistograms = openHistograms(i);
     return ofHistograms == null ? bytes(series[i].ref, open) : ofHistograms.array();
   }
 
-  /** The samples of one of these parts, whatever became of it since, until this is closed. */
+  /**
+ * Reads one of this snapshot's parts, even if it was forgotten since. Valid until close.
+ */
   public BlockReader samples(ImmutableHead part) {
     return switch (part) {
       case ImmutableInOrderHead inOrder -> inOrder.keptBy(this);
@@ -244,12 +257,16 @@ public final class HeadSnapshot implements AutoCloseable {
     };
   }
 
-  /** Series, the dropped ones included that parts may need. */
+  /**
+ * Number of series, including dropped ones that parts may need.
+ */
   int seriesCount() {
     return count;
   }
 
-  /** Place of a series that is here. */
+  /**
+ * Returns the position of a series, which must be in this snapshot.
+ */
   int place(long ref) {
     int low = 0;
     int high = count - 1;
@@ -268,7 +285,9 @@ public final class HeadSnapshot implements AutoCloseable {
     return series[i];
   }
 
-  /** The newest chunk in order, in the Head or in an immutable one, or null. */
+  /**
+ * The newest in-order chunk, in the Head or an immutable head, or null.
+ */
   @Nullable HeadChunk newest(int i) {
     return newest[i];
   }
@@ -315,7 +334,9 @@ public final class HeadSnapshot implements AutoCloseable {
     return chunks;
   }
 
-  /** Chunks on disk can't be read any more. Closing twice is closing once. */
+  /**
+ * Releases the chunks on disk. Idempotent.
+ */
   @Override
   public void close() {
     lease.close();
@@ -330,13 +351,14 @@ public final class HeadSnapshot implements AutoCloseable {
   }
 
   /**
-   * An open chunk of histograms: the array that it had, since more buckets move it to another in
-   * which the same samples take other bits. Its end has no meaning where it is not planned.
-   */
-  @SuppressWarnings("ArrayRecordComponent") // handed through, never compared
+ * An open histogram chunk. Its array is captured because new buckets make the writer re-encode the chunk into another array. {@code endMs} is meaningful only if planned.
+ */
+  @SuppressWarnings("ArrayRecordComponent") // passed through, never compared
   record OpenHistogramChunk(byte[] array, boolean isPlanned, long endMs) {}
 
-  /** What there is of the newest chunk beside its counts, where it is one of histograms. */
+  /**
+ * Returns the extra state of the newest chunk if it has histograms, or null.
+ */
   @Nullable OpenHistogramChunk openHistograms(int i) {
     return histograms == null ? null : histograms[i];
   }

@@ -14,23 +14,21 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Head after a log entry, as the apply thread publishes it.
- *
+ * The Head after a log entry, as published by the apply thread.
  * @param index that entry, or {@link Head#NOTHING_PUBLISHED}
- * @param changes from which times on samples have changed since earlier entries
+ * @param changes the oldest timestamps that recent entries changed
  * @param settings null before the first Configure
- * @param nextRef series from this ref on came later
- * @param ringPosition notes of the {@link Isolation} from this one on came later
+ * @param nextRef series from this ref on were created later
+ * @param ringPosition {@link Isolation} notes from this position on were written later
  * @param cutUpToMs chunks before this time are in immutable heads or blocks
  * @param floorMs chunks before this time are in no part in memory
- * @param forgottenCount parts that were forgotten so far: where a later state has more, what was
- *     read of this state may lack something
- * @param waiting immutable heads without a block in the manifest, in the order of their cuts
- * @param parts those of samples in order in this node's memory, oldest first
- * @param outOfOrderParts the others, in the order of their cuts
- * @param outOfOrderRanges starts of the block ranges of which the Head has samples out of order
- * @param deletes what was deleted of the samples in order
- * @param replicas by the ids that {@link Ownership} has
+ * @param forgottenCount parts forgotten so far; if a later state has more, data read from this state may be incomplete
+ * @param waiting immutable heads without a block in the manifest, in cut order
+ * @param parts in-order immutable heads in this node's memory, oldest first
+ * @param outOfOrderParts out-of-order immutable heads, in cut order
+ * @param outOfOrderRanges starts of the block ranges in which the Head has out-of-order samples
+ * @param deletes tombstones of in-order samples
+ * @param replicas indexed by the ids that {@link Ownership} uses
  */
 record HeadState(
     long index,
@@ -54,12 +52,16 @@ record HeadState(
     List<Replica> replicas,
     KeyValueTable keyValues) {
 
-  /** Length of block ranges, of a state with samples. */
+  /**
+ * The block range; meaningful once the state has samples.
+ */
   long rangeMs() {
     return settings == null ? Settings.BLOCK_RANGE_DEFAULT_MS : settings.blockRangeMs();
   }
 
-  /** What reaches into [minMs, maxMs], immutable heads first, then what the Head has. */
+  /**
+ * Returns a series' out-of-order data that overlaps [minMs, maxMs]: immutable heads first.
+ */
   List<OutOfOrderSamples> outOfOrderOf(
       long ref, @Nullable OutOfOrder mutable, long minMs, long maxMs) {
     if (mutable == null && outOfOrderParts.isEmpty()) {

@@ -20,14 +20,12 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a {@link Head} from an image (docs/format/head-image.md). Appending to it goes on exactly
- * as it would have without the image: the samples of open chunks are read, and leave the reader
- * where the writer stood.
+ * Restores a {@link Head} from an image (docs/format/head-image.md). Appends continue exactly as they would have in the original: open chunks are decoded to recover their writers' state.
  */
 public final class ImageReader {
 
   /**
-   * Magic, version, index; settings, cluster version, next ref, newest timestamp, border, no
+   * Magic, version, index; settings, cluster version, next ref, newest timestamp, cut time, no
    * waiting part, an empty manifest, end of series, no exemplars, no metadata, no part of either
    * kind; footer.
    */
@@ -60,12 +58,16 @@ public final class ImageReader {
     this.head = head;
   }
 
-  /** Reads a whole image that names no files. */
+  /**
+ * Reads a self-contained image.
+ */
   public static Head read(Path file) throws IOException {
     return read(file, ChunkStore.MEMORY);
   }
 
-  /** Reads a whole image, beside which the files of the store stood. */
+  /**
+ * Reads an image that may refer to chunks in the store's files.
+ */
   public static Head read(Path file, ChunkStore store) throws IOException {
     try (ChannelFile image = ChannelFile.open(file, bytes -> {})) {
       if (image.sizeBytes() < SIZE_BYTES_MIN) {
@@ -277,7 +279,9 @@ public final class ImageReader {
         oldest instanceof DiskChunk ? Objects.requireNonNull(chunks.onDisk(ref, newest)) : newest);
   }
 
-  /** A series that stood before, or else one that is in immutable heads only. */
+  /**
+ * Returns a series read earlier, or creates a dropped one that only immutable heads have.
+ */
   private MemSeries knownOrDropped(long ref, @Nullable Labels labels) throws IOException {
     MemSeries known = head.table.series(ref);
     if (labels == null && known != null) {
@@ -292,7 +296,9 @@ public final class ImageReader {
     return dropped;
   }
 
-  /** The chunks of a series in a part, linked; their samples are counted before the known ones. */
+  /**
+ * Reads and links a series' chunks of one part, numbering their samples before the known ones.
+ */
   private HeadChunk readChunksBelowCut(
       long ref, @Nullable HeadChunk oldest, ImmutableHeadRange range, RangeTotals totals)
       throws IOException {
@@ -343,7 +349,9 @@ public final class ImageReader {
     /** "RTHI": raft-tsdb Head image. */
     static final int MAGIC = 0x52544849;
 
-    /** Each later version has one thing more at the end of its hashed part. */
+    /**
+ * Each later version appends one section to the hashed part.
+ */
     static final int VERSION_FIRST = 5;
 
     static final int VERSION_OF_REPLICAS = 6;
@@ -356,34 +364,52 @@ public final class ImageReader {
 
     static final int FOOTER_BYTES = 4;
 
-    /** Label sets are smaller, so that a damaged length takes no memory. */
+    /**
+ * Upper bound for a label set, so that a corrupt length can't cause a huge allocation.
+ */
     static final int LABELS_BYTES_MAX = 16 << 20;
 
-    /** A manifest is smaller, for the same reason. */
+    /**
+ * Upper bound for a manifest, for the same reason.
+ */
     static final int MANIFEST_BYTES_MAX = 64 << 20;
 
     static final int SETTINGS_ABSENT = 0;
     static final int SETTINGS_PRESENT = 1;
 
-    /** In place of a label set's length + 1: the series stood there before. */
+    /**
+ * Replaces a label set's length + 1 if the series appeared earlier in the image.
+ */
     static final int LABELS_KNOWN = 0;
 
-    /** A chunk crosses no block range, and so is shorter. */
+    /**
+ * Upper bound, since a chunk never crosses a block range.
+ */
     static final long CHUNK_SPAN_MAX_MS = 0xffffffffL;
 
-    /** Histograms and chunks of them are smaller: a chunk ends by size once it has ten samples. */
+    /**
+ * Upper bound for a histogram or a chunk of them; size ends a chunk only from ten samples on.
+ */
     static final int HISTOGRAMS_BYTES_MAX = 1 << 30;
 
-    /** In place of a closed chunk's place on disk: its bytes follow. */
+    /**
+ * Replaces a closed chunk's place on disk if its bytes follow inline.
+ */
     static final int CARRIED = 0;
 
-    /** In place of the length of a histogram out of order: the sample is a float. */
+    /**
+ * Replaces the length of an out-of-order histogram if the sample is a float.
+ */
     static final int FLOAT = 0;
 
-    /** Of an open chunk of histograms: it ends with its aligned range, as far as is known. */
+    /**
+ * An open histogram chunk without a planned end: so far it ends with its aligned range.
+ */
     static final int END_OF_RANGE = 0;
 
-    /** Its end was planned, and follows. */
+    /**
+ * An open histogram chunk whose planned end follows.
+ */
     static final int END_PLANNED = 1;
 
     static final int KIND_IN_ORDER = 0;
@@ -391,7 +417,9 @@ public final class ImageReader {
 
     private ImageFormat() {}
 
-    /** What all members of a cluster can read. */
+    /**
+ * Returns the newest image version that all members of a cluster can read.
+ */
     static int version(int clusterVersion) {
       if (clusterVersion >= ClusterVersions.KEY_VALUES) {
         return VERSION_OF_KEY_VALUES;

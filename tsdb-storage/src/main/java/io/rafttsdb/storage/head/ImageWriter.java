@@ -26,8 +26,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a {@link HeadSnapshot} as an image, or hashes it (docs/format/head-image.md). Chunks in
- * files that stand beside the image are named in it, all others are carried.
+ * Writes a {@link HeadSnapshot} as an image, or hashes it (docs/format/head-image.md). Chunks in files linked next to the image are referenced; all others are written inline.
  */
 public final class ImageWriter {
 
@@ -35,20 +34,26 @@ public final class ImageWriter {
   private final HeadState state;
   private final DiskOutput output;
 
-  /** Numbers of the files beside the image. */
+  /**
+ * Numbers of the chunk files linked next to the image.
+ */
   private final Set<Integer> files;
 
   private final What what;
 
   private enum What {
     IMAGE,
-    /** What is not hashed need not be read. */
+    /**
+ * Skips what is not hashed.
+ */
     HASH
   }
 
   private final MessageDigest sha256;
 
-  /** Copy of an open chunk, without what came later. */
+  /**
+ * Copy of an open chunk, without later samples.
+ */
   private byte[] scratch = new byte[0];
 
   /** Series whose labels were written. */
@@ -81,16 +86,15 @@ public final class ImageWriter {
   }
 
   /**
-   * Links the files that have full chunks of the state, and others, into an empty directory, and
-   * returns their numbers. The file that grows is ended for it.
-   */
+ * Hard-links the head chunk files into an empty directory and returns their numbers. They may hold chunks outside the snapshot too. Rotates the current file first.
+ */
   public static Set<Integer> link(HeadSnapshot snapshot, Path into) throws IOException {
     return snapshot.chunks().link(into);
   }
 
   public static byte[] hash(HeadSnapshot snapshot) {
     try {
-      DiskOutput output = new DiskOutput(new UnkeptFile());
+      DiskOutput output = new DiskOutput(new DiscardingFile());
       return new ImageWriter(snapshot, output, Set.of(), What.HASH).write();
     } catch (IOException e) {
       throw new UncheckedIOException("no file is written", e);
@@ -258,13 +262,13 @@ public final class ImageWriter {
         output.putUvarint(chunks.size());
         for (HeadChunk chunk : chunks) {
           long maxMs = series.maxMsOf(chunk);
-          byte[] memory = series.wholeBytes(chunk);
+          byte[] memory = series.finalBytes(chunk);
           writeFacts(chunk, maxMs, memory);
           writeBytes(series.ref, chunk, memory);
         }
         writeIntervals(part.deleted(series.ref));
-        // No wider than its samples: how far a delete reached beyond them may have been bounded by
-        // a part that was forgotten since.
+        // Clipped to the part's samples: a delete's reach beyond them may have depended on a part
+        // that was forgotten since.
         writeIntervals(
             state
                 .deletes()
@@ -287,7 +291,9 @@ public final class ImageWriter {
     output.putBytes(labels);
   }
 
-  /** Writes what a closed chunk is, wherever it is; its bytes are null where they are on disk. */
+  /**
+ * Writes a closed chunk's metadata. {@code memory} is null if its bytes are on disk.
+ */
   private void writeFacts(HeadChunk chunk, long maxMs, byte @Nullable [] memory)
       throws IOException {
     output.putByte(chunk.encoding().code());
@@ -299,7 +305,9 @@ public final class ImageWriter {
     output.putInt(facts.checksum());
   }
 
-  /** Names the place of a closed chunk in a file beside the image, or carries its bytes. */
+  /**
+ * Writes a closed chunk's place in a linked file, or its bytes inline.
+ */
   private void writeBytes(long ref, HeadChunk chunk, byte @Nullable [] memory) throws IOException {
     if (what == What.HASH) {
       return;
@@ -332,8 +340,10 @@ public final class ImageWriter {
     }
   }
 
-  /** Takes what is written for its hash alone. */
-  private static final class UnkeptFile implements DiskFile {
+  /**
+ * Discards what is written, for computing only the hash.
+ */
+  private static final class DiscardingFile implements DiskFile {
     private long length;
 
     @Override

@@ -5,23 +5,24 @@ import io.rafttsdb.storage.head.ChunkStore.ChunkLease;
 import io.rafttsdb.storage.model.ImmutableHeadRange;
 
 /**
- * What was taken off the Head to become a block: in memory and in files of full chunks, queried
- * with the Head until it is forgotten, and never changed. May be read on any thread, whatever the
- * apply thread does meanwhile.
+ * Data cut off the Head to become a block. It stays in memory and in head chunk files, never changes, and is queried with the Head until it is forgotten. Readable on any thread, concurrently with the apply thread.
  *
- * <p>A block is built from its series with what was deleted before the cut. Later deletions are
- * hidden in queries alone. Reading fails where the part was forgotten before.
+ * <p>Its block is built with the deletes made before the cut; later deletes only hide samples from queries. Reading fails if the part was already forgotten.
  */
 public sealed interface ImmutableHead extends HeadReader
     permits ImmutableInOrderHead, ImmutableOutOfOrderHead {
 
   ImmutableHeadRange range();
 
-  /** The right to read all of it, whatever is forgotten and deleted meanwhile. */
+  /**
+ * Keeps all of it readable until the lease is closed, even if it is forgotten meanwhile.
+ */
   ChunkLease hold() throws UsedAfterClose;
 
   long sampleCount();
 
-  /** Accounted memory of its chunks, and of the series that it alone keeps. */
+  /**
+ * Accounted memory of its chunks, and of the series that only it retains.
+ */
   long bytes();
 }

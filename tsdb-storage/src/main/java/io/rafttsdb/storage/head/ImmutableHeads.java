@@ -15,14 +15,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What was cut off the Head: how far, which parts wait for their blocks (replicated), which of them
- * this node has in memory (its own matter), and the {@link HeadGc} that frees the others.
+ * Tracks what was cut off the Head: up to when, which parts wait for their blocks (replicated), which are in this node's memory (node-local), and the {@link HeadGc} that frees the rest.
  *
- * <p>Owned by the apply thread, but for {@link #forget}.
+ * <p>Owned by the apply thread, except for {@link #forget}.
  */
 final class ImmutableHeads {
 
-  /** No cut while so many parts wait. */
+  /**
+ * A cut is refused while this many in-order parts wait.
+ */
   static final int WAITING_MAX = 2;
 
   private final SeriesTable table;
@@ -35,13 +36,17 @@ final class ImmutableHeads {
 
   private List<ImmutableHeadRange> waiting = List.of();
 
-  /** In memory, in order of time; each list is immutable. */
+  /**
+ * In memory, in time order. The list is immutable and replaced on change.
+ */
   private List<ImmutableInOrderHead> parts = List.of();
 
-  /** In memory, in the order of their cuts. */
+  /** In memory, in cut order. */
   private List<ImmutableOutOfOrderHead> outOfOrderParts = List.of();
 
-  /** What was deleted of samples in order, in the Head or in parts in memory. */
+  /**
+ * Tombstones of in-order samples, in the Head and the parts in memory.
+ */
   private HeadDeletes deletes = HeadDeletes.NONE;
 
   private long forgottenCount;
@@ -50,10 +55,14 @@ final class ImmutableHeads {
   private final List<ImmutableInOrderHead> forgotten = new ArrayList<>();
   private @Nullable HeadGc gc;
 
-  /** Of the present garbage collection; empty where there is none. */
+  /**
+ * Belongs to the running GC; empty if none is running.
+ */
   private UnlinkedChunks unlinked = new UnlinkedChunks(Long.MIN_VALUE);
 
-  /** Of {@link #forgottenCount}, how many the last garbage collection knew. */
+  /**
+ * The value of {@link #forgottenCount} when the last GC began.
+ */
   private long collectedCount;
 
   ImmutableHeads(SeriesTable table, LabelIndex index) {
@@ -89,14 +98,18 @@ final class ImmutableHeads {
     return deletes;
   }
 
-  /** Deletes in the parts in order what is given, in the others [minMs, maxMs] of some series. */
+  /**
+ * Adds in-order tombstones, and deletes [minMs, maxMs] of some series in out-of-order parts.
+ */
   void delete(HeadDeletes inOrder, Refs unwanted, long minMs, long maxMs) {
     deletes = deletes.and(inOrder);
     outOfOrderParts =
         outOfOrderParts.stream().map(part -> part.delete(unwanted, minMs, maxMs)).toList();
   }
 
-  /** Why a cut of this name up to an aligned time is refused, or null. */
+  /**
+ * Returns why a cut up to an aligned time is refused, or null.
+ */
   @Nullable String refusal(long upToMs, Ulid ulid) {
     if (upToMs <= cutUpToMs) {
       return "expected a cut after " + cutUpToMs + ", the last one, got one at " + upToMs;
@@ -111,10 +124,8 @@ final class ImmutableHeads {
   }
 
   /**
-   * Why a cut of samples out of order is refused, or null. The part in order of the range has to be
-   * in the manifest before, so that its samples win where timestamps are equal; and so has to be
-   * everything that was cut off of the kind.
-   */
+ * Returns why an out-of-order cut is refused, or null. The range's in-order part must be built first, so that its samples win on equal timestamps; so must all earlier out-of-order parts.
+ */
   @Nullable String refusal(ImmutableHeadRange wanted, long rangeMs) {
     if (isInOrder(wanted)
         || Math.floorMod(wanted.fromMs(), rangeMs) != 0
@@ -137,17 +148,23 @@ final class ImmutableHeads {
     return range.kind() == ImmutableHeadRange.Kind.IN_ORDER;
   }
 
-  /** Whether apply knows a part of this name; one that waits no more is this node's matter. */
+  /**
+ * Whether a part of this name is waiting. Built parts are node-local, so apply must ignore them.
+ */
   private boolean isKnown(Ulid ulid) {
     return waiting.stream().anyMatch(range -> range.ulid().equals(ulid));
   }
 
-  /** Moves the border, of which no sample is before. */
+  /**
+ * Advances the cut time.
+ */
   void moveTo(long upToMs) {
     cutUpToMs = upToMs;
   }
 
-  /** Takes up a part that waits. */
+  /**
+ * Adds a part that waits for its block.
+ */
   void add(ImmutableInOrderHead part) {
     waiting = with(waiting, part.range());
     parts = with(parts, part);
@@ -159,14 +176,18 @@ final class ImmutableHeads {
     outOfOrderParts = with(outOfOrderParts, part);
   }
 
-  /** Ends the waiting of a part: the manifest has its block. Whether it was waiting. */
+  /**
+ * Marks a part as built. Returns whether it was waiting.
+ */
   boolean built(Ulid ulid) {
     boolean isThere = isKnown(ulid);
     waiting = without(waiting, range -> range.ulid().equals(ulid));
     return isThere;
   }
 
-  /** Sets everything from an image, the parts in order of time. */
+  /**
+ * Restores the cut time and the waiting parts from an image.
+ */
   void restore(long upToMs, List<ImmutableHeadRange> waitingRanges) {
     cutUpToMs = upToMs;
     waiting = List.copyOf(waitingRanges);
@@ -182,12 +203,14 @@ final class ImmutableHeads {
     floorMs = lowestMs();
   }
 
-  /** Asks for a part to be dropped from memory with the next entry. On any thread. */
+  /** Asks for a part to be dropped from memory with the next entry. Thread-safe. */
   void forget(Ulid ulid) {
     toForget.add(ulid);
   }
 
-  /** Drops the parts that were asked for. The state is published before anything is freed. */
+  /**
+ * Drops the parts passed to {@link #forget}. Nothing is freed before the state is published.
+ */
   void takeForgotten() {
     for (Ulid ulid = toForget.poll(); ulid != null; ulid = toForget.poll()) {
       Ulid name = ulid;
@@ -216,7 +239,7 @@ final class ImmutableHeads {
     }
     if (gc != null && gc.step(limit)) {
       gc = null;
-      unlinked = unlinked.next(unlinked.floorMs); // those who need the last one hold it
+      unlinked = unlinked.next(unlinked.floorMs); // readers hold on to the old one
     }
   }
 
@@ -234,7 +257,9 @@ final class ImmutableHeads {
     return new HeadGc(table, index, unlinked, this::isHeld);
   }
 
-  /** Whether a part in memory has samples out of order of a series. */
+  /**
+ * Whether a part in memory has out-of-order samples of a series.
+ */
   private boolean isHeld(long ref) {
     return outOfOrderParts.stream().anyMatch(part -> part.samplesOf(ref) != null);
   }

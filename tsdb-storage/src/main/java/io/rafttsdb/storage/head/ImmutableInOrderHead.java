@@ -18,13 +18,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The samples before a time that came in order: whole chunks that never change again, of series
- * that may go on in the Head. The chunks stay where they are, linked below those of the Head, so
- * that a cut moves nothing; this object says which they are, and finds them also when their links
- * are unlinked after it was forgotten.
+ * The in-order samples before a cut: whole chunks that never change again, of series that may continue in the Head. The chunks stay linked below the Head's, so a cut moves nothing. This object identifies them, and still finds them after it was forgotten and they were unlinked.
  *
- * <p>Immutable but for {@link #forgotten}. May be read on any thread, whatever the apply thread
- * does meanwhile.
+ * <p>Immutable except for {@link #forgotten}. Readable on any thread, concurrently with the apply thread.
  */
 public final class ImmutableInOrderHead implements ImmutableHead {
 
@@ -41,7 +37,9 @@ public final class ImmutableInOrderHead implements ImmutableHead {
 
   private volatile @Nullable UnlinkedChunks unlinked;
 
-  /** Whether files that it needs may be deleted for those who begin to read. */
+  /**
+ * If set, its chunk files may be deleted, so new readers are refused.
+ */
   private volatile boolean isForgotten;
 
   ImmutableInOrderHead(
@@ -91,7 +89,7 @@ public final class ImmutableInOrderHead implements ImmutableHead {
     @Override
     public Chunk load() throws IOException {
       long maxMs = maxMs();
-      byte[] memory = series.wholeBytes(chunk);
+      byte[] memory = series.finalBytes(chunk);
       byte[] bytes = memory == null ? store.bytes(series.ref, chunk) : memory;
       return new Chunk(chunk.encoding(), chunk.minMs, maxMs, bytes);
     }
@@ -107,7 +105,9 @@ public final class ImmutableInOrderHead implements ImmutableHead {
     return all;
   }
 
-  /** The part as a snapshot keeps it: readable until that ends, also after it was forgotten. */
+  /**
+ * Reads the part through a snapshot: valid until that is closed, even if the part is forgotten.
+ */
   BlockReader keptBy(HeadSnapshot snapshot) {
     HeadReader kept =
         () -> {
@@ -136,12 +136,16 @@ public final class ImmutableInOrderHead implements ImmutableHead {
     return new ChunkSeries(labels, chunks, deleted(series.ref));
   }
 
-  /** What was deleted of a series before the cut: its block is built without it. */
+  /**
+ * Returns a series' intervals deleted before the cut, which its block leaves out.
+ */
   Intervals deleted(long ref) {
     return deletes.of(ref, range.fromMs(), range.upToMs());
   }
 
-  /** The newest chunk of a series in this part, or null; found from any that is as new or newer. */
+  /**
+ * Returns a series' newest chunk in this part, or null, walking back from the given chunk.
+ */
   @Nullable HeadChunk newest(@Nullable HeadChunk newest, long ref) {
     HeadChunk chunk = newest;
     while (chunk != null && chunk.minMs >= range.upToMs()) {
@@ -183,12 +187,16 @@ public final class ImmutableInOrderHead implements ImmutableHead {
     return new UsedAfterClose("immutable head " + range);
   }
 
-  /** Says that it is no part of the next state any more, before that is published. */
+  /**
+ * Marks the part as forgotten, before the first state without it is published.
+ */
   void forget() {
     isForgotten = true;
   }
 
-  /** Says where the chunks of the part are found, before they are unlinked. */
+  /**
+ * Sets where the part's chunks will be found, before they are unlinked.
+ */
   void forgotten(UnlinkedChunks chunks) {
     unlinked = chunks;
   }

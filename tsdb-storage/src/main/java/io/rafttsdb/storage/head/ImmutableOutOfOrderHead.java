@@ -12,9 +12,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The samples of one aligned range that came out of order, as they were when they were cut off. The
- * chunks of a series are merged into such as follow each other when they are asked for. No label
- * set is there twice, as all series were live at that moment. Immutable.
+ * The out-of-order samples of one aligned range as of their cut. A series' chunks are merged into non-overlapping ones on demand. Label sets are unique, because all series were live at the cut. Immutable.
  */
 public final class ImmutableOutOfOrderHead implements ImmutableHead {
 
@@ -28,7 +26,9 @@ public final class ImmutableOutOfOrderHead implements ImmutableHead {
   /** What was deleted after the cut. */
   private final HeadDeletes later;
 
-  /** Collects what each series has, in order of refs. For one thread; the end is the building. */
+  /**
+ * Collects series in ref order. Not thread-safe, and unusable after build.
+ */
   static final class Builder {
     private final long[] refs;
     private final MemSeries[] series;
@@ -80,7 +80,9 @@ public final class ImmutableOutOfOrderHead implements ImmutableHead {
     this.later = later;
   }
 
-  /** The same, with deletions that came after the cut and are not in its block. */
+  /**
+ * Returns a copy with deletes made after the cut, which its block does not include.
+ */
   ImmutableOutOfOrderHead without(HeadDeletes deletes) {
     return deletes.isEmpty() ? this : new ImmutableOutOfOrderHead(this, later.and(deletes));
   }
@@ -132,7 +134,9 @@ public final class ImmutableOutOfOrderHead implements ImmutableHead {
     return samples[i];
   }
 
-  /** What a series has in this part, as it was cut off, or null. */
+  /**
+ * Returns a series' samples as of the cut, or null.
+ */
   @Nullable OutOfOrder samplesOf(long ref) {
     int place = Arrays.binarySearch(refs, ref);
     return place < 0 ? null : samples[place];

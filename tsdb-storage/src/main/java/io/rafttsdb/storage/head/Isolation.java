@@ -14,36 +14,29 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest changes of series, so that a reader can take back those that are too new for it: how a
- * query sees the state after exactly one log entry while the next ones are applied.
+ * Snapshot isolation for queries: a ring of undo records ("notes") with which a reader rolls back changes that are too new. A query thus sees the state after exactly one log entry while later ones are applied.
  *
- * <p>Before the apply thread changes a series for the first time in a row of a batch, it notes the
- * series' ref, count of samples, newest timestamp and samples out of order here. At the end of an
+ * <p>Before a batch row first changes a series, the apply thread notes the series' ref, sample count, newest timestamp and out-of-order samples here. At the end of an
  * entry it publishes a {@link HeadState} with the ring's position, by one volatile write. A reader
  *
  * <ol>
  *   <li>reads the published state S,
- *   <li>reads newest timestamp, count, newest chunk and samples out of order of the series that it
- *       wants, each with acquire,
+ *   <li>reads newest timestamp, count, newest chunk and out-of-order samples of the selected series, each with acquire,
  *   <li>then reads the ring's position and the notes from S's position up to it ({@link
- *       NotesSince}), and for each series that has one takes the first: that is what S had. It may
- *       do 2 and 3 in turn, series after series; a note once seen stays valid.
+ *       NotesSince}), and for each series that has one takes the first: it holds the values of S. The reader may alternate between 2 and 3; a note once seen stays valid.
  * </ol>
  *
- * <p>Why this is S, by the Java memory model. What the apply thread wrote up to S happened before
+ * <p>Why this yields S under the Java memory model: what the apply thread wrote up to S happened before
  * S's publication, so step 2 reads that or something newer. If it read something newer of a series,
- * that value was written with release after the note of that change was published with release, in
- * the order of the apply thread; so the note's publication happens before the read of the position
+ * that value was written with release after the note of that change was published with release, in the apply thread's program order; so the note's publication happens before the read of the position
  * in step 3, and the note is among those read. As counts only grow and notes are kept in order, the
- * first note after S tells what S had. If a series has no note, what was read was S's. A newest
+ * first note after S has the values of S. If a series has no note, the values read belong to S. A newest
  * chunk read in step 2 may be too new as well, but the chunks of S are reached from it, and its
- * array, read with acquire, has every sample that S had. A series as new as S's nextRef or newer is
- * not S's; it is recognized by its ref alone.
+ * array, read with acquire, has every sample that S had. A series whose ref is at least S's nextRef is not in S, and needs no note.
  *
- * <p>The ring is overwritten in time. The apply thread writes the slot of note p with release after
- * it published position p. A reader that got a part of note p where it wanted note p - capacity
- * therefore finds a position of at least p when it reads the position again afterwards, and knows:
- * notes are only trusted while the position is less than capacity beyond the first one wanted.
+ * <p>The ring wraps around. The apply thread writes the slot of note p with release after
+ * it published position p. A reader that read part of note p instead of note p - capacity
+ * therefore finds a position of at least p when it rereads the position. So notes are trusted only while the position is less than capacity beyond the first one wanted.
  */
 final class Isolation {
 
@@ -59,7 +52,9 @@ final class Isolation {
     }
   }
 
-  /** Words of a note: ref, count of samples before, newest timestamp before. */
+  /**
+ * Longs per note: ref, previous sample count, previous newest timestamp.
+ */
   private static final int NOTE_WORDS = 3;
 
   private final long[] words;
@@ -67,7 +62,9 @@ final class Isolation {
   private final int capacity;
   private long position;
 
-  /** Keeps so many notes, a power of two. */
+  /**
+ * The capacity is in notes and must be a power of two.
+ */
   Isolation(int capacity) {
     if (Integer.bitCount(capacity) != 1) {
       throw new IllegalArgumentException("ring of " + capacity + " notes, expected a power of two");
@@ -77,7 +74,9 @@ final class Isolation {
     this.outOfOrder = new OutOfOrder[capacity];
   }
 
-  /** Notes a series as it is before a change. For the apply thread. */
+  /**
+ * Records a series' state before a change. Apply thread only.
+ */
   void note(long ref, long total, long newestMs, @Nullable OutOfOrder samples) {
     int place = placeOf(position);
     int slot = place * NOTE_WORDS;
@@ -92,7 +91,9 @@ final class Isolation {
     return (long) POSITION.getAcquire(this);
   }
 
-  /** Whether what was read before of this note and later ones was theirs. */
+  /**
+ * Whether this note and later ones were still intact when read before this call.
+ */
   boolean holds(long note) {
     return position() - note < capacity;
   }
@@ -102,9 +103,8 @@ final class Isolation {
   }
 
   /**
-   * The first note of each series since a published state, collected from the {@link Isolation} in
-   * portions, so that the ring need only be as long as one portion takes. For one reader thread.
-   */
+ * The first note of each series since a published state. Notes are copied from the {@link Isolation} ring incrementally, so the ring only has to last from one copy to the next. Owned by one reader thread.
+ */
   static final class NotesSince {
 
     private static final int SLOTS_FIRST = 64;
@@ -125,7 +125,9 @@ final class Isolation {
       this.position = position;
     }
 
-    /** Takes over new notes. False where some were overwritten: nothing here may be used then. */
+    /**
+ * Copies new notes. Returns false if some were overwritten; this object is then invalid.
+ */
     boolean collect() {
       long end = ring.position();
       long start = position;
@@ -134,7 +136,7 @@ final class Isolation {
       }
       for (long note = start; note < end; note++) {
         int place = ring.placeOf(note);
-        int slot = place * NOTE_WORDS; // perhaps overwritten: the ring tells afterwards
+        int slot = place * NOTE_WORDS; // may be overwritten: checked below
         put(
             (long) SLOT.getAcquire(ring.words, slot),
             (long) SLOT.getAcquire(ring.words, slot + 1),
@@ -215,12 +217,13 @@ final class Isolation {
   }
 
   /**
-   * Counts and chunks of a set of series, all as one published state had them ({@link Isolation}
-   * says how). For one reader thread.
-   */
+ * The counts and chunks of a set of series as of one published state; {@link Isolation} explains the protocol. Owned by one reader thread.
+ */
   static final class SeriesCounts {
 
-    /** Series read between two looks at the ring. */
+    /**
+ * Series read between two checks of the ring.
+ */
     private static final int PORTION_SERIES = 1024;
 
     private final SeriesTable table;
@@ -231,7 +234,9 @@ final class Isolation {
     private final long[] totals;
     private final long[] newestMs;
 
-    /** Of the series that is looked at: most have few, and there are many series. */
+    /**
+ * Scratch list, reused because there are many series and most have few chunks.
+ */
     private final List<CapturedChunk> found = new ArrayList<>();
 
     SeriesCounts(SeriesTable table, Refs refs) {
@@ -244,7 +249,9 @@ final class Isolation {
       this.newestMs = new long[refs.count()];
     }
 
-    /** Reads them all. False where the notes were overwritten before they could be read. */
+    /**
+ * Reads all series. Returns false if notes were overwritten before they could be collected.
+ */
     boolean read(NotesSince notes) {
       for (int i = 0; i < series.length; ) {
         int end = Math.min(series.length, i + PORTION_SERIES);
@@ -265,8 +272,10 @@ final class Isolation {
       return true;
     }
 
-    /** Takes back what the notes, complete after the last {@link #read}, say of these series. */
-    void takeBack(NotesSince notes) {
+    /**
+ * Undoes the changes made after the state. Call after the last {@link #read} on these notes.
+ */
+    void rollBack(NotesSince notes) {
       if (notes.isEmpty()) {
         return;
       }
@@ -284,7 +293,9 @@ final class Isolation {
       return series.length;
     }
 
-    /** What a series has in the state that reaches into the selected range, or null. */
+    /**
+ * Returns a series' data that overlaps the selected range, or null if it has none.
+ */
     @Nullable HeadSeriesView view(int i, Selection selection, HeadState state, ChunkLease lease) {
       MemSeries each = series[i];
       if (each == null) {
@@ -305,7 +316,9 @@ final class Isolation {
               state.rangeMs());
     }
 
-    /** The chunks in order that are not deleted as a whole, oldest first. */
+    /**
+ * Returns the in-order chunks that are not entirely deleted, oldest first.
+ */
     private List<CapturedChunk> inOrder(
         int i, Intervals deleted, Selection selection, HeadState state, ChunkLease lease) {
       long total = totals[i];

@@ -18,9 +18,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The key-values of a shard. A transaction copies the table, so it is made for thousands of keys
- * that change a few times a second. The limits are the format's, the same on every replica.
- * Immutable.
+ * The key-values of a shard. Each transaction copies the table, so it suits thousands of keys that change a few times a second. The limits are part of the format, equal on every replica. Immutable.
  */
 final class KeyValueTable {
 
@@ -28,7 +26,9 @@ final class KeyValueTable {
   static final int KEY_LENGTH_MAX = 1 << 10;
   static final int VALUE_LENGTH_MAX = 2 << 20;
 
-  /** Of all keys and values; like the others in characters, as Java counts them. */
+  /**
+ * Limit for all keys and values together. All lengths are in Java chars.
+ */
   static final long LENGTH_MAX = 32 << 20;
 
   private static final int CHARACTER_BYTES_MAX = 3;
@@ -38,7 +38,9 @@ final class KeyValueTable {
 
   private final NavigableMap<String, KeyValue> values;
 
-  /** Of the last transaction. */
+  /**
+ * Revision of the last transaction.
+ */
   private final long revision;
 
   private final long length;
@@ -49,7 +51,9 @@ final class KeyValueTable {
     this.length = length;
   }
 
-  /** The first key whose value has another revision than a condition says, or null. */
+  /**
+ * Returns the first key whose revision differs from its condition, or null.
+ */
   @Nullable String overtaken(List<Condition> conditions) {
     for (Condition each : conditions) {
       if (revisionOf(each.key()) != each.revision()) {
@@ -65,10 +69,9 @@ final class KeyValueTable {
   }
 
   /**
-   * The table after some changes, one after the other.
-   *
-   * @throws TableFull beyond a limit
-   */
+ * Returns the table with the changes applied in order.
+ * @throws TableFull if a limit would be exceeded
+ */
   KeyValueTable with(List<Change> changes) throws TableFull {
     NavigableMap<String, KeyValue> changed = new TreeMap<>(values);
     long sum = length;
@@ -102,7 +105,9 @@ final class KeyValueTable {
     return (long) key.length() + value.length();
   }
 
-  /** Those whose keys begin so, sorted by key. */
+  /**
+ * Returns the entries whose keys start with the prefix, sorted by key.
+ */
   List<KeyValue> startingWith(String prefix) {
     List<KeyValue> found = new ArrayList<>();
     for (KeyValue each : values.tailMap(prefix, true).values()) {
@@ -118,7 +123,9 @@ final class KeyValueTable {
     return revision;
   }
 
-  /** Writes it as docs/format/head-image.md says. */
+  /**
+ * Writes the format of docs/format/head-image.md.
+ */
   void write(DiskOutput output) throws IOException {
     output.putUvarint(revision);
     output.putUvarint(values.size());
@@ -156,7 +163,9 @@ final class KeyValueTable {
     }
   }
 
-  /** A change that would go beyond a limit. */
+  /**
+ * A change would exceed a limit.
+ */
   static final class TableFull extends Exception {
     private static final long serialVersionUID = 1;
 

@@ -18,16 +18,18 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds which names or values have a series that a selection has in one state. One such series is
- * enough, and mostly the first is one: so a few series of all candidates are read together, then
- * more of those that had none, and not all series of all. For one reader thread.
+ * Finds the label names or values that occur in a selection's series in one state. One series per candidate is enough, and usually the first will do. So it reads a few series of every candidate, then more of those still unresolved, instead of all series. Owned by one reader thread.
  */
 final class LiveLabels {
 
-  /** Series of a candidate in the next round, times those of the last one. */
+  /**
+ * Factor by which the series read per candidate grow from round to round.
+ */
   private static final int GROWTH = 8;
 
-  /** Series that are read together. */
+  /**
+ * Most series read at once.
+ */
   private static final int SERIES_MAX = 1 << 20;
 
   private final SeriesTable table;
@@ -36,7 +38,9 @@ final class LiveLabels {
   private final Selection selection;
   private final @Nullable Refs within;
 
-  /** Looks within the series that the selection's matchers accept; null where those are all. */
+  /**
+ * {@code within} has the series that match the selection; null means all series.
+ */
   LiveLabels(
       SeriesTable table,
       HeadState state,
@@ -50,14 +54,18 @@ final class LiveLabels {
     this.within = within;
   }
 
-  /** A name or value, and its series that were not looked at yet. */
+  /**
+ * A label name or value, and its series not yet checked.
+ */
   private static final class Candidate {
     final String text;
     private final Iterator<Refs> lists;
     private Refs list = Refs.NONE;
     private int next;
 
-    /** Where in a portion's series its own begin. */
+    /**
+ * Where its refs start in the shared array.
+ */
     private int start;
 
     private int end;
@@ -67,7 +75,9 @@ final class LiveLabels {
       this.lists = lists;
     }
 
-    /** Puts some of its series into an array from a place on. Returns the place after them. */
+    /**
+ * Copies up to {@code max} refs into the array at {@code from}; returns the end position.
+ */
     int take(int max, @Nullable Refs within, long[] refs, int from) {
       start = from;
       end = from;
@@ -86,7 +96,9 @@ final class LiveLabels {
     }
   }
 
-  /** Adds those that have such a series. False where the notes were overwritten before. */
+  /**
+ * Adds the candidates that have a selected series. Returns false if notes were overwritten.
+ */
   boolean addTo(Set<String> found, Map<String, ? extends Iterable<Refs>> candidates) {
     List<Candidate> open = new ArrayList<>(candidates.size());
     candidates.forEach((text, lists) -> {
@@ -107,13 +119,15 @@ final class LiveLabels {
     return true;
   }
 
-  /** Adds the names or values of all series that the matchers accept; false likewise. */
+  /**
+ * Adds the names or values of all matching series. Returns false if notes were overwritten.
+ */
   boolean addOfSelected(Set<String> found, BiConsumer<Labels, Set<String>> texts) {
     SeriesCounts counts = new SeriesCounts(table, requireNonNull(within));
     if (!counts.read(notes)) {
       return false;
     }
-    counts.takeBack(notes);
+    counts.rollBack(notes);
     for (int i = 0; i < counts.count(); i++) {
       HeadSeriesView series = counts.view(i, selection, state, ChunkLease.MEMORY);
       if (series != null) {
@@ -123,7 +137,9 @@ final class LiveLabels {
     return true;
   }
 
-  /** Looks at some series of each; those that have no more are marked. */
+  /**
+ * Checks up to {@code each} series per candidate, and marks the exhausted candidates.
+ */
   private boolean look(List<Candidate> portion, int each, Set<String> found) {
     long[] refs = new long[portion.size() * each];
     int count = 0;
@@ -138,7 +154,7 @@ final class LiveLabels {
     if (!counts.read(notes)) {
       return false;
     }
-    counts.takeBack(notes);
+    counts.rollBack(notes);
     boolean[] live = new boolean[distinct.count()];
     for (int i = 0; i < live.length; i++) {
       live[i] = counts.view(i, selection, state, ChunkLease.MEMORY) != null;

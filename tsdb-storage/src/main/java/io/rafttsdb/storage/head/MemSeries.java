@@ -17,23 +17,20 @@ import java.lang.invoke.VarHandle;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One series of the Head: its labels, its chunks, the writer of the open one, and what came out of
- * order. It has at least one sample in order or out of it: an entry creates a series with its first
- * stored sample, where Prometheus creates it even if all its samples are refused. So refused
- * requests, as of a sender whose clock is hours behind, can't fill the Head. Its chunks go on,
- * without a border, into those that were cut off since; a series whose samples were all cut off is
- * never changed again.
+ * One series of the Head: its labels, chunks, the open chunk's writer and its out-of-order samples. It always has a sample: a series is created with its first stored sample, whereas Prometheus creates it even if all samples are rejected. So rejected requests, say from a sender whose clock is hours behind, can't fill the Head. Its chunk list continues into the chunks that were cut off. A series whose samples were all cut off never changes again.
  *
- * <p>Owned by the apply thread, which publishes {@link #newest}, {@link #newestMs}, {@link #total}
- * and {@link #outOfOrder} with release, each after what it stands for. What a reader may conclude
- * from them, {@link Isolation} says.
+ * <p>Owned by the apply thread, which publishes {@link #newest}, {@link #newestMs}, {@link #total} and {@link #outOfOrder} with release, each after the data it describes. {@link Isolation} explains what a reader may conclude from them.
  */
 final class MemSeries {
 
-  /** Accounted memory of a series beside labels and chunks: objects and places in tables. */
+  /**
+ * Accounted memory of a series without labels and chunks: objects and table slots.
+ */
   static final int SERIES_BYTES = 216;
 
-  /** Accounted memory of the writer of histograms and the idle one of floats, beside arrays. */
+  /**
+ * Accounted memory of the histogram writer and the idle float writer, without arrays.
+ */
   private static final int HISTOGRAMS_BYTES = 416;
 
   private static final VarHandle NEWEST;
@@ -51,7 +48,9 @@ final class MemSeries {
     }
   }
 
-  /** Where its newest timestamp stands. */
+  /**
+ * The page that holds its newest timestamp.
+ */
   final SeriesPage page;
 
   final long ref;
@@ -62,12 +61,13 @@ final class MemSeries {
   private final int ownBytes;
 
   /**
-   * Writes the open chunk while {@link #histograms} is null, and is idle else. Each chunk has one
-   * of its own, as {@link #wholeBytes} may be read while the next one begins.
-   */
+ * Writes the open chunk while {@link #histograms} is null, and is idle otherwise. Each chunk gets a new writer, because {@link #finalBytes} may read the old one while the next chunk starts.
+ */
   private XorWriter writer;
 
-  /** The open chunk where it is one of histograms. */
+  /**
+ * The open chunk if it has histograms.
+ */
   private @Nullable OpenHistograms histograms;
 
   private @Nullable HeadChunk newest;
@@ -76,13 +76,19 @@ final class MemSeries {
   @SuppressWarnings("UnusedVariable") // read through OUT_OF_ORDER
   private @Nullable OutOfOrder outOfOrder;
 
-  /** Null where no replica wrote it. Replaced by the apply thread, read by any. */
+  /**
+ * Null if no HA replica wrote it. Replaced by the apply thread, read by any thread.
+ */
   private volatile @Nullable Ownership ownership;
 
-  /** End of the open chunk of floats, exclusive; long ago where there is none. */
+  /**
+ * End of the open float chunk, exclusive; {@link Long#MIN_VALUE} before the first.
+ */
   private long chunkEndMs = Long.MIN_VALUE;
 
-  /** A series without samples; it gets its first one at once. */
+  /**
+ * Creates an empty series; the caller adds the first sample at once.
+ */
   MemSeries(SeriesPage page, long ref, byte[][] labels) {
     this.page = page;
     this.ref = ref;
@@ -92,7 +98,9 @@ final class MemSeries {
     page.newestMs(ref, Long.MIN_VALUE);
   }
 
-  /** From an image, with an open chunk of histograms, which moves to the writer's array. */
+  /**
+ * Restores a series with an open histogram chunk, which switches to the writer's array.
+ */
   MemSeries(SeriesPage page, long ref, byte[][] labels, MemoryChunk newest, OpenHistograms open) {
     this(page, ref, labels);
     this.newest = newest;
@@ -103,11 +111,9 @@ final class MemSeries {
   }
 
   /**
-   * From an image, with an open chunk of floats, which moves to the writer's array.
-   *
-   * @param predictMs timestamp of its sample number {@link ChunkCut#SAMPLES_PREDICT}, if it has
-   *     more than so many
-   */
+ * Restores a series with an open float chunk, which switches to the writer's array.
+ * @param predictMs timestamp of sample number {@link ChunkCut#SAMPLES_PREDICT}, if the chunk has more samples than that
+ */
   MemSeries(
       SeriesPage page,
       long ref,
@@ -140,14 +146,16 @@ final class MemSeries {
     return ownership;
   }
 
-  @SuppressWarnings("ReferenceEquality") // it stays the same object from sample to sample
+  @SuppressWarnings("ReferenceEquality") // usually the same object
   void ownership(Ownership changed) {
     if (changed != ownership) {
       ownership = changed;
     }
   }
 
-  /** Its oldest sample in order that was not cut off; the greatest number where it has none. */
+  /**
+ * Timestamp of the oldest in-order sample not cut off; {@link Long#MAX_VALUE} if there is none.
+ */
   long oldestMs(long cutUpToMs) {
     long oldestMs = Long.MAX_VALUE;
     for (HeadChunk chunk = newest();
@@ -158,27 +166,31 @@ final class MemSeries {
     return oldestMs;
   }
 
-  /** Accounted memory beside its chunks, as though it shared no label. On any thread. */
+  /**
+ * Accounted memory without chunks, as if no label were shared. Thread-safe.
+ */
   int ownBytes() {
     return ownBytes;
   }
 
-  /** Its label set, a new object each time. On any thread. */
+  /** Its label set, a new object each time. Thread-safe. */
   Labels labels() {
     return LabelBytes.join(labels);
   }
 
-  /** The canonical bytes of each label, shared, not to be written to. On any thread. */
+  /** The canonical bytes of each label, shared, not to be modified. Thread-safe. */
   byte[][] labelBytes() {
     return labels;
   }
 
-  /** On any thread. */
+  /** Thread-safe. */
   boolean hasLabels(Labels wanted) {
     return LabelBytes.areOf(labels, wanted);
   }
 
-  /** Adds a newer float. Returns by how many bytes the chunks grew. For the apply thread. */
+  /**
+ * Appends a newer float, and returns by how many bytes the chunks grew. Apply thread only.
+ */
   int append(long timestampMs, long valueBits, long rangeMs) {
     HeadChunk open = newest;
     int grown = 0;
@@ -199,10 +211,8 @@ final class MemSeries {
   }
 
   /**
-   * Brings what appends to some series need into the processor's cache: the series, then their
-   * writers, then their arrays. No read in a loop depends on another, so it waits for many at once
-   * ({@code AppendBenchmark}). The result means nothing. For the apply thread.
-   */
+ * Prefetches what appends will need: the series, then their writers, then their arrays. The reads of a loop are independent, so their cache misses overlap ({@code AppendBenchmark}). The result is meaningless. Apply thread only.
+ */
   static long touch(@Nullable MemSeries[] series, int start, int end) {
     long read = 0;
     for (int i = start; i < end; i++) {
@@ -237,7 +247,9 @@ final class MemSeries {
     return closedBytes + openCapacityBytes();
   }
 
-  /** Closes the open chunk, if there is one: by how many bytes its memory grew. */
+  /**
+ * Closes the open chunk, if any, and returns by how many bytes its memory grew.
+ */
   private int closeOpen() {
     if (openCount() == 0 || !(newest instanceof MemoryChunk open)) {
       return 0;
@@ -248,15 +260,16 @@ final class MemSeries {
     return closed.length - before;
   }
 
-  /** Publishes a new open chunk behind the one that was closed. */
+  /**
+ * Publishes a new open chunk after the one just closed.
+ */
   private void link(SampleKind kind, long minMs, byte[] array) {
     NEWEST.setRelease(this, new MemoryChunk(Encoding.of(kind), newest, total, minMs, array));
   }
 
   /**
-   * Adds a histogram likewise. What a chunk from before {@code cutUpToMs} says of counters has no
-   * bearing on the next one.
-   */
+ * Appends a newer histogram, and returns the growth in bytes. A chunk from before {@code cutUpToMs} has no effect on the next chunk's counter reset state.
+ */
   int append(long timestampMs, NativeHistogram histogram, long cutUpToMs, long rangeMs) {
     OpenHistograms present = histograms;
     int grown;
@@ -267,7 +280,7 @@ final class MemSeries {
       grown = add(present, open, timestampMs, histogram);
     } else {
       grown = closeOpen();
-      writer = new XorWriter(); // lets the array of floats go
+      writer = new XorWriter(); // frees the float array
       OpenHistograms begun = new OpenHistograms(timestampMs, histogram, rangeMs);
       histograms = begun;
       link(histogram.kind(), timestampMs, begun.writer().array());
@@ -295,22 +308,30 @@ final class MemSeries {
     return closed.length - before + openCapacityBytes();
   }
 
-  /** Timestamp of the newest sample in order; the smallest number where there is none. */
+  /**
+ * Timestamp of the newest in-order sample; {@link Long#MIN_VALUE} if there is none.
+ */
   long newestMs() {
     return page.newestMs(ref);
   }
 
-  /** What came out of order and was not cut off since, or null. */
+  /**
+ * The out-of-order samples not yet cut off, or null.
+ */
   @Nullable OutOfOrder outOfOrder() {
     return (OutOfOrder) OUT_OF_ORDER.getAcquire(this);
   }
 
-  /** Exchanges what came out of order. For the apply thread. */
+  /**
+ * Replaces the out-of-order samples. Apply thread only.
+ */
   void outOfOrder(@Nullable OutOfOrder samples) {
     OUT_OF_ORDER.setRelease(this, samples);
   }
 
-  /** Samples that came in order, counted from any start. */
+  /**
+ * Count of in-order samples, from an arbitrary origin.
+ */
   long total() {
     return (long) TOTAL.getAcquire(this);
   }
@@ -319,7 +340,9 @@ final class MemSeries {
     return (HeadChunk) NEWEST.getAcquire(this);
   }
 
-  /** For the apply thread, like all that is about the open chunk. */
+  /**
+ * Apply thread only, like all accessors of the open chunk.
+ */
   int openCount() {
     return histograms == null ? writer.count() : histograms.writer().count();
   }
@@ -332,21 +355,20 @@ final class MemSeries {
     return histograms;
   }
 
-  /** The open chunk as it would be closed, a copy. For the apply thread. */
+  /**
+ * Returns a copy of the open chunk as it would be if closed now. Apply thread only.
+ */
   byte[] openBytes() {
     return histograms == null ? writer.toBytes() : histograms.writer().toBytes();
   }
 
   /**
-   * The bytes of a chunk that was cut off of this series, which nobody writes to again: of a closed
-   * one, or of the newest where it was cut off too, as a whole; null where they are on disk. On any
-   * thread that knows of the cut.
-   *
-   * <p>The newest may be closed meanwhile, where the series goes on: then its writer is another
-   * one, of another array.
-   */
-  @SuppressWarnings("ReferenceEquality") // whether it is the writer of that very array
-  byte @Nullable [] wholeBytes(HeadChunk chunk) {
+ * Returns the bytes of a chunk that was cut off and is no longer written: a closed one, or the newest if it was cut off too. Null if they are on disk. For any thread that has seen the cut.
+ *
+ * <p>The newest chunk may be closed concurrently if the series continues. The writer then belongs to another array, and the read is retried.
+ */
+  @SuppressWarnings("ReferenceEquality") // is it the writer of this very array?
+  byte @Nullable [] finalBytes(HeadChunk chunk) {
     while (true) {
       byte[] bytes = chunk.bytes();
       if (bytes == null || XorReader.countOf(bytes) > 0) {
@@ -368,13 +390,17 @@ final class MemSeries {
     }
   }
 
-  /** Timestamp of the last sample of such a chunk. */
+  /**
+ * Timestamp of the last sample of a chunk that was cut off.
+ */
   long maxMsOf(HeadChunk chunk) {
     long newest = newestMs();
     return chunk.isClosed() ? chunk.closedMaxMs() : newest;
   }
 
-  /** The oldest of its chunks that were not unlinked, or null. For the apply thread. */
+  /**
+ * The oldest chunk that is still linked, or null. Apply thread only.
+ */
   @Nullable HeadChunk oldest() {
     HeadChunk oldest = newest;
     for (HeadChunk chunk = oldest; chunk != null; chunk = chunk.previous()) {
@@ -383,7 +409,9 @@ final class MemSeries {
     return oldest;
   }
 
-  /** Puts closed chunks of an image before all others; on disk, where one of the others is. */
+  /**
+ * Prepends closed chunks from an image. They must be on disk if any later chunk is.
+ */
   void putBefore(HeadChunk chunks) {
     switch (newest) {
       case null -> {
@@ -401,7 +429,9 @@ final class MemSeries {
     }
   }
 
-  /** Memory of the open chunk's array, and of what a writer of histograms keeps besides. */
+  /**
+ * Accounted memory of the open chunk's array, plus the state of a histogram writer.
+ */
   int openCapacityBytes() {
     OpenHistograms open = histograms;
     return open == null
@@ -410,8 +440,8 @@ final class MemSeries {
   }
 
   /**
-   * Whether this histogram, or float where it is null, is newest in order. For the apply thread.
-   */
+ * Whether the newest in-order sample equals the histogram or, if that is null, the float. Apply thread only.
+ */
   boolean endsWith(long valueBits, @Nullable NativeHistogram histogram) {
     OpenHistograms open = histograms;
     return open == null

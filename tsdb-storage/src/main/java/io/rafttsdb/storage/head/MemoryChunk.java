@@ -11,9 +11,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A chunk in memory, open or closed. Owned by the apply thread, but for {@link #flushed}. For a
- * reader the array holds every sample that was published before it got the chunk, whether it has
- * been grown since or not.
+ * A chunk in memory, open or closed. Owned by the apply thread, except for {@link #flushed}. A reader's array holds every sample published before it got the chunk, even if the array has been replaced since.
  */
 final class MemoryChunk extends HeadChunk {
 
@@ -31,16 +29,17 @@ final class MemoryChunk extends HeadChunk {
   }
 
   /**
-   * What comes before: a chunk in memory, or what {@link DiskChunk#packed} says of those on disk,
-   * or null.
-   */
+ * The previous chunk in memory, the {@link DiskChunk#packed} array of earlier chunks on disk, or null.
+ */
   @SuppressWarnings("UnusedVariable") // read through LINK
   private @Nullable Object link;
 
   @SuppressWarnings("UnusedVariable") // read through BYTES
   private byte[] bytes;
 
-  /** Of a closed chunk, last minus first timestamp, unsigned; it crosses no block range. */
+  /**
+ * Last minus first timestamp once closed, unsigned; fits since it is within one block range.
+ */
   private int spanMs;
 
   MemoryChunk(
@@ -58,12 +57,14 @@ final class MemoryChunk extends HeadChunk {
     return chunk instanceof DiskChunk onDisk ? onDisk.packed(minMs) : chunk;
   }
 
-  /** Exchanges the array for one with the same samples first. For the apply thread. */
+  /**
+ * Switches to an array that starts with the same samples. Apply thread only.
+ */
   void moveTo(byte[] array) {
     BYTES.setRelease(this, array);
   }
 
-  /** Ends the chunk; the series publishes the next one afterwards. For the apply thread. */
+  /** Ends the chunk; the series publishes the next one afterwards. Apply thread only. */
   void close(byte[] exact, long maxMs) {
     spanMs = (int) (maxMs - minMs);
     if (closedMaxMs() != maxMs) {
@@ -79,7 +80,9 @@ final class MemoryChunk extends HeadChunk {
     return before instanceof byte[] packed ? DiskChunk.newest(packed, this) : (HeadChunk) before;
   }
 
-  /** Puts a chunk before those before this one, all on disk if any; while an image is read. */
+  /**
+ * Prepends a chunk while an image is read. Any existing predecessors must be on disk.
+ */
   void putBefore(HeadChunk chunk) {
     HeadChunk previous = previous();
     LINK.setRelease(
@@ -87,7 +90,9 @@ final class MemoryChunk extends HeadChunk {
         linkTo(previous == null ? chunk : ((DiskChunk) previous).withOldest((DiskChunk) chunk)));
   }
 
-  /** Unlinks the chunk before this one, and so all before that one. For the apply thread. */
+  /**
+ * Unlinks the given earlier chunk, and with it all before it. Apply thread only.
+ */
   void unlink(HeadChunk chunk) {
     Object present;
     Object kept;
@@ -108,9 +113,11 @@ final class MemoryChunk extends HeadChunk {
     return closed.reversed();
   }
 
-  /** Lets the bytes before this chunk go, which are on disk now. For the thread that flushes. */
+  /**
+ * Replaces the link to the flushed chunks, which frees their bytes. Flush thread only.
+ */
   void flushed(MemoryChunk before, DiskChunk onDisk) {
-    // Where the apply thread has unlinked the chunk meanwhile, nobody needs it.
+    // If the apply thread has unlinked the chunk meanwhile, it is no longer needed.
     boolean _ = LINK.compareAndSet(this, before, onDisk.packed(minMs));
   }
 

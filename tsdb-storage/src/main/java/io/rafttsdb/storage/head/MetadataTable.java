@@ -18,11 +18,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest metadata of each metric family. A family stays for ever; one that comes when the table
- * is full is refused, and so is a text that does not fit any more. To forget another one in its
- * place would never end: senders repeat all their metadata each minute.
+ * The latest metadata of each metric family. Families are never evicted: when the table is full, new families and texts that no longer fit are rejected. Eviction would churn forever, because senders repeat all their metadata every minute.
  *
- * <p>The limits are the format's, the same on every replica. Immutable.
+ * <p>The limits are part of the format, equal on every replica. Immutable.
  */
 final class MetadataTable {
 
@@ -42,10 +40,14 @@ final class MetadataTable {
     this.bytes = bytes;
   }
 
-  /** A table with some changes, and how many entries it did not take. */
+  /**
+ * The updated table, and the number of rejected entries.
+ */
   record Changed(MetadataTable table, int refused) {}
 
-  /** Takes entries up one after the other: the last of a family stays. */
+  /**
+ * Applies entries in order; the last one of a family wins.
+ */
   Changed with(List<MetricMetadata> entries) {
     SortedMap<String, MetricMetadata> changes = new TreeMap<>(Bytewise.ORDER);
     int added = 0;
@@ -90,7 +92,9 @@ final class MetadataTable {
     return merged;
   }
 
-  /** Place of a family, or where it would stand as a number below 0, as binary search has it. */
+  /**
+ * Binary search: the family's index, or (-insertion point - 1).
+ */
   private int place(String family) {
     int low = 0;
     int high = families.length - 1;
@@ -126,7 +130,9 @@ final class MetadataTable {
     return bytes;
   }
 
-  /** Writes it as docs/format/head-image.md says. */
+  /**
+ * Writes the format of docs/format/head-image.md.
+ */
   void write(DiskOutput output) throws IOException {
     output.putUvarint(families.length);
     for (MetricMetadata each : families) {

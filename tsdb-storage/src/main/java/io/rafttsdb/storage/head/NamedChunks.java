@@ -14,23 +14,30 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Looks in the files beside an image for the chunks that it names: reads all of every file, in
- * order, and asks for each chunk there whether the image names it as it is. For one thread.
+ * Verifies the chunks that an image refers to: scans every chunk file, and counts the chunks that match a reference exactly. Not thread-safe.
  */
 final class NamedChunks {
 
-  /** Odd, its bits in no order: 2^64 divided by the golden ratio. */
+  /**
+ * An odd constant with well-mixed bits: 2^64 divided by the golden ratio.
+ */
   private static final long MULTIPLIER = 0x9e3779b97f4a7c15L;
 
-  /** {@link #digest} of each chunk that is named, sorted: a series may have very many. */
+  /**
+ * Sorted {@link #digest}s of the referenced chunks, since a series may have very many.
+ */
   private final long[] named;
 
-  /** By the number of a file, start of the newest named chunk in it. */
+  /**
+ * Per file number, the start time of the newest referenced chunk.
+ */
   final Map<Integer, Long> newestMs = new HashMap<>();
 
   long foundCount;
 
-  /** Looks for so many chunks on disk, of all series of the image. */
+  /**
+ * {@code count} is the number of chunks on disk over all series of the image.
+ */
   NamedChunks(SeriesTable table, int count) {
     long[] digests = new long[count];
     int[] end = new int[1];
@@ -55,7 +62,9 @@ final class NamedChunks {
     named = digests;
   }
 
-  /** Looks through files, none of which may be damaged. */
+  /**
+ * Scans the files; throws if one is damaged.
+ */
   void find(List<Path> files) throws IOException {
     for (Path file : files) {
       HeadChunkScan.ended(file, bytes -> {}, this::look);
@@ -78,7 +87,9 @@ final class NamedChunks {
     }
   }
 
-  /** A number of all that is known of a chunk: never the same where one thing differs alone. */
+  /**
+ * Hashes a chunk's metadata. Chunks that differ in exactly one field never collide.
+ */
   private static long digest(
       long ref, long place, Encoding encoding, long minMs, long maxMs, ChunkFacts facts) {
     long digest = mixed(mixed(0, place), ref);

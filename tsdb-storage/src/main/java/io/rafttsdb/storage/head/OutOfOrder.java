@@ -16,11 +16,7 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The samples of a series that came out of order: an open buffer, sorted, in which floats and
- * histograms may stand side by side, and chunks made of full buffers, one for each run of samples
- * that can be in one, which may overlap each other but never cross a border of block ranges. As
- * Prometheus has it (tsdb/ooo_head.go), with copies in place of locks: immutable, so a reader keeps
- * the one that it captured.
+ * The out-of-order samples of a series: a sorted buffer that may mix floats and histograms, and the chunks encoded from full buffers. Chunks may overlap but never cross a block range boundary. Follows Prometheus (tsdb/ooo_head.go), with copy-on-write instead of locks: immutable, so a reader keeps the version it captured.
  */
 final class OutOfOrder {
 
@@ -37,7 +33,9 @@ final class OutOfOrder {
   private final long bytes;
   private final int sampleCount;
 
-  /** The chunks are in the order of their ends; the buffer is not full. */
+  /**
+ * The chunks are in the order in which they were closed; the buffer is not full.
+ */
   OutOfOrder(List<Chunk> chunks, SampleBuffer buffer, Intervals deleted) {
     this.chunks = chunks;
     this.buffer = buffer;
@@ -78,7 +76,9 @@ final class OutOfOrder {
     return all.equals(deleted) ? this : new OutOfOrder(chunks, buffer, all);
   }
 
-  /** These after a deletion of [fromMs, toMs], which is about the samples that are there. */
+  /**
+ * Returns a copy in which the existing samples in [fromMs, toMs] are deleted.
+ */
   OutOfOrder delete(long fromMs, long toMs) {
     long minMs = Math.max(fromMs, oldestMs);
     long maxMs = Math.min(toMs, newestMs);
@@ -108,7 +108,9 @@ final class OutOfOrder {
     }
   }
 
-  /** What is stored at a timestamp, compared with a histogram or, where that is null, a float. */
+  /**
+ * Compares the sample at a timestamp with the histogram or, if that is null, the float.
+ */
   Stored find(long timestampMs, long valueBits, @Nullable NativeHistogram histogram) {
     int place = buffer.find(timestampMs);
     if (place >= 0) {
@@ -130,7 +132,9 @@ final class OutOfOrder {
     return Stored.NOTHING;
   }
 
-  /** These and one more, at a new time: it is seen, whatever was deleted there before it came. */
+  /**
+ * Returns a copy with a sample at a new timestamp, visible despite earlier deletes there.
+ */
   OutOfOrder with(
       long timestampMs, long valueBits, @Nullable NativeHistogram histogram, long rangeMs) {
     SampleBuffer longer = buffer.with(timestampMs, valueBits, histogram);
@@ -143,7 +147,9 @@ final class OutOfOrder {
     return new OutOfOrder(List.copyOf(more), SampleBuffer.EMPTY, rest);
   }
 
-  /** What of these lies in [fromMs, upToMs), both aligned. */
+  /**
+ * Returns the samples in [fromMs, upToMs); both bounds are aligned.
+ */
   OutOfOrder between(long fromMs, long upToMs) {
     if (isInside(fromMs, upToMs)) {
       return this;
@@ -155,7 +161,9 @@ final class OutOfOrder {
     return newestMs;
   }
 
-  /** What of these lies outside of [fromMs, upToMs), both aligned. */
+  /**
+ * Returns the samples outside [fromMs, upToMs); both bounds are aligned.
+ */
   OutOfOrder outside(long fromMs, long upToMs) {
     if (isInside(fromMs, upToMs)) {
       return NONE;
@@ -163,12 +171,16 @@ final class OutOfOrder {
     return mayReach(fromMs, upToMs) ? select(time -> time < fromMs || time >= upToMs) : this;
   }
 
-  /** Whether all of these, of which there are some, lie in [fromMs, upToMs). */
+  /**
+ * Whether all samples are in [fromMs, upToMs). There must be at least one.
+ */
   private boolean isInside(long fromMs, long upToMs) {
     return fromMs <= oldestMs && newestMs < upToMs;
   }
 
-  /** Whether some of these may lie in [fromMs, upToMs). */
+  /**
+ * Whether any sample may be in [fromMs, upToMs).
+ */
   private boolean mayReach(long fromMs, long upToMs) {
     return oldestMs < upToMs && fromMs <= newestMs;
   }
@@ -179,7 +191,9 @@ final class OutOfOrder {
     return some.isEmpty() && rest.isEmpty() ? NONE : new OutOfOrder(some, rest, deleted);
   }
 
-  /** Whether a chunk, or a run of the buffer, reaches into [minMs, maxMs] and is not deleted. */
+  /**
+ * Whether a chunk, or a run of the buffer, overlaps [minMs, maxMs] and is not entirely deleted.
+ */
   boolean reaches(long minMs, long maxMs, long rangeMs) {
     for (Chunk chunk : chunks) {
       if (chunk.minMs() <= maxMs
@@ -200,7 +214,9 @@ final class OutOfOrder {
     return false;
   }
 
-  /** All samples as chunks that follow each other, none across a border of block ranges. */
+  /**
+ * Re-encodes all samples as non-overlapping chunks that cross no block range boundary.
+ */
   List<Chunk> merged(long rangeMs) {
     SampleBuffer.Builder all = new SampleBuffer.Builder(sampleCount);
     all.addAll(buffer.samples());

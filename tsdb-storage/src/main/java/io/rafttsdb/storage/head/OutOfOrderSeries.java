@@ -7,8 +7,7 @@ import io.rafttsdb.storage.model.NativeHistogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The series that have samples out of order. They are pinned: no cut drops them, and they count in
- * no range; when their last such sample is cut off they are dropped or count like others again.
+ * Manages the series that have out-of-order samples. They are pinned: no cut drops them, and they count in no range. When their last such sample is cut off, they are dropped or become ordinary series again.
  *
  * <p>Owned by the apply thread.
  */
@@ -25,7 +24,9 @@ final class OutOfOrderSeries {
     this.totals = totals;
   }
 
-  /** Adds a sample, at a time where the series has none. The change was noted. */
+  /**
+ * Adds a sample at a new timestamp. The caller has written the undo note.
+ */
   void insert(
       MemSeries series,
       long timestampMs,
@@ -52,7 +53,9 @@ final class OutOfOrderSeries {
     series.page.pin(series.ref);
   }
 
-  /** Deletes [minMs, maxMs] of what some series have. */
+  /**
+ * Deletes the out-of-order samples in [minMs, maxMs] of some series.
+ */
   void delete(Refs unwanted, long minMs, long maxMs) {
     for (int i = 0; i < unwanted.count() && count > 0; i++) {
       MemSeries series = table.series(unwanted.get(i));
@@ -64,14 +67,18 @@ final class OutOfOrderSeries {
     }
   }
 
-  /** Takes up a series from an image that has samples out of order. */
+  /**
+ * Restores a series' out-of-order samples from an image.
+ */
   void restore(MemSeries series, OutOfOrder samples) {
     series.outOfOrder(samples);
     totals.outOfOrder(samples);
     pin(series);
   }
 
-  /** Drops series that have no sample from {@code cutUpToMs} on, nor any out of order. */
+  /**
+ * Cuts off a range, and drops the series left with no sample, in order or out of order.
+ */
   ImmutableOutOfOrderHead cut(ImmutableHeadRange range, long cutUpToMs) {
     ImmutableOutOfOrderHead.Builder part = new ImmutableOutOfOrderHead.Builder(count);
     Portion portion = new Portion(range);
@@ -87,10 +94,8 @@ final class OutOfOrderSeries {
   }
 
   /**
-   * The series of a page that have samples in a range. Read in loops that do little, so that the
-   * processor waits for the memory of many series at once; and gathered here, as storing references
-   * one by one into an array that the collector sees as old costs a fence each.
-   */
+ * The series of one page that have samples in a range. They are read in tight loops, so that cache misses overlap, and staged here, because each reference store into an old-generation array costs a fence.
+ */
   private static final class Portion {
     private final ImmutableHeadRange range;
     final MemSeries[] series = new MemSeries[SeriesPage.SERIES];
@@ -143,7 +148,7 @@ final class OutOfOrderSeries {
 
   private void unpinned(MemSeries series, long cutUpToMs) {
     totals.pinned(-1, series.ownBytes());
-    // No chunk crosses a border of ranges: where the newest sample is, its chunk is.
+    // No chunk crosses a range boundary, so the newest sample is in the newest chunk's range.
     long newestMs = series.newestMs();
     if (newestMs >= cutUpToMs) {
       totals.series(newestMs, 1, series.ownBytes());

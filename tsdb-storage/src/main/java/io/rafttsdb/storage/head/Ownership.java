@@ -9,58 +9,60 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which of several replicas writes a series: its owner. What the others send of it are duplicates,
- * until the owner is late by half a scrape; then the next one takes over, for that series only.
- * docs/ha-pairs.md has the rule. Immutable.
- *
- * @param owner its id in {@link Replicas}
- * @param rhythmMs distance of the owner's samples
- * @param isMeasured whether the next distance counts: not one from another's sample, from a stale
- *     marker or from a start
- * @param startMs the owner has all samples after this time
- * @param holes before the newest sample, oldest first
+ * Tracks which HA replica writes a series: its owner. Samples from the others are duplicates until the owner is half a scrape interval late; then the next sender takes over, for that series only. See docs/ha-pairs.md. Immutable.
+ * @param owner the owner's id in {@link Replicas}
+ * @param intervalMs estimated interval between the owner's samples
+ * @param isMeasured whether the next interval updates the estimate; false after another replica's sample, a stale marker or a start sample
+ * @param startMs all samples after this time are the owner's
+ * @param holes gaps before the newest sample, oldest first
  */
-record Ownership(int owner, int rhythmMs, boolean isMeasured, long startMs, List<Hole> holes) {
+record Ownership(int owner, int intervalMs, boolean isMeasured, long startMs, List<Hole> holes) {
 
-  /** The oldest one of a series with more of them is forgotten. */
+  /**
+ * Beyond this many, a series' oldest hole is forgotten.
+ */
   static final int HOLES_MAX = 4;
 
   /**
-   * A time without samples. Who was cut off for longer than the others may fill it later.
-   *
-   * @param startMs who fills it has all samples after this time
-   * @param frontMs newest sample in it, or the one before it
-   * @param endMs the sample behind it
-   * @param owner who fills it, or {@link Replicas#NOBODY}
-   */
+ * A gap without samples. A replica that was disconnected for longer may fill it later.
+ * @param startMs all samples in the gap after this time are the filling replica's
+ * @param frontMs newest sample in the gap, or the one before the gap
+ * @param endMs the first sample after the gap
+ * @param owner the filling replica, or {@link Replicas#NOBODY}
+ */
   record Hole(long startMs, long frontMs, long endMs, int owner) {}
 
   Ownership {
     holes = List.copyOf(holes);
   }
 
-  /** Until two samples tell the rhythm, this one holds. */
-  static Ownership begun(int owner, int rhythmMs) {
-    return new Ownership(owner, rhythmMs, false, Long.MIN_VALUE, List.of());
-  }
-
-  /** Two samples that are closer than nine tenths of a scrape are one scrape of two replicas. */
-  private long scrapeMs() {
-    return rhythmMs - rhythmMs / 10L;
-  }
-
-  /** The owner is late after one and a half scrapes. */
-  long lateMs() {
-    return rhythmMs + rhythmMs / 2L;
+  /**
+ * The given interval applies until it can be measured from two samples.
+ */
+  static Ownership begun(int owner, int intervalMs) {
+    return new Ownership(owner, intervalMs, false, Long.MIN_VALUE, List.of());
   }
 
   /**
-   * Judges a replica's sample.
-   *
-   * @param isReplica whether an id is the replica's
-   * @param isPreferred whether it takes over although the owner is not late
-   * @param oldestMs oldest sample in order
-   */
+ * Samples closer than nine tenths of the interval are the same scrape by two replicas.
+ */
+  private long scrapeMs() {
+    return intervalMs - intervalMs / 10L;
+  }
+
+  /**
+ * The owner is late after one and a half scrape intervals.
+ */
+  long lateMs() {
+    return intervalMs + intervalMs / 2L;
+  }
+
+  /**
+ * Decides what happens to a replica's sample.
+ * @param isReplica tests whether an id is the sender's
+ * @param isPreferred whether the sender takes over even if the owner is not late
+ * @param oldestMs timestamp of the oldest in-order sample
+ */
   ReplicaVerdict judge(
       IntPredicate isReplica,
       boolean isPreferred,
@@ -77,14 +79,14 @@ record Ownership(int owner, int rhythmMs, boolean isMeasured, long startMs, List
           : ReplicaVerdict.DUPLICATE;
     }
     if (isOwn && startMs == Long.MIN_VALUE) {
-      return ReplicaVerdict.TAKEN; // nobody else ever wrote it
+      return ReplicaVerdict.TAKEN; // no other replica ever wrote the series
     }
     Hole hole = holeOf(timestampMs, oldestMs);
     if (hole == null) {
       return taken(isOwn && timestampMs > startMs);
     }
     if (isOwn && startMs <= hole.startMs) {
-      return ReplicaVerdict.TAKEN; // it wrote on both sides
+      return ReplicaVerdict.TAKEN; // it wrote on both sides of the gap
     }
     if (hole.endMs - timestampMs < scrapeMs()) {
       return ReplicaVerdict.DUPLICATE;
@@ -100,7 +102,9 @@ record Ownership(int owner, int rhythmMs, boolean isMeasured, long startMs, List
     return isTaken ? ReplicaVerdict.TAKEN : ReplicaVerdict.DUPLICATE;
   }
 
-  /** The hole that a time lies in. The time before all samples is one, too. */
+  /**
+ * Returns the hole that contains a time, or null. The time before all samples is a hole too.
+ */
   private @Nullable Hole holeOf(long timestampMs, LongSupplier oldestMs) {
     for (Hole hole : holes) {
       if (timestampMs > hole.startMs && timestampMs < hole.endMs) {
@@ -116,42 +120,44 @@ record Ownership(int owner, int rhythmMs, boolean isMeasured, long startMs, List
         : null;
   }
 
-  /** A replica takes over with its next sample that is no other scrape's than the newest one. */
+  /**
+ * Hands over to a replica, from its first sample of a later scrape than the newest stored one.
+ */
   Ownership takenOver(int replica, long newestMs) {
-    return new Ownership(replica, rhythmMs, false, newestMs + scrapeMs(), holes);
-  }
-
-  /** A replica takes over with its next sample, whenever that was. */
-  Ownership takenOverAtOnce(int replica, long newestMs) {
-    return new Ownership(replica, rhythmMs, false, newestMs, holes);
+    return new Ownership(replica, intervalMs, false, newestMs + scrapeMs(), holes);
   }
 
   /**
-   * After the owner's sample, newer than all others.
-   *
-   * @param beforeMs newest sample before it, if there is one
-   * @param isRegular whether it is neither a stale marker nor a start
-   */
+ * Hands over to a replica from its next sample, however close that is.
+ */
+  Ownership takenOverAtOnce(int replica, long newestMs) {
+    return new Ownership(replica, intervalMs, false, newestMs, holes);
+  }
+
+  /**
+ * Returns the ownership after the owner stored a new newest sample.
+ * @param beforeMs the previous newest timestamp, or {@link Long#MIN_VALUE}
+ * @param isRegular whether the sample is neither a stale marker nor a start sample
+ */
   Ownership stored(long beforeMs, long timestampMs, boolean isRegular) {
     long distanceMs = beforeMs == Long.MIN_VALUE ? 0 : timestampMs - beforeMs;
-    int rhythm = isMeasured && isRegular ? rhythm(distanceMs) : rhythmMs;
-    boolean isHole = distanceMs >= 2L * Math.max(rhythm, rhythmMs);
-    if (rhythm == rhythmMs && isRegular == isMeasured && !isHole) {
+    int interval = isMeasured && isRegular ? estimateInterval(distanceMs) : intervalMs;
+    boolean isHole = distanceMs >= 2L * Math.max(interval, intervalMs);
+    if (interval == intervalMs && isRegular == isMeasured && !isHole) {
       return this;
     }
     List<Hole> present = holes;
     if (isHole) {
       present = with(new Hole(beforeMs, beforeMs, timestampMs, Replicas.NOBODY), holes);
     }
-    return new Ownership(owner, rhythm, isRegular, startMs, present);
+    return new Ownership(owner, interval, isRegular, startMs, present);
   }
 
   /**
-   * One long distance is a missed scrape, not another rhythm. Rounded to a 64th, since scrapes
-   * jitter: so this object stays the same from one sample to the next.
-   */
-  private int rhythm(long distanceMs) {
-    int ms = (int) Math.min(Math.min(distanceMs, 2L * rhythmMs), Integer.MAX_VALUE);
+ * Estimates the interval. It at most doubles, since one long gap is a missed scrape. It is rounded to a 64th to absorb jitter, so that this object can be reused from sample to sample.
+ */
+  private int estimateInterval(long distanceMs) {
+    int ms = (int) Math.min(Math.min(distanceMs, 2L * intervalMs), Integer.MAX_VALUE);
     return Math.max(1, ms - ms % Math.max(1, ms >>> 6));
   }
 
@@ -162,7 +168,9 @@ record Ownership(int owner, int rhythmMs, boolean isMeasured, long startMs, List
     return all.size() > HOLES_MAX ? all.subList(1, all.size()) : all;
   }
 
-  /** After a sample that is not newer than all others, and was taken. */
+  /**
+ * Returns the ownership after a sample older than the newest was accepted.
+ */
   Ownership storedLate(
       IntPredicate isReplica, int replica, LongSupplier oldestMs, long timestampMs) {
     Hole hole = holeOf(timestampMs, oldestMs);
@@ -171,7 +179,7 @@ record Ownership(int owner, int rhythmMs, boolean isMeasured, long startMs, List
     }
     boolean isBeginning = hole.startMs == Long.MIN_VALUE;
     if (isBeginning && isReplica.test(owner)) {
-      return this; // still nobody else
+      return this; // still the only writer
     }
     List<Hole> others = new ArrayList<>(holes);
     others.remove(hole);
@@ -179,18 +187,20 @@ record Ownership(int owner, int rhythmMs, boolean isMeasured, long startMs, List
     Hole filled = new Hole(holeStartMs, Math.max(hole.frontMs, timestampMs), hole.endMs, replica);
     return new Ownership(
         owner,
-        rhythmMs,
+        intervalMs,
         isMeasured,
         startMs == Long.MIN_VALUE && isBeginning ? hole.endMs - 1 : startMs,
         with(filled, others));
   }
 
-  /** Without holes that nobody can fill any more. */
+  /**
+ * Drops the holes that end at or before the cut, which can no longer be filled.
+ */
   Ownership after(long cutUpToMs) {
     if (holes.isEmpty() || holes.getFirst().endMs > cutUpToMs) {
       return this;
     }
     List<Hole> left = holes.stream().filter(hole -> hole.endMs > cutUpToMs).toList();
-    return new Ownership(owner, rhythmMs, isMeasured, startMs, left);
+    return new Ownership(owner, intervalMs, isMeasured, startMs, left);
   }
 }

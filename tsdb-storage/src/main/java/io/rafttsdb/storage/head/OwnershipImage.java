@@ -10,7 +10,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Replicas and what they own, as an image has them (docs/format/head-image.md). */
+
 final class OwnershipImage {
 
   private OwnershipImage() {}
@@ -36,7 +36,7 @@ final class OwnershipImage {
 
   private static void write(Ownership ownership, DiskOutput output) throws IOException {
     output.putUvarint(ownership.owner());
-    output.putInt(ownership.rhythmMs());
+    output.putInt(ownership.intervalMs());
     output.putByte(ownership.isMeasured() ? 1 : 0);
     output.putLong(ownership.startMs());
     output.putUvarint(ownership.holes().size());
@@ -73,7 +73,7 @@ final class OwnershipImage {
 
   private static Ownership ownership(FileScanner input, int replicas) throws IOException {
     int owner = input.length(replicas, "an owner");
-    int rhythmMs = input.int32();
+    int intervalMs = input.int32();
     boolean isMeasured = input.uint8() != 0;
     long startMs = input.int64();
     List<Hole> holes = new ArrayList<>();
@@ -82,6 +82,6 @@ final class OwnershipImage {
           new Hole(
               input.int64(), input.int64(), input.int64(), input.length(replicas, "an owner")));
     }
-    return new Ownership(owner, rhythmMs, isMeasured, startMs, holes);
+    return new Ownership(owner, intervalMs, isMeasured, startMs, holes);
   }
 }

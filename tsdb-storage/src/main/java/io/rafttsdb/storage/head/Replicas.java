@@ -16,10 +16,9 @@ import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * The replicas that own series, by ids of two bytes. An id is free again after a cut of the Head
- * that leaves no series with it.
+ * The HA replicas that own series, by two-byte id. A cut of the Head frees the ids that no series uses any more.
  *
- * <p>Owned by the apply thread; {@link #isSame} is for any thread.
+ * <p>Owned by the apply thread; {@link #isSame} is thread-safe.
  */
 final class Replicas {
 
@@ -28,7 +27,9 @@ final class Replicas {
 
   static final int ID_MAX = 0xffff;
 
-  /** Stands where an id is free. */
+  /**
+ * Placeholder for a free id.
+ */
   static final Replica FREE = new Replica("", "");
 
   private Map<Replica, Integer> ids = new HashMap<>();
@@ -39,7 +40,9 @@ final class Replicas {
   /** By id; replaced at each change. */
   private volatile List<Replica> all = List.of(FREE);
 
-  /** The id of a replica, a new one where it has none; {@link #NOBODY} where all are taken. */
+  /**
+ * Returns a replica's id, assigning one if needed; {@link #NOBODY} if none is free.
+ */
   int enter(Replica replica) {
     Integer known = ids.get(replica);
     if (known != null) {
@@ -63,7 +66,9 @@ final class Replicas {
     return id;
   }
 
-  /** Judges a replica's sample of a series that is there. On any thread. */
+  /**
+ * Decides what happens to a replica's sample of an existing series. Thread-safe.
+ */
   ReplicaVerdict judge(
       MemSeries series,
       Replica replica,
@@ -81,18 +86,24 @@ final class Replicas {
             timestampMs);
   }
 
-  /** Whether an id stands for the sender that a replica is. On any thread. */
+  /**
+ * Whether an id denotes the same sender as the replica. Thread-safe.
+ */
   boolean isSame(int id, Replica replica) {
     List<Replica> present = all;
     return id != NOBODY && id < present.size() && present.get(id).isSame(replica);
   }
 
-  /** By id, the first of them and others {@link #FREE}. On any thread. */
+  /**
+ * Indexed by id; id 0 and unused ids are {@link #FREE}. Thread-safe.
+ */
   List<Replica> all() {
     return all;
   }
 
-  /** Takes them from an image. */
+  /**
+ * Replaces all replicas, indexed by id.
+ */
   void restore(List<Replica> replicas) {
     all = List.copyOf(replicas);
     ids = new HashMap<>();
@@ -103,7 +114,9 @@ final class Replicas {
     }
   }
 
-  /** What each owns. On any thread; looks at all series. */
+  /**
+ * Counts owned series and takeovers per replica. Thread-safe; scans all series.
+ */
   List<ReplicaStats> stats(SeriesTable table, long nextRef) {
     List<Replica> present = all;
     if (present.size() == 1) {
@@ -135,14 +148,18 @@ final class Replicas {
     return stats;
   }
 
-  /** Counts it, on this node alone. */
+  /**
+ * Counts a takeover. The count is node-local.
+ */
   void takenOver(int replica, Takeover reason) {
     takeovers
         .computeIfAbsent(new TakeoverKind(all.get(replica), reason), _ -> new LongAdder())
         .increment();
   }
 
-  /** After a cut: frees the ids of those that own nothing any more, and what lies before it. */
+  /**
+ * After a cut, drops the holes before it and frees the ids that are no longer used.
+ */
   void collect(SeriesTable table, long cutUpToMs) {
     if (all.size() == 1) {
       return;

@@ -11,8 +11,7 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Some samples of a series in columns, in order of time, each time once. A sample is a float or a
- * native histogram; where all are floats there is no column for the others. Immutable.
+ * Samples of one series in columns, sorted by unique timestamps. A sample is a float or a native histogram; the histogram column is omitted if all are floats. Immutable.
  */
 final class SampleBuffer {
 
@@ -28,7 +27,9 @@ final class SampleBuffer {
   private final long[] bits;
   private final @Nullable NativeHistogram @Nullable [] histograms;
 
-  /** The bits are 0 at histograms, which are null at floats; no array where all are floats. */
+  /**
+ * For a histogram the bits are 0; for a float the histogram is null.
+ */
   private SampleBuffer(
       long[] timesMs, long[] bits, @Nullable NativeHistogram @Nullable [] histograms) {
     this.timesMs = timesMs;
@@ -61,7 +62,9 @@ final class SampleBuffer {
     return histogram == null ? SampleKind.FLOAT : histogram.kind();
   }
 
-  /** Place of a time, or where it would stand, as binary search says it. */
+  /**
+ * Binary search: the timestamp's index, or (-insertion point - 1).
+ */
   int find(long timestampMs) {
     return Arrays.binarySearch(timesMs, timestampMs);
   }
@@ -82,7 +85,9 @@ final class SampleBuffer {
     return HISTOGRAM_BYTES + Long.BYTES * (spans + buckets + layout.customBounds().length);
   }
 
-  /** These and one more, a float where the histogram is null, at a time that none of them has. */
+  /**
+ * Returns a copy with a sample at a new timestamp; a float if the histogram is null.
+ */
   SampleBuffer with(long timestampMs, long valueBits, @Nullable NativeHistogram histogram) {
     int place = -find(timestampMs) - 1;
     @Nullable NativeHistogram[] all = null;
@@ -116,9 +121,8 @@ final class SampleBuffer {
   }
 
   /**
-   * End, exclusive, of the samples of one kind and one block range that begin at a place: they make
-   * one chunk, or several where histograms do not go together.
-   */
+ * Returns the exclusive end of the run of samples with the kind and block range of {@code start}. A run makes one chunk, or several if its histograms are incompatible.
+ */
   int runEnd(int start, long rangeMs) {
     long endMs = ChunkCut.rangeEndMs(timesMs[start], rangeMs);
     SampleKind kind = kind(start);
@@ -177,7 +181,9 @@ final class SampleBuffer {
     }
   }
 
-  /** Collects samples, no two of one time. For one thread; of no use after the building. */
+  /**
+ * Collects samples with distinct timestamps. Not thread-safe, and unusable after build.
+ */
   static final class Builder {
     private final long[] timesMs;
     private final long[] bits;
@@ -203,7 +209,9 @@ final class SampleBuffer {
       count++;
     }
 
-    /** Adds all samples of a cursor that was not moved yet. */
+    /**
+ * Adds all samples of a fresh cursor.
+ */
     void addAll(SampleCursor samples) {
       while (samples.next()) {
         boolean isFloat = samples.kind() == SampleKind.FLOAT;

@@ -8,8 +8,7 @@ import java.io.UncheckedIOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks for what a series has at a timestamp, so that a repeat of a sample is known as one. Cut-off
- * samples are not found: which of them are in memory is this node's own matter.
+ * Looks up a series' sample at a timestamp, to recognize repeats. It ignores cut-off samples, because which of them are in memory differs between nodes.
  *
  * <p>Owned by the apply thread.
  */
@@ -18,17 +17,20 @@ final class SampleLookup {
   private final ChunkStore chunks;
 
   /**
-   * Of the full chunk on disk that was read last, as repeats come in runs; no place is 0. Repeats
-   * of samples older than the open chunk are the one thing for which apply reads the disk.
-   */
+ * Place of the last chunk read from disk, or 0; cached because repeats come in runs. Repeats older than the open chunk are the only reason for apply to read the disk.
+ */
   private long lastPlace;
 
   private byte[] lastBytes = {};
 
-  /** The full chunk in which something was found last: repeats come in runs, oldest first. */
+  /**
+ * The full chunk searched last: repeats come in runs, oldest first.
+ */
   private @Nullable Run run;
 
-  /** A full chunk of a series, read as far as it was asked. */
+  /**
+ * A cursor on a full chunk, positioned at the last lookup.
+ */
   private static final class Run {
     private final MemSeries series;
     private final long minMs;
@@ -47,7 +49,7 @@ final class SampleLookup {
       this.askedMs = minMs;
     }
 
-    boolean goesOn(MemSeries wanted, long timestampMs) {
+    boolean canSeekTo(MemSeries wanted, long timestampMs) {
       return series == wanted && timestampMs >= askedMs && timestampMs < endMs;
     }
 
@@ -63,7 +65,9 @@ final class SampleLookup {
     this.chunks = chunks;
   }
 
-  /** What is stored, compared with a histogram or, where that is null, a float. */
+  /**
+ * Compares the sample at a timestamp with the histogram or, if that is null, the float.
+ */
   Stored find(
       MemSeries series,
       long timestampMs,
@@ -80,7 +84,9 @@ final class SampleLookup {
     return others == null ? Stored.NOTHING : others.find(timestampMs, valueBits, histogram);
   }
 
-  /** Looks no further than the Head reaches: cut-off chunks may be linked still, but be gone. */
+  /**
+ * Stops at the cut: older chunks may still be linked although their files are gone.
+ */
   private Stored findInOrder(
       MemSeries series,
       long timestampMs,
@@ -92,7 +98,7 @@ final class SampleLookup {
       return Stored.of(series.endsWith(valueBits, histogram));
     }
     Run last = run;
-    if (last != null && last.minMs >= cutUpToMs && last.goesOn(series, timestampMs)) {
+    if (last != null && last.minMs >= cutUpToMs && last.canSeekTo(series, timestampMs)) {
       return last.find(timestampMs, valueBits, histogram);
     }
     long end = series.total();
@@ -113,9 +119,8 @@ final class SampleLookup {
   }
 
   /**
-   * The first samples of a chunk of the Head. Where this node's disk does not give what it was
-   * given, no verdict can be given, and this node has to end.
-   */
+ * Returns a cursor on the first {@code count} samples of a chunk. If the disk read fails, the sample can't be validated and the node must stop.
+ */
   private SampleCursor read(long ref, HeadChunk chunk, int count) {
     byte[] bytes =
         switch (chunk) {
@@ -137,7 +142,9 @@ final class SampleLookup {
     return lastBytes;
   }
 
-  /** What a series has at a timestamp, beside a sample that came for it. */
+  /**
+ * How the sample stored at a timestamp compares with an incoming one.
+ */
   enum Stored {
     NOTHING,
     SAME_VALUE,
@@ -147,7 +154,9 @@ final class SampleLookup {
       return isSame ? SAME_VALUE : OTHER_VALUE;
     }
 
-    /** Compares a cursor's present sample with a histogram or, where that is null, a float. */
+    /**
+ * Compares a cursor's current sample with the histogram or, if that is null, the float.
+ */
     static Stored of(SampleCursor there, long valueBits, @Nullable NativeHistogram histogram) {
       return of(
           histogram == null

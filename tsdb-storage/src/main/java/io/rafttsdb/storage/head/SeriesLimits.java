@@ -8,9 +8,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether there is room for a new series by the cluster's limits, of which each shard has its
- * share. Series that are there are never refused. Counts those of each metric only where that is
- * limited, and anew after each cut, which drops some.
+ * Checks new series against this shard's share of the cluster's series limits. Existing series are never rejected. Series per metric are counted only if limited, and recounted after each cut, which drops some.
  *
  * <p>Owned by the apply thread.
  */
@@ -23,7 +21,9 @@ final class SeriesLimits {
     this.table = table;
   }
 
-  /** Why a new series is refused, or null; it counts if it is not. */
+  /**
+ * Returns why a new series is rejected; otherwise counts it and returns null.
+ */
   @Nullable Reason refusal(Labels labels, IngestSettings settings, long present) {
     if (settings.seriesMax() > 0 && present >= settings.shareOf(settings.seriesMax())) {
       return Reason.SERIES_LIMIT;
@@ -57,7 +57,9 @@ final class SeriesLimits {
     return counts;
   }
 
-  /** Series were dropped, or the limits changed. */
+  /**
+ * Invalidates the counts after series were dropped or the limits changed.
+ */
   void changed() {
     byMetric = null;
   }

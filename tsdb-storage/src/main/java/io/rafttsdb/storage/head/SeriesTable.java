@@ -10,18 +10,15 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All series by ref and by labels. Refs are handed out in order, from 1, and never again; a page of
- * refs whose series are all gone is freed. A series is <em>live</em> until a cut leaves it without
- * samples; a dropped one stays here, found by ref only, as long as an immutable head needs it.
+ * All series, by ref and by labels. Refs are assigned in order from 1 and never reused; a page is freed when all its series are gone. A series is <em>live</em> until a cut leaves it without samples. A dropped series stays, found only by ref, while an immutable head needs it.
  *
- * <p>Owned by the apply thread. By ref, readers may ask for refs below the nextRef of a published
- * state. By labels they may ask at any time: a slot is published with release after the series that
- * it names, and what it names is compared in full; a series that is just being added may not be
- * found yet, one that is just being dropped still be found.
+ * <p>Owned by the apply thread. Readers may look up refs below the nextRef of a published state, and labels at any time: a slot is published with release after its series, and labels are compared in full. A series that is being added may be missed, and one that is being dropped may still be found.
  */
 final class SeriesTable {
 
-  /** Greatest ref that an image may have: 17 trillion, and no array to hold them fails. */
+  /**
+ * Largest ref in an image: 17 trillion, small enough that the directory array can be allocated.
+ */
   static final long REF_MAX = 1L << 44;
 
   private static final int DIRECTORY_BITS = 12;
@@ -31,14 +28,16 @@ final class SeriesTable {
 
   private static final VarHandle SLOT = MethodHandles.arrayElementVarHandle(long[].class);
 
-  /** Directories of pages, null where no page is; replaced when it grows. */
+  /** Directories of pages, null if no page is; replaced when it grows. */
   private volatile @Nullable SeriesPage[] @Nullable [] directories = new SeriesPage[1][];
 
   private volatile Slots slots = new Slots(SLOTS_FIRST);
   private long nextRef = 1;
   private int seriesCount;
 
-  /** Open addressing with linear steps; at most half full. A ref of 0 is a free slot. */
+  /**
+ * A hash table with linear probing, at most half full. Ref 0 marks a free slot.
+ */
   private static final class Slots {
     final long[] refs;
     final int[] hashes;
@@ -74,7 +73,9 @@ final class SeriesTable {
     return nextRef;
   }
 
-  /** Series that are here, the dropped ones included. For the apply thread. */
+  /**
+ * Number of series, including dropped ones. Apply thread only.
+ */
   int seriesCount() {
     return seriesCount;
   }
@@ -89,7 +90,9 @@ final class SeriesTable {
     return page != null && page.isLive(ref);
   }
 
-  /** The page of a ref, or null where no ref of it has a series. */
+  /**
+ * Returns the page of a ref, or null if it was freed or never created.
+ */
   @Nullable SeriesPage page(long ref) {
     long page = ref >>> SeriesPage.BITS;
     @Nullable SeriesPage[] @Nullable [] all = directories;
@@ -100,7 +103,9 @@ final class SeriesTable {
     return directory == null ? null : directory[(int) page & (DIRECTORY_PAGES - 1)];
   }
 
-  /** Does something with all series from a ref on and before another, in order of their refs. */
+  /**
+ * Visits the series in [startRef, endRef) in ref order.
+ */
   void forEach(long startRef, long endRef, Consumer<MemSeries> action) {
     for (long ref = startRef; ref < endRef; ) {
       SeriesPage page = page(ref);
@@ -124,7 +129,9 @@ final class SeriesTable {
     }
   }
 
-  /** A ref or, where its page is not there, the first ref of the next page that is, or the end. */
+  /**
+ * Returns the first ref from {@code startRef} on whose page exists, or {@code endRef}.
+ */
   long presentFrom(long startRef, long endRef) {
     long ref = startRef;
     while (ref < endRef && page(ref) == null) {
@@ -133,7 +140,9 @@ final class SeriesTable {
     return Math.min(ref, endRef);
   }
 
-  /** First ref of the page after that of a ref; whole directories without pages are passed over. */
+  /**
+ * Returns the first ref of the next page, skipping an empty directory.
+ */
   private long pageAfter(long ref) {
     long page = (ref >>> SeriesPage.BITS) + 1;
     @Nullable SeriesPage[] @Nullable [] all = directories;
@@ -156,9 +165,8 @@ final class SeriesTable {
   }
 
   /**
-   * The slot of a label set, whether its series is live or dropped, or {@link #NO_SLOT}. A slot
-   * stays that of its labels. A free one is never given: another series may take it at any moment.
-   */
+ * Returns the slot of a label set, live or dropped, or {@link #NO_SLOT}. A slot stays with its labels. A free slot is never returned, because another series may take it at any moment.
+ */
   private int slotOf(Slots table, Labels labels) {
     int hash = labels.hashCode();
     for (int slot = table.first(hash); ; slot = table.after(slot)) {
@@ -175,7 +183,9 @@ final class SeriesTable {
     }
   }
 
-  /** The page for a series to come, with room made for it. For the apply thread. */
+  /**
+ * Returns the page for a new series, creating it if needed. Apply thread only.
+ */
   SeriesPage pageFor(long ref) {
     int top = (int) (ref >>> SeriesPage.BITS >>> DIRECTORY_BITS);
     @Nullable SeriesPage[] @Nullable [] all = directories;
@@ -197,7 +207,7 @@ final class SeriesTable {
     return page;
   }
 
-  /** Adds a series whose labels no live one has, at the next ref. For the apply thread. */
+  /** Adds a series whose labels no live one has, at the next ref. Apply thread only. */
   void add(MemSeries series, Labels labels) {
     nextRef++;
     put(series);
@@ -208,18 +218,22 @@ final class SeriesTable {
     nextRef = ref;
   }
 
-  /** Puts a series at its ref, without its labels. For the apply thread. */
+  /**
+ * Makes a series findable by ref only. Apply thread only.
+ */
   void put(MemSeries series) {
     series.page.put(series.ref, series);
     seriesCount++;
   }
 
-  /** Makes a series found by its labels. For the apply thread. */
+  /**
+ * Makes a series findable by labels. Apply thread only.
+ */
   void register(MemSeries series, Labels labels) {
     Slots table = slots;
     int slot = slotOf(table, labels);
     if (slot != NO_SLOT) {
-      SLOT.setRelease(table.refs, slot, series.ref); // a dropped one came again
+      SLOT.setRelease(table.refs, slot, series.ref); // a dropped series was re-created
       return;
     }
     if (table.used >= table.refs.length / 2) {
@@ -229,7 +243,9 @@ final class SeriesTable {
     slots = table;
   }
 
-  /** A table for the live series, twice as large if they need it. */
+  /**
+ * Builds a table of the live series, doubled in size if they need it.
+ */
   private Slots rehash(Slots old) {
     int live = 0;
     for (long ref : old.refs) {
@@ -244,13 +260,17 @@ final class SeriesTable {
     return next;
   }
 
-  /** Forgets a dropped series, and its page with the last one. For the apply thread. */
+  /**
+ * Removes a dropped series. Apply thread only.
+ */
   void remove(MemSeries series) {
     series.page.remove(series.ref);
     seriesCount--;
   }
 
-  /** Frees empty pages of refs that were handed out. For the apply thread. */
+  /**
+ * Frees empty pages whose refs have all been assigned. Apply thread only.
+ */
   void freeEmptyPages(long startRef, long endRef) {
     long newestPage = nextRef >>> SeriesPage.BITS;
     for (long ref = startRef; ref < endRef; ref = pageAfter(ref)) {
@@ -275,12 +295,10 @@ final class SeriesTable {
   }
 
   /**
-   * The series of 4,096 refs that follow each other, and in columns what the apply thread scans of
-   * all series: a cut reads 8 bytes a series, in order, instead of an object.
-   *
-   * <p>Owned by the apply thread. Readers may ask for series and newest timestamps; what these mean
-   * beside a published state, {@link Isolation} says.
-   */
+ * The series of 4,096 consecutive refs. Fields that the apply thread scans for all series are stored in columns, so a cut reads 8 sequential bytes per series instead of an object.
+ *
+ * <p>Owned by the apply thread. Readers may get series and newest timestamps; {@link Isolation} explains how these relate to a published state.
+ */
   static final class SeriesPage {
 
     static final int BITS = 12;
@@ -293,10 +311,14 @@ final class SeriesTable {
     private final @Nullable MemSeries[] series = new MemSeries[SERIES];
     private final long[] newestMs = new long[SERIES];
 
-    /** A bit a series: it has no samples after the last cut. */
+    /**
+ * One bit per series: it has no samples after the last cut.
+ */
     private final long[] dropped = new long[SERIES / Long.SIZE];
 
-    /** A bit a series: it has samples out of order, and no cut drops it. */
+    /**
+ * One bit per series: it has out-of-order samples, so no cut drops it.
+ */
     private final long[] pinned = new long[SERIES / Long.SIZE];
 
     private int count;
@@ -309,18 +331,20 @@ final class SeriesTable {
       return (long) NEWEST_MS.getAcquire(newestMs, (int) ref & MASK);
     }
 
-    /** For the apply thread. */
+    /** Apply thread only. */
     void newestMs(long ref, long timestampMs) {
       NEWEST_MS.setRelease(newestMs, (int) ref & MASK, timestampMs);
     }
 
-    /** Whether a ref may be named by an entry. Exact on the apply thread, else perhaps outdated. */
+    /**
+ * Whether a log entry may use this ref. Exact on the apply thread, possibly stale on others.
+ */
     boolean isLive(long ref) {
       int slot = (int) ref & MASK;
       return series[slot] != null && (dropped[slot >>> 6] & 1L << slot) == 0;
     }
 
-    /** Copies the series in order of refs, and returns their count. For the apply thread. */
+    /** Copies the series in order of refs, and returns their count. Apply thread only. */
     int copyTo(MemSeries[] target) {
       int end = 0;
       for (MemSeries each : series) {
@@ -331,7 +355,9 @@ final class SeriesTable {
       return end;
     }
 
-    /** The same of the pinned series. For the apply thread. */
+    /**
+ * Copies the pinned series in ref order, and returns their count. Apply thread only.
+ */
     int copyPinnedTo(MemSeries[] target) {
       int end = 0;
       for (int word = 0; word < pinned.length; word++) {
@@ -355,7 +381,7 @@ final class SeriesTable {
       count--;
     }
 
-    /** Whether any series has samples out of order. For the apply thread. */
+    /** Whether any series has out-of-order samples. Apply thread only. */
     boolean hasPinned() {
       for (long word : pinned) {
         if (word != 0) {
@@ -385,7 +411,9 @@ final class SeriesTable {
       dropped[slot >>> 6] |= 1L << slot;
     }
 
-    /** Drops the series whose samples all lie before a time and came in order. */
+    /**
+ * Drops the unpinned series whose samples are all before a time.
+ */
     void dropBefore(long timestampMs) {
       for (int slot = 0; slot < SERIES; slot++) {
         if (newestMs[slot] < timestampMs && series[slot] != null) {

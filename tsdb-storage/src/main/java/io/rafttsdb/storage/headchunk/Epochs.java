@@ -4,14 +4,9 @@ import io.rafttsdb.storage.file.Leases;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts off giving something up until everybody has left who may have seen it, whatever else he may
- * come to see meanwhile.
+ * Epoch-based reclamation: defers freeing a resource until every reader that may have seen it has left.
  *
- * <p>Who enters, enters the present epoch. To give something up ends that epoch and begins the next
- * one. An epoch that ended is over when nobody is in it any more and the one before it is over;
- * then what it ended with is given up. So whoever is in an epoch keeps all that is given up at its
- * end or later. Entering and leaving on any thread, {@link #retire} and {@link #close} by one at a
- * time.
+ * <p>Readers enter the current epoch. Retiring a resource ends that epoch and starts the next. An ended epoch is over once it has no readers and its predecessor is over; then its cleanup runs. So a reader pins everything retired at the end of its epoch or later. Any thread may enter and leave; {@link #retire} and {@link #close} must be called by one thread at a time.
  */
 final class Epochs {
 
@@ -19,29 +14,33 @@ final class Epochs {
 
   static final class Epoch {
     private final Leases leases = new Leases(this::over);
-    private Runnable giveUp = () -> {};
+    private Runnable cleanup = () -> {};
     private @Nullable Epoch next;
 
     private void over() {
-      giveUp.run();
+      cleanup.run();
       if (next != null) {
         next.leave();
       }
     }
 
-    /** For each who entered, once. */
+    /**
+ * Call exactly once per successful enter.
+ */
     void leave() {
       leases.release();
     }
 
     private void end(Runnable atEnd, @Nullable Epoch after) {
-      giveUp = atEnd;
+      cleanup = atEnd;
       next = after;
       leases.close();
     }
   }
 
-  /** Enters the present epoch; null once this was closed. */
+  /**
+ * Enters the current epoch; returns null after close.
+ */
   @Nullable Epoch enter() {
     while (true) {
       Epoch epoch = present;
@@ -52,10 +51,9 @@ final class Epochs {
   }
 
   /**
-   * Gives something up, now or later, once, on this thread or on that of the last one to leave.
-   * Nobody finds it any more who enters after this was called.
-   */
-  void retire(Runnable giveUp) {
+ * Runs the cleanup once, now or on the thread of the last reader to leave. The resource must already be unreachable for readers that enter after this call.
+ */
+  void retire(Runnable cleanup) {
     Epoch ending = present;
     if (ending == null) {
       throw new IllegalStateException("something is retired after the close");
@@ -65,15 +63,17 @@ final class Epochs {
       throw new IllegalStateException("an epoch ended before it began");
     }
     present = next;
-    ending.end(giveUp, next);
+    ending.end(cleanup, next);
   }
 
-  /** Lets nobody in any more, and gives up the rest when the last one has left. */
-  void close(Runnable giveUp) {
+  /**
+ * Refuses new readers, and runs the cleanup when the last one has left.
+ */
+  void close(Runnable cleanup) {
     Epoch ending = present;
     if (ending != null) {
       present = null;
-      ending.end(giveUp, null);
+      ending.end(cleanup, null);
     }
   }
 }

@@ -19,17 +19,17 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file of full chunks as readers see it: as far as it was forced. It is mapped whole once it
- * ended; while it grows, it is mapped anew from time to time, and what came after the last time is
- * read by system calls. All mappings live in one arena.
+ * The readers' view of a head chunk file: the part that has been forced. A finished file is mapped whole. A growing one is remapped from time to time, and its unmapped tail is read with system calls. All mappings share one arena.
  *
- * <p>Published by one thread at a time, read on any thread, until {@link #unmap}.
+ * <p>Updated by one thread at a time; readable on any thread until {@link #unmap}.
  */
 final class HeadChunkFile {
 
   private static final int WINDOW_BYTES = 512;
 
-  /** A growing file is mapped anew when a fifth of it would not be mapped. */
+  /**
+ * A growing file is remapped once a fifth of it is unmapped.
+ */
   private static final int UNMAPPED_PART = 4;
 
   private final Path path;
@@ -38,10 +38,14 @@ final class HeadChunkFile {
   private final Arena arena = Arena.ofShared();
   private volatile View view = new View(0, 0, null);
 
-  /** What can be read, and up to where the mapping may be used; a record ends at both lengths. */
+  /**
+ * The readable length and the mapped length; both are at record boundaries.
+ */
   private record View(long readableBytes, long mappedBytes, @Nullable MappedFile mapped) {}
 
-  /** A growing file is mapped anew after it grew by {@code mapStepBytes} at least. */
+  /**
+ * A growing file is remapped only after it has grown by {@code mapStepBytes}.
+ */
   HeadChunkFile(Path path, int number, long mapStepBytes) {
     this.path = path;
     this.number = number;
@@ -70,14 +74,18 @@ final class HeadChunkFile {
     }
   }
 
-  /** It was forced so far, and is mapped so far; by its name it is not read any more. */
+  /**
+ * Maps the file up to a forced length; that part is no longer read by file name.
+ */
   void ended(long sizeBytes) throws IOException {
     MappedFile mapped = MappedFile.map(path, arena);
     mapped.checkRange(0, sizeBytes);
     view = new View(sizeBytes, sizeBytes, mapped);
   }
 
-  /** Nobody reads it any more. All threads of the process stop for a moment. */
+  /**
+ * Call when no reader is left. Briefly pauses all threads of the process.
+ */
   void unmap() {
     arena.close();
   }
@@ -94,10 +102,8 @@ final class HeadChunkFile {
   }
 
   /**
-   * Reads by the file's name, which is this file's as long as it grows. Where it was mapped
-   * meanwhile, it may have ended too, and the name be gone or another file's: then what was read,
-   * or could not be, does not count.
-   */
+ * Reads by file name, which is valid only while the file grows. If the offset has been mapped meanwhile, the file may have ended and its name be deleted or reused; the result or error is then discarded and the mapping used.
+ */
   private FlushedChunk readUnmapped(View present, long offset) throws IOException {
     try (ChannelFile file = ChannelFile.open(path, bytes -> {})) {
       FlushedChunk found = read(file, offset, present.readableBytes);
@@ -131,8 +137,7 @@ final class HeadChunkFile {
   }
 
   /**
-   * Writes one file from its start to its end. After an error nothing more is written: what a disk
-   * kept of a failed force can't be known. For one thread at a time.
+   * Writes one file from its start to its end. After an error nothing more is written: the disk's contents after a failed force are unknown. For one thread at a time.
    *
    * <pre>
    *   state      append           force         end
@@ -152,7 +157,9 @@ final class HeadChunkFile {
       this.out = out;
     }
 
-    /** Begins a file; its header and its name are forced before it returns. */
+    /**
+ * Creates a file, and forces its header and directory entry.
+ */
     static HeadChunkWriter create(Disk disk, Path path, int number) throws IOException {
       HeadChunkWriter writer = begin(disk, path, number);
       try {
@@ -164,7 +171,9 @@ final class HeadChunkFile {
       }
     }
 
-    /** Begins a file whose name does not matter yet. */
+    /**
+ * Creates a file without forcing its directory entry.
+ */
     static HeadChunkWriter begin(Disk disk, Path path, int number) throws IOException {
       HeadChunkWriter writer = new HeadChunkWriter(new DiskOutput(disk.create(path)));
       try {
@@ -194,7 +203,9 @@ final class HeadChunkFile {
       return offset;
     }
 
-    /** Takes over the records of another file of the same number, up to a length. */
+    /**
+ * Copies the records of another file with the same number, up to a length.
+ */
     void copy(ReadableFile file, long lengthBytes) throws IOException {
       byte[] window = new byte[COPY_BYTES];
       while (position() < lengthBytes) {
@@ -212,7 +223,9 @@ final class HeadChunkFile {
       }
     }
 
-    /** Makes all of it last, and then the sign that it did. */
+    /**
+ * Forces the contents, then writes and forces the end mark.
+ */
     void end() throws IOException {
       force();
       HeadChunkRecord.put(out, Mark.END);

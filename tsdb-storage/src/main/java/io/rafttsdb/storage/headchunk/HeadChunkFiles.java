@@ -24,31 +24,29 @@ import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Full chunks of the Head on disk: a directory of numbered files, of which at most the newest one
- * grows (docs/format/chunks-head.md).
+ * The Head's full chunks on disk: a directory of numbered files, of which only the newest may grow (docs/format/chunks-head.md).
  *
- * <p>How a Head uses it. It appends each chunk that is full and keeps the place, and the chunk's
- * bytes too until {@link #isForced} says that the place can be read and will be after a crash. A
- * query takes a lease, then captures the Head's state, then reads places by the lease. A snapshot
- * calls {@link #rotate} and {@link #link}; the places that it names are in the linked files. When
- * no state that is published names a chunk of some file any more, the file is deleted.
+ * <p>A Head appends each full chunk and remembers its place. It keeps the bytes too until {@link #isForced} reports the place as readable and durable. A query acquires a lease, captures the Head's state, then reads through the lease. A snapshot calls {@link #rotate} and {@link #link}, and refers to places in the linked files. A file is deleted once no published state refers to it.
  *
- * <p>Appending, forcing, rotating, linking, deleting, closing: on any thread, one at a time; they
- * wait for the disk and for each other, so the apply thread hands chunks to another thread. Reading
- * and {@link #isForced}: on any thread, never waiting for those.
+ * <p>Append, force, rotate, link, delete and close may run on any thread. They block on the disk and on each other, so the apply thread hands chunks to another thread. Reads and {@link #isForced} never wait for them.
  *
- * <p>After an error of appending, forcing or rotating nothing more is written, since what the disk
- * kept is not known; what was forced before can be read.
+ * <p>After a failed append, force or rotate nothing more is written, because the disk's contents are unknown. What was forced before stays readable.
  */
 public final class HeadChunkFiles implements Closeable {
 
-  /** Length of a file after which another is begun, unless another length is asked for. */
+  /**
+ * Default length at which a new file is started.
+ */
   public static final long FILE_BYTES = 128 << 20;
 
-  /** Longest chunk that is written or believed. */
+  /**
+ * Longest chunk that is written or accepted on reading.
+ */
   public static final int CHUNK_BYTES_MAX = 64 << 20;
 
-  /** A growing file is mapped anew at most so many times before it grew to a quarter of a file. */
+  /**
+ * A growing file is remapped only after it has grown by a full file's length divided by this.
+ */
   private static final int MAP_STEPS = 128;
 
   private final Disk disk;
@@ -57,10 +55,14 @@ public final class HeadChunkFiles implements Closeable {
   private final Executor unmapper;
   private final Epochs epochs = new Epochs();
 
-  /** All files that may be read; those that were deleted too, until the last lease ends. */
+  /**
+ * All readable files, including deleted ones until their last lease is closed.
+ */
   private final Map<Integer, HeadChunkFile> readable = new ConcurrentHashMap<>();
 
-  /** Files that ended and were not deleted. Under the lock, like all that follow. */
+  /**
+ * Finished files that are not deleted. Guarded by this, like the fields below.
+ */
   private final NavigableMap<Integer, HeadChunkFile> ended = new TreeMap<>();
 
   private int nextNumber;
@@ -71,17 +73,23 @@ public final class HeadChunkFiles implements Closeable {
   /** All places below it are forced. Written under the lock. */
   private volatile long forcedUpTo;
 
-  /** The newest file, as it is written and as it is read. */
+  /**
+ * The writer and the readers' view of the newest file.
+ */
   private record Growing(HeadChunkWriter writer, HeadChunkFile file) {}
 
-  /** What opening found, and the length of a torn tail that was cut off the newest file. */
+  /**
+ * The opened files, the refused ones, and the length of the torn tail cut off the newest.
+ */
   public record Opened(HeadChunkFiles files, List<Refused> refused, long cutBytes) {
     public Opened {
       refused = List.copyOf(refused);
     }
   }
 
-  /** A file that went to quarantine, unless another version or another try may read it. */
+  /**
+ * An unusable file. It is quarantined unless another version or a retry might read it.
+ */
   public record Refused(int file, IOException reason, Optional<Path> movedTo) {}
 
   private HeadChunkFiles(
@@ -95,12 +103,9 @@ public final class HeadChunkFiles implements Closeable {
   }
 
   /**
-   * Opens a directory, as a crash may have left it: all files that are sound at both ends, and what
-   * is sound of a newest one that did not end. Chunks in them are checked when they are read, and
-   * by {@link HeadChunkScan#ended}. What is appended later goes into new files.
-   *
-   * @param unmapper unmaps files, which makes all threads of the process stop for a moment
-   */
+ * Opens a directory, recovering from a crash: keeps the files whose header and end mark are valid, and the valid prefix of an unfinished newest file. Chunks are verified when read, and by {@link HeadChunkScan#ended}. Later appends go to new files.
+ * @param unmapper unmaps files, which briefly pauses all threads of the process
+ */
   public static Opened open(Disk disk, Path directory, long fileBytesMax, Executor unmapper)
       throws IOException {
     long shortest = HeadChunkFormat.HEADER_BYTES + HeadChunkFormat.MARK_BYTES;
@@ -125,11 +130,10 @@ public final class HeadChunkFiles implements Closeable {
   }
 
   /**
-   * Makes a directory that is not open hold the files that {@link #link} made, and no others. After
-   * a crash it is done again.
-   */
+ * Replaces the files of a directory that is not open with those that {@link #link} made. Can be repeated after a crash.
+ */
   public static void restore(Disk disk, Path from, Path directory) throws IOException {
-    HeadChunkOpening.sweep(disk, directory);
+    HeadChunkOpening.deleteReplacements(disk, directory);
     for (int number : HeadChunkOpening.numbers(directory)) {
       disk.delete(directory.resolve(HeadChunkFormat.name(number)));
     }
@@ -172,10 +176,8 @@ public final class HeadChunkFiles implements Closeable {
   }
 
   /**
-   * Appends a chunk of a series, whose ref is not 0, and returns its place, higher than all before.
-   * It can be read and lasts only after the next {@link #force} or {@link #rotate}; a file that is
-   * full is rotated by itself.
-   */
+ * Appends a chunk and returns its place, which is higher than all earlier ones. The ref must not be 0. The chunk is readable and durable only after the next {@link #force} or {@link #rotate}. A full file is rotated automatically.
+ */
   public long append(long seriesRef, Chunk chunk) throws IOException {
     if (seriesRef == HeadChunkFormat.MARK_REF) {
       throw new IllegalArgumentException("a chunk of series 0, expected another ref");
@@ -191,7 +193,9 @@ public final class HeadChunkFiles implements Closeable {
     });
   }
 
-  /** The file that a chunk goes to: with it and marks before and after it not too long. */
+  /**
+ * Returns a file with room for the chunk and a mark on either side, rotating if needed.
+ */
   private Growing growingFor(int dataBytes) throws IOException {
     Growing present = growing;
     if (present != null) {
@@ -227,7 +231,9 @@ public final class HeadChunkFiles implements Closeable {
     });
   }
 
-  /** Ends the file that grows, if any, for good, and makes what was appended last. */
+  /**
+ * Finishes the growing file, if any, and makes all appended chunks durable.
+ */
   public void rotate() throws IOException {
     writing(() -> {
       end();
@@ -246,7 +252,9 @@ public final class HeadChunkFiles implements Closeable {
     }
   }
 
-  /** Whether a chunk that was appended at a place lasts and can be read, unless it was deleted. */
+  /**
+ * Whether the chunk appended at a place is durable and, unless deleted, readable.
+ */
   public boolean isForced(long place) {
     return place < forcedUpTo;
   }
@@ -265,7 +273,9 @@ public final class HeadChunkFiles implements Closeable {
     return growingBytes + ended.values().stream().mapToLong(HeadChunkFile::readableBytes).sum();
   }
 
-  /** Links all files that ended into an empty directory, and returns their numbers, ascending. */
+  /**
+ * Hard-links all finished files into an empty directory; returns their numbers, ascending.
+ */
   public synchronized List<Integer> link(Path into) throws IOException {
     checkOpen();
     for (HeadChunkFile file : ended.values()) {
@@ -276,10 +286,8 @@ public final class HeadChunkFiles implements Closeable {
   }
 
   /**
-   * Deletes files that ended, by their numbers, and returns how many. Who has a lease may go on
-   * reading them; nobody may want them who takes one after this was called. After a crash a file
-   * may be there again.
-   */
+ * Deletes finished files by number, and returns how many. Existing leases can still read them; leases acquired after this call must not need them. A deleted file may reappear after a crash.
+ */
   public synchronized int delete(IntPredicate unneeded) throws IOException {
     checkOpen();
     List<HeadChunkFile> deleted = new ArrayList<>();
@@ -293,7 +301,7 @@ public final class HeadChunkFiles implements Closeable {
       }
     } finally {
       if (!deleted.isEmpty()) {
-        epochs.retire(() -> giveUp(deleted));
+        epochs.retire(() -> unmapAll(deleted));
       }
     }
     if (!deleted.isEmpty()) {
@@ -302,7 +310,7 @@ public final class HeadChunkFiles implements Closeable {
     return deleted.size();
   }
 
-  private void giveUp(List<HeadChunkFile> files) {
+  private void unmapAll(List<HeadChunkFile> files) {
     files.forEach(file -> readable.remove(file.number()));
     try {
       unmapper.execute(() -> files.forEach(HeadChunkFile::unmap));
@@ -319,14 +327,18 @@ public final class HeadChunkFiles implements Closeable {
     return new HeadChunkLease(epoch);
   }
 
-  /** Copies a chunk out of a file that nobody deletes meanwhile. */
+  /**
+ * Reads a chunk. Its file must not be deleted meanwhile.
+ */
   public FlushedChunk read(long place) throws IOException {
     try (HeadChunkLease lease = acquire()) {
       return lease.read(place);
     }
   }
 
-  /** The last one to leave has the files unmapped. What was not forced may be lost. */
+  /**
+ * Files are unmapped when the last lease is closed. Unforced chunks may be lost.
+ */
   @Override
   public synchronized void close() throws IOException {
     try {
@@ -337,20 +349,18 @@ public final class HeadChunkFiles implements Closeable {
       Growing present = growing;
       if (present != null) {
         try (HeadChunkWriter writer = present.writer) {
-          // Its name may be another's soon; who has a lease does not need it.
+          // The name may soon be reused, so leases must read through the mapping.
           present.file.ended(writer.forcedBytes());
         }
       }
     } finally {
-      epochs.close(() -> giveUp(List.copyOf(readable.values())));
+      epochs.close(() -> unmapAll(List.copyOf(readable.values())));
     }
   }
 
   /**
-   * The right to read chunks. A query takes one before it captures what it wants to read: then
-   * every place that it captures, and every one that its chunks get meanwhile, can be read until it
-   * is closed, whatever is deleted. Closing twice is closing once. On any thread.
-   */
+ * Keeps chunks readable. A query acquires one before capturing its state. Every place that it captures, or that its chunks get later, stays readable until the lease is closed, even if the file is deleted. Thread-safe; close is idempotent.
+ */
   public final class HeadChunkLease implements AutoCloseable {
 
     private final Epochs.Epoch epoch;
@@ -360,7 +370,9 @@ public final class HeadChunkFiles implements Closeable {
       this.epoch = epoch;
     }
 
-    /** Copies a chunk out of a place that {@link HeadChunkFiles#isForced}, and checks it. */
+    /**
+ * Reads and verifies the chunk at a place that {@link HeadChunkFiles#isForced}.
+ */
     public FlushedChunk read(long place) throws IOException {
       if (ended.get()) {
         throw new UsedAfterClose("lease of Head chunks");
@@ -372,7 +384,9 @@ public final class HeadChunkFiles implements Closeable {
       return file.read(HeadChunkPlace.offset(place));
     }
 
-    /** What a place holds is not what whoever follows it expects. */
+    /**
+ * Builds the error for a place that does not hold the expected chunk.
+ */
     public CorruptFile corrupt(long place, String expected, String found) {
       Path path = directory.resolve(HeadChunkFormat.name(HeadChunkPlace.file(place)));
       return new CorruptFile(path, HeadChunkPlace.offset(place), expected, found);
@@ -385,7 +399,9 @@ public final class HeadChunkFiles implements Closeable {
       }
     }
 
-    /** Its series tells whoever followed a place whether it is the chunk that was meant. */
+    /**
+ * A chunk read from disk, with its series ref so that the caller can check it is the right one.
+ */
     public record FlushedChunk(long place, long seriesRef, Chunk chunk) {}
   }
 }

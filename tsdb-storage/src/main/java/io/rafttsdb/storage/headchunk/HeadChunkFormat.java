@@ -20,13 +20,17 @@ final class HeadChunkFormat {
   static final int VERSION = 1;
   static final int VERSION_OFFSET = 4;
 
-  /** Magic, version, three zeros, number of the file, checksum; the first record follows. */
+  /** Magic, version, three zeros, file number, checksum; the first record follows. */
   static final int HEADER_BYTES = 16;
 
-  /** Ref, first and last timestamp, encoding: what a record has before its length. */
+  /**
+ * The fields before a record's length: ref, first and last timestamp, encoding.
+ */
   static final int RECORD_FIXED_BYTES = 3 * Long.BYTES + 1;
 
-  /** A record beside its data, at most: with the longest length and the checksum. */
+  /**
+ * Largest overhead of a record: fixed fields, longest length and checksum.
+ */
   static final int RECORD_EXTRA_BYTES_MAX = RECORD_FIXED_BYTES + 5 + Integer.BYTES;
 
   /** A mark: a record without data. */
@@ -38,7 +42,9 @@ final class HeadChunkFormat {
   /** Encoding of a mark; no chunk has it. */
   static final int MARK_ENCODING = 0;
 
-  /** What a file may have at most: a file of its own for the longest chunk, and marks. */
+  /**
+ * Upper bound of a file's length; it has room for the longest chunk and its marks.
+ */
   static final long FILE_BYTES_MAX = 1 << 30;
 
   static final int NUMBER_MAX = Integer.MAX_VALUE - 1;
@@ -50,7 +56,9 @@ final class HeadChunkFormat {
     return String.format(Locale.ROOT, "%06d", number);
   }
 
-  /** The number that a name stands for, if it is a file's. */
+  /**
+ * Parses a chunk file's name; empty for any other name.
+ */
   static OptionalInt number(String name) {
     if (!name.matches("[0-9]{6,10}")) {
       return OptionalInt.empty();
@@ -60,12 +68,16 @@ final class HeadChunkFormat {
     return canonical ? OptionalInt.of((int) number) : OptionalInt.empty();
   }
 
-  /** What comes after a file's header, one after the other, and the header itself. */
+  /**
+ * A record of a chunk file, and the codec for records and the file header.
+ */
   sealed interface HeadChunkRecord {
 
     record OfChunk(long seriesRef, Chunk chunk) implements HeadChunkRecord {}
 
-    /** A sign that everything before it in the file had been forced when it was written. */
+    /**
+ * Attests that everything before it had been forced when it was written.
+ */
     enum Mark implements HeadChunkRecord {
       FORCED(0),
       /** The file ends after it and is never written again. */
@@ -127,7 +139,9 @@ final class HeadChunkFormat {
       out.putChecksum();
     }
 
-    /** Reads the next record; {@link CorruptFile} where there is none, or a damaged one. */
+    /**
+ * Reads the next record; throws {@link CorruptFile} if it is missing or damaged.
+ */
     static HeadChunkRecord read(FileScanner in) throws IOException {
       long start = in.position();
       in.startChecksum();

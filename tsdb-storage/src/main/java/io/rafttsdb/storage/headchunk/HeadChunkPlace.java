@@ -1,8 +1,7 @@
 package io.rafttsdb.storage.headchunk;
 
 /**
- * Where a chunk is: number of its file and offset of its record there, in one number. Places of a
- * directory grow in the order in which chunks were appended; all are above 0.
+ * A chunk's location: file number and record offset packed into a long. Places are positive, and increase in append order.
  */
 public final class HeadChunkPlace {
 
@@ -20,7 +19,9 @@ public final class HeadChunkPlace {
     return place & 0xffffffffL;
   }
 
-  /** Whether a number may be a place: offsets have 30 bits. */
+  /**
+ * Whether a number can be a place: offsets have 30 bits.
+ */
   public static boolean isPossible(long place) {
     return file(place) > 0 && offset(place) < HeadChunkFormat.FILE_BYTES_MAX;
   }

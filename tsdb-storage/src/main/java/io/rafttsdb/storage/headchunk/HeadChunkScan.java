@@ -29,22 +29,24 @@ import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Reads files of full chunks from their start to their end, by system calls. On any thread. */
+/**
+ * Scans head chunk files sequentially, with system calls. Thread-safe.
+ */
 public final class HeadChunkScan {
 
   private static final int SEARCH_BYTES = 64 << 10;
 
   private HeadChunkScan() {}
 
-  /** How far records are sound, and why the next one is not, if there is one. */
+  /**
+ * The length of the valid records, and the damage that follows them, if any.
+ */
   record Found(long goodBytes, long chunkCount, boolean isEnded, @Nullable CorruptFile damage) {}
 
   /**
-   * Checks all of a file that ended, in a directory of Head chunks or a snapshot, and hands its
-   * chunks on in order, up to the first damage.
-   *
-   * @param beforeRead is told the bytes of each read before it happens, and may make it wait
-   */
+ * Verifies a finished file, live or in a snapshot, and passes on its chunks in order, up to the first damage.
+ * @param beforeRead gets the size of each read beforehand, and may block to throttle it
+ */
   public static void ended(Path path, LongConsumer beforeRead, Consumer<FlushedChunk> chunks)
       throws IOException {
     int number =
@@ -62,7 +64,9 @@ public final class HeadChunkScan {
     }
   }
 
-  /** Reads the records after a sound header, up to the first that is not sound. */
+  /**
+ * Reads the records after a valid header, up to the first invalid one.
+ */
   static Found records(ReadableFile file, int number, Consumer<FlushedChunk> chunks)
       throws IOException {
     FileScanner in = new FileScanner(file, HeadChunkFormat.HEADER_BYTES, file.sizeBytes());
@@ -91,7 +95,9 @@ public final class HeadChunkScan {
     return new Found(file.sizeBytes(), chunkCount, isEnded, null);
   }
 
-  /** Whether a file bears the mark of its end there; what is before it is not looked at. */
+  /**
+ * Whether a file ends with an end mark; its contents are not checked.
+ */
   static boolean hasEnd(ReadableFile file) throws IOException {
     long place = file.sizeBytes() - HeadChunkFormat.MARK_BYTES;
     return place >= HeadChunkFormat.HEADER_BYTES && isMark(file, place, Mark.END);
@@ -107,9 +113,8 @@ public final class HeadChunkScan {
   }
 
   /**
-   * Whether a mark behind a place says that bytes from there on had been forced. It is known by its
-   * own place in it and its checksum, as that of the next record is not known.
-   */
+ * Whether a mark after {@code place} proves that the bytes there had been forced. Record boundaries after damage are unknown, so a mark is recognized by its own offset and its checksum.
+ */
   static boolean wasForcedBeyond(ReadableFile file, long place) throws IOException {
     byte[] window = new byte[SEARCH_BYTES];
     long start = place + 1;
@@ -131,18 +136,18 @@ public final class HeadChunkScan {
   }
 
   /**
-   * Makes a directory, as a crash may have left it, one of files that ended. For one thread, once.
-   *
-   * <p>All files but the last ended before the next one was begun. The last may have ended, or have
-   * a torn tail, which is cut as far as it was never forced, by a copy that takes its place: the
-   * file itself may be linked into a snapshot.
-   */
+ * Crash recovery of a directory, after which all its files are finished. Single use, one thread.
+ *
+ * <p>Every file but the last was finished before the next was created. The last may have a torn tail, which is cut off if it was never forced. The file is replaced by a copy rather than truncated, because it may be linked into a snapshot.
+ */
   static final class HeadChunkOpening {
 
     private final Disk disk;
     private final Path directory;
 
-    /** Lengths of the files that ended, by their numbers. */
+    /**
+ * Lengths of the finished files, by number.
+ */
     final NavigableMap<Integer, Long> endedBytes = new TreeMap<>();
 
     final List<Refused> refused = new ArrayList<>();
@@ -153,9 +158,11 @@ public final class HeadChunkScan {
       this.directory = directory;
     }
 
-    /** Looks at all files and returns the number that the next one gets. */
+    /**
+ * Checks all files, and returns the number for the next one.
+ */
     int run() throws IOException {
-      sweep(disk, directory);
+      deleteReplacements(disk, directory);
       NavigableSet<Integer> numbers = numbers(directory);
       for (int number : numbers) {
         Path path = directory.resolve(HeadChunkFormat.name(number));
@@ -163,14 +170,16 @@ public final class HeadChunkScan {
           Optional<Long> sizeBytes = open(path, number, number == numbers.last());
           sizeBytes.ifPresent(size -> endedBytes.put(number, size));
         } catch (IOException e) {
-          refused.add(new Refused(number, e, setAside(path, e)));
+          refused.add(new Refused(number, e, quarantineIfCorrupt(path, e)));
         }
       }
       return numbers.isEmpty() ? 1 : Math.addExact(numbers.last(), 1);
     }
 
-    /** Removes what was to replace a file when a crash came. */
-    static void sweep(Disk disk, Path directory) throws IOException {
+    /**
+ * Deletes replacement files left by a crash.
+ */
+    static void deleteReplacements(Disk disk, Path directory) throws IOException {
       for (String name : names(directory)) {
         if (name.endsWith(HeadChunkFormat.REPLACEMENT)) {
           String file = name.substring(0, name.length() - HeadChunkFormat.REPLACEMENT.length());
@@ -181,7 +190,9 @@ public final class HeadChunkScan {
       }
     }
 
-    /** Numbers of the files in a directory; other names are nobody's matter here. */
+    /**
+ * Returns the numbers of a directory's chunk files, ignoring other names.
+ */
     static NavigableSet<Integer> numbers(Path directory) throws IOException {
       NavigableSet<Integer> numbers = new TreeSet<>();
       for (String name : names(directory)) {
@@ -196,7 +207,9 @@ public final class HeadChunkScan {
       }
     }
 
-    /** Length of a file that ended or was made to; empty where nothing was in it. */
+    /**
+ * Finishes a file if needed and returns its length; empty if it was removed for having no chunk.
+ */
     private Optional<Long> open(Path path, int number, boolean isLast) throws IOException {
       try (ChannelFile file = ChannelFile.open(path, bytes -> {})) {
         if (isLast && wasNeverBegun(file, number)) {
@@ -218,7 +231,9 @@ public final class HeadChunkScan {
       }
     }
 
-    /** Whether a crash came before the header was forced, so that no chunk can be in it. */
+    /**
+ * Whether a crash came before the header was forced, so that the file can hold no chunk.
+ */
     private static boolean wasNeverBegun(ReadableFile file, int number) throws IOException {
       if (file.sizeBytes() > HeadChunkFormat.HEADER_BYTES) {
         return false;
@@ -239,7 +254,9 @@ public final class HeadChunkScan {
       return Optional.empty();
     }
 
-    /** Puts a copy of the first bytes, and the end, in a file's place. */
+    /**
+ * Replaces a file with a copy of its valid prefix plus an end mark.
+ */
     private Optional<Long> end(ReadableFile file, int number, long goodBytes) throws IOException {
       Path replacement =
           directory.resolve(HeadChunkFormat.name(number) + HeadChunkFormat.REPLACEMENT);
@@ -254,7 +271,7 @@ public final class HeadChunkScan {
       return Optional.of(sizeBytes);
     }
 
-    private Optional<Path> setAside(Path path, IOException problem) throws IOException {
+    private Optional<Path> quarantineIfCorrupt(Path path, IOException problem) throws IOException {
       return switch (problem) {
         case FormatTooNew _, FormatTooOld _ -> Optional.empty();
         case CorruptFile corrupt -> Optional.of(disk.quarantine(path, "corrupt"));

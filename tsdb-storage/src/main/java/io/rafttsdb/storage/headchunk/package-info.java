@@ -1,4 +1,6 @@
-/** The files of chunks_head: full chunks of the Head, so that the heap holds only open ones. */
+/**
+ * The head chunk files (chunks_head), which keep the Head's full chunks off the heap. Begin with {@link io.rafttsdb.storage.headchunk.HeadChunkFiles}.
+ */
 @NullMarked
 package io.rafttsdb.storage.headchunk;
 

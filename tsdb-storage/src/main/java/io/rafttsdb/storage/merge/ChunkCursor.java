@@ -16,11 +16,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Walks the samples of a series of one part of the storage in a time range, without what is deleted
- * there. A chunk is loaded when a sample of it is asked for, and at most one is held; chunks that
- * end before what is sought, or are wholly deleted, are passed over by their ranges.
+ * Iterates over one part's samples of a series in a time range, skipping deleted ones. Chunks are loaded lazily, one at a time; those that end before the seek target or are entirely deleted are not loaded.
  *
- * <p>What can't be read comes out as an {@link UncheckedIOException}, or as it was said.
+ * <p>A read error is thrown as {@link UncheckedIOException}, or as the part's ReadFailure maps it.
  */
 public final class ChunkCursor implements SampleCursor {
 
@@ -35,20 +33,28 @@ public final class ChunkCursor implements SampleCursor {
   private final long maxMs;
   private final ReadFailure failure;
 
-  /** No sample before this time is of interest any more. */
+  /**
+ * Samples before this time are skipped.
+ */
   private long fromMs;
 
   private int nextChunk;
 
-  /** The first deleted interval that may reach what comes. */
+  /**
+ * The first deleted interval that may affect the remaining samples.
+ */
   private int nextDeleted;
 
-  /** Of the present chunk; null before the first, between two, and at the end. */
+  /**
+ * Cursor of the current chunk; null before the first, between two, and at the end.
+ */
   private @Nullable SampleCursor samples;
 
   private State state = State.BEFORE;
 
-  /** Whether samples were passed over that are deleted, to come to the present one. */
+  /**
+ * Whether deleted samples were skipped just before the current one.
+ */
   private boolean isAfterDeleted;
 
   public ChunkCursor(ChunkSeries series, long minMs, long maxMs) {
@@ -89,7 +95,9 @@ public final class ChunkCursor implements SampleCursor {
     return true;
   }
 
-  /** Goes on where the present chunk was read by itself, to a later sample or to its end. */
+  /**
+ * Continues after the current chunk's cursor has moved to a later sample or to its end.
+ */
   private boolean arrive(boolean isThere) {
     isAfterDeleted = false;
     if (!isThere) {
@@ -137,7 +145,9 @@ public final class ChunkCursor implements SampleCursor {
     return false;
   }
 
-  /** Samples of the next chunk that may have one to be seen, or null. */
+  /**
+ * Loads the next chunk that may have a visible sample; returns null at the end.
+ */
   private @Nullable SampleCursor loadNextChunk() {
     while (nextChunk < chunks.size()) {
       ChunkPointer chunk = chunks.get(nextChunk++);
@@ -191,7 +201,9 @@ public final class ChunkCursor implements SampleCursor {
     return samples().kind();
   }
 
-  /** After deleted samples, what it says of a counter reset would be about one of those. */
+  /**
+ * Clears the counter reset hint after deleted samples, since it would refer to one of them.
+ */
   @Override
   public NativeHistogram histogram() {
     NativeHistogram histogram = samples().histogram();

@@ -11,27 +11,31 @@ import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Walks the samples of several cursors as those of one: in order of time, each timestamp once. Of
- * samples with equal timestamps that of the first cursor is seen.
+ * Merges several cursors in time order, one sample per timestamp. On equal timestamps the first cursor wins.
  *
- * <p>Lazy: a cursor is not asked before its turn comes, and a seek asks only those that the sample
- * sought may come from.
+ * <p>Lazy: a cursor is not read before its start time is reached, and a seek reads only the cursors that may have the target sample.
  */
 public final class MergeCursor implements SampleCursor {
 
-  /** A cursor that nobody has moved, and a time that no sample of it is before. */
+  /**
+ * A fresh cursor, and a lower bound of its timestamps.
+ */
   public record Source(SampleCursor cursor, long fromMs) {}
 
   private static final class Part implements Comparable<Part> {
     final SampleCursor cursor;
     final int rank;
 
-    /** Of the sample that the cursor stands on, or a time that its next sample is not before. */
+    /**
+ * Timestamp of the current sample or, if not on one, a lower bound of the next.
+ */
     long timestampMs;
 
     boolean isOnSample;
 
-    /** By time; before samples of a time what may turn out to be one; then by rank. */
+    /**
+ * Orders by time, then unpositioned cursors first as they may have that time, then by rank.
+ */
     @Override
     public int compareTo(Part other) {
       if (timestampMs != other.timestampMs) {
@@ -50,7 +54,9 @@ public final class MergeCursor implements SampleCursor {
       return arrive(cursor.next());
     }
 
-    /** To the first sample at or after the time that is known. False at the end. */
+    /**
+ * Seeks to the lower bound. Returns false at the end.
+ */
     boolean settle() {
       return arrive(cursor.seek(timestampMs));
     }
@@ -71,21 +77,24 @@ public final class MergeCursor implements SampleCursor {
     }
   }
 
-  /** All that may have further samples, but the present. */
+  /**
+ * The cursors that may have more samples, except the current one.
+ */
   private final PriorityQueue<Part> others;
 
   /** Null before the first sample and at the end. */
   private @Nullable Part present;
 
   /**
-   * Whether the present sample comes right behind the one before of the same cursor. Otherwise what
-   * a histogram says of a counter reset since the sample before is about another sample.
-   */
+ * Whether the previous sample came from the same cursor. If not, a histogram's counter reset hint refers to a different predecessor.
+ */
   private boolean isConsecutive;
 
   private boolean isAtEnd;
 
-  /** A cursor over others, of which the first wins where timestamps are equal. */
+  /**
+ * Merges the sources; on equal timestamps the first wins.
+ */
   public static SampleCursor of(List<Source> sources) {
     return sources.size() == 1 ? sources.getFirst().cursor : new MergeCursor(sources);
   }
@@ -108,7 +117,7 @@ public final class MergeCursor implements SampleCursor {
       if (!left.next()) {
         present = null;
       }
-      passOver(leftMs);
+      skipDuplicates(leftMs);
     }
     boolean isThere = settle();
     isConsecutive = left != null && left == present;
@@ -140,7 +149,9 @@ public final class MergeCursor implements SampleCursor {
     return settle();
   }
 
-  /** From the present cursor alone, as long as no other can have a sample that comes before. */
+  /**
+ * Reads in bulk from the current cursor while no other can have an earlier sample.
+ */
   @Override
   public boolean addTo(FloatRun run, long maxMs) {
     while (!run.isFull() && timestampMs() <= maxMs && kind() == SampleKind.FLOAT) {
@@ -166,7 +177,7 @@ public final class MergeCursor implements SampleCursor {
     return true;
   }
 
-  private void passOver(long timestampMs) {
+  private void skipDuplicates(long timestampMs) {
     while (!others.isEmpty() && others.peek().timestampMs == timestampMs) {
       Part same = others.poll();
       if (same.next()) {
@@ -175,7 +186,9 @@ public final class MergeCursor implements SampleCursor {
     }
   }
 
-  /** Finds the next sample's cursor; the present one keeps its place while no other comes first. */
+  /**
+ * Picks the cursor with the next sample; the current one stays unless another comes first.
+ */
   private boolean settle() {
     while (true) {
       Part first = others.peek();

@@ -17,15 +17,21 @@ import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A selected series of one or more parts: of samples with one time the first part's is seen. */
+/**
+ * A selected series made of one or more parts. On equal timestamps the first part wins.
+ */
 public record MergedSeries(List<? extends Part> parts) implements SeriesView {
 
-  /** What one part of the storage (the Head, an immutable head, a block) has of the series. */
+  /**
+ * The series' data in one part of the storage: the Head, an immutable head or a block.
+ */
   public interface Part {
 
     Labels labels();
 
-    /** Looked up anew each time, when the series is read. */
+    /**
+ * Looks the chunks up on each call, when the series is read.
+ */
     PartChunks chunks();
   }
 
@@ -55,14 +61,18 @@ public record MergedSeries(List<? extends Part> parts) implements SeriesView {
     return chunks;
   }
 
-  /** What a part has of a series in [minMs, maxMs], and what a chunk that can't be read throws. */
+  /**
+ * A part's chunks of a series in [minMs, maxMs], and the exception to throw on a read error.
+ */
   public record PartChunks(ChunkSeries series, long minMs, long maxMs, ReadFailure failure) {
 
     public SampleCursor samples() {
       return new ChunkCursor(this);
     }
 
-    /** The samples of several parts; of those with equal timestamps the first part's is seen. */
+    /**
+ * Merges the samples of several parts; on equal timestamps the first part wins.
+ */
     static SampleCursor samples(List<PartChunks> parts) {
       if (parts.size() == 1) {
         return parts.getFirst().samples();
@@ -86,16 +96,17 @@ public record MergedSeries(List<? extends Part> parts) implements SeriesView {
   }
 
   /**
-   * The chunks that several parts of the storage have of one series, as one: those that nothing
-   * overlaps and of which nothing is deleted as they are stored, all others made anew of the
-   * samples that are seen. Of samples with equal timestamps that of the first part is. One chunk is
-   * held at a time. For one thread.
-   */
+ * Merges the chunks of one series from several parts. Chunks without overlaps or deletes pass through; the others are re-encoded from their visible samples. On equal timestamps the first part wins. Holds one chunk at a time. Not thread-safe.
+ */
   static final class SeriesChunks implements ChunkStream {
 
-    /** What becomes of a chunk that reaches beyond the range. */
+    /**
+ * How to treat a chunk that extends beyond the range.
+ */
     enum Edges {
-      /** It is given whole, as a query may do that names the range to its reader. */
+      /**
+ * Returns it whole, for queries whose reader applies the range itself.
+ */
       WHOLE,
       CUT
     }
@@ -103,12 +114,16 @@ public record MergedSeries(List<? extends Part> parts) implements SeriesView {
     private final List<PartChunks> parts;
     private final Edges edges;
 
-    /** Chunks that reach into the range and are not wholly deleted, in order of time. */
+    /**
+ * Chunks that overlap the range and are not entirely deleted, in time order.
+ */
     private final List<Placed> chunks = new ArrayList<>();
 
     private int next;
 
-    /** Of chunks that overlap, while they are walked. */
+    /**
+ * Re-encodes the current run of chunks, if any.
+ */
     private @Nullable ChunkEncoder encoder;
 
     private record Placed(ChunkPointer chunk, int part) {
@@ -134,7 +149,9 @@ public record MergedSeries(List<? extends Part> parts) implements SeriesView {
       }
     }
 
-    /** The next chunk, loaded only where it was made anew; null after the last. */
+    /**
+ * Returns the next chunk, loaded only if it was re-encoded; null after the last.
+ */
     @Nullable ChunkPointer nextPointer() {
       Placed placed = nextPlaced();
       return placed == null ? null : placed.chunk;
@@ -173,7 +190,9 @@ public record MergedSeries(List<? extends Part> parts) implements SeriesView {
       }
     }
 
-    /** The next chunks that overlap each other; nothing overlaps two runs. */
+    /**
+ * Returns the next maximal run of overlapping chunks.
+ */
     private List<Placed> nextRun() {
       int start = next;
       long runMaxMs = chunks.get(next++).chunk.maxMs();

@@ -21,18 +21,11 @@ import java.util.PriorityQueue;
 import java.util.function.Function;
 
 /**
- * Several parts of the storage read as one, for a compaction: each series once, with the samples of
- * all parts in a time range, each timestamp once. Of samples with equal timestamps that of the
- * first part stays; what is deleted in a part hides samples of that part only, and is gone
- * afterwards.
+ * Reads several parts of the storage as one, for compaction: each series once, with the samples of all parts in a time range. On equal timestamps the first part wins. A part's deletes hide only its own samples, and leave no tombstones in the result.
  *
- * <p>A chunk that no other overlaps, that lies within the range and of which nothing is deleted is
- * taken as it is; others are decoded, merged and encoded anew ({@link
- * io.rafttsdb.storage.chunk.ChunkEncoder}). What a native histogram says of a counter reset is
- * about the sample before it: where another one comes to stand there, the hint becomes unknown, and
- * readers compare the counts. Gauges stay gauges.
+ * <p>A chunk within the range that has no overlaps or deletes passes through; the others are decoded, merged and re-encoded ({@link io.rafttsdb.storage.chunk.ChunkEncoder}). A native histogram's counter reset hint refers to the previous sample: if that changes, the hint becomes unknown and readers compare the counts. Gauges stay gauges.
  *
- * <p>Queries see the same by {@link #cursor}.
+ * <p>Queries get the same samples through {@link #cursor}.
  */
 public final class SeriesMerge implements BlockReader {
 
@@ -40,7 +33,9 @@ public final class SeriesMerge implements BlockReader {
   private final long minMs;
   private final long maxMs;
 
-  /** Of the samples in [minMs, endMs) of parts in the order in which they entered the manifest. */
+  /**
+ * Merges the samples in [minMs, endMs) of parts given in manifest order.
+ */
   public SeriesMerge(List<? extends BlockReader> parts, long minMs, long endMs) {
     if (minMs >= endMs) {
       throw new IllegalArgumentException("empty range [" + minMs + ", " + endMs + ")");
@@ -50,7 +45,9 @@ public final class SeriesMerge implements BlockReader {
     this.maxMs = endMs - 1;
   }
 
-  /** Walks the samples of one series in [minMs, maxMs]; the parts are in the manifest's order. */
+  /**
+ * Iterates over one series' samples in [minMs, maxMs]; the parts are in manifest order.
+ */
   public static SampleCursor cursor(List<ChunkSeries> parts, long minMs, long maxMs) {
     return PartChunks.samples(partChunks(parts, minMs, maxMs));
   }
@@ -61,7 +58,9 @@ public final class SeriesMerge implements BlockReader {
         .toList();
   }
 
-  /** Also those that only deleted series had, as in Prometheus; label values come from postings. */
+  /**
+ * Includes symbols of deleted series, as in Prometheus; label values come from the postings.
+ */
   @Override
   public Iterator<String> symbols() throws IOException {
     List<Iterator<String>> symbols = new ArrayList<>(parts.size());
@@ -73,7 +72,9 @@ public final class SeriesMerge implements BlockReader {
         .iterator();
   }
 
-  /** All series that have samples. One at a time is held here, and merged when it is asked for. */
+  /**
+ * Returns the series that have samples, merged lazily one at a time.
+ */
   @Override
   public Iterator<ChunkSeries> series() throws IOException {
     List<Iterator<ChunkSeries>> series = new ArrayList<>(parts.size());
@@ -87,7 +88,9 @@ public final class SeriesMerge implements BlockReader {
         .iterator();
   }
 
-  /** One series, without chunks where it has no samples in the range. Nothing of it is deleted. */
+  /**
+ * Merges one series, applying its deletes. It has no chunks if no sample is in the range.
+ */
   private ChunkSeries merged(List<ChunkSeries> ofParts) {
     Labels labels = ofParts.getFirst().labels();
     SeriesChunks chunks =
@@ -105,10 +108,8 @@ public final class SeriesMerge implements BlockReader {
   }
 
   /**
-   * Brings together what several sources have of each key, such as series by their labels. Every
-   * source is sorted by keys, each once; so is the result, one list a key, in the order of the
-   * sources. A source is read as far as the result is, and one item ahead.
-   */
+ * A k-way merge that groups items by key, such as series by labels. Each source must be sorted by unique keys. The result has one list per key, in source order. Sources are read lazily, one item ahead.
+ */
   public static final class SortedMerge<T, K> implements Iterator<List<T>> {
 
     private static final class Source<T, K> {
@@ -152,7 +153,9 @@ public final class SeriesMerge implements BlockReader {
       return !sources.isEmpty();
     }
 
-    /** An {@link IllegalStateException} says that a source is not sorted. */
+    /**
+ * Throws {@link IllegalStateException} if a source is not sorted.
+ */
     @Override
     public List<T> next() {
       Source<T, K> first = sources.poll();

@@ -1,4 +1,6 @@
-/** The one merge of several parts of the storage, shared by queries and compaction. */
+/**
+ * Merges series from several parts of the storage, for both queries and compaction. Begin with {@link io.rafttsdb.storage.merge.MergedSeries} (queries) or {@link io.rafttsdb.storage.merge.SeriesMerge} (compaction).
+ */
 @NullMarked
 package io.rafttsdb.storage.merge;
 
