@@ -2,6 +2,7 @@ package io.rafttsdb.node.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.node.cluster.Bootstrap.BootstrapPlan;
 import io.rafttsdb.node.cluster.Bootstrap.IdentityStore;
 import io.rafttsdb.node.cluster.BootstrapEndpoints.BootstrapPeers;
 import io.rafttsdb.node.cluster.BootstrapEndpoints.BootstrapPeers.Invitation;
