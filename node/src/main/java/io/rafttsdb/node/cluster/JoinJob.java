@@ -4,6 +4,7 @@ import io.rafttsdb.node.cluster.BootstrapEndpoints.BootstrapPeers.Invitation;
 import io.rafttsdb.node.cluster.BootstrapEndpoints.BootstrapPeers.PrepareAnswer;
 import io.rafttsdb.node.cluster.Identity.ClusterMember;
 import io.rafttsdb.node.cluster.MembershipChanges.ChangeResult;
+import io.rafttsdb.node.cluster.MembershipChanges.MembershipRules;
 import io.rafttsdb.node.cluster.MembershipChanges.RetriedChange;
 import io.rafttsdb.node.cluster.StatusEndpoint.NodeState;
 import io.rafttsdb.node.config.Address;

@@ -2,6 +2,7 @@ package io.rafttsdb.node.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.node.cluster.MembershipChanges.MembershipRules;
 import io.rafttsdb.node.config.Address;
 import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.raft.Member;
