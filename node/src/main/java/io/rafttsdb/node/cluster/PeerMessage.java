@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.rafttsdb.node.cluster.BootstrapEndpoints.BootstrapPeers.Invitation;
 import io.rafttsdb.node.cluster.BootstrapEndpoints.BootstrapPeers.PrepareRequest;
 import io.rafttsdb.node.cluster.CheckedText.Malformed;
+import io.rafttsdb.node.cluster.Identity.ClusterShape;
 import io.rafttsdb.node.cluster.Identity.IdentityText;
 import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.http.HttpReply;

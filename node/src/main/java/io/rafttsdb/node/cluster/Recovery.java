@@ -1,6 +1,7 @@
 package io.rafttsdb.node.cluster;
 
 import io.rafttsdb.node.cluster.Identity.ClusterMember;
+import io.rafttsdb.node.cluster.Identity.ClusterShape;
 import io.rafttsdb.node.cluster.Recovery.OldMember;
 import io.rafttsdb.node.config.NodeConfig;
 import io.rafttsdb.raft.LogRepair;

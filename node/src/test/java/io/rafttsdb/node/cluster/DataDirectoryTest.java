@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.node.cluster.Identity.ClusterMember;
+import io.rafttsdb.node.cluster.Identity.ClusterShape;
 import io.rafttsdb.node.cluster.Identity.IdentityText;
 import io.rafttsdb.node.config.Address;
 import io.rafttsdb.node.config.MemberAddress;

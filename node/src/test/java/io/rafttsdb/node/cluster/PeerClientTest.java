@@ -8,6 +8,7 @@ import io.rafttsdb.node.cluster.BootstrapEndpoints.BootstrapPeers.Invitation;
 import io.rafttsdb.node.cluster.BootstrapEndpoints.BootstrapPeers.PrepareAnswer;
 import io.rafttsdb.node.cluster.BootstrapEndpoints.BootstrapPeers.PrepareRequest;
 import io.rafttsdb.node.cluster.Identity.ClusterMember;
+import io.rafttsdb.node.cluster.Identity.ClusterShape;
 import io.rafttsdb.node.cluster.Identity.IdentityText;
 import io.rafttsdb.node.cluster.PeerMessage.EarlierText;
 import io.rafttsdb.node.config.Address;
