@@ -2,7 +2,7 @@ package io.rafttsdb.node.backup;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rafttsdb.node.cluster.PeerJson;
+import io.rafttsdb.node.cluster.PeerMessage.PeerJson;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;

@@ -6,6 +6,7 @@ import io.rafttsdb.node.cluster.BootstrapEndpoints.BootstrapPeers;
 import io.rafttsdb.node.cluster.BootstrapEndpoints.BootstrapPeers.Invitation;
 import io.rafttsdb.node.cluster.BootstrapEndpoints.BootstrapPeers.PrepareAnswer;
 import io.rafttsdb.node.cluster.BootstrapEndpoints.BootstrapPeers.PrepareRequest;
+import io.rafttsdb.node.cluster.PeerMessage.PeerJson;
 import io.rafttsdb.node.cluster.StartsFile.StartHistory.StartMessage;
 import io.rafttsdb.node.cluster.StatusEndpoint.NodeState;
 import io.rafttsdb.node.config.Address;

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.cluster;
 
+import io.rafttsdb.node.cluster.PeerMessage.PeerJson;
 import io.rafttsdb.node.cluster.StartsFile.StartHistory.StartMark;
 import io.rafttsdb.node.cluster.StartsFile.StartHistory.StartMessage;
 import io.rafttsdb.node.http.HttpReply;

@@ -8,6 +8,7 @@ import io.rafttsdb.node.cluster.BootstrapEndpoints.BootstrapPeers.Invitation;
 import io.rafttsdb.node.cluster.BootstrapEndpoints.BootstrapPeers.PrepareRequest;
 import io.rafttsdb.node.cluster.Identity.ClusterMember;
 import io.rafttsdb.node.cluster.Identity.ClusterShape;
+import io.rafttsdb.node.cluster.PeerMessage.PeerJson;
 import io.rafttsdb.node.cluster.StartsFile.StartHistory;
 import io.rafttsdb.node.cluster.StartsFile.StartHistory.StartMark;
 import io.rafttsdb.node.cluster.StartsFile.StartHistory.StartMessage;
