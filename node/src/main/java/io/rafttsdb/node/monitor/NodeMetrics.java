@@ -2,8 +2,13 @@ package io.rafttsdb.node.monitor;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rafttsdb.node.http.ConnectionLimiter;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.monitor.ClockGauge.ClockVerdict;
+import io.rafttsdb.node.monitor.ClockGauge.ClockVerdict.Kind;
+import io.rafttsdb.node.monitor.DiskGauge.DiskState;
+import io.rafttsdb.node.monitor.HeadGauge.HeadRoom.Level;
 import io.rafttsdb.node.monitor.MetricSink.MetricFamily;
 import java.util.List;
 import java.util.Map;
@@ -90,6 +95,99 @@ public final class NodeMetrics {
       return whole && (value != 0 || 1 / value > 0)
           ? Long.toString((long) value)
           : Double.toString(value);
+    }
+  }
+
+  /** Exports this node's disk, clock, CPU, connection and Head memory gauges. */
+  public record ResourceMetrics(
+      DiskGauge disk, ClockGauge clock, CpuGauge cpu, ConnectionLimiter connections, HeadGauge head)
+      implements MetricSource {
+
+    private static final double MS = 1e3;
+
+    @Override
+    public void collect(MetricSink sink) {
+      disk(sink);
+      clock(sink);
+      cpu(sink);
+      connections(sink);
+      head(sink);
+    }
+
+    private void disk(MetricSink sink) {
+      DiskState state = disk.state();
+      if (state.equals(DiskState.UNKNOWN)) {
+        return;
+      }
+      sink.gauge("raft_tsdb_disk_free_bytes", "Bytes left for the data.", state.freeBytes());
+      sink.gauge(
+          "raft_tsdb_disk_reserve_bytes", "Bytes that should be left.", state.reserveBytes());
+      if (state.freeFiles() != FreeSpace.UNBOUNDED) {
+        sink.gauge(
+            "raft_tsdb_disk_free_files",
+            "Files that can still be made where the data is (inodes).",
+            state.freeFiles());
+      }
+      sink.gauge(
+          "raft_tsdb_disk_low",
+          "Whether less than the reserve is left.",
+          state.level() == DiskState.Level.ROOM ? 0 : 1);
+      sink.gauge(
+          "raft_tsdb_disk_writes_refused",
+          "Whether this leader takes no samples for want of disk space.",
+          disk.isRefusing() ? 1 : 0);
+    }
+
+    private void clock(MetricSink sink) {
+      ClockVerdict verdict = clock.verdict();
+      if (verdict.kind() == Kind.UNKNOWN) {
+        return;
+      }
+      sink.gauge(
+          "raft_tsdb_clock_offset_seconds",
+          "How far this node's clock is ahead of the median of the members' clocks.",
+          verdict.offsetMs() / MS);
+      sink.gauge(
+          "raft_tsdb_clock_fit",
+          "Whether this node may lead by its clock.",
+          verdict.kind() == Kind.FIT ? 1 : 0);
+    }
+
+    private void cpu(MetricSink sink) {
+      sink.gauge(
+          "raft_tsdb_cpu_wait_ratio",
+          "Part of the last seconds in which a thread that wanted to go on could not.",
+          cpu.measured().share());
+    }
+
+    private void connections(MetricSink sink) {
+      ConnectionLimiter.Counts counts = connections.counts();
+      String help = "Open HTTP connections, by who asks.";
+      sink.gauge("raft_tsdb_http_connections", help, counts.clients(), "kind", "client");
+      sink.gauge("raft_tsdb_http_connections", help, counts.nodes(), "kind", "node");
+      sink.gauge(
+          "raft_tsdb_http_connections_max",
+          "How many connections of clients there is room for, by the open files of the process.",
+          counts.clientsMax());
+      sink.counter(
+          "raft_tsdb_http_connections_refused_total",
+          "Connections that there was no room for.",
+          counts.refused());
+      sink.counter(
+          "raft_tsdb_http_connections_gave_way_total",
+          "Idle connections that were closed for new ones.",
+          counts.gaveWay());
+    }
+
+    private void head(MetricSink sink) {
+      sink.gauge(
+          "raft_tsdb_head_closed",
+          "Whether the Head is so large that a leader takes no new series.",
+          head.room().level().compareTo(Level.CLOSED) >= 0 ? 1 : 0);
+      sink.counter(
+          "raft_tsdb_head_series_refused_total",
+          "New series refused since the Head is too large.",
+          head.seriesRefused());
     }
   }
 }
