@@ -14,7 +14,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The directory for a shard's full Head chunks, so that only open chunks stay on the heap. Each engine gets its own {@code chunks_head/<number>/}, because one may be loaded while another still serves queries. It is deleted when its engine closes, or after a crash when the next engine starts. Thread-safe.
+ * The directory for a shard's full Head chunks, so that only open chunks stay on the heap. Each
+ * engine gets its own {@code chunks_head/<number>/}, because one may be loaded while another still
+ * serves queries. It is deleted when its engine closes, or after a crash when the next engine
+ * starts. Thread-safe.
  */
 public final class ChunksHead {
 
@@ -25,21 +28,19 @@ public final class ChunksHead {
   private final long fileBytesMax;
   private final Executor unmapper;
 
-  /**
- * Numbers of the open engines. Guarded by this.
- */
+  /** Numbers of the open engines. Guarded by this. */
   private final Set<Integer> open = new TreeSet<>();
 
   /**
- * Creates {@code root} on first use. Its parent must exist, it must be on the same file system as the snapshots, and nothing else may use it. Deleted files are unmapped on the executor, because unmapping briefly pauses all threads of the process.
- */
+   * Creates {@code root} on first use. Its parent must exist, it must be on the same file system as
+   * the snapshots, and nothing else may use it. Deleted files are unmapped on the executor, because
+   * unmapping briefly pauses all threads of the process.
+   */
   public ChunksHead(Path root, Executor unmapper) {
     this(new LocalDisk(), root, HeadChunkFiles.FILE_BYTES, unmapper);
   }
 
-  /**
- * Uses the given disk, and starts a new file after {@code fileBytesMax}.
- */
+  /** Uses the given disk, and starts a new file after {@code fileBytesMax}. */
   public ChunksHead(Disk disk, Path root, long fileBytesMax, Executor unmapper) {
     this.disk = disk;
     this.root = root;
@@ -51,16 +52,15 @@ public final class ChunksHead {
     return disk;
   }
 
-  /**
- * Returns a store without chunks, for an empty engine.
- */
+  /** Returns a store without chunks, for an empty engine. */
   synchronized ChunkStore empty() throws IOException {
     return open(begin());
   }
 
   /**
- * Returns a store with a snapshot's full chunks, if any. Throws if a file's header or end is damaged.
- */
+   * Returns a store with a snapshot's full chunks, if any. Throws if a file's header or end is
+   * damaged.
+   */
   synchronized ChunkStore restored(Path linked) throws IOException {
     int number = begin();
     if (Files.isDirectory(linked)) {
@@ -73,9 +73,7 @@ public final class ChunksHead {
     return root.resolve(String.valueOf(number));
   }
 
-  /**
- * Creates the next numbered directory, and deletes those of engines that are not open.
- */
+  /** Creates the next numbered directory, and deletes those of engines that are not open. */
   private int begin() throws IOException {
     if (!Files.isDirectory(root)) {
       disk.createDirectory(root);

@@ -18,9 +18,7 @@ import java.util.Optional;
  */
 public final class SampleBlock implements AutoCloseable {
 
-  /**
- * Longest time from the oldest to the newest sample.
- */
+  /** Longest time from the oldest to the newest sample. */
   public static final Duration SPAN_MAX = Duration.ofDays(31);
 
   private final Shard samples = new Shard();
@@ -31,8 +29,8 @@ public final class SampleBlock implements AutoCloseable {
   }
 
   /**
- * Adds samples. The result lists the rejected ones, such as another value for a stored timestamp.
- */
+   * Adds samples. The result lists the rejected ones, such as another value for a stored timestamp.
+   */
   public AppendResult add(SampleBatch batch) {
     AppendResult result = samples.append(batch);
     samples.publish(++batches);
@@ -40,8 +38,9 @@ public final class SampleBlock implements AutoCloseable {
   }
 
   /**
- * Writes and forces the block as subdirectory {@code name} of an existing directory. Returns false, and writes no block, if there are no samples.
- */
+   * Writes and forces the block as subdirectory {@code name} of an existing directory. Returns
+   * false, and writes no block, if there are no samples.
+   */
   public boolean writeTo(Path directory, Ulid name) throws IOException, InterruptedException {
     try (TsdbSnapshot snapshot = samples.snapshot()) {
       List<Ulid> written =

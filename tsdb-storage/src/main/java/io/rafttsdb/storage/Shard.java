@@ -58,8 +58,10 @@ import org.jspecify.annotations.Nullable;
  * #snapshot}; no reader ever makes it wait. All other methods may be called on any thread, and
  * answer from the state after the last published entry, never from a partly applied one.
  *
- * <p>The apply thread reads from disk in only one case: a repeated sample older than its series' open chunk is looked up in a full chunk, which may be on disk. If that read fails, {@link #append}
- * throws an {@link java.io.UncheckedIOException} with the batch partly applied, and the node must stop.
+ * <p>The apply thread reads from disk in only one case: a repeated sample older than its series'
+ * open chunk is looked up in a full chunk, which may be on disk. If that read fails, {@link
+ * #append} throws an {@link java.io.UncheckedIOException} with the batch partly applied, and the
+ * node must stop.
  */
 public final class Shard implements Closeable {
 
@@ -68,9 +70,7 @@ public final class Shard implements Closeable {
   private final Disk disk;
   private volatile State state;
 
-  /**
- * What {@link #install} replaces as a unit. Each call uses one instance throughout.
- */
+  /** What {@link #install} replaces as a unit. Each call uses one instance throughout. */
   private record State(Head head, HeadQuerier reader, ShardQuerier queries) {
     static State of(Head head, Blocks blocks) {
       HeadQuerier reader = new HeadQuerier(head);
@@ -83,9 +83,7 @@ public final class Shard implements Closeable {
     this(Blocks.NONE);
   }
 
-  /**
- * An empty shard that keeps the Head in memory and reads older data from the given blocks.
- */
+  /** An empty shard that keeps the Head in memory and reads older data from the given blocks. */
   public Shard(Blocks blocks) {
     this(new Head(), blocks, new LocalDisk());
   }
@@ -99,9 +97,7 @@ public final class Shard implements Closeable {
     return empty(chunks, Blocks.NONE);
   }
 
-  /**
- * An empty shard that flushes full chunks to disk.
- */
+  /** An empty shard that flushes full chunks to disk. */
   public static Shard empty(ChunksHead chunks, Blocks blocks) throws IOException {
     return new Shard(new Head(chunks.empty()), blocks, chunks.disk());
   }
@@ -110,9 +106,7 @@ public final class Shard implements Closeable {
     return load(imageFile, Blocks.NONE);
   }
 
-  /**
- * Loads an image written by {@link TsdbSnapshot#writeTo}; all but the blocks stays in memory.
- */
+  /** Loads an image written by {@link TsdbSnapshot#writeTo}; all but the blocks stays in memory. */
   public static Shard load(Path imageFile, Blocks blocks) throws IOException {
     return new Shard(ImageReader.read(imageFile), blocks, new LocalDisk());
   }
@@ -122,8 +116,10 @@ public final class Shard implements Closeable {
   }
 
   /**
- * Loads a directory written by {@link TsdbSnapshot#writeSnapshot}, or one with only an image from {@link TsdbSnapshot#writeTo}. The snapshot's files stay; its chunk files are hard-linked. On {@link CorruptFile} the snapshot is damaged: fetch another.
- */
+   * Loads a directory written by {@link TsdbSnapshot#writeSnapshot}, or one with only an image from
+   * {@link TsdbSnapshot#writeTo}. The snapshot's files stay; its chunk files are hard-linked. On
+   * {@link CorruptFile} the snapshot is damaged: fetch another.
+   */
   public static Shard load(Path snapshot, ChunksHead chunks, Blocks blocks) throws IOException {
     ChunkStore store = chunks.restored(snapshot.resolve(TsdbSnapshot.CHUNKS_NAME));
     try {
@@ -135,50 +131,73 @@ public final class Shard implements Closeable {
     }
   }
 
-  /**
- * Applies settings. Returns false if they would change the block range, which is set once.
- */
+  /** Applies settings. Returns false if they would change the block range, which is set once. */
   public boolean configure(Settings settings) {
     return state.head.configure(settings);
   }
 
   /**
- * Enables the features of a cluster version from this entry on. Returns false unless it is the current version plus one, because members are checked one version at a time.
- */
+   * Enables the features of a cluster version from this entry on. Returns false unless it is the
+   * current version plus one, because members are checked one version at a time.
+   */
   public boolean raiseTo(int clusterVersion) {
     return state.head.raiseTo(clusterVersion);
   }
 
   /**
- * Stores the samples of one request. Each is validated on its own, against the samples before it: <ul><li>before the last cut, or more than {@link Settings#lateMaxMs} behind the shard's newest sample (as of the start of the batch), and outside the out-of-order window: rejected as out of bounds, or as too old if a window is configured; <li>not that old, and newer than its series' newest sample: stored, creating the series if needed; <li>at a timestamp that the Head already has: accepted without effect if the bits are equal, otherwise rejected as a duplicate; <li>otherwise: stored out of order. </ul>
- *
- * <p>Before {@link io.rafttsdb.storage.model.ClusterVersions#LATE_SAMPLES} a sample could be half a block range behind, and out of order only within the window.
- *
- * <p>A start sample is stored if it is the newest of its series, and silently dropped otherwise.
- *
- * <p>Data that was cut off is not consulted. So within the window an out-of-order sample may be stored at a timestamp that an immutable head or a block already has; queries see the earlier one.
- *
- * <p>Exemplars and metadata follow the samples. An exemplar is rejected if its series does not exist, its labels are too long, or it sorts before the newest retained exemplar of its series; a repeat of that one changes nothing. A fixed number of the newest exemplars is kept across all series; cuts, deletes and retention do not affect them. The latest metadata of each metric family is kept; a family that does not fit is rejected.
- *
- * <p>Nothing is stored if there are no settings or the batch has an unknown ref.
- */
+   * Stores the samples of one request. Each is validated on its own, against the samples before it:
+   *
+   * <ul>
+   *   <li>before the last cut, or more than {@link Settings#lateMaxMs} behind the shard's newest
+   *       sample (as of the start of the batch), and outside the out-of-order window: rejected as
+   *       out of bounds, or as too old if a window is configured;
+   *   <li>not that old, and newer than its series' newest sample: stored, creating the series if
+   *       needed;
+   *   <li>at a timestamp that the Head already has: accepted without effect if the bits are equal,
+   *       otherwise rejected as a duplicate;
+   *   <li>otherwise: stored out of order.
+   * </ul>
+   *
+   * <p>Before {@link io.rafttsdb.storage.model.ClusterVersions#LATE_SAMPLES} a sample could be half
+   * a block range behind, and out of order only within the window.
+   *
+   * <p>A start sample is stored if it is the newest of its series, and silently dropped otherwise.
+   *
+   * <p>Data that was cut off is not consulted. So within the window an out-of-order sample may be
+   * stored at a timestamp that an immutable head or a block already has; queries see the earlier
+   * one.
+   *
+   * <p>Exemplars and metadata follow the samples. An exemplar is rejected if its series does not
+   * exist, its labels are too long, or it sorts before the newest retained exemplar of its series;
+   * a repeat of that one changes nothing. A fixed number of the newest exemplars is kept across all
+   * series; cuts, deletes and retention do not affect them. The latest metadata of each metric
+   * family is kept; a family that does not fit is rejected.
+   *
+   * <p>Nothing is stored if there are no settings or the batch has an unknown ref.
+   */
   public AppendResult append(SampleBatch batch) {
     return state.head.append(batch);
   }
 
   /**
- * Applies key-value changes and samples atomically, or neither if a condition fails or a limit would be exceeded. The samples are validated one by one, as in {@link #append}.
- */
+   * Applies key-value changes and samples atomically, or neither if a condition fails or a limit
+   * would be exceeded. The samples are validated one by one, as in {@link #append}.
+   */
   public Transaction.Outcome commit(Transaction transaction) {
     return state.head.commit(transaction);
   }
 
   /**
- * Cuts all samples before a time off the Head, to become block {@code ulid}. Query results do not change: the immutable head is queried like the Head until {@link #forget}. Afterwards nothing before that time is accepted, and series with no samples left lose their refs permanently.
- *
- * <p>Refused without effect unless the time is a multiple of the block range, after the last cut and at least half a block range older than the newest sample, and fewer than two parts wait for {@link #built}.
- * @param upToMs end of the part, exclusive
- */
+   * Cuts all samples before a time off the Head, to become block {@code ulid}. Query results do not
+   * change: the immutable head is queried like the Head until {@link #forget}. Afterwards nothing
+   * before that time is accepted, and series with no samples left lose their refs permanently.
+   *
+   * <p>Refused without effect unless the time is a multiple of the block range, after the last cut
+   * and at least half a block range older than the newest sample, and fewer than two parts wait for
+   * {@link #built}.
+   *
+   * @param upToMs end of the part, exclusive
+   */
   public CutResult cut(long upToMs, Ulid ulid) {
     if (state.head.manifest().isTaken(ulid)) {
       return new CutResult.Refused("the name " + ulid + " is taken");
@@ -191,10 +210,13 @@ public final class Shard implements Closeable {
   }
 
   /**
- * Cuts off the out-of-order samples of block ranges that were already cut, one new block per range.
- *
- * <p>Refused without effect unless the ranges are among {@link #outOfOrderRanges}, ascending, one block range long and end at or before {@link #cutUpToMs}, and neither another out-of-order part nor an overlapping in-order part is waiting. This keeps in-order samples first in the manifest.
- */
+   * Cuts off the out-of-order samples of block ranges that were already cut, one new block per
+   * range.
+   *
+   * <p>Refused without effect unless the ranges are among {@link #outOfOrderRanges}, ascending, one
+   * block range long and end at or before {@link #cutUpToMs}, and neither another out-of-order part
+   * nor an overlapping in-order part is waiting. This keeps in-order samples first in the manifest.
+   */
   public CutResult cutOutOfOrder(List<ImmutableHeadRange> ranges) {
     for (ImmutableHeadRange range : ranges) {
       if (state.head.manifest().isTaken(range.ulid())) {
@@ -218,8 +240,10 @@ public final class Shard implements Closeable {
   }
 
   /**
- * Deletes the existing samples in [minMs, maxMs] of all matching series. This takes effect at once in the Head and the immutable heads; blocks get a pending tombstone until a compaction applies it. A repeat of a deleted sample is accepted and stays deleted.
- */
+   * Deletes the existing samples in [minMs, maxMs] of all matching series. This takes effect at
+   * once in the Head and the immutable heads; blocks get a pending tombstone until a compaction
+   * applies it. A repeat of a deleted sample is accepted and stays deleted.
+   */
   public ManifestChange delete(List<Matcher> matchers, long minMs, long maxMs) {
     ManifestChange change = state.head.manifest().delete(matchers, minMs, maxMs);
     if (change instanceof Accepted(Manifest changed)) {
@@ -229,9 +253,7 @@ public final class Shard implements Closeable {
     return change;
   }
 
-  /**
- * Records that a majority of the nodes has built a planned block with identical results.
- */
+  /** Records that a majority of the nodes has built a planned block with identical results. */
   public ManifestChange built(Ulid ulid, BlockFacts facts) {
     ManifestChange change = rearranged(state.head.manifest().built(ulid, facts));
     if (change instanceof Accepted) {
@@ -241,8 +263,9 @@ public final class Shard implements Closeable {
   }
 
   /**
- * Plans a merge. Sources are in manifest order, and stay in use until the result is {@link #built}.
- */
+   * Plans a merge. Sources are in manifest order, and stay in use until the result is {@link
+   * #built}.
+   */
   public ManifestChange compact(Ulid result, List<Ulid> sources) {
     return rearranged(state.head.manifest().compact(result, sources));
   }
@@ -252,21 +275,26 @@ public final class Shard implements Closeable {
   }
 
   /**
- * Adds an external block that a majority has on disk. It does not affect which writes are accepted, and may cover any range, including the Head's. On equal timestamps, in-order samples and data that was here before win.
- *
- * <p>Refused if another block has the same name. Idempotent.
- */
+   * Adds an external block that a majority has on disk. It does not affect which writes are
+   * accepted, and may cover any range, including the Head's. On equal timestamps, in-order samples
+   * and data that was here before win.
+   *
+   * <p>Refused if another block has the same name. Idempotent.
+   */
   public ManifestChange importBlock(Ulid ulid, long minMs, long endMs, BlockFacts facts) {
     return changed(state.head.manifest().enter(ulid, minMs, endMs, facts));
   }
 
   /**
- * Prepares the shard for the blocks of a backup, so that writes continue where the backup ended. From then on, older data is accepted only through {@link #importBlock} or within the senders' backlog ({@link Settings#lateMaxMs}). Existing samples stay.
- *
- * <p>Refused if anything was already cut off or imported. Idempotent.
- * @param upToMs end of the backup, exclusive; not necessarily a multiple of the block range
- * @param newestMs timestamp of the backup's newest sample
- */
+   * Prepares the shard for the blocks of a backup, so that writes continue where the backup ended.
+   * From then on, older data is accepted only through {@link #importBlock} or within the senders'
+   * backlog ({@link Settings#lateMaxMs}). Existing samples stay.
+   *
+   * <p>Refused if anything was already cut off or imported. Idempotent.
+   *
+   * @param upToMs end of the backup, exclusive; not necessarily a multiple of the block range
+   * @param newestMs timestamp of the backup's newest sample
+   */
   public ManifestChange restore(long upToMs, long newestMs) {
     boolean isImported =
         state.head.cutUpToMs() == Long.MIN_VALUE && !state.head.manifest().parts().isEmpty();
@@ -283,16 +311,12 @@ public final class Shard implements Closeable {
     return taken(change, state.head::manifest);
   }
 
-  /**
- * Applies a change that affects no sample, so that cached query results stay valid.
- */
+  /** Applies a change that affects no sample, so that cached query results stay valid. */
   private ManifestChange rearranged(ManifestChange change) {
     return taken(change, state.head::rearranged);
   }
 
-  /**
- * Installs an accepted manifest, and forgets the immutable heads that it no longer lists.
- */
+  /** Installs an accepted manifest, and forgets the immutable heads that it no longer lists. */
   private ManifestChange taken(ManifestChange change, Consumer<Manifest> taker) {
     if (change instanceof Accepted(Manifest manifest)) {
       Set<Ulid> gone = state.head.manifest().blocks();
@@ -304,37 +328,41 @@ public final class Shard implements Closeable {
   }
 
   /**
- * Drops an immutable head from memory at the next published entry; does nothing if there is no such head. Node-local, not replicated: call it once this node has verified the block, forced it to disk and made it available to queries.
- */
+   * Drops an immutable head from memory at the next published entry; does nothing if there is no
+   * such head. Node-local, not replicated: call it once this node has verified the block, forced it
+   * to disk and made it available to queries.
+   */
   public void forget(Ulid ulid) {
     state.head.forget(ulid);
   }
 
-  /**
- * Atomically makes all changes since the last entry visible. Indexes must increase.
- */
+  /** Atomically makes all changes since the last entry visible. Indexes must increase. */
   public void publish(long index) {
     state.head.publish(index);
   }
 
-  /**
- * Captures the state after the last published entry. Call only between two entries.
- */
+  /** Captures the state after the last published entry. Call only between two entries. */
   public TsdbSnapshot snapshot() {
     return new TsdbSnapshot(state.head.snapshot(), disk);
   }
 
   /**
- * Writes full chunks to disk, frees their memory, deletes chunk files that are no longer needed, and returns the number of chunks written. Node-local: it affects neither query results nor the state hash. Call it periodically from one thread; it blocks on the disk. After an {@link IOException} no more chunks are flushed, but none is lost.
- */
+   * Writes full chunks to disk, frees their memory, deletes chunk files that are no longer needed,
+   * and returns the number of chunks written. Node-local: it affects neither query results nor the
+   * state hash. Call it periodically from one thread; it blocks on the disk. After an {@link
+   * IOException} no more chunks are flushed, but none is lost.
+   */
   public int flushChunks() throws IOException {
     return state.head.flushChunks();
   }
 
   /**
- * Replaces the state with a loaded snapshot; no entry may be applied meanwhile. Queries that have captured the old state continue. One that is about to may fail with {@link io.rafttsdb.storage.model.QueryFailure.EngineClosed} and can be retried.
- * @param loaded hands over its state, and must not be used or closed afterwards
- */
+   * Replaces the state with a loaded snapshot; no entry may be applied meanwhile. Queries that have
+   * captured the old state continue. One that is about to may fail with {@link
+   * io.rafttsdb.storage.model.QueryFailure.EngineClosed} and can be retried.
+   *
+   * @param loaded hands over its state, and must not be used or closed afterwards
+   */
   public void install(Shard loaded) throws IOException {
     State replaced = state;
     state = loaded.state;
@@ -342,8 +370,9 @@ public final class Shard implements Closeable {
   }
 
   /**
- * Closes and deletes the head chunk files; the next shard starts from those of a snapshot. Open query results and snapshots stay readable. Blocks are closed by their owner. Idempotent.
- */
+   * Closes and deletes the head chunk files; the next shard starts from those of a snapshot. Open
+   * query results and snapshots stay readable. Blocks are closed by their owner. Idempotent.
+   */
   @Override
   public void close() throws IOException {
     state.head.close();
@@ -353,16 +382,17 @@ public final class Shard implements Closeable {
     return state.reader.publishedIndex();
   }
 
-  /**
- * Identifies the state after the last published entry, for {@link #changedFromMs}.
- */
+  /** Identifies the state after the last published entry, for {@link #changedFromMs}. */
   public SampleChanges.Mark mark() {
     return state.reader.mark();
   }
 
   /**
- * Returns the time before which {@link #select} gives the same samples as at the mark: {@link Long#MAX_VALUE} if nothing changed, {@link Long#MIN_VALUE} if anything may have. Stored samples are tracked exactly, cuts and merges change nothing, and deletes, imports and all other entries count as changing everything.
- */
+   * Returns the time before which {@link #select} gives the same samples as at the mark: {@link
+   * Long#MAX_VALUE} if nothing changed, {@link Long#MIN_VALUE} if anything may have. Stored samples
+   * are tracked exactly, cuts and merges change nothing, and deletes, imports and all other entries
+   * count as changing everything.
+   */
   public long changedFromMs(SampleChanges.Mark since) {
     return state.reader.changedFromMs(since);
   }
@@ -372,15 +402,14 @@ public final class Shard implements Closeable {
   }
 
   /**
- * The version that all members support; initially {@link io.rafttsdb.storage.model.ClusterVersions#NONE}.
- */
+   * The version that all members support; initially {@link
+   * io.rafttsdb.storage.model.ClusterVersions#NONE}.
+   */
   public int clusterVersion() {
     return state.reader.clusterVersion();
   }
 
-  /**
- * Returns the key-values whose keys start with the prefix, sorted by key.
- */
+  /** Returns the key-values whose keys start with the prefix, sorted by key. */
   public List<KeyValue> keyValues(String prefix) {
     return state.head.keyValues(prefix);
   }
@@ -399,16 +428,12 @@ public final class Shard implements Closeable {
     return state.reader.state().manifest();
   }
 
-  /**
- * Starts of the block ranges in which the Head has out-of-order samples, ascending.
- */
+  /** Starts of the block ranges in which the Head has out-of-order samples, ascending. */
   public List<Long> outOfOrderRanges() {
     return state.reader.outOfOrderRanges();
   }
 
-  /**
- * The immutable heads in memory: in-order ones by time, then out-of-order ones in cut order.
- */
+  /** The immutable heads in memory: in-order ones by time, then out-of-order ones in cut order. */
   public List<ImmutableHead> immutableHeads() {
     return state.reader.parts();
   }
@@ -422,9 +447,7 @@ public final class Shard implements Closeable {
     return state.reader.stats();
   }
 
-  /**
- * A low estimate of the Head's memory on this node, without the immutable heads.
- */
+  /** A low estimate of the Head's memory on this node, without the immutable heads. */
   public long memoryBytes() {
     return state.head.memoryBytes();
   }
@@ -434,8 +457,9 @@ public final class Shard implements Closeable {
   }
 
   /**
- * Returns the exemplars in [minMs, maxMs] of the series that match any selector. They come from one published state, at least as new as the one that {@link #select} would see.
- */
+   * Returns the exemplars in [minMs, maxMs] of the series that match any selector. They come from
+   * one published state, at least as new as the one that {@link #select} would see.
+   */
   public SelectedExemplars exemplars(List<List<Matcher>> selectors, long minMs, long maxMs) {
     return state.reader.exemplars(selectors, minMs, maxMs);
   }
@@ -449,87 +473,75 @@ public final class Shard implements Closeable {
   }
 
   /**
- * Returns the series of each selection, sorted by labels, all from one published state. A series is included if one of its chunks overlaps the time range, so it may have no sample in that range.
- * @throws LimitExceeded on more than seriesMax series, counted once per selection
- * @throws QueryOvertaken if writes overtook the query too often; it may be retried
- */
+   * Returns the series of each selection, sorted by labels, all from one published state. A series
+   * is included if one of its chunks overlaps the time range, so it may have no sample in that
+   * range.
+   *
+   * @throws LimitExceeded on more than seriesMax series, counted once per selection
+   * @throws QueryOvertaken if writes overtook the query too often; it may be retried
+   */
   public SelectedSeries select(List<Selection> selections, int seriesMax) {
     return state.queries.select(selections, seriesMax);
   }
 
-  /**
- * Returns the sorted label sets of the series that {@link #select} would return.
- */
+  /** Returns the sorted label sets of the series that {@link #select} would return. */
   public List<Labels> series(List<Selection> selections) {
     return state.queries.series(selections);
   }
 
-  /**
- * Returns the label names of the selected series, sorted bytewise.
- */
+  /** Returns the label names of the selected series, sorted bytewise. */
   public List<String> labelNames(List<Selection> selections) {
     return state.queries.labelNames(selections);
   }
 
-  /**
- * Returns the values of a label in the selected series, sorted bytewise.
- */
+  /** Returns the values of a label in the selected series, sorted bytewise. */
   public List<String> labelValues(String name, List<Selection> selections) {
     return state.queries.labelValues(name, selections);
   }
 
   /**
- * Returns the ref of a label set, or {@link SampleBatch#NO_REF}. May see an unpublished entry.
- */
+   * Returns the ref of a label set, or {@link SampleBatch#NO_REF}. May see an unpublished entry.
+   */
   public long refOf(Labels labels) {
     return state.head.refOf(labels);
   }
 
   /**
- * Returns the timestamp of the newest in-order sample, or {@link Long#MIN_VALUE} for an unknown ref. May see an unpublished entry.
- */
+   * Returns the timestamp of the newest in-order sample, or {@link Long#MIN_VALUE} for an unknown
+   * ref. May see an unpublished entry.
+   */
   public long newestMsOf(long ref) {
     return state.head.newestMsOf(ref);
   }
 
   /**
- * Predicts the verdict on an HA replica's sample of an existing series; apply decides finally.
- */
+   * Predicts the verdict on an HA replica's sample of an existing series; apply decides finally.
+   */
   public ReplicaVerdict judge(long ref, Replica replica, long timestampMs) {
     return state.head.judge(ref, replica, timestampMs);
   }
 
-  /**
- * How long the owner of a series may be silent before it is late; 0 if there is no owner.
- */
+  /** How long the owner of a series may be silent before it is late; 0 if there is no owner. */
   public long lateMsOf(long ref) {
     return state.head.lateMsOf(ref);
   }
 
-  /**
- * Whether the newest sample of a series is 0. May see an unpublished entry.
- */
+  /** Whether the newest sample of a series is 0. May see an unpublished entry. */
   public boolean isZero(long ref) {
     return state.head.isZero(ref);
   }
 
-  /**
- * Counts owned series and takeovers per HA replica. Scans all series.
- */
+  /** Counts owned series and takeovers per HA replica. Scans all series. */
   public List<ReplicaStats> replicaStats() {
     return state.head.replicaStats();
   }
 
-  /**
- * Returns the labels of a series, or null if the ref is unpublished, unknown or dropped.
- */
+  /** Returns the labels of a series, or null if the ref is unpublished, unknown or dropped. */
   public @Nullable Labels labelsOf(long ref) {
     return state.head.labelsOf(ref);
   }
 
-  /**
- * Returns the canonical bytes of each label, not to be modified; null for an unknown ref.
- */
+  /** Returns the canonical bytes of each label, not to be modified; null for an unknown ref. */
   public byte @Nullable [][] labelBytesOf(long ref) {
     return state.head.labelBytesOf(ref);
   }

@@ -19,14 +19,10 @@ import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 
-/**
- * Answers queries from the Head and the blocks of the same state. Thread-safe.
- */
+/** Answers queries from the Head and the blocks of the same state. Thread-safe. */
 record ShardQuerier(HeadQuerier head, Blocks blocks) {
 
-  /**
- * Attempts before a query gives up. A retry is needed when an entry made its state stale.
- */
+  /** Attempts before a query gives up. A retry is needed when an entry made its state stale. */
   private static final int TRIES_MAX = 64;
 
   SelectedSeries select(List<Selection> selections, int seriesMax) {
@@ -69,8 +65,10 @@ record ShardQuerier(HeadQuerier head, Blocks blocks) {
   }
 
   /**
- * Opens the blocks that a captured state needs. Returns empty if one is gone because the state is stale, so that the caller retries. Throws {@link MissingBlock} if the current state needs it too.
- */
+   * Opens the blocks that a captured state needs. Returns empty if one is gone because the state is
+   * stale, so that the caller retries. Throws {@link MissingBlock} if the current state needs it
+   * too.
+   */
   private Optional<BlocksView> blocksOf(
       SelectedHeadSeries captured, List<Selection> selections, int tries) {
     try {
@@ -119,9 +117,7 @@ record ShardQuerier(HeadQuerier head, Blocks blocks) {
     return sorted;
   }
 
-  /**
- * Combines the Head's result with that of the blocks of the same state.
- */
+  /** Combines the Head's result with that of the blocks of the same state. */
   private <T> T lookUp(
       List<Selection> selections, Supplier<T> inHead, BiConsumer<BlocksView, T> addBlocks) {
     for (int tries = 1; ; tries++) {

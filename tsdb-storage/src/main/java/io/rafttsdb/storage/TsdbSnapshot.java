@@ -35,7 +35,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link Shard} as of one log entry. May be handed to another thread. It pins memory and files until it is closed and unreachable.
+ * A {@link Shard} as of one log entry. May be handed to another thread. It pins memory and files
+ * until it is closed and unreachable.
  */
 public final class TsdbSnapshot implements AutoCloseable {
 
@@ -79,16 +80,19 @@ public final class TsdbSnapshot implements AutoCloseable {
   }
 
   /**
- * Writes and forces a self-contained image for {@link Shard#load}, and returns the {@link #stateHash}. The caller renames it, forces the directory and cleans up after a failure.
- */
+   * Writes and forces a self-contained image for {@link Shard#load}, and returns the {@link
+   * #stateHash}. The caller renames it, forces the directory and cleans up after a failure.
+   */
   public byte[] writeTo(Path file) throws IOException {
     disk.delete(file);
     return write(file, Set.of());
   }
 
   /**
- * Writes and forces an image and hard links to the head chunk files, for {@link Shard#load}, and returns the {@link #stateHash}. This rotates the current chunk file. The directory must be on the chunk files' file system; the caller renames it and forces its parent.
- */
+   * Writes and forces an image and hard links to the head chunk files, for {@link Shard#load}, and
+   * returns the {@link #stateHash}. This rotates the current chunk file. The directory must be on
+   * the chunk files' file system; the caller renames it and forces its parent.
+   */
   public byte[] writeSnapshot(Path directory) throws IOException {
     Path chunks = directory.resolve(CHUNKS_NAME);
     disk.createDirectory(chunks);
@@ -105,29 +109,32 @@ public final class TsdbSnapshot implements AutoCloseable {
   }
 
   /**
- * SHA-256 of all state that apply depends on, except the entry's index. Equal histories give equal hashes, wherever their chunks are. Throws {@link java.io.UncheckedIOException} if a chunk on disk can't be read.
- */
+   * SHA-256 of all state that apply depends on, except the entry's index. Equal histories give
+   * equal hashes, wherever their chunks are. Throws {@link java.io.UncheckedIOException} if a chunk
+   * on disk can't be read.
+   */
   public byte[] stateHash() {
     return ImageWriter.hash(head);
   }
 
   /**
- * Writes and forces this state as blocks that Prometheus or promtool can open. Existing blocks are hard-linked (copied across file systems), with pending deletes as tombstones; data in memory becomes new blocks.
- * @param blocks the blocks as of this state: the export is slow, and blocks change meanwhile
- * @param headName name for the Head's block; empty to leave the Head out
- * @return names of the blocks, in manifest order
- * @throws MissingBlock if a block is not on this node
- * @throws InterruptedException if the pace or an interrupt stopped the export
- */
+   * Writes and forces this state as blocks that Prometheus or promtool can open. Existing blocks
+   * are hard-linked (copied across file systems), with pending deletes as tombstones; data in
+   * memory becomes new blocks.
+   *
+   * @param blocks the blocks as of this state: the export is slow, and blocks change meanwhile
+   * @param headName name for the Head's block; empty to leave the Head out
+   * @return names of the blocks, in manifest order
+   * @throws MissingBlock if a block is not on this node
+   * @throws InterruptedException if the pace or an interrupt stopped the export
+   */
   public List<Ulid> writeBlocks(
       Disk disk, Path directory, Blocks blocks, Optional<Ulid> headName, Pace pace)
       throws IOException, InterruptedException {
     return new BlockExport(disk, directory, blocks, pace).write(head, headName);
   }
 
-  /**
- * Idempotent.
- */
+  /** Idempotent. */
   @Override
   public void close() {
     head.close();
@@ -207,9 +214,7 @@ public final class TsdbSnapshot implements AutoCloseable {
       }
     }
 
-    /**
- * Exports the sources of a block that this node has not built yet, in its place.
- */
+    /** Exports the sources of a block that this node has not built yet, in its place. */
     private void writeParents(HeadSnapshot snapshot, ManifestPart part, PartDeletes pending)
         throws IOException, InterruptedException {
       if (part.parents().isEmpty()) {

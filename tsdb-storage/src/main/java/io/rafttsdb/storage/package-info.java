@@ -1,5 +1,6 @@
 /**
- * The storage engine of one shard. Begin with {@link io.rafttsdb.storage.Shard}, its only entry point.
+ * The storage engine of one shard. Begin with {@link io.rafttsdb.storage.Shard}, its only entry
+ * point.
  */
 @NullMarked
 package io.rafttsdb.storage;

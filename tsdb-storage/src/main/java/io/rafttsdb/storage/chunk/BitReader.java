@@ -6,7 +6,8 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
 /**
- * Reads what {@link BitWriter} wrote. The array may extend past the bits read, and may still be written there. Reading past its end throws {@link CorruptChunk}. Not thread-safe.
+ * Reads what {@link BitWriter} wrote. The array may extend past the bits read, and may still be
+ * written there. Reading past its end throws {@link CorruptChunk}. Not thread-safe.
  */
 class BitReader {
 
@@ -66,9 +67,7 @@ class BitReader {
     return BitWriter.VARBIT_BITS[ones];
   }
 
-  /**
- * Returns the next bits, left-aligned: at least 57, or all that remain.
- */
+  /** Returns the next bits, left-aligned: at least 57, or all that remain. */
   final long peek() {
     return wordAt(bit >>> 3) << (bit & 7);
   }
@@ -80,9 +79,7 @@ class BitReader {
     bit += bits;
   }
 
-  /**
- * Checks that all samples were read and nothing follows them.
- */
+  /** Checks that all samples were read and nothing follows them. */
   final void checkEnd(int read, int count) {
     int size = XorWriter.sizeBytes(bit);
     int unused = size * Byte.SIZE - bit;

@@ -6,20 +6,18 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
- * Writes bits, most significant first, and Prometheus's variable-width integers (tsdb/chunkenc/varbit.go) to a growing array. Written bits never change and an outgrown array is left intact, so other threads may read meanwhile.
+ * Writes bits, most significant first, and Prometheus's variable-width integers
+ * (tsdb/chunkenc/varbit.go) to a growing array. Written bits never change and an outgrown array is
+ * left intact, so other threads may read meanwhile.
  *
  * <p>{@link XorWriter} inlines the same logic to save an object per float series. Not thread-safe.
  */
 final class BitWriter {
 
-  /**
- * Payload bits by the number of ones in the prefix.
- */
+  /** Payload bits by the number of ones in the prefix. */
   static final int[] VARBIT_BITS = {0, 3, 6, 9, 12, 18, 25, 56, 64};
 
-  /**
- * The longest prefix, which has no terminating zero.
- */
+  /** The longest prefix, which has no terminating zero. */
   static final int VARBIT_ONES_MAX = 8;
 
   private static final int CAPACITY_FIRST_BYTES = 128;
@@ -33,25 +31,19 @@ final class BitWriter {
   private byte[] bytes;
   private int bitLength;
 
-  /**
- * Starts after a header of zero bytes.
- */
+  /** Starts after a header of zero bytes. */
   BitWriter(int headerBytes) {
     bytes = new byte[CAPACITY_FIRST_BYTES];
     bitLength = headerBytes * Byte.SIZE;
   }
 
-  /**
- * Continues in a copy of the given bytes.
- */
+  /** Continues in a copy of the given bytes. */
   BitWriter(byte[] written, int bitLength) {
     this.bytes = Arrays.copyOf(written, capacityFor(bitLength));
     this.bitLength = bitLength;
   }
 
-  /**
- * The live array, not a copy; replaced when it grows.
- */
+  /** The live array, not a copy; replaced when it grows. */
   byte[] array() {
     return bytes;
   }
@@ -61,8 +53,8 @@ final class BitWriter {
   }
 
   /**
- * Grows the array so that its length depends only on the bits written, as in a restored writer.
- */
+   * Grows the array so that its length depends only on the bits written, as in a restored writer.
+   */
   void settle() {
     int capacity = capacityFor(bitLength);
     if (capacity > bytes.length) {
@@ -79,9 +71,7 @@ final class BitWriter {
     return capacity;
   }
 
-  /**
- * Writes the low 1 to 64 bits of a value, whose other bits must be 0.
- */
+  /** Writes the low 1 to 64 bits of a value, whose other bits must be 0. */
   void put(long value, int bits) {
     settle();
     int at = bitLength >>> 3;

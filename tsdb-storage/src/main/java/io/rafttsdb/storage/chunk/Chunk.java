@@ -3,7 +3,8 @@ package io.rafttsdb.storage.chunk;
 import io.rafttsdb.storage.model.SampleCursor;
 
 /**
- * A complete, immutable chunk in Prometheus's format, with the sample count in its first two bytes. The data is not copied.
+ * A complete, immutable chunk in Prometheus's format, with the sample count in its first two bytes.
+ * The data is not copied.
  */
 @SuppressWarnings("ArrayRecordComponent") // passed through; tests compare it explicitly
 public record Chunk(Encoding encoding, long minMs, long maxMs, byte[] data)
@@ -24,20 +25,16 @@ public record Chunk(Encoding encoding, long minMs, long maxMs, byte[] data)
   }
 
   public int sampleCount() {
-    return (data[0] & 0xff) << 8 | (data[1] & 0xff);
+    return XorReader.countOf(data);
   }
 
-  /**
- * The cursor throws {@link CorruptChunk} when it reaches invalid bytes.
- */
+  /** The cursor throws {@link CorruptChunk} when it reaches invalid bytes. */
   @Override
   public SampleCursor samples() {
     return encoding.samples(data, sampleCount());
   }
 
-  /**
- * A chunk's bytes can't be decoded; the message names the sample and position.
- */
+  /** A chunk's bytes can't be decoded; the message names the sample and position. */
   public static final class CorruptChunk extends RuntimeException {
 
     private static final long serialVersionUID = 1L;

@@ -1,7 +1,9 @@
 package io.rafttsdb.storage.chunk;
 
 /**
- * Decides when a chunk ends, by the rules of Prometheus's Head (tsdb/head_append.go), so that blocks get the same chunks. It depends only on the series' samples: restarts, snapshots and readers have no effect.
+ * Decides when a chunk ends, by the rules of Prometheus's Head (tsdb/head_append.go), so that
+ * blocks get the same chunks. It depends only on the series' samples: restarts, snapshots and
+ * readers have no effect.
  */
 public final class ChunkCut {
 
@@ -18,9 +20,7 @@ public final class ChunkCut {
 
   private ChunkCut() {}
 
-  /**
- * Whether the next sample starts a new chunk. {@code endMs} is exclusive.
- */
+  /** Whether the next sample starts a new chunk. {@code endMs} is exclusive. */
   public static boolean isDue(int sampleCount, int sizeBytes, long endMs, long nextTimestampMs) {
     return nextTimestampMs >= endMs || sampleCount >= SAMPLES_MAX || sizeBytes > SIZE_BYTES_FULL;
   }
@@ -35,15 +35,13 @@ public final class ChunkCut {
   }
 
   /**
- * Predicts the end of a chunk with SAMPLES_PREDICT samples, so that the range's chunks are even.
- */
+   * Predicts the end of a chunk with SAMPLES_PREDICT samples, so that the range's chunks are even.
+   */
   public static long predictedEndMs(long startMs, long newestMs, long endMs) {
     return predictedEndMs(startMs, newestMs, endMs, (double) SAMPLES_TARGET / SAMPLES_PREDICT);
   }
 
-  /**
- * Predicts the end of a chunk that should grow by {@code ratioToFull}, about 1 or more.
- */
+  /** Predicts the end of a chunk that should grow by {@code ratioToFull}, about 1 or more. */
   static long predictedEndMs(long startMs, long newestMs, long endMs, double ratioToFull) {
     double chunks = (endMs - startMs) / ((newestMs - startMs + 1) * ratioToFull);
     if (chunks <= 1) {

@@ -9,7 +9,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes a stream of samples into chunks, as Prometheus re-encodes overlapping or partly deleted chunks. A chunk ends at {@link ChunkCut#SAMPLES_TARGET} samples, when the sample kind changes, before an incompatible histogram, or at a range boundary if a range is given. Size does not matter.
+ * Encodes a stream of samples into chunks, as Prometheus re-encodes overlapping or partly deleted
+ * chunks. A chunk ends at {@link ChunkCut#SAMPLES_TARGET} samples, when the sample kind changes,
+ * before an incompatible histogram, or at a range boundary if a range is given. Size does not
+ * matter.
  *
  * <p>Not thread-safe.
  */
@@ -21,28 +24,20 @@ public final class ChunkEncoder {
   private final long rangeMs;
   private final XorWriter floats = new XorWriter();
 
-  /**
- * Whether the cursor is on a sample that is not encoded yet.
- */
+  /** Whether the cursor is on a sample that is not encoded yet. */
   private boolean ahead;
 
   private boolean begun;
 
-  /**
- * Counter state for the next chunk, if the previous one rejected the current histogram.
- */
+  /** Counter state for the next chunk, if the previous one rejected the current histogram. */
   private @Nullable CounterState refused;
 
-  /**
- * Encodes a fresh cursor whose timestamps strictly increase.
- */
+  /** Encodes a fresh cursor whose timestamps strictly increase. */
   public ChunkEncoder(SampleCursor samples) {
     this(samples, NO_RANGES);
   }
 
-  /**
- * Also ends chunks at multiples of {@code rangeMs}.
- */
+  /** Also ends chunks at multiples of {@code rangeMs}. */
   public ChunkEncoder(SampleCursor samples, long rangeMs) {
     this.samples = samples;
     this.rangeMs = rangeMs;
@@ -99,9 +94,7 @@ public final class ChunkEncoder {
     return new Chunk(Encoding.of(writer.kind()), minMs, writer.timestampMs(), writer.toBytes());
   }
 
-  /**
- * Whether the next sample may join a chunk of {@code count} samples that starts at minMs.
- */
+  /** Whether the next sample may join a chunk of {@code count} samples that starts at minMs. */
   private boolean canAppend(SampleKind kind, int count, long minMs) {
     return ahead
         && count < ChunkCut.SAMPLES_TARGET
@@ -109,9 +102,7 @@ public final class ChunkEncoder {
         && (rangeMs == NO_RANGES || samples.timestampMs() < ChunkCut.rangeEndMs(minMs, rangeMs));
   }
 
-  /**
- * The next chunk's counter state: the reason its first sample did not fit, or else its hint.
- */
+  /** The next chunk's counter state: the reason its first sample did not fit, or else its hint. */
   private CounterState firstState() {
     CounterState known = refused;
     if (known != null) {

@@ -3,9 +3,7 @@ package io.rafttsdb.storage.chunk;
 import io.rafttsdb.storage.model.SampleCursor;
 import java.io.IOException;
 
-/**
- * A reference to a chunk whose bytes are loaded on demand. A {@link Chunk} already has them.
- */
+/** A reference to a chunk whose bytes are loaded on demand. A {@link Chunk} already has them. */
 public interface ChunkPointer {
 
   long minMs();

@@ -10,7 +10,9 @@ import io.rafttsdb.storage.model.SampleKind;
 import java.util.Arrays;
 
 /**
- * Whether and how a histogram can be appended to a chunk, by Prometheus's rules (tsdb/chunkenc). Computing it changes nothing.
+ * Whether and how a histogram can be appended to a chunk, by Prometheus's rules (tsdb/chunkenc).
+ * Computing it changes nothing.
+ *
  * @param fits whether the chunk can take the histogram
  * @param layout the chunk's layout after the append; meaningless if it does not fit
  * @param ifRefused counter state of a new chunk started because the histogram does not fit
@@ -42,8 +44,9 @@ public record Continuation(
   }
 
   /**
- * Widens the layout. A counter histogram gets minimal spans on each side where it lacks a bucket; a gauge histogram gets them on both sides if it lacks any.
- */
+   * Widens the layout. A counter histogram gets minimal spans on each side where it lacks a bucket;
+   * a gauge histogram gets them on both sides if it lacks any.
+   */
   private static BucketLayout merged(BucketLayout chunk, BucketLayout next, boolean isGauge) {
     SpansMerge positive = SpansMerge.of(chunk.positive(), next.positive());
     SpansMerge negative = SpansMerge.of(chunk.negative(), next.negative());
@@ -87,8 +90,9 @@ public record Continuation(
   }
 
   /**
- * For float histograms Prometheus treats "unknown" as "no reset" when it cuts a chunk, and "no reset" as "unknown" when it rejects the append.
- */
+   * For float histograms Prometheus treats "unknown" as "no reset" when it cuts a chunk, and "no
+   * reset" as "unknown" when it rejects the append.
+   */
   private static Continuation refused(
       NativeHistogram next, BucketLayout layout, CounterState found) {
     boolean vague = next.kind() == SampleKind.FLOAT_HISTOGRAM && found != CounterState.RESET;
@@ -146,9 +150,7 @@ public record Continuation(
     return isFloat ? Double.longBitsToDouble(bits) == 0 : bits == 0;
   }
 
-  /**
- * Whether a bucket's count decreased or a non-empty bucket disappeared.
- */
+  /** Whether a bucket's count decreased or a non-empty bucket disappeared. */
   private static boolean fell(
       boolean areFloats, BucketSpans before, long[] was, BucketSpans after, long[] is) {
     int[] beforeIndexes = before.bucketIndexes();
@@ -167,8 +169,9 @@ public record Continuation(
   }
 
   /**
- * Compares the buckets of a chunk and a histogram on one side (positive or negative). The union has minimal spans and preserves the order of both.
- */
+   * Compares the buckets of a chunk and a histogram on one side (positive or negative). The union
+   * has minimal spans and preserves the order of both.
+   */
   record SpansMerge(boolean inChunkOnly, boolean inHistogramOnly, BucketSpans union) {
 
     static SpansMerge of(BucketSpans chunk, BucketSpans histogram) {
@@ -192,21 +195,13 @@ public record Continuation(
     }
   }
 
-  /**
- * The counter reset header of a histogram chunk: the top two bits of its third byte.
- */
+  /** The counter reset header of a histogram chunk: the top two bits of its third byte. */
   public enum CounterState {
-    /**
- * It is unknown whether a reset precedes the first sample.
- */
+    /** It is unknown whether a reset precedes the first sample. */
     UNKNOWN(0b00, CounterResetHint.NOT_RESET),
-    /**
- * No reset precedes the first sample.
- */
+    /** No reset precedes the first sample. */
     NOT_RESET(0b01, CounterResetHint.NOT_RESET),
-    /**
- * A reset precedes the first sample.
- */
+    /** A reset precedes the first sample. */
     RESET(0b10, CounterResetHint.NOT_RESET),
     GAUGE(0b11, CounterResetHint.GAUGE);
 
@@ -229,16 +224,15 @@ public record Continuation(
       };
     }
 
-    /**
- * The header byte; its other bits are 0.
- */
+    /** The header byte; its other bits are 0. */
     byte flags() {
       return (byte) (code << SHIFT);
     }
 
     /**
- * Returns a sample's hint. For a counter's first sample it is unknown whatever the header says, because the previous chunk may be gone or another may have been inserted.
- */
+     * Returns a sample's hint. For a counter's first sample it is unknown whatever the header says,
+     * because the previous chunk may be gone or another may have been inserted.
+     */
     CounterResetHint hint(boolean first) {
       return first && this != GAUGE ? CounterResetHint.UNKNOWN : laterHint;
     }

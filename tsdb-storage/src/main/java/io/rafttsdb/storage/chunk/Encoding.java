@@ -5,9 +5,7 @@ import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.SampleKind;
 import java.util.Arrays;
 
-/**
- * A chunk's encoding; the code is the byte stored in files.
- */
+/** A chunk's encoding; the code is the byte stored in files. */
 public enum Encoding {
   XOR(1, SampleKind.FLOAT),
   HISTOGRAM(2, SampleKind.HISTOGRAM),
@@ -37,16 +35,12 @@ public enum Encoding {
     };
   }
 
-  /**
- * Iterates over the first {@code count} samples of a chunk that may still be appended to.
- */
+  /** Iterates over the first {@code count} samples of a chunk that may still be appended to. */
   public SampleCursor samples(byte[] bytes, int count) {
     return this == XOR ? new XorReader(bytes, count) : new HistogramReader(kind, bytes, count);
   }
 
-  /**
- * Copies the first {@code count} samples of a possibly open chunk into a complete chunk.
- */
+  /** Copies the first {@code count} samples of a possibly open chunk into a complete chunk. */
   public byte[] cutAfter(byte[] bytes, int count) {
     SampleCursor samples = samples(bytes, count);
     while (samples.next()) {
@@ -61,9 +55,7 @@ public enum Encoding {
     return exact;
   }
 
-  /**
- * Throws {@link CorruptChunk} for an unknown code.
- */
+  /** Throws {@link CorruptChunk} for an unknown code. */
   public static Encoding of(int code) {
     return switch (code) {
       case 1 -> XOR;

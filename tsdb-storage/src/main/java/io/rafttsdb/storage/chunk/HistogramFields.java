@@ -13,7 +13,9 @@ import java.util.Arrays;
 import java.util.Locale;
 
 /**
- * The codec state of a histogram chunk: the newest histogram and its deltas, against which the next is encoded. Writing and reading leave the same state, except for the counts after a stale marker, which only stale markers can follow. Not thread-safe.
+ * The codec state of a histogram chunk: the newest histogram and its deltas, against which the next
+ * is encoded. Writing and reading leave the same state, except for the counts after a stale marker,
+ * which only stale markers can follow. Not thread-safe.
  */
 sealed interface HistogramFields {
 
@@ -27,18 +29,14 @@ sealed interface HistogramFields {
 
   void writeFirst(BitWriter out, NativeHistogram histogram);
 
-  /**
- * Writes a later histogram, which has this layout or is a stale marker.
- */
+  /** Writes a later histogram, which has this layout or is a stale marker. */
   void writeNext(BitWriter out, NativeHistogram histogram);
 
   void readFirst(BitReader in);
 
   void readNext(BitReader in);
 
-  /**
- * The newest histogram, which must not be a stale marker.
- */
+  /** The newest histogram, which must not be a stale marker. */
   NativeHistogram histogram(CounterResetHint hint);
 
   long sumBits();
@@ -61,8 +59,9 @@ sealed interface HistogramFields {
   int stateBytes();
 
   /**
- * Integer histograms: counts and buckets as delta-of-deltas, the sum XORed (Prometheus, tsdb/chunkenc/histogram.go). The second sample needs no special case: the previous delta is 0.
- */
+   * Integer histograms: counts and buckets as delta-of-deltas, the sum XORed (Prometheus,
+   * tsdb/chunkenc/histogram.go). The second sample needs no special case: the previous delta is 0.
+   */
   static final class IntegerFields implements HistogramFields {
 
     private static final int SUM = 0;
@@ -71,9 +70,7 @@ sealed interface HistogramFields {
     private final int positives;
     private final XorFields sum = new XorFields(1);
 
-    /**
- * Positive, then negative buckets, each as a delta from the previous bucket.
- */
+    /** Positive, then negative buckets, each as a delta from the previous bucket. */
     private final long[] buckets;
 
     private final long[] bucketChanges;
@@ -192,9 +189,7 @@ sealed interface HistogramFields {
     private static final int ZERO_COUNT = 1;
     private static final int SUM = 2;
 
-    /**
- * Index of the first bucket; positive buckets precede negative ones.
- */
+    /** Index of the first bucket; positive buckets precede negative ones. */
     private static final int BUCKETS = 3;
 
     private final BucketLayout layout;
@@ -276,8 +271,9 @@ sealed interface HistogramFields {
   }
 
   /**
- * XOR-encoded floats, each field with its own window of significant bits (Gorilla, VLDB 2015, section 4.1). Writing and reading leave the same state.
- */
+   * XOR-encoded floats, each field with its own window of significant bits (Gorilla, VLDB 2015,
+   * section 4.1). Writing and reading leave the same state.
+   */
   static final class XorFields {
 
     private static final byte NO_WINDOW = (byte) 0xff;

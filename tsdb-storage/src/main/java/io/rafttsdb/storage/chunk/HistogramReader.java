@@ -10,9 +10,11 @@ import io.rafttsdb.storage.model.SampleKind;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Iterates over a histogram chunk written by {@link HistogramWriter} or Prometheus. The array may be longer than the chunk, and may still be appended to past the samples being read.
+ * Iterates over a histogram chunk written by {@link HistogramWriter} or Prometheus. The array may
+ * be longer than the chunk, and may still be appended to past the samples being read.
  *
- * <p>Not thread-safe. Invalid bytes throw {@link CorruptChunk} or, if undetectable, yield wrong samples. It never allocates more buckets than the chunk has bits.
+ * <p>Not thread-safe. Invalid bytes throw {@link CorruptChunk} or, if undetectable, yield wrong
+ * samples. It never allocates more buckets than the chunk has bits.
  */
 public final class HistogramReader implements SequentialCursor {
 
@@ -29,9 +31,7 @@ public final class HistogramReader implements SequentialCursor {
   long deltaMs;
   private @Nullable NativeHistogram current;
 
-  /**
- * Reads {@code count} samples, ignoring the count in the chunk's header.
- */
+  /** Reads {@code count} samples, ignoring the count in the chunk's header. */
   public HistogramReader(SampleKind kind, byte[] bytes, int count) {
     if (bytes.length < HistogramWriter.HEADER_BYTES) {
       throw new CorruptChunk("expected a histogram chunk, found " + bytes.length + " bytes");
@@ -112,8 +112,8 @@ public final class HistogramReader implements SequentialCursor {
   }
 
   /**
- * Returns a writer that continues the chunk. Read all samples first; the reader is then unusable.
- */
+   * Returns a writer that continues the chunk. Read all samples first; the reader is then unusable.
+   */
   public HistogramWriter toWriter() {
     in.checkEnd(read, count);
     if (state.flags() != bytes[HistogramWriter.FLAGS]) {

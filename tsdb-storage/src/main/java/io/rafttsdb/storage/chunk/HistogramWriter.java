@@ -8,9 +8,13 @@ import io.rafttsdb.storage.model.SampleKind;
 import java.util.Arrays;
 
 /**
- * Writes one histogram chunk in Prometheus's encoding 2 or 3 (tsdb/chunkenc/histogram.go and float_histogram.go). All samples share the chunk's layout. A histogram that lacks buckets is padded with empty ones; one with new buckets causes the chunk to be re-encoded.
+ * Writes one histogram chunk in Prometheus's encoding 2 or 3 (tsdb/chunkenc/histogram.go and
+ * float_histogram.go). All samples share the chunk's layout. A histogram that lacks buckets is
+ * padded with empty ones; one with new buckets causes the chunk to be re-encoded.
  *
- * <p>As in {@link XorWriter}, other threads may read the array while it is written: written bits never change, and a re-encoded chunk gets a new array that starts with the same samples. The sample count in the first two bytes stays 0 there; {@link #toBytes} sets it in its copy.
+ * <p>As in {@link XorWriter}, other threads may read the array while it is written: written bits
+ * never change, and a re-encoded chunk gets a new array that starts with the same samples. The
+ * sample count in the first two bytes stays 0 there; {@link #toBytes} sets it in its copy.
  *
  * <p>Not thread-safe.
  */
@@ -32,8 +36,9 @@ public final class HistogramWriter {
   private long deltaMs;
 
   /**
- * The state must be {@link CounterState#GAUGE} exactly for gauges, {@link CounterState#RESET} if the hint says so, and otherwise what the previous chunk's {@link #continuation} returned.
- */
+   * The state must be {@link CounterState#GAUGE} exactly for gauges, {@link CounterState#RESET} if
+   * the hint says so, and otherwise what the previous chunk's {@link #continuation} returned.
+   */
   public HistogramWriter(CounterState state, long firstMs, NativeHistogram histogram) {
     if ((state == CounterState.GAUGE) != (histogram.hint() == CounterResetHint.GAUGE)) {
       throw new IllegalArgumentException(
@@ -77,9 +82,7 @@ public final class HistogramWriter {
         : continuation;
   }
 
-  /**
- * Appends a histogram that fits according to its {@link #continuation}. Order is not checked.
- */
+  /** Appends a histogram that fits according to its {@link #continuation}. Order is not checked. */
   public void append(long nextMs, NativeHistogram next, Continuation continuation) {
     if (!continuation.fits()) {
       throw new IllegalArgumentException("a histogram that does not fit: " + next);
@@ -132,16 +135,12 @@ public final class HistogramWriter {
     return XorWriter.sizeBytes(out.bitLength());
   }
 
-  /**
- * The live array, not a copy; replaced when it grows.
- */
+  /** The live array, not a copy; replaced when it grows. */
   public byte[] array() {
     return out.array();
   }
 
-  /**
- * Memory of the writer's state without the array; depends only on the chunk's contents.
- */
+  /** Memory of the writer's state without the array; depends only on the chunk's contents. */
   public int stateBytes() {
     return fields.stateBytes();
   }

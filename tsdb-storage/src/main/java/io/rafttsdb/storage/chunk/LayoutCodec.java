@@ -9,9 +9,7 @@ final class LayoutCodec {
 
   private static final int THRESHOLD_ZERO = 0;
 
-  /**
- * Marks a threshold whose eight raw bytes follow.
- */
+  /** Marks a threshold whose eight raw bytes follow. */
   private static final int THRESHOLD_RAW = 255;
 
   /** A power of two is stored as its exponent plus this. */
@@ -19,9 +17,7 @@ final class LayoutCodec {
 
   private static final long MANTISSA = (1L << 52) - 1;
 
-  /**
- * A bound that is a whole number of thousandths, up to this many, is stored as that number.
- */
+  /** A bound that is a whole number of thousandths, up to this many, is stored as that number. */
   private static final double THOUSANDTHS_MAX = 33_554_430;
 
   private static final double THOUSAND = 1000;
@@ -41,9 +37,7 @@ final class LayoutCodec {
     }
   }
 
-  /**
- * Reads a layout, and checks that the remaining bits can hold its buckets.
- */
+  /** Reads a layout, and checks that the remaining bits can hold its buckets. */
   static BucketLayout read(BitReader in) {
     long thresholdBits = readThreshold(in);
     long schema = in.takeVarbitInt();
@@ -119,9 +113,7 @@ final class LayoutCodec {
     return (int) number;
   }
 
-  /**
- * Reads the count of a list whose items take at least two bits each.
- */
+  /** Reads the count of a list whose items take at least two bits each. */
   private static int lengthOf(BitReader in, String what) {
     long count = in.takeVarbitUint();
     if (count < 0 || count > in.remaining() / 2) {

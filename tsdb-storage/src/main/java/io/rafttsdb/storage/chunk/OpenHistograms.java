@@ -5,7 +5,15 @@ import io.rafttsdb.storage.model.NativeHistogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A series' open histogram chunk in the Head, and the rules for cutting it. These are Prometheus's (tsdb/head_append.go), and go by bytes where those for floats go by samples. A chunk ends <ul><li>before an incompatible histogram ({@link Continuation}); <li>once it has {@link #SAMPLES_MIN} samples: at a time planned when it is a quarter full, or at twice the target size; <li>at the end of its aligned time range, however few samples it has. </ul>
+ * A series' open histogram chunk in the Head, and the rules for cutting it. These are Prometheus's
+ * (tsdb/head_append.go), and go by bytes where those for floats go by samples. A chunk ends
+ *
+ * <ul>
+ *   <li>before an incompatible histogram ({@link Continuation});
+ *   <li>once it has {@link #SAMPLES_MIN} samples: at a time planned when it is a quarter full, or
+ *       at twice the target size;
+ *   <li>at the end of its aligned time range, however few samples it has.
+ * </ul>
  *
  * <p>Depends only on the series' samples. Not thread-safe.
  */
@@ -13,9 +21,7 @@ public final class OpenHistograms {
 
   public static final int SIZE_BYTES_TARGET = 1024;
 
-  /**
- * A chunk with fewer samples is not cut for its size.
- */
+  /** A chunk with fewer samples is not cut for its size. */
   public static final int SAMPLES_MIN = 10;
 
   private final long rangeMs;
@@ -24,8 +30,9 @@ public final class OpenHistograms {
   private long endMs;
 
   /**
- * Whether the end has been planned. As in Prometheus, a chunk started by an incompatible histogram inherits this flag, and is not planned again if its predecessor was.
- */
+   * Whether the end has been planned. As in Prometheus, a chunk started by an incompatible
+   * histogram inherits this flag, and is not planned again if its predecessor was.
+   */
   private boolean planned;
 
   /** The first chunk of a series, or the first after floats. */
@@ -36,9 +43,7 @@ public final class OpenHistograms {
     endMs = ChunkCut.rangeEndMs(timestampMs, rangeMs);
   }
 
-  /**
- * Restores an open chunk with its saved {@link #endMs} and {@link #isPlanned}.
- */
+  /** Restores an open chunk with its saved {@link #endMs} and {@link #isPlanned}. */
   public OpenHistograms(
       HistogramWriter writer, long minMs, long endMs, boolean planned, long rangeMs) {
     this.writer = writer;
@@ -48,9 +53,7 @@ public final class OpenHistograms {
     this.rangeMs = rangeMs;
   }
 
-  /**
- * Appends a newer histogram of the same kind. Returns the chunk that this closed, or null.
- */
+  /** Appends a newer histogram of the same kind. Returns the chunk that this closed, or null. */
   public byte @Nullable [] append(long timestampMs, NativeHistogram histogram) {
     plan();
     Continuation continuation = writer.continuation(histogram);
@@ -84,8 +87,8 @@ public final class OpenHistograms {
   }
 
   /**
- * Counter state of a new chunk: from the first histogram's hint if decisive, else {@code known}.
- */
+   * Counter state of a new chunk: from the first histogram's hint if decisive, else {@code known}.
+   */
   private static CounterState stateOf(NativeHistogram first, CounterState known) {
     return switch (first.hint()) {
       case GAUGE -> CounterState.GAUGE;
@@ -94,9 +97,7 @@ public final class OpenHistograms {
     };
   }
 
-  /**
- * The open chunk's writer; replaced with each new chunk.
- */
+  /** The open chunk's writer; replaced with each new chunk. */
   public HistogramWriter writer() {
     return writer;
   }

@@ -6,9 +6,11 @@ import io.rafttsdb.storage.model.SampleCursor.SequentialCursor;
 import java.util.Arrays;
 
 /**
- * Iterates over a chunk written by {@link XorWriter} or Prometheus. The array may be longer than the chunk, and may still be appended to past the samples being read.
+ * Iterates over a chunk written by {@link XorWriter} or Prometheus. The array may be longer than
+ * the chunk, and may still be appended to past the samples being read.
  *
- * <p>Not thread-safe. Invalid bytes throw {@link CorruptChunk} or, if undetectable, yield wrong samples, but never more samples than requested.
+ * <p>Not thread-safe. Invalid bytes throw {@link CorruptChunk} or, if undetectable, yield wrong
+ * samples, but never more samples than requested.
  */
 public final class XorReader extends BitReader implements SequentialCursor {
 
@@ -25,9 +27,7 @@ public final class XorReader extends BitReader implements SequentialCursor {
   int leading = XorWriter.NO_WINDOW;
   int trailing;
 
-  /**
- * Reads {@code count} samples, ignoring the count in the chunk's header.
- */
+  /** Reads {@code count} samples, ignoring the count in the chunk's header. */
   public XorReader(byte[] bytes, int count) {
     super(bytes, XorWriter.HEADER_BYTES);
     this.count = count;
@@ -56,9 +56,7 @@ public final class XorReader extends BitReader implements SequentialCursor {
     return true;
   }
 
-  /**
- * Same as the default method, but avoids a virtual call per sample.
- */
+  /** Same as the default method, but avoids a virtual call per sample. */
   @Override
   public boolean seek(long atOrAfterMs) {
     if (isOnSample() && timestampMs >= atOrAfterMs) {
@@ -85,8 +83,9 @@ public final class XorReader extends BitReader implements SequentialCursor {
   }
 
   /**
- * The fast path: no end check per field, and few enough variables to stay in registers. The first two samples, rare encodings and corrupt data are left to {@link #next}.
- */
+   * The fast path: no end check per field, and few enough variables to stay in registers. The first
+   * two samples, rare encodings and corrupt data are left to {@link #next}.
+   */
   private void addAhead(FloatRun run, long maxMs) {
     if (read < 2) {
       return;
@@ -157,9 +156,7 @@ public final class XorReader extends BitReader implements SequentialCursor {
     valueBits = value;
   }
 
-  /**
- * Sign-extends a delta-of-delta, whose range reaches one further up than down.
- */
+  /** Sign-extends a delta-of-delta, whose range reaches one further up than down. */
   private static long signed(long field, int bits) {
     long half = 1L << (bits - 1);
     return field > half ? field - (half << 1) : field;
@@ -191,9 +188,7 @@ public final class XorReader extends BitReader implements SequentialCursor {
     return read;
   }
 
-  /**
- * Returns a writer that continues the chunk. Read all samples first.
- */
+  /** Returns a writer that continues the chunk. Read all samples first. */
   public XorWriter toWriter() {
     checkEnd(read, count);
     return new XorWriter(this, bytes);

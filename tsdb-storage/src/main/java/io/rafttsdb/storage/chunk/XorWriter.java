@@ -6,9 +6,12 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
- * Writes chunks, one at a time, in Prometheus's XOR encoding (Gorilla, VLDB 2015, section 4.1, with the widths of Prometheus tsdb/chunkenc/xor.go).
+ * Writes chunks, one at a time, in Prometheus's XOR encoding (Gorilla, VLDB 2015, section 4.1, with
+ * the widths of Prometheus tsdb/chunkenc/xor.go).
  *
- * <p>Other threads may read the array while it is written: written bits never change, and an outgrown array is left intact. The sample count in the first two bytes stays 0 there; {@link #toBytes} sets it in its copy.
+ * <p>Other threads may read the array while it is written: written bits never change, and an
+ * outgrown array is left intact. The sample count in the first two bytes stays 0 there; {@link
+ * #toBytes} sets it in its copy.
  *
  * <p>Not thread-safe.
  */
@@ -22,14 +25,10 @@ public final class XorWriter {
 
   private static final int CAPACITY_FIRST_BYTES = 64;
 
-  /**
- * Approximate size of the header and the first sample, which is not compressed.
- */
+  /** Approximate size of the header and the first sample, which is not compressed. */
   private static final int SAMPLE_FIRST_BYTES = 16;
 
-  /**
- * Margin added to the estimated size of an array.
- */
+  /** Margin added to the estimated size of an array. */
   private static final int SPARE_BYTES = 16;
 
   private static final int ACCOUNTED_BYTES = 64;
@@ -69,9 +68,7 @@ public final class XorWriter {
     valueBits = read.valueBits();
   }
 
-  /**
- * Starts an empty chunk in a new array, leaving the old array intact.
- */
+  /** Starts an empty chunk in a new array, leaving the old array intact. */
   public void begin() {
     bytes = new byte[CAPACITY_FIRST_BYTES];
     bitLength = HEADER_BYTES * Byte.SIZE;
@@ -80,9 +77,7 @@ public final class XorWriter {
     trailing = 0;
   }
 
-  /**
- * Appends a sample with any timestamp and bits. Order is not checked.
- */
+  /** Appends a sample with any timestamp and bits. Order is not checked. */
   public void append(long nextTimestampMs, long nextValueBits) {
     if (count == 0) {
       putVarint((nextTimestampMs << 1) ^ (nextTimestampMs >> 63));
@@ -108,9 +103,7 @@ public final class XorWriter {
     }
   }
 
-  /**
- * Prefetches the bytes that {@link #append} will write to.
- */
+  /** Prefetches the bytes that {@link #append} will write to. */
   public int touch() {
     return bytes[bitLength >>> 3];
   }
@@ -131,16 +124,12 @@ public final class XorWriter {
     return (bitLength + 7) >>> 3;
   }
 
-  /**
- * The live array, not a copy; replaced when it grows.
- */
+  /** The live array, not a copy; replaced when it grows. */
   public byte[] array() {
     return bytes;
   }
 
-  /**
- * Timestamp of the newest sample. Like {@link #valueBits}, meaningless in an empty chunk.
- */
+  /** Timestamp of the newest sample. Like {@link #valueBits}, meaningless in an empty chunk. */
   public long timestampMs() {
     return timestampMs;
   }
@@ -156,9 +145,7 @@ public final class XorWriter {
     return exact;
   }
 
-  /**
- * Completes a copy of a writer's array: sets the sample count and clears the trailing bits.
- */
+  /** Completes a copy of a writer's array: sets the sample count and clears the trailing bits. */
   public static void endAt(byte[] chunk, int bitLength, int count) {
     chunk[0] = (byte) (count >>> 8);
     chunk[1] = (byte) count;
@@ -172,8 +159,10 @@ public final class XorWriter {
   }
 
   /**
- * Estimates the capacity for four times as many similar samples, or for a full chunk. This keeps arrays few, since each costs the garbage collector microseconds, and makes the last and longest-lived one fit well.
- */
+   * Estimates the capacity for four times as many similar samples, or for a full chunk. This keeps
+   * arrays few, since each costs the garbage collector microseconds, and makes the last and
+   * longest-lived one fit well.
+   */
   private int nextCapacity() {
     int samples =
         count < ChunkCut.SAMPLES_TARGET
@@ -184,9 +173,7 @@ public final class XorWriter {
     return Math.min(neededBytes() + more + SPARE_BYTES, most);
   }
 
-  /**
- * Accounted memory. Unlike the array's length, it depends only on the chunk's contents.
- */
+  /** Accounted memory. Unlike the array's length, it depends only on the chunk's contents. */
   public int accountedBytes() {
     return (neededBytes() + ACCOUNTED_BYTES - 1) & -ACCOUNTED_BYTES;
   }
@@ -233,9 +220,7 @@ public final class XorWriter {
     }
   }
 
-  /**
- * Writes both fields at once if they fit: reading partly written bytes back stalls the CPU.
- */
+  /** Writes both fields at once if they fit: reading partly written bytes back stalls the CPU. */
   private void put(long header, int headerBits, long value, int bits) {
     if (headerBits + bits <= Long.SIZE) {
       put(header << bits | value, headerBits + bits);
@@ -245,9 +230,7 @@ public final class XorWriter {
     }
   }
 
-  /**
- * Writes the low 1 to 64 bits of a value, whose other bits must be 0.
- */
+  /** Writes the low 1 to 64 bits of a value, whose other bits must be 0. */
   private void put(long value, int bits) {
     int at = bitLength >>> 3;
     int free = 64 - (bitLength & 7);

@@ -22,22 +22,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Validates the samples of a request in order and stores the valid ones. The outcome depends only on the Head and the request.
+ * Validates the samples of a request in order and stores the valid ones. The outcome depends only
+ * on the Head and the request.
  *
  * <p>Owned by the apply thread.
  */
 final class BatchAppender {
 
-  /**
- * Value of {@code up} after a successful scrape; DOWN is that after a failed one.
- */
+  /** Value of {@code up} after a successful scrape; DOWN is that after a failed one. */
   private static final long UP = Double.doubleToRawLongBits(1);
 
   private static final long DOWN = Double.doubleToRawLongBits(0);
 
-  /**
- * Rows whose series are prefetched into the CPU cache together.
- */
+  /** Rows whose series are prefetched into the CPU cache together. */
   private static final int TOUCH_ROWS = 64;
 
   private final HeadContents contents;
@@ -83,9 +80,7 @@ final class BatchAppender {
     return verdicts.result(batch.hasAttachments() ? appendAttachments(batch) : Attached.NONE);
   }
 
-  /**
- * Resolves the rows that have a ref to their series. Returns the first unknown ref, if any.
- */
+  /** Resolves the rows that have a ref to their series. Returns the first unknown ref, if any. */
   private long findByRef(SampleBatch batch, @Nullable MemSeries[] named) {
     for (int row = 0; row < named.length; row++) {
       long ref = batch.ref(row);
@@ -160,9 +155,7 @@ final class BatchAppender {
     }
   }
 
-  /**
- * Makes the sender the owner of the series if its row justifies a takeover.
- */
+  /** Makes the sender the owner of the series if its row justifies a takeover. */
   private void takeOver(
       MemSeries series,
       Sender sender,
@@ -201,9 +194,7 @@ final class BatchAppender {
     }
   }
 
-  /**
- * Whether the owner failed to scrape the target and this replica succeeded.
- */
+  /** Whether the owner failed to scrape the target and this replica succeeded. */
   private static boolean isUpAgain(MemSeries series, SampleBatch batch, int sample) {
     return batch.histogram(sample) == null
         && batch.valueBits(sample) == UP
@@ -222,9 +213,7 @@ final class BatchAppender {
     return judge(series, sender, settings.ingest(), timestampMs) != ReplicaVerdict.TAKEN;
   }
 
-  /**
- * Updates the series' ownership before a sample of the replica is stored.
- */
+  /** Updates the series' ownership before a sample of the replica is stored. */
   private void own(
       MemSeries series, Replica replica, SampleBatch batch, int sample, IngestSettings settings) {
     Ownership present = series.ownership();
@@ -255,9 +244,7 @@ final class BatchAppender {
     return others == null || others.newestMs() < timestampMs;
   }
 
-  /**
- * Returns true if a sample that is not in order should be stored; else records its verdict.
- */
+  /** Returns true if a sample that is not in order should be stored; else records its verdict. */
   private boolean isNew(
       @Nullable MemSeries series,
       SampleBatch batch,
@@ -311,9 +298,7 @@ final class BatchAppender {
     }
   }
 
-  /**
- * Counts a new chunk, and moves the series' count to that chunk's block range.
- */
+  /** Counts a new chunk, and moves the series' count to that chunk's block range. */
   private void countChunk(
       MemSeries series, @Nullable HeadChunk before, long timestampMs, int grown) {
     int openBytes = series.openCapacityBytes();
@@ -345,8 +330,9 @@ final class BatchAppender {
   }
 
   /**
- * Stores a request's exemplars and metadata, after its samples. An exemplar is rejected unless its series is in the Head by then.
- */
+   * Stores a request's exemplars and metadata, after its samples. An exemplar is rejected unless
+   * its series is in the Head by then.
+   */
   private Attached appendAttachments(SampleBatch batch) {
     int stored = 0;
     int repeated = 0;
@@ -377,9 +363,7 @@ final class BatchAppender {
     return new Attached(stored, repeated, outOfOrder, tooLong, withoutSeries, refused);
   }
 
-  /**
- * Whether the row's series is owned by a replica other than its sender.
- */
+  /** Whether the row's series is owned by a replica other than its sender. */
   private boolean isOwnedByOtherReplica(SampleBatch batch, int row) {
     Sender sender = batch.sender(row);
     if (sender == null) {
@@ -431,23 +415,20 @@ final class BatchAppender {
   }
 
   /**
- * The oldest acceptable timestamps, fixed at the start of a request.
- * @param minValidMs samples from this time on may create or extend a series
- * @param takesLate whether those samples may also be out of order
- * @param windowStartMs start of the out-of-order window; meaningless without a window
- */
+   * The oldest acceptable timestamps, fixed at the start of a request.
+   *
+   * @param minValidMs samples from this time on may create or extend a series
+   * @param takesLate whether those samples may also be out of order
+   * @param windowStartMs start of the out-of-order window; meaningless without a window
+   */
   record Bounds(long minValidMs, boolean takesLate, boolean hasWindow, long windowStartMs) {
 
-    /**
- * Subtracts, saturating at {@link Long#MIN_VALUE}.
- */
+    /** Subtracts, saturating at {@link Long#MIN_VALUE}. */
     static long behind(long timeMs, long lengthMs) {
       return timeMs < Long.MIN_VALUE + lengthMs ? Long.MIN_VALUE : timeMs - lengthMs;
     }
 
-    /**
- * Why a sample is rejected regardless of what is stored, or null.
- */
+    /** Why a sample is rejected regardless of what is stored, or null. */
     @Nullable Reason refusalOf(long timestampMs) {
       if (timestampMs >= minValidMs || (hasWindow && timestampMs >= windowStartMs)) {
         return null;
@@ -455,9 +436,7 @@ final class BatchAppender {
       return hasWindow ? Reason.TOO_OLD : Reason.OUT_OF_BOUNDS;
     }
 
-    /**
- * Why a new out-of-order sample is rejected, or null.
- */
+    /** Why a new out-of-order sample is rejected, or null. */
     @Nullable Reason refusalOutOfOrder(long timestampMs) {
       if (takesLate && timestampMs >= minValidMs) {
         return null;

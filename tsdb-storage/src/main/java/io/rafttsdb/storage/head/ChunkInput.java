@@ -15,7 +15,7 @@ import io.rafttsdb.storage.file.FileScanner;
 import io.rafttsdb.storage.head.HeadChunk.ChunkFacts;
 import io.rafttsdb.storage.head.ImageReader.ImageFormat;
 import io.rafttsdb.storage.headchunk.HeadChunkFiles;
-import io.rafttsdb.storage.headchunk.HeadChunkPlace;
+import io.rafttsdb.storage.headchunk.HeadChunkFiles.HeadChunkPlace;
 import io.rafttsdb.storage.model.CorruptFile;
 import io.rafttsdb.storage.model.HistogramEncoding;
 import io.rafttsdb.storage.model.ImmutableHeadRange;
@@ -28,9 +28,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reads the pieces of a Head image; invalid data throws {@link CorruptFile}. Not thread-safe.
- */
+/** Reads the pieces of a Head image; invalid data throws {@link CorruptFile}. Not thread-safe. */
 final class ChunkInput {
 
   private final FileScanner input;
@@ -59,9 +57,7 @@ final class ChunkInput {
     };
   }
 
-  /**
- * Reads a label set; returns null if the image had it earlier.
- */
+  /** Reads a label set; returns null if the image had it earlier. */
   @Nullable Labels labels() throws IOException {
     int length = input.length(ImageFormat.LABELS_BYTES_MAX, "a label set");
     return length == ImageFormat.LABELS_KNOWN ? null : ImageFormat.labels(input, length - 1);
@@ -103,8 +99,8 @@ final class ChunkInput {
   }
 
   /**
- * Reads a closed in-order chunk, which must follow {@code previous} and not start before fromMs.
- */
+   * Reads a closed in-order chunk, which must follow {@code previous} and not start before fromMs.
+   */
   HeadChunk closed(long ref, @Nullable HeadChunk previous, long samplesBefore, long fromMs)
       throws IOException {
     Times times = times();
@@ -137,8 +133,9 @@ final class ChunkInput {
   }
 
   /**
- * Flushes a chunk if needed, because all chunks before one on disk must be on disk too. An image has a chunk inline if its file was deleted before the others were linked.
- */
+   * Flushes a chunk if needed, because all chunks before one on disk must be on disk too. An image
+   * has a chunk inline if its file was deleted before the others were linked.
+   */
   @Nullable DiskChunk onDisk(long ref, @Nullable HeadChunk chunk) throws IOException {
     return switch (chunk) {
       case null -> null;
@@ -193,9 +190,7 @@ final class ChunkInput {
     return new Chunk(times.encoding, times.minMs, times.maxMs, bytes(times.encoding));
   }
 
-  /**
- * Reads the out-of-order samples of a series, validating each.
- */
+  /** Reads the out-of-order samples of a series, validating each. */
   OutOfOrder outOfOrder() throws IOException {
     List<Chunk> chunks = new ArrayList<>();
     for (long left = input.uvarint(); left != 0; left--) {
@@ -268,9 +263,7 @@ final class ChunkInput {
     }
   }
 
-  /**
- * Reads the chunks of a live series, and decodes the open one to restore its writer's state.
- */
+  /** Reads the chunks of a live series, and decodes the open one to restore its writer's state. */
   MemSeries series(long ref, Labels labels) throws IOException {
     long count = input.uvarint();
     if (count == 0) {

@@ -1,18 +1,21 @@
 package io.rafttsdb.storage.head;
 
 import io.rafttsdb.storage.chunk.Chunk;
+import io.rafttsdb.storage.chunk.Encoding;
 import io.rafttsdb.storage.file.Leases.UsedAfterClose;
 import io.rafttsdb.storage.head.HeadChunk.ChunkFacts;
 import io.rafttsdb.storage.headchunk.HeadChunkFiles;
 import io.rafttsdb.storage.headchunk.HeadChunkFiles.HeadChunkLease;
 import io.rafttsdb.storage.headchunk.HeadChunkFiles.HeadChunkLease.FlushedChunk;
-import io.rafttsdb.storage.headchunk.HeadChunkPlace;
+import io.rafttsdb.storage.headchunk.HeadChunkFiles.HeadChunkPlace;
+import io.rafttsdb.storage.headchunk.HeadChunkScan;
 import io.rafttsdb.storage.model.CorruptFile;
 import io.rafttsdb.storage.model.QueryFailure.EngineClosed;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -27,17 +30,17 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Flushes a Head's full chunks to files or, without files, leaves them in memory. Where a chunk is stored is node-local and affects no query result.
+ * Flushes a Head's full chunks to files or, without files, leaves them in memory. Where a chunk is
+ * stored is node-local and affects no query result.
  *
- * <p>The apply thread adds chunks and never blocks. Flush, link and close may run on any thread, and block on the disk and on each other. Reads may run on any thread and never wait for them.
+ * <p>The apply thread adds chunks and never blocks. Flush, link and close may run on any thread,
+ * and block on the disk and on each other. Reads may run on any thread and never wait for them.
  */
 public final class ChunkStore implements Closeable {
 
   public static final ChunkStore MEMORY = new ChunkStore(null, () -> {});
 
-  /**
- * Chunks forced together; bounds the extra memory that a long queue needs.
- */
+  /** Chunks forced together; bounds the extra memory that a long queue needs. */
   private static final int PORTION_CHUNKS = 1 << 16;
 
   private final @Nullable HeadChunkFiles files;
@@ -45,16 +48,12 @@ public final class ChunkStore implements Closeable {
   private final FlushQueue queue = new FlushQueue();
   private final FreedMemory freed = new FreedMemory();
 
-  /**
- * Per file number, the start time of the newest chunk written to it. Guarded by this.
- */
+  /** Per file number, the start time of the newest chunk written to it. Guarded by this. */
   private final Map<Integer, Long> newestMs = new HashMap<>();
 
   private boolean isClosed;
 
-  /**
- * Chunks flushed while an image was being read.
- */
+  /** Chunks flushed while an image was being read. */
   private long restoredCount;
 
   private ChunkStore(@Nullable HeadChunkFiles files, Closeable afterClose) {
@@ -62,23 +61,17 @@ public final class ChunkStore implements Closeable {
     this.afterClose = afterClose;
   }
 
-  /**
- * A store over these files. Closing it closes them, then {@code afterClose}.
- */
+  /** A store over these files. Closing it closes them, then {@code afterClose}. */
   public static ChunkStore of(HeadChunkFiles files, Closeable afterClose) {
     return new ChunkStore(files, afterClose);
   }
 
-  /**
- * Acquires a read lease. Do so before capturing a state.
- */
+  /** Acquires a read lease. Do so before capturing a state. */
   ChunkLease acquire() throws UsedAfterClose {
     return files == null ? ChunkLease.MEMORY : new ChunkLease(files.acquire());
   }
 
-  /**
- * Like {@link #acquire}, but throws {@link EngineClosed} if the store is closed.
- */
+  /** Like {@link #acquire}, but throws {@link EngineClosed} if the store is closed. */
   ChunkLease lease() {
     try {
       return acquire();
@@ -87,9 +80,7 @@ public final class ChunkStore implements Closeable {
     }
   }
 
-  /**
- * Reads a closed chunk. The caller must know that its file has not been deleted.
- */
+  /** Reads a closed chunk. The caller must know that its file has not been deleted. */
   byte[] bytes(long ref, HeadChunk chunk) throws IOException {
     byte[] memory = chunk.bytes();
     if (memory != null) {
@@ -108,18 +99,14 @@ public final class ChunkStore implements Closeable {
     return files != null;
   }
 
-  /**
- * Queues the in-memory chunks before {@code after} for flushing. Apply thread only.
- */
+  /** Queues the in-memory chunks before {@code after} for flushing. Apply thread only. */
   void add(long ref, MemoryChunk after) {
     if (files != null) {
       queue.add(ref, after);
     }
   }
 
-  /**
- * Flushes closed chunks up to {@code last}, which an image has inline before a chunk on disk.
- */
+  /** Flushes closed chunks up to {@code last}, which an image has inline before a chunk on disk. */
   DiskChunk append(long ref, MemoryChunk last) throws IOException {
     if (files == null) {
       throw new IllegalStateException("no files for the chunks of series " + ref);
@@ -131,8 +118,8 @@ public final class ChunkStore implements Closeable {
   }
 
   /**
- * Verifies that the files hold all chunks that an image refers to, and deletes unneeded files.
- */
+   * Verifies that the files hold all chunks that an image refers to, and deletes unneeded files.
+   */
   void restore(Path image, SeriesTable table, long namedCount) throws IOException {
     if (files == null) {
       return; // without files the image refers to no chunk
@@ -152,8 +139,9 @@ public final class ChunkStore implements Closeable {
   }
 
   /**
- * Flushes the queued chunks, frees their memory, deletes unneeded files, and returns the number flushed. After an error nothing more is flushed, but no chunk is lost.
- */
+   * Flushes the queued chunks, frees their memory, deletes unneeded files, and returns the number
+   * flushed. After an error nothing more is flushed, but no chunk is lost.
+   */
   synchronized int flushChunks(Supplier<HeadState> published) throws IOException {
     if (files == null || isClosed) {
       return 0;
@@ -169,9 +157,7 @@ public final class ChunkStore implements Closeable {
     return flushed;
   }
 
-  /**
- * The closed chunks before {@code after}, and the disk form of the last, valid once forced.
- */
+  /** The closed chunks before {@code after}, and the disk form of the last, valid once forced. */
   private record Appended(MemoryChunk after, List<MemoryChunk> closed, DiskChunk onDisk) {}
 
   private int flushChunks(HeadChunkFiles into, List<FlushQueue.Item> portion, HeadState state)
@@ -197,16 +183,12 @@ public final class ChunkStore implements Closeable {
     return count;
   }
 
-  /**
- * Whether the chunks fit in a file. If not, they and all later ones stay in memory.
- */
+  /** Whether the chunks fit in a file. If not, they and all later ones stay in memory. */
   private static boolean fitInFile(List<MemoryChunk> chunks) {
     return chunks.stream().allMatch(chunk -> chunk.lengthBytes() <= HeadChunkFiles.CHUNK_BYTES_MAX);
   }
 
-  /**
- * Appends consecutive chunks of a series, and returns the last.
- */
+  /** Appends consecutive chunks of a series, and returns the last. */
   private DiskChunk append(HeadChunkFiles into, long ref, List<MemoryChunk> closed)
       throws IOException {
     DiskChunk onDisk = (DiskChunk) closed.getFirst().previous();
@@ -237,8 +219,8 @@ public final class ChunkStore implements Closeable {
   }
 
   /**
- * Rotates the current file, hard-links all files, and returns the numbers an image may refer to.
- */
+   * Rotates the current file, hard-links all files, and returns the numbers an image may refer to.
+   */
   synchronized Set<Integer> link(Path into) throws IOException {
     if (files == null) {
       return Set.of();
@@ -247,9 +229,7 @@ public final class ChunkStore implements Closeable {
     return Set.copyOf(files.link(into));
   }
 
-  /**
- * Stops flushing and refuses new leases. Idempotent.
- */
+  /** Stops flushing and refuses new leases. Idempotent. */
   @Override
   public synchronized void close() throws IOException {
     if (files == null || isClosed) {
@@ -261,13 +241,13 @@ public final class ChunkStore implements Closeable {
   }
 
   /**
- * Memory freed by flushing. {@link HeadTotals} counts every chunk as in memory; this is the node-local correction. SeriesEntry per block range, because a cut removes whole ranges. Thread-safe.
- */
+   * Memory freed by flushing. {@link HeadTotals} counts every chunk as in memory; this is the
+   * node-local correction. SeriesEntry per block range, because a cut removes whole ranges.
+   * Thread-safe.
+   */
   static final class FreedMemory {
 
-    /**
- * Keyed by range number since the epoch, because a cut may end within a range.
- */
+    /** Keyed by range number since the epoch, because a cut may end within a range. */
     private final ConcurrentSkipListMap<Long, Long> bytes = new ConcurrentSkipListMap<>();
 
     void add(HeadChunk chunk, long rangeMs) {
@@ -275,9 +255,7 @@ public final class ChunkStore implements Closeable {
       bytes.merge(Math.floorDiv(chunk.minMs, rangeMs), freed, Long::sum);
     }
 
-    /**
- * Sums the ranges from that of {@code startMs} on; that range must have no earlier chunk.
- */
+    /** Sums the ranges from that of {@code startMs} on; that range must have no earlier chunk. */
     long since(long startMs, long rangeMs) {
       long sum = 0;
       for (long freed : bytes.tailMap(Math.floorDiv(startMs, rangeMs), true).values()) {
@@ -286,30 +264,26 @@ public final class ChunkStore implements Closeable {
       return sum;
     }
 
-    /**
- * Drops the ranges before that of {@code endMs}; that range must have no earlier chunk.
- */
+    /** Drops the ranges before that of {@code endMs}; that range must have no earlier chunk. */
     void forget(long endMs, long rangeMs) {
       bytes.headMap(Math.floorDiv(endMs, rangeMs), false).clear();
     }
   }
 
   /**
- * Closed chunks waiting to be flushed. The apply thread adds and another thread takes; neither blocks. If the queue is full, a chunk stays in memory and is flushed with the next one of its series.
- */
+   * Closed chunks waiting to be flushed. The apply thread adds and another thread takes; neither
+   * blocks. If the queue is full, a chunk stays in memory and is flushed with the next one of its
+   * series.
+   */
   static final class FlushQueue {
 
-    /**
- * A full queue would take a few hundred MiB of references.
- */
+    /** A full queue would take a few hundred MiB of references. */
     static final int CHUNKS_MAX = 1 << 22;
 
     private final Queue<Item> items = new ConcurrentLinkedQueue<>();
     private final AtomicInteger count = new AtomicInteger();
 
-    /**
- * A series, and a chunk whose closed predecessors are still in memory.
- */
+    /** A series, and a chunk whose closed predecessors are still in memory. */
     record Item(long ref, MemoryChunk after) {}
 
     void add(long ref, MemoryChunk after) {
@@ -338,13 +312,13 @@ public final class ChunkStore implements Closeable {
   }
 
   /**
- * Keeps a Head's chunks readable, in memory or on disk. Acquire it before capturing a state: all chunks of that and later states stay readable until it is closed, whatever is flushed or deleted meanwhile. Thread-safe; close is idempotent.
- */
+   * Keeps a Head's chunks readable, in memory or on disk. Acquire it before capturing a state: all
+   * chunks of that and later states stay readable until it is closed, whatever is flushed or
+   * deleted meanwhile. Thread-safe; close is idempotent.
+   */
   public static final class ChunkLease implements AutoCloseable {
 
-    /**
- * The lease of a Head that has nothing on disk.
- */
+    /** The lease of a Head that has nothing on disk. */
     static final ChunkLease MEMORY = new ChunkLease(null);
 
     private final @Nullable HeadChunkLease files;
@@ -353,9 +327,7 @@ public final class ChunkStore implements Closeable {
       this.files = files;
     }
 
-    /**
- * Returns a chunk's bytes; for an open chunk, the array that is still being written.
- */
+    /** Returns a chunk's bytes; for an open chunk, the array that is still being written. */
     byte[] bytes(long ref, HeadChunk chunk) throws IOException {
       return switch (chunk) {
         case MemoryChunk inMemory -> inMemory.bytes();
@@ -392,6 +364,89 @@ public final class ChunkStore implements Closeable {
       if (files != null) {
         files.close();
       }
+    }
+  }
+
+  /**
+   * Verifies the chunks that an image refers to: scans every chunk file, and counts the chunks that
+   * match a reference exactly. Not thread-safe.
+   */
+  static final class NamedChunks {
+
+    /** An odd constant with well-mixed bits: 2^64 divided by the golden ratio. */
+    private static final long MULTIPLIER = 0x9e3779b97f4a7c15L;
+
+    /** Sorted {@link #digest}s of the referenced chunks, since a series may have very many. */
+    private final long[] named;
+
+    /** Per file number, the start time of the newest referenced chunk. */
+    final Map<Integer, Long> newestMs = new HashMap<>();
+
+    long foundCount;
+
+    /** {@code count} is the number of chunks on disk over all series of the image. */
+    NamedChunks(SeriesTable table, int count) {
+      long[] digests = new long[count];
+      int[] end = new int[1];
+      table.forEach(
+          1,
+          table.nextRef(),
+          series -> {
+            for (HeadChunk chunk = series.newest(); chunk != null; chunk = chunk.previous()) {
+              if (chunk instanceof DiskChunk onDisk) {
+                digests[end[0]++] =
+                    digest(
+                        series.ref,
+                        onDisk.place,
+                        chunk.encoding(),
+                        chunk.minMs,
+                        chunk.closedMaxMs(),
+                        chunk.facts());
+              }
+            }
+          });
+      Arrays.sort(digests);
+      named = digests;
+    }
+
+    /** Scans the files; throws if one is damaged. */
+    void find(List<Path> files) throws IOException {
+      for (Path file : files) {
+        HeadChunkScan.ended(file, bytes -> {}, this::look);
+      }
+    }
+
+    private void look(FlushedChunk flushed) {
+      Chunk chunk = flushed.chunk();
+      long digest =
+          digest(
+              flushed.seriesRef(),
+              flushed.place(),
+              chunk.encoding(),
+              chunk.minMs(),
+              chunk.maxMs(),
+              ChunkFacts.of(chunk.data()));
+      if (Arrays.binarySearch(named, digest) >= 0) {
+        foundCount++;
+        newestMs.merge(HeadChunkPlace.file(flushed.place()), chunk.minMs(), Math::max);
+      }
+    }
+
+    /** Hashes a chunk's metadata. Chunks that differ in exactly one field never collide. */
+    private static long digest(
+        long ref, long place, Encoding encoding, long minMs, long maxMs, ChunkFacts facts) {
+      long digest = mixed(mixed(0, place), ref);
+      digest = mixed(digest, minMs);
+      digest = mixed(digest, maxMs);
+      digest = mixed(digest, (long) facts.sampleCount() << Integer.SIZE | encoding.code());
+      return mixed(
+          digest,
+          (long) facts.lengthBytes() << Integer.SIZE | Integer.toUnsignedLong(facts.checksum()));
+    }
+
+    private static long mixed(long digest, long more) {
+      long product = (digest ^ more) * MULTIPLIER;
+      return product ^ product >>> Integer.SIZE;
     }
   }
 }

@@ -2,7 +2,7 @@ package io.rafttsdb.storage.head;
 
 import io.rafttsdb.storage.chunk.Encoding;
 import io.rafttsdb.storage.head.HeadChunk.ChunkFacts;
-import io.rafttsdb.storage.headchunk.HeadChunkPlace;
+import io.rafttsdb.storage.headchunk.HeadChunkFiles.HeadChunkPlace;
 import io.rafttsdb.storage.model.Uvarint;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The metadata of a full chunk on disk. Immutable.
  *
- * <p>Instances are transient. All flushed chunks of a series are packed into one array, held by the following {@link MemoryChunk}. Entries are newest first, about {@link #KNOWN_BYTES} each:
+ * <p>Instances are transient. All flushed chunks of a series are packed into one array, held by the
+ * following {@link MemoryChunk}. Entries are newest first, about {@link #KNOWN_BYTES} each:
  *
  * <pre>
  *   time between its last sample and the next chunk's first, ms   uvarint
@@ -24,9 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class DiskChunk extends HeadChunk {
 
-  /**
- * Approximate size of a typical packed entry.
- */
+  /** Approximate size of a typical packed entry. */
   static final int KNOWN_BYTES = 18;
 
   private static final int ENCODING_BITS = 2;
@@ -38,14 +37,10 @@ final class DiskChunk extends HeadChunk {
   private final long maxMs;
   private final ChunkFacts facts;
 
-  /**
- * The previous chunk until both are {@link #packed}; null afterwards, or if there is none.
- */
+  /** The previous chunk until both are {@link #packed}; null afterwards, or if there is none. */
   private final @Nullable DiskChunk linked;
 
-  /**
- * A packed array, whose entries from {@code olderStart} on describe the earlier chunks.
- */
+  /** A packed array, whose entries from {@code olderStart} on describe the earlier chunks. */
   private final byte[] packed;
 
   private final int olderStart;
@@ -69,9 +64,7 @@ final class DiskChunk extends HeadChunk {
     this.olderStart = olderStart;
   }
 
-  /**
- * Links to the previous chunk, so that a whole chain can be packed at once later.
- */
+  /** Links to the previous chunk, so that a whole chain can be packed at once later. */
   DiskChunk(
       Encoding encoding,
       @Nullable DiskChunk previous,
@@ -83,9 +76,7 @@ final class DiskChunk extends HeadChunk {
     this(encoding, samplesBefore, minMs, maxMs, place, facts, previous, NONE, 0);
   }
 
-  /**
- * Packs this chunk and all earlier ones for the next chunk, which starts at the given time.
- */
+  /** Packs this chunk and all earlier ones for the next chunk, which starts at the given time. */
   byte[] packed(long nextMinMs) {
     int count = 1;
     DiskChunk oldest = this;
@@ -120,9 +111,7 @@ final class DiskChunk extends HeadChunk {
         : linked.packed(minMs);
   }
 
-  /**
- * Unpacks the newest entry of the array that {@code next} holds.
- */
+  /** Unpacks the newest entry of the array that {@code next} holds. */
   static DiskChunk newest(byte[] packed, HeadChunk next) {
     return read(packed, 0, next);
   }
@@ -148,8 +137,8 @@ final class DiskChunk extends HeadChunk {
   }
 
   /**
- * Returns the packed array without {@code chunk} and all earlier ones; null if nothing is left.
- */
+   * Returns the packed array without {@code chunk} and all earlier ones; null if nothing is left.
+   */
   static byte @Nullable [] without(HeadChunk chunk, byte[] packed, HeadChunk next) {
     int end = 0;
     DiskChunk each = newest(packed, next);
@@ -168,9 +157,7 @@ final class DiskChunk extends HeadChunk {
     return olderStart == packed.length ? null : read(packed, olderStart, this);
   }
 
-  /**
- * Returns this chunk with older chunks put before its oldest. Used while reading an image.
- */
+  /** Returns this chunk with older chunks put before its oldest. Used while reading an image. */
   DiskChunk withOldest(DiskChunk chunks) {
     DiskChunk oldest = this;
     for (DiskChunk each = previous(); each != null; each = each.previous()) {

@@ -17,47 +17,39 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A FIFO of the newest exemplars of all series: once it is full, each new one evicts the oldest, whatever its series. Exemplars outlive their series in the Head, and deletes and retention do not affect them. So they are keyed by labels, not by ref, and a cut can ignore them.
+ * A FIFO of the newest exemplars of all series: once it is full, each new one evicts the oldest,
+ * whatever its series. Exemplars outlive their series in the Head, and deletes and retention do not
+ * affect them. So they are keyed by labels, not by ref, and a cut can ignore them.
  *
- * <p>The rules are Prometheus's, checked in apply, except that exemplars with equal time and value are ordered by their label bytes: Prometheus compares hashes, which depend on its build.
+ * <p>The rules are Prometheus's, checked in apply, except that exemplars with equal time and value
+ * are ordered by their label bytes: Prometheus compares hashes, which depend on its build.
  *
- * <p>The contents depend only on what was stored. The limits are part of the format: changing one would make replicas diverge.
+ * <p>The contents depend only on what was stored. The limits are part of the format: changing one
+ * would make replicas diverge.
  *
  * <p>Owned by the apply thread; readers get an {@link ExemplarSlice}.
  */
 final class ExemplarBuffer {
 
-  /**
- * In an image, replaces the series number for a series that has not appeared yet.
- */
+  /** In an image, replaces the series number for a series that has not appeared yet. */
   private static final int NEW_SERIES = 0;
 
-  /**
- * Per shard; the counterpart of Prometheus's storage.exemplars.exemplars-limit.
- */
+  /** Per shard; the counterpart of Prometheus's storage.exemplars.exemplars-limit. */
   static final int EXEMPLARS_MAX = 100_000;
 
   static final long BYTES_MAX = 64 << 20;
 
-  /**
- * Accounted memory of an exemplar without its labels: objects and an array slot.
- */
+  /** Accounted memory of an exemplar without its labels: objects and an array slot. */
   private static final int EXEMPLAR_BYTES = 112;
 
-  /**
- * Accounted memory of a series with exemplars, without its labels.
- */
+  /** Accounted memory of a series with exemplars, without its labels. */
   private static final int SERIES_BYTES = 144;
 
   enum Verdict {
     STORED,
-    /**
- * Equal to the newest of its series; nothing changed.
- */
+    /** Equal to the newest of its series; nothing changed. */
     REPEATED,
-    /**
- * Sorts before the newest of its series.
- */
+    /** Sorts before the newest of its series. */
     OUT_OF_ORDER,
     /** Its labels have too many characters. */
     TOO_LONG
@@ -127,9 +119,7 @@ final class ExemplarBuffer {
     end++;
   }
 
-  /**
- * Leaves the slot filled, because readers of older states may still read it.
- */
+  /** Leaves the slot filled, because readers of older states may still read it. */
   private void dropOldest() {
     SeriesExemplar oldest = blocks[0][start];
     if (oldest == null) {
@@ -166,9 +156,7 @@ final class ExemplarBuffer {
     return present;
   }
 
-  /**
- * Reads what {@link ExemplarSlice#write} wrote into this buffer, which must be empty.
- */
+  /** Reads what {@link ExemplarSlice#write} wrote into this buffer, which must be empty. */
   void read(FileScanner input) throws IOException {
     List<Labels> known = new ArrayList<>();
     long timestampMs = 0;
@@ -197,8 +185,10 @@ final class ExemplarBuffer {
   }
 
   /**
- * The exemplars of one state, in insertion order. {@link ExemplarBuffer} shares the arrays but writes only past the slice's end, so a published slice never changes and can be read on any thread.
- */
+   * The exemplars of one state, in insertion order. {@link ExemplarBuffer} shares the arrays but
+   * writes only past the slice's end, so a published slice never changes and can be read on any
+   * thread.
+   */
   static final class ExemplarSlice {
 
     static final int BLOCK = 1 << 10;
@@ -211,8 +201,8 @@ final class ExemplarBuffer {
     private final long bytes;
 
     /**
- * Positions count from the start of the first array; only the last array may still be filled.
- */
+     * Positions count from the start of the first array; only the last array may still be filled.
+     */
     ExemplarSlice(@Nullable SeriesExemplar[][] blocks, int start, int end, long bytes) {
       this.blocks = blocks;
       this.start = start;
@@ -237,9 +227,7 @@ final class ExemplarBuffer {
       return each;
     }
 
-    /**
- * Writes the format of docs/format/head-image.md.
- */
+    /** Writes the format of docs/format/head-image.md. */
     void write(DiskOutput output) throws IOException {
       Map<Labels, Integer> numbers = new HashMap<>();
       long timestampMs = 0;
@@ -265,9 +253,7 @@ final class ExemplarBuffer {
       }
     }
 
-    /**
- * Returns the exemplars of the series that match any selector, sorted by labels.
- */
+    /** Returns the exemplars of the series that match any selector, sorted by labels. */
     List<SeriesExemplars> select(List<List<Matcher>> selectors, long minMs, long maxMs) {
       Map<Labels, Boolean> wanted = new HashMap<>();
       Map<Labels, List<Exemplar>> found = new HashMap<>();
@@ -292,8 +278,6 @@ final class ExemplarBuffer {
     }
   }
 
-  /**
- * All retained exemplars of a series share one labels object.
- */
+  /** All retained exemplars of a series share one labels object. */
   record SeriesExemplar(Labels series, Exemplar exemplar) {}
 }

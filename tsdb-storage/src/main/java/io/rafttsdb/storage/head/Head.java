@@ -27,23 +27,23 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest samples of all series, and the state that log entries change. Open chunks are in memory, full ones in memory or in files.
+ * The newest samples of all series, and the state that log entries change. Open chunks are in
+ * memory, full ones in memory or in files.
  *
- * <p>Owned by the apply thread, except for {@link #published}, {@link #keyValues}, {@link #refOf}, {@link #labelsOf}, {@link #forget}, {@link #flushChunks} and the other methods marked thread-safe. Queries go through {@link HeadQuerier}. The state is deterministic: it depends on no clock, randomness, hash table order or chunk location.
+ * <p>Owned by the apply thread, except for {@link #published}, {@link #keyValues}, {@link #refOf},
+ * {@link #labelsOf}, {@link #forget}, {@link #flushChunks} and the other methods marked
+ * thread-safe. Queries go through {@link HeadQuerier}. The state is deterministic: it depends on no
+ * clock, randomness, hash table order or chunk location.
  */
 public final class Head implements Closeable {
 
   /** Index before the first {@link #publish}. */
   public static final long NOTHING_PUBLISHED = -1;
 
-  /**
- * Capacity of the undo ring: 3 MiB, about 0.1 s of changes at full speed.
- */
+  /** Capacity of the undo ring: 3 MiB, about 0.1 s of changes at full speed. */
   static final int RING_NOTES = 1 << 17;
 
-  /**
- * Fewest series that head GC visits per entry; takes tens of microseconds.
- */
+  /** Fewest series that head GC visits per entry; takes tens of microseconds. */
   private static final int GC_SERIES_MIN = 512;
 
   final HeadContents contents;
@@ -54,9 +54,7 @@ public final class Head implements Closeable {
     this(RING_NOTES);
   }
 
-  /**
- * {@code ringNotes} is the capacity of the undo ring, a power of two.
- */
+  /** {@code ringNotes} is the capacity of the undo ring, a power of two. */
   public Head(int ringNotes) {
     this(ringNotes, ChunkStore.MEMORY);
   }
@@ -70,39 +68,32 @@ public final class Head implements Closeable {
     this(new HeadContents(ringNotes, chunks), NOTHING_PUBLISHED);
   }
 
-  /**
- * A Head over contents that are in their state after the given entry.
- */
+  /** A Head over contents that are in their state after the given entry. */
   Head(HeadContents contents, long entryIndex) {
     this.contents = contents;
     this.appender = new BatchAppender(contents);
     this.published = contents.state(entryIndex);
   }
 
-  /**
- * Applies settings; returns false if they would change the block range.
- */
+  /** Applies settings; returns false if they would change the block range. */
   public boolean configure(Settings wanted) {
     return contents.configure(wanted);
   }
 
-  /**
- * Raises the cluster version; returns false unless it is the next one.
- */
+  /** Raises the cluster version; returns false unless it is the next one. */
   public boolean raiseTo(int clusterVersion) {
     return contents.raiseTo(clusterVersion);
   }
 
   /**
- * Stores samples one by one, or none if a ref is unknown or there are no settings. An {@link java.io.UncheckedIOException} means that the disk failed mid-batch, and the node must stop.
- */
+   * Stores samples one by one, or none if a ref is unknown or there are no settings. An {@link
+   * java.io.UncheckedIOException} means that the disk failed mid-batch, and the node must stop.
+   */
   public AppendResult append(SampleBatch batch) {
     return appender.append(batch);
   }
 
-  /**
- * Applies all of a transaction, or nothing if a condition fails.
- */
+  /** Applies all of a transaction, or nothing if a condition fails. */
   public Outcome commit(Transaction transaction) {
     if (contents.clusterVersion() < ClusterVersions.KEY_VALUES) {
       return new Outcome.Refused("not all members know transactions: upgrade them");
@@ -124,25 +115,30 @@ public final class Head implements Closeable {
     }
   }
 
-  /**
- * Returns the published key-values with the prefix, sorted by key. Thread-safe.
- */
+  /** Returns the published key-values with the prefix, sorted by key. Thread-safe. */
   public List<KeyValue> keyValues(String prefix) {
     return published.keyValues().startingWith(prefix);
   }
 
   /**
- * Cuts off all in-order samples before a time, to become block {@code ulid}. No data moves: the chunks stay linked where they are, and a scan of one column finds the series left empty.
- * @param upToMs a multiple of the block range, after the last cut, and at least half a block range older than the newest sample, so that the cut rejects no sample that was acceptable before
- */
+   * Cuts off all in-order samples before a time, to become block {@code ulid}. No data moves: the
+   * chunks stay linked where they are, and a scan of one column finds the series left empty.
+   *
+   * @param upToMs a multiple of the block range, after the last cut, and at least half a block
+   *     range older than the newest sample, so that the cut rejects no sample that was acceptable
+   *     before
+   */
   public CutResult cut(long upToMs, Ulid ulid) {
     return contents.cut(upToMs, ulid);
   }
 
   /**
- * Cuts off the out-of-order samples of some block ranges, one new block per range. Takes less than a microsecond per series with such samples.
- * @param wanted ascending ranges that have such samples, were already cut, and whose in-order blocks are built
- */
+   * Cuts off the out-of-order samples of some block ranges, one new block per range. Takes less
+   * than a microsecond per series with such samples.
+   *
+   * @param wanted ascending ranges that have such samples, were already cut, and whose in-order
+   *     blocks are built
+   */
   public CutResult cutOutOfOrder(List<ImmutableHeadRange> wanted) {
     return contents.cutOutOfOrder(wanted);
   }
@@ -151,9 +147,7 @@ public final class Head implements Closeable {
     return contents.immutableHeads.cutUpToMs();
   }
 
-  /**
- * Cuts off an empty past to make room for a backup's blocks. Returns the refusal, or null.
- */
+  /** Cuts off an empty past to make room for a backup's blocks. Returns the refusal, or null. */
   public @Nullable String cutEmpty(long upToMs, long newestMs) {
     return contents.cutEmpty(upToMs, newestMs);
   }
@@ -166,16 +160,16 @@ public final class Head implements Closeable {
     contents.manifest(changed);
   }
 
-  /**
- * Installs a manifest that has the same samples in different parts.
- */
+  /** Installs a manifest that has the same samples in different parts. */
   public void rearranged(Manifest changed) {
     contents.rearranged(changed);
   }
 
   /**
- * Deletes the existing samples in [minMs, maxMs] of the matching series, in the Head and the immutable heads. They are hidden from queries at once but stay stored, so that a repeat changes nothing.
- */
+   * Deletes the existing samples in [minMs, maxMs] of the matching series, in the Head and the
+   * immutable heads. They are hidden from queries at once but stay stored, so that a repeat changes
+   * nothing.
+   */
   public void delete(List<Matcher> matchers, long minMs, long maxMs) {
     if (minMs > maxMs) {
       throw new IllegalArgumentException("empty time range [" + minMs + ", " + maxMs + "]");
@@ -202,9 +196,7 @@ public final class Head implements Closeable {
     return series == null ? Labels.EMPTY : series.labels();
   }
 
-  /**
- * Marks a part as built. Returns whether it was waiting.
- */
+  /** Marks a part as built. Returns whether it was waiting. */
   public boolean built(Ulid ulid) {
     contents.changedWithoutSamples();
     return contents.immutableHeads.built(ulid);
@@ -216,24 +208,22 @@ public final class Head implements Closeable {
   }
 
   /**
- * Flushes full chunks, deletes files that neither the published nor a later state needs, and returns the number flushed. After an error nothing more is flushed, but no chunk is lost. Any thread, one at a time.
- */
+   * Flushes full chunks, deletes files that neither the published nor a later state needs, and
+   * returns the number flushed. After an error nothing more is flushed, but no chunk is lost. Any
+   * thread, one at a time.
+   */
   public int flushChunks() throws IOException {
     return contents.chunks.flushChunks(() -> published);
   }
 
-  /**
- * The memory reported by {@link HeadQuerier#stats}, minus what was flushed. Thread-safe.
- */
+  /** The memory reported by {@link HeadQuerier#stats}, minus what was flushed. Thread-safe. */
   public long memoryBytes() {
     HeadState state = published;
     long freed = contents.chunks.freed().since(state.cutUpToMs(), state.rangeMs());
     return state.stats().bytes() - freed;
   }
 
-  /**
- * Copies pointers and counts of the published state. Nothing may have been applied since.
- */
+  /** Copies pointers and counts of the published state. Nothing may have been applied since. */
   public HeadSnapshot snapshot() {
     if (contents.isChanged()) {
       throw new IllegalStateException(
@@ -245,8 +235,9 @@ public final class Head implements Closeable {
   }
 
   /**
- * Ends a log entry and makes its changes visible atomically. Then runs a step of head GC, over about as many series as samples were stored.
- */
+   * Ends a log entry and makes its changes visible atomically. Then runs a step of head GC, over
+   * about as many series as samples were stored.
+   */
   public void publish(long entryIndex) {
     if (entryIndex <= published.index()) {
       throw new IllegalArgumentException(
@@ -268,16 +259,17 @@ public final class Head implements Closeable {
   }
 
   /**
- * Returns the timestamp of the newest in-order sample, or {@link Long#MIN_VALUE} for an unknown series. May see an unpublished entry. Thread-safe.
- */
+   * Returns the timestamp of the newest in-order sample, or {@link Long#MIN_VALUE} for an unknown
+   * series. May see an unpublished entry. Thread-safe.
+   */
   public long newestMsOf(long ref) {
     SeriesPage page = contents.table.page(ref);
     return page == null || !page.isLive(ref) ? Long.MIN_VALUE : page.newestMs(ref);
   }
 
   /**
- * Predicts the verdict on an HA replica's sample of an existing series; apply decides finally.
- */
+   * Predicts the verdict on an HA replica's sample of an existing series; apply decides finally.
+   */
   public ReplicaVerdict judge(long ref, Replica replica, long timestampMs) {
     MemSeries series = contents.table.series(ref);
     Settings settings = published.settings();
@@ -288,32 +280,27 @@ public final class Head implements Closeable {
   }
 
   /**
- * How long the owner of a series may be silent before it is late; 0 without an owner. Thread-safe.
- */
+   * How long the owner of a series may be silent before it is late; 0 without an owner.
+   * Thread-safe.
+   */
   public long lateMsOf(long ref) {
     MemSeries series = contents.table.series(ref);
     Ownership ownership = series == null ? null : series.ownership();
     return ownership == null ? 0 : ownership.lateMs();
   }
 
-  /**
- * Whether the newest sample of a series is 0. May be stale off the apply thread.
- */
+  /** Whether the newest sample of a series is 0. May be stale off the apply thread. */
   public boolean isZero(long ref) {
     MemSeries series = contents.table.series(ref);
     return series != null && series.endsWith(0, null);
   }
 
-  /**
- * Counts owned series, and the takeovers that this node applied, per HA replica. Thread-safe.
- */
+  /** Counts owned series, and the takeovers that this node applied, per HA replica. Thread-safe. */
   public List<ReplicaStats> replicaStats() {
     return contents.replicas.stats(contents.table, published.nextRef());
   }
 
-  /**
- * Returns the labels of a published, live series, or null. Thread-safe.
- */
+  /** Returns the labels of a published, live series, or null. Thread-safe. */
   public @Nullable Labels labelsOf(long ref) {
     MemSeries series = visible(ref);
     return series == null ? null : series.labels();
@@ -331,9 +318,7 @@ public final class Head implements Closeable {
         : contents.table.series(ref);
   }
 
-  /**
- * Closes the head chunk files. Open query results and snapshots stay readable.
- */
+  /** Closes the head chunk files. Open query results and snapshots stay readable. */
   @Override
   public void close() throws IOException {
     contents.chunks.close();

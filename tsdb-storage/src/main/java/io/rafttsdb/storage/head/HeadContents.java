@@ -2,6 +2,7 @@ package io.rafttsdb.storage.head;
 
 import io.rafttsdb.storage.head.BatchAppender.Bounds;
 import io.rafttsdb.storage.head.HeadTotals.RangeTotals;
+import io.rafttsdb.storage.head.SeriesTable.SeriesLimits;
 import io.rafttsdb.storage.index.LabelIndex;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.model.ClusterVersions;
@@ -19,7 +20,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The mutable state of a Head, including the changes of the entry being applied.
  *
- * <p>Owned by the apply thread. Readers may use {@link #table}, {@link #index}, {@link #ring} and {@link #chunks} as far as those classes allow.
+ * <p>Owned by the apply thread. Readers may use {@link #table}, {@link #index}, {@link #ring} and
+ * {@link #chunks} as far as those classes allow.
  */
 final class HeadContents {
 
@@ -41,23 +43,17 @@ final class HeadContents {
   private MetadataTable metadata = MetadataTable.EMPTY;
   private KeyValueTable keyValues = KeyValueTable.EMPTY;
 
-  /**
- * SeriesEntry here only to be published atomically with the data in memory.
- */
+  /** SeriesEntry here only to be published atomically with the data in memory. */
   private Manifest manifest = Manifest.EMPTY;
 
   private boolean isChanged;
 
-  /**
- * No sample before this time has changed since the last published state.
- */
+  /** No sample before this time has changed since the last published state. */
   private long changedFromMs = Long.MAX_VALUE;
 
   private SampleChanges changes = SampleChanges.none();
 
-  /**
- * {@code ringNotes} is the capacity of the undo ring, a power of two.
- */
+  /** {@code ringNotes} is the capacity of the undo ring, a power of two. */
   HeadContents(int ringNotes, ChunkStore chunks) {
     this.ring = new Isolation(ringNotes);
     this.outOfOrder = new OutOfOrderSeries(table, ring, totals);
@@ -106,17 +102,13 @@ final class HeadContents {
     manifest = changed;
   }
 
-  /**
- * Installs a manifest that has the same samples in different parts.
- */
+  /** Installs a manifest that has the same samples in different parts. */
   void rearranged(Manifest changed) {
     changedWithoutSamples();
     manifest = changed;
   }
 
-  /**
- * Stores metric metadata, and returns how many entries were rejected.
- */
+  /** Stores metric metadata, and returns how many entries were rejected. */
   int addMetadata(List<MetricMetadata> entries) {
     MetadataTable.Changed change = metadata.with(entries);
     if (change.table() != metadata) {
@@ -139,9 +131,7 @@ final class HeadContents {
     keyValues = changed;
   }
 
-  /**
- * Records that any query result may have changed.
- */
+  /** Records that any query result may have changed. */
   void changed() {
     changedFrom(Long.MIN_VALUE);
   }
@@ -173,8 +163,9 @@ final class HeadContents {
   }
 
   /**
- * Older samples are rejected: they were cut off, or are too far behind the shard's newest. Old and new members must agree on each entry, so the rule depends on the cluster version.
- */
+   * Older samples are rejected: they were cut off, or are too far behind the shard's newest. Old
+   * and new members must agree on each entry, so the rule depends on the cluster version.
+   */
   private long minValidMs() {
     Settings present = settings;
     if (present == null) {
@@ -189,9 +180,7 @@ final class HeadContents {
     return clusterVersion >= ClusterVersions.LATE_SAMPLES;
   }
 
-  /**
- * The earlier of {@code presentMs} and the oldest time that a sender's backlog may hold.
- */
+  /** The earlier of {@code presentMs} and the oldest time that a sender's backlog may hold. */
   long oldestMs(long presentMs) {
     Settings present = settings;
     return present == null
@@ -208,9 +197,7 @@ final class HeadContents {
     return Bounds.behind(maxMs, present.blockRangeMs() / 2);
   }
 
-  /**
- * Adds a live series from an image; returns false if its label set already exists.
- */
+  /** Adds a live series from an image; returns false if its label set already exists. */
   boolean restore(MemSeries series, Labels labels, OutOfOrder others) {
     if (table.refOf(labels) != SampleBatch.NO_REF) {
       return false;
@@ -229,9 +216,7 @@ final class HeadContents {
     return true;
   }
 
-  /**
- * Adds the in-order chunks of a series to the totals.
- */
+  /** Adds the in-order chunks of a series to the totals. */
   private void countChunks(MemSeries series) {
     HeadChunk newest = series.newest();
     long end = series.total();
@@ -245,9 +230,7 @@ final class HeadContents {
     }
   }
 
-  /**
- * Indexes all series of an image, and queues their full chunks for flushing.
- */
+  /** Indexes all series of an image, and queues their full chunks for flushing. */
   void indexRestored() {
     table.forEach(
         1,
@@ -315,8 +298,9 @@ final class HeadContents {
   }
 
   /**
- * Cuts off an empty past: older samples are then rejected, except for the senders' backlog. Existing samples stay. Idempotent until the next cut.
- */
+   * Cuts off an empty past: older samples are then rejected, except for the senders' backlog.
+   * Existing samples stay. Idempotent until the next cut.
+   */
   @Nullable String cutEmpty(long upToMs, long newestMs) {
     long cutUpToMs = immutableHeads.cutUpToMs();
     if (settings == null) {
@@ -343,9 +327,7 @@ final class HeadContents {
     return null;
   }
 
-  /**
- * Moves a time off a block range boundary, which distinguishes it from a regular cut.
- */
+  /** Moves a time off a block range boundary, which distinguishes it from a regular cut. */
   private long offRangeBoundary(long timeMs) {
     return timeMs == totals.rangeStartMs(timeMs) ? timeMs - 1 : timeMs;
   }
@@ -370,9 +352,7 @@ final class HeadContents {
     return immutableHeads.refusal(upToMs, ulid);
   }
 
-  /**
- * Builds the state to publish, and resets the change tracking.
- */
+  /** Builds the state to publish, and resets the change tracking. */
   HeadState state(long entryIndex) {
     isChanged = false;
     if (changedFromMs < Long.MAX_VALUE) {

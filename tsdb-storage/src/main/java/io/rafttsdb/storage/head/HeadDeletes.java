@@ -7,11 +7,19 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Tombstones of in-order samples in the Head and the immutable heads: intervals by ref. They are stored in columns, so deleting a million series copies arrays (24 MB), where a field per series would mean a million objects to touch and undo notes to write. Immutable and published with the entry's state, so queries need no further isolation.
+ * Tombstones of in-order samples in the Head and the immutable heads: intervals by ref. They are
+ * stored in columns, so deleting a million series copies arrays (24 MB), where a field per series
+ * would mean a million objects to touch and undo notes to write. Immutable and published with the
+ * entry's state, so queries need no further isolation.
  *
- * <p>The samples stay in their chunks: a repeat of a deleted one is recognized and stays deleted. The Head's rows are part of the state hash; those of immutable heads are node-local. A row is dropped with its part, or when the Head is cut beyond it. Out-of-order samples keep their tombstones in {@link OutOfOrder}, because they do not arrive in time order.
+ * <p>The samples stay in their chunks: a repeat of a deleted one is recognized and stays deleted.
+ * The Head's rows are part of the state hash; those of immutable heads are node-local. A row is
+ * dropped with its part, or when the Head is cut beyond it. Out-of-order samples keep their
+ * tombstones in {@link OutOfOrder}, because they do not arrive in time order.
  *
- * <p>A chunk makes a query find its series unless it is deleted as a whole. A block is built without what was deleted before the cut; later deletes are attached to it as predicates. So its bytes depend only on the log.
+ * <p>A chunk makes a query find its series unless it is deleted as a whole. A block is built
+ * without what was deleted before the cut; later deletes are attached to it as predicates. So its
+ * bytes depend only on the log.
  */
 final class HeadDeletes {
 
@@ -19,9 +27,7 @@ final class HeadDeletes {
 
   private final Rows rows;
 
-  /**
- * Rows sorted by ref; those of one ref are sorted by time and disjoint.
- */
+  /** Rows sorted by ref; those of one ref are sorted by time and disjoint. */
   static final class Rows {
     long[] refs;
     long[] minMs;
@@ -90,9 +96,7 @@ final class HeadDeletes {
     return new Intervals(found);
   }
 
-  /**
- * Returns the deleted intervals of a series, clipped to [fromMs, upToMs).
- */
+  /** Returns the deleted intervals of a series, clipped to [fromMs, upToMs). */
   Intervals of(long ref, long fromMs, long upToMs) {
     Intervals all = of(ref);
     List<Interval> clipped = new ArrayList<>();

@@ -11,7 +11,10 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Frees what is no longer needed before a time: chunk links, dropped series, their pages and their postings. It runs in small steps between entries, so apply never pauses for long. It changes no query result: a reader of such old data either notices through {@link HeadState#forgottenCount} or finds the chunks in {@link UnlinkedChunks}.
+ * Frees what is no longer needed before a time: chunk links, dropped series, their pages and their
+ * postings. It runs in small steps between entries, so apply never pauses for long. It changes no
+ * query result: a reader of such old data either notices through {@link HeadState#forgottenCount}
+ * or finds the chunks in {@link UnlinkedChunks}.
  *
  * <p>Owned by the apply thread.
  */
@@ -23,18 +26,14 @@ final class HeadGc {
 
   private final LongPredicate isHeld;
 
-  /**
- * Series from this ref on are too new to have chunks to collect.
- */
+  /** Series from this ref on are too new to have chunks to collect. */
   private final long endRef;
 
   private long nextRef = 1;
   private int removed;
   private @Nullable IndexRemoval removal;
 
-  /**
- * {@code isHeld} tests whether a part in memory still needs the dropped series of a ref.
- */
+  /** {@code isHeld} tests whether a part in memory still needs the dropped series of a ref. */
   HeadGc(SeriesTable table, LabelIndex index, UnlinkedChunks unlinked, LongPredicate isHeld) {
     this.isHeld = isHeld;
     this.table = table;
@@ -43,9 +42,7 @@ final class HeadGc {
     this.endRef = table.nextRef();
   }
 
-  /**
- * Visits about {@code limit} series or index entries. Returns whether the GC is complete.
- */
+  /** Visits about {@code limit} series or index entries. Returns whether the GC is complete. */
   boolean step(long limit) {
     if (nextRef < endRef) {
       long startRef = table.presentFrom(nextRef, endRef);
@@ -89,10 +86,15 @@ final class HeadGc {
   }
 
   /**
- * Chunks that {@link HeadGc} unlinked, kept for those still reading a forgotten {@link ImmutableInOrderHead} or a {@link HeadSnapshot}: per series, the newest chunk before a time. Each instance links to that of the next GC, so its holder also finds everything unlinked later. It becomes garbage with its last holder.
- *
- * <p>The apply thread first publishes this object to its parts and to the previous instance, then stores a series' chunk here with release, then clears the series' link with release. So a reader that sees a cleared link with acquire finds the chunk here.
- */
+   * Chunks that {@link HeadGc} unlinked, kept for those still reading a forgotten {@link
+   * ImmutableInOrderHead} or a {@link HeadSnapshot}: per series, the newest chunk before a time.
+   * Each instance links to that of the next GC, so its holder also finds everything unlinked later.
+   * It becomes garbage with its last holder.
+   *
+   * <p>The apply thread first publishes this object to its parts and to the previous instance, then
+   * stores a series' chunk here with release, then clears the series' link with release. So a
+   * reader that sees a cleared link with acquire finds the chunk here.
+   */
   static final class UnlinkedChunks {
 
     private static final VarHandle CHUNK = MethodHandles.arrayElementVarHandle(HeadChunk[].class);
@@ -102,18 +104,14 @@ final class HeadGc {
 
     private final Map<Long, @Nullable HeadChunk[]> pages = new ConcurrentHashMap<>();
 
-    /**
- * The instance of the next GC, whose floor is not lower.
- */
+    /** The instance of the next GC, whose floor is not lower. */
     private volatile @Nullable UnlinkedChunks next;
 
     UnlinkedChunks(long floorMs) {
       this.floorMs = floorMs;
     }
 
-    /**
- * Creates the next instance, empty. Called once, by the apply thread.
- */
+    /** Creates the next instance, empty. Called once, by the apply thread. */
     UnlinkedChunks next(long nextFloorMs) {
       UnlinkedChunks begun = new UnlinkedChunks(nextFloorMs);
       next = begun;
@@ -121,8 +119,10 @@ final class HeadGc {
     }
 
     /**
- * Finds the predecessor of a chunk whose link this or a later GC cleared; null if it had none or was unlinked earlier. Among the GCs whose floor is not above the chunk, the last one that unlinked anything of the series cleared that link.
- */
+     * Finds the predecessor of a chunk whose link this or a later GC cleared; null if it had none
+     * or was unlinked earlier. Among the GCs whose floor is not above the chunk, the last one that
+     * unlinked anything of the series cleared that link.
+     */
     @Nullable HeadChunk before(long ref, HeadChunk chunk) {
       HeadChunk found = null;
       for (UnlinkedChunks each = this;
@@ -134,9 +134,7 @@ final class HeadGc {
       return found;
     }
 
-    /**
- * Stores the newest unlinked chunk of a series. Apply thread only.
- */
+    /** Stores the newest unlinked chunk of a series. Apply thread only. */
     void keep(long ref, HeadChunk chunk) {
       @Nullable HeadChunk[] page =
           pages.computeIfAbsent(
@@ -144,9 +142,7 @@ final class HeadGc {
       CHUNK.setRelease(page, slotOf(ref), chunk);
     }
 
-    /**
- * Returns the stored chunk; null if the series had none or is not unlinked yet.
- */
+    /** Returns the stored chunk; null if the series had none or is not unlinked yet. */
     @Nullable HeadChunk get(long ref) {
       @Nullable HeadChunk[] page = pages.get(ref >>> SeriesPage.BITS);
       return page == null ? null : (HeadChunk) CHUNK.getAcquire(page, slotOf(ref));

@@ -35,18 +35,15 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers queries on a {@link Head}, each from the state after exactly one log entry. Thread-safe; never blocks the apply thread.
+ * Answers queries on a {@link Head}, each from the state after exactly one log entry. Thread-safe;
+ * never blocks the apply thread.
  */
 public final class HeadQuerier {
 
-  /**
- * Attempts before a query that writes keep overtaking gives up.
- */
+  /** Attempts before a query that writes keep overtaking gives up. */
   static final int QUERY_TRIES_MAX = 64;
 
-  /**
- * Reading the labels of this many series costs as much as probing one postings list.
- */
+  /** Reading the labels of this many series costs as much as probing one postings list. */
   private static final long SERIES_PER_LIST = 8;
 
   private final Head head;
@@ -97,8 +94,8 @@ public final class HeadQuerier {
   }
 
   /**
- * Returns the exemplars in [minMs, maxMs] of the series matching any selector, from one state.
- */
+   * Returns the exemplars in [minMs, maxMs] of the series matching any selector, from one state.
+   */
   public SelectedExemplars exemplars(List<List<Matcher>> selectors, long minMs, long maxMs) {
     HeadState state = head.published();
     return new SelectedExemplars(state.index(), state.exemplars().select(selectors, minMs, maxMs));
@@ -121,23 +118,20 @@ public final class HeadQuerier {
         exemplars.count(), exemplars.bytes(), metadata.count(), metadata.bytes());
   }
 
-  /**
- * Starts of the block ranges in which the Head has out-of-order samples, ascending.
- */
+  /** Starts of the block ranges in which the Head has out-of-order samples, ascending. */
   public List<Long> outOfOrderRanges() {
     return head.published().outOfOrderRanges();
   }
 
-  /**
- * The immutable heads in memory: in-order ones by time, then out-of-order ones in cut order.
- */
+  /** The immutable heads in memory: in-order ones by time, then out-of-order ones in cut order. */
   public List<ImmutableHead> parts() {
     return head.published().immutableHeads();
   }
 
   /**
- * Selects series from one state. A series counts against the limit once per selection. Samples are readable until the result is closed.
- */
+   * Selects series from one state. A series counts against the limit once per selection. Samples
+   * are readable until the result is closed.
+   */
   public SelectedHeadSeries select(List<Selection> selections, int seriesMax) {
     ChunkLease lease = head.contents.chunks.lease();
     try {
@@ -163,9 +157,7 @@ public final class HeadQuerier {
     return SelectedHeadSeries.of(selected.state, result, lease);
   }
 
-  /**
- * Returns the sorted series of a selection, joining a dropped series with its re-created one.
- */
+  /** Returns the sorted series of a selection, joining a dropped series with its re-created one. */
   private static List<HeadSeriesView> views(
       Selected selected, int k, Selection selection, ChunkLease lease) {
     SeriesCounts counts = selected.counts.get(k);
@@ -192,9 +184,7 @@ public final class HeadQuerier {
     return views;
   }
 
-  /**
- * The newest published state, without series.
- */
+  /** The newest published state, without series. */
   public SelectedHeadSeries state() {
     return SelectedHeadSeries.of(head.published(), List.of(), ChunkLease.MEMORY);
   }
@@ -233,8 +223,9 @@ public final class HeadQuerier {
   }
 
   /**
- * Finds label names or values. {@code listCount} is the number of postings lists of all candidates; {@code texts} adds the names or values of one label set.
- */
+   * Finds label names or values. {@code listCount} is the number of postings lists of all
+   * candidates; {@code texts} adds the names or values of one label set.
+   */
   private Set<String> labels(
       List<Selection> selections,
       long listCount,
@@ -257,8 +248,7 @@ public final class HeadQuerier {
                     ? live.addOfSelected(found, texts)
                     : live.addTo(found, candidates.apply(state.nextRef())));
       }
-      if (complete
-          && head.published().forgottenCount() == state.forgottenCount()) { // see answer()
+      if (complete && head.published().forgottenCount() == state.forgottenCount()) { // see answer()
         return found;
       }
     }
@@ -266,8 +256,11 @@ public final class HeadQuerier {
   }
 
   /**
- * Computes an answer from one state. Meanwhile head GC may free cut-off data that a later state no longer needs: it unlinks chunks and removes series from the table and the index. The apply thread does so only after publishing a state with a higher forgottenCount, and with release or volatile writes. So a query that saw any of it finds that state at its end, and retries.
- */
+   * Computes an answer from one state. Meanwhile head GC may free cut-off data that a later state
+   * no longer needs: it unlinks chunks and removes series from the table and the index. The apply
+   * thread does so only after publishing a state with a higher forgottenCount, and with release or
+   * volatile writes. So a query that saw any of it finds that state at its end, and retries.
+   */
   private <T> T answer(List<Selection> selections, Function<Selected, T> from) {
     for (int tries = 0; tries < QUERY_TRIES_MAX; tries++) {
       HeadState state = head.published();
@@ -309,10 +302,11 @@ public final class HeadQuerier {
   }
 
   /**
- * A query's view of the Head and the immutable heads, with the manifest of the same state.
- * @param inMemory the parts of the manifest whose samples {@code series} includes
- * @param series one list per selection, each sorted by labels; readable until this is closed
- */
+   * A query's view of the Head and the immutable heads, with the manifest of the same state.
+   *
+   * @param inMemory the parts of the manifest whose samples {@code series} includes
+   * @param series one list per selection, each sorted by labels; readable until this is closed
+   */
   public record SelectedHeadSeries(
       long index,
       Manifest manifest,

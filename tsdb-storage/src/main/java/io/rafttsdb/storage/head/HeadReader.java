@@ -11,15 +11,11 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
 
-/**
- * Presents a Head or an immutable head as the source from which a block is built.
- */
+/** Presents a Head or an immutable head as the source from which a block is built. */
 @FunctionalInterface
 interface HeadReader extends BlockReader {
 
-  /**
- * A series whose chunks are looked up lazily.
- */
+  /** A series whose chunks are looked up lazily. */
   record UnreadSeries(Labels labels, Supplier<ChunkSeries> chunks) {}
 
   List<UnreadSeries> all();

@@ -24,7 +24,8 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One series of the Head and the immutable heads as of one log entry, limited to a selection's time range. May be shared between threads: the race on the cached labels is benign.
+ * One series of the Head and the immutable heads as of one log entry, limited to a selection's time
+ * range. May be shared between threads: the race on the cached labels is benign.
  */
 public final class HeadSeriesView implements SeriesView {
 
@@ -36,9 +37,7 @@ public final class HeadSeriesView implements SeriesView {
   private final long rangeMs;
   private @Nullable Labels labels;
 
-  /**
- * On equal timestamps in-order samples win, then the first of {@code outOfOrder}.
- */
+  /** On equal timestamps in-order samples win, then the first of {@code outOfOrder}. */
   HeadSeriesView(
       byte[][] labelBytes,
       List<CapturedChunk> inOrder,
@@ -54,9 +53,7 @@ public final class HeadSeriesView implements SeriesView {
     this.rangeMs = rangeMs;
   }
 
-  /**
- * Out-of-order samples of an immutable head, or of the Head if {@code part} is null.
- */
+  /** Out-of-order samples of an immutable head, or of the Head if {@code part} is null. */
   record OutOfOrderSamples(@Nullable Ulid part, OutOfOrder samples) {}
 
   @Override
@@ -94,9 +91,7 @@ public final class HeadSeriesView implements SeriesView {
     return new MergedSeries(parts()).chunks();
   }
 
-  /**
- * Returns the in-order samples, if any, then the out-of-order samples of each part.
- */
+  /** Returns the in-order samples, if any, then the out-of-order samples of each part. */
   public List<HeadPart> parts() {
     if (outOfOrder.isEmpty()) {
       return List.of(new HeadPart(this, null));
@@ -109,9 +104,7 @@ public final class HeadSeriesView implements SeriesView {
     return parts;
   }
 
-  /**
- * Either all in-order samples in memory, or the out-of-order samples of one head.
- */
+  /** Either all in-order samples in memory, or the out-of-order samples of one head. */
   public static final class HeadPart implements MergedSeries.Part {
     private final HeadSeriesView series;
     private final @Nullable OutOfOrderSamples outOfOrder;
@@ -121,9 +114,7 @@ public final class HeadSeriesView implements SeriesView {
       this.outOfOrder = outOfOrder;
     }
 
-    /**
- * Merge priority: in-order samples rank first, the Head's out-of-order samples last.
- */
+    /** Merge priority: in-order samples rank first, the Head's out-of-order samples last. */
     public int rank(ToIntFunction<Ulid> rankOf) {
       if (outOfOrder == null) {
         return Integer.MIN_VALUE;
@@ -148,9 +139,7 @@ public final class HeadSeriesView implements SeriesView {
     }
   }
 
-  /**
- * The prefix of a chunk that belongs to a captured state.
- */
+  /** The prefix of a chunk that belongs to a captured state. */
   record CapturedChunk(long ref, HeadChunk chunk, int count, long maxMs, ChunkLease lease)
       implements ChunkPointer {
 
@@ -159,9 +148,7 @@ public final class HeadSeriesView implements SeriesView {
       return chunk.minMs;
     }
 
-    /**
- * Reads in place; a chunk in memory is not copied.
- */
+    /** Reads in place; a chunk in memory is not copied. */
     @Override
     public SampleCursor samples() throws IOException {
       return chunk.encoding().samples(lease.bytes(ref, chunk), count);

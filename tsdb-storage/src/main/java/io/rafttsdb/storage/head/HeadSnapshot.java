@@ -27,7 +27,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Head and the immutable heads as of one log entry: pointers to the chunks, and the fill level of the open ones. Created by the apply thread between entries; may be handed to any thread.
+ * The Head and the immutable heads as of one log entry: pointers to the chunks, and the fill level
+ * of the open ones. Created by the apply thread between entries; may be handed to any thread.
  *
  * <p>It pins its chunks in memory and on disk, so close it promptly.
  */
@@ -42,26 +43,18 @@ public final class HeadSnapshot implements AutoCloseable {
   private final int[] openCounts;
   private final int[] openBitLengths;
 
-  /**
- * Null for series without out-of-order samples; the column is null if no series has any.
- */
+  /** Null for series without out-of-order samples; the column is null if no series has any. */
   private @Nullable OutOfOrder @Nullable [] outOfOrder;
 
-  /**
- * Null for series whose open chunk has floats; the column is null if all have.
- */
+  /** Null for series whose open chunk has floats; the column is null if all have. */
   private @Nullable OpenHistogramChunk @Nullable [] histograms;
 
-  /**
- * Null for series that no HA replica wrote; the column is null if none did.
- */
+  /** Null for series that no HA replica wrote; the column is null if none did. */
   private @Nullable Ownership @Nullable [] ownerships;
 
   private int count;
 
-  /**
- * The lease must have been acquired before the state was captured; it is closed with this.
- */
+  /** The lease must have been acquired before the state was captured; it is closed with this. */
   HeadSnapshot(
       HeadState state,
       SeriesTable table,
@@ -82,8 +75,9 @@ public final class HeadSnapshot implements AutoCloseable {
   }
 
   /**
- * Staging arrays for one page. The columns are large enough to start in the old generation, where each reference store costs a fence; a bulk copy does not.
- */
+   * Staging arrays for one page. The columns are large enough to start in the old generation, where
+   * each reference store costs a fence; a bulk copy does not.
+   */
   private static final class Portion {
     final MemSeries[] series = new MemSeries[SeriesPage.SERIES];
     final @Nullable HeadChunk[] newest = new HeadChunk[SeriesPage.SERIES];
@@ -158,9 +152,7 @@ public final class HeadSnapshot implements AutoCloseable {
     return state.cutUpToMs();
   }
 
-  /**
- * A lower bound of the Head's timestamps, without the immutable heads.
- */
+  /** A lower bound of the Head's timestamps, without the immutable heads. */
   public long oldestMs() {
     List<Long> outOfOrder = state.outOfOrderRanges();
     long inOrderMs = state.stats().minMs();
@@ -175,9 +167,7 @@ public final class HeadSnapshot implements AutoCloseable {
     return state.immutableHeads();
   }
 
-  /**
- * The samples of the Head alone. Open chunks are copied up to their captured fill level.
- */
+  /** The samples of the Head alone. Open chunks are copied up to their captured fill level. */
   public BlockReader samples() {
     HeadReader reader = this::live;
     return reader;
@@ -195,9 +185,7 @@ public final class HeadSnapshot implements AutoCloseable {
     return live;
   }
 
-  /**
- * On equal timestamps the in-order sample wins over the out-of-order one.
- */
+  /** On equal timestamps the in-order sample wins over the out-of-order one. */
   private ChunkSeries chunkSeries(Labels labels, int i) {
     Intervals deleted = state.deletes().of(series[i].ref);
     ChunkSeries inOrder = new ChunkSeries(labels, inOrder(i), deleted);
@@ -239,17 +227,13 @@ public final class HeadSnapshot implements AutoCloseable {
     return new Chunk(open.encoding(), open.minMs, maxMs, bytes);
   }
 
-  /**
- * Returns the array of an open chunk. Later samples may follow the captured bits.
- */
+  /** Returns the array of an open chunk. Later samples may follow the captured bits. */
   byte[] openArray(HeadChunk open, int i) throws IOException {
     OpenHistogramChunk ofHistograms = openHistograms(i);
     return ofHistograms == null ? bytes(series[i].ref, open) : ofHistograms.array();
   }
 
-  /**
- * Reads one of this snapshot's parts, even if it was forgotten since. Valid until close.
- */
+  /** Reads one of this snapshot's parts, even if it was forgotten since. Valid until close. */
   public BlockReader samples(ImmutableHead part) {
     return switch (part) {
       case ImmutableInOrderHead inOrder -> inOrder.keptBy(this);
@@ -257,16 +241,12 @@ public final class HeadSnapshot implements AutoCloseable {
     };
   }
 
-  /**
- * Number of series, including dropped ones that parts may need.
- */
+  /** Number of series, including dropped ones that parts may need. */
   int seriesCount() {
     return count;
   }
 
-  /**
- * Returns the position of a series, which must be in this snapshot.
- */
+  /** Returns the position of a series, which must be in this snapshot. */
   int place(long ref) {
     int low = 0;
     int high = count - 1;
@@ -285,9 +265,7 @@ public final class HeadSnapshot implements AutoCloseable {
     return series[i];
   }
 
-  /**
- * The newest in-order chunk, in the Head or an immutable head, or null.
- */
+  /** The newest in-order chunk, in the Head or an immutable head, or null. */
   @Nullable HeadChunk newest(int i) {
     return newest[i];
   }
@@ -334,9 +312,7 @@ public final class HeadSnapshot implements AutoCloseable {
     return chunks;
   }
 
-  /**
- * Releases the chunks on disk. Idempotent.
- */
+  /** Releases the chunks on disk. Idempotent. */
   @Override
   public void close() {
     lease.close();
@@ -351,14 +327,13 @@ public final class HeadSnapshot implements AutoCloseable {
   }
 
   /**
- * An open histogram chunk. Its array is captured because new buckets make the writer re-encode the chunk into another array. {@code endMs} is meaningful only if planned.
- */
+   * An open histogram chunk. Its array is captured because new buckets make the writer re-encode
+   * the chunk into another array. {@code endMs} is meaningful only if planned.
+   */
   @SuppressWarnings("ArrayRecordComponent") // passed through, never compared
   record OpenHistogramChunk(byte[] array, boolean isPlanned, long endMs) {}
 
-  /**
- * Returns the extra state of the newest chunk if it has histograms, or null.
- */
+  /** Returns the extra state of the newest chunk if it has histograms, or null. */
   @Nullable OpenHistogramChunk openHistograms(int i) {
     return histograms == null ? null : histograms[i];
   }

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The Head after a log entry, as published by the apply thread.
+ *
  * @param index that entry, or {@link Head#NOTHING_PUBLISHED}
  * @param changes the oldest timestamps that recent entries changed
  * @param settings null before the first Configure
@@ -22,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * @param ringPosition {@link Isolation} notes from this position on were written later
  * @param cutUpToMs chunks before this time are in immutable heads or blocks
  * @param floorMs chunks before this time are in no part in memory
- * @param forgottenCount parts forgotten so far; if a later state has more, data read from this state may be incomplete
+ * @param forgottenCount parts forgotten so far; if a later state has more, data read from this
+ *     state may be incomplete
  * @param waiting immutable heads without a block in the manifest, in cut order
  * @param parts in-order immutable heads in this node's memory, oldest first
  * @param outOfOrderParts out-of-order immutable heads, in cut order
@@ -52,16 +54,12 @@ record HeadState(
     List<Replica> replicas,
     KeyValueTable keyValues) {
 
-  /**
- * The block range; meaningful once the state has samples.
- */
+  /** The block range; meaningful once the state has samples. */
   long rangeMs() {
     return settings == null ? Settings.BLOCK_RANGE_DEFAULT_MS : settings.blockRangeMs();
   }
 
-  /**
- * Returns a series' out-of-order data that overlaps [minMs, maxMs]: immutable heads first.
- */
+  /** Returns a series' out-of-order data that overlaps [minMs, maxMs]: immutable heads first. */
   List<OutOfOrderSamples> outOfOrderOf(
       long ref, @Nullable OutOfOrder mutable, long minMs, long maxMs) {
     if (mutable == null && outOfOrderParts.isEmpty()) {

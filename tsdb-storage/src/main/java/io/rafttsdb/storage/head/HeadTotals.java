@@ -6,34 +6,27 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The Head's counters per block range, so that a cut knows what it removes without visiting any series. Owned by the apply thread.
+ * The Head's counters per block range, so that a cut knows what it removes without visiting any
+ * series. Owned by the apply thread.
  */
 final class HeadTotals {
 
-  /**
- * A sentinel that matches no timestamp.
- */
+  /** A sentinel that matches no timestamp. */
   private static final RangeTotals NONE = new RangeTotals(Long.MAX_VALUE);
 
   private final TreeMap<Long, RangeTotals> ranges = new TreeMap<>();
 
-  /**
- * Counts of out-of-order samples by the start of their range.
- */
+  /** Counts of out-of-order samples by the start of their range. */
   private final TreeMap<Long, Long> outOfOrder = new TreeMap<>();
 
   private List<Long> outOfOrderRanges = List.of();
   private final RangeTotals all = new RangeTotals(0);
   private long rangeMs = 1;
 
-  /**
- * Caches the last sample's range, which most samples share.
- */
+  /** Caches the last sample's range, which most samples share. */
   private RangeTotals current = NONE;
 
-  /**
- * Sets the block range. Call before counting anything.
- */
+  /** Sets the block range. Call before counting anything. */
   void rangeMs(long lengthMs) {
     rangeMs = lengthMs;
   }
@@ -66,16 +59,12 @@ final class HeadTotals {
     return all.series;
   }
 
-  /**
- * Adds ({@code count} 1) or removes (-1) a series in the range of its newest chunk.
- */
+  /** Adds ({@code count} 1) or removes (-1) a series in the range of its newest chunk. */
   void series(long newestChunkMs, int count, int bytes) {
     count(newestChunkMs, 0, 0, count, (long) count * bytes);
   }
 
-  /**
- * Adds ({@code count} 1) or removes (-1) a pinned series, which belongs to no range.
- */
+  /** Adds ({@code count} 1) or removes (-1) a pinned series, which belongs to no range. */
   void pinned(int count, int bytes) {
     all.add(0, 0, count, (long) count * bytes);
   }
@@ -87,18 +76,14 @@ final class HeadTotals {
     exchanged(before, after);
   }
 
-  /**
- * Counts the out-of-order samples of a series read from an image.
- */
+  /** Counts the out-of-order samples of a series read from an image. */
   void outOfOrder(OutOfOrder restored) {
     exchanged(OutOfOrder.NONE, restored);
     restored.forEachTime(timestampMs -> outOfOrder.merge(rangeStartMs(timestampMs), 1L, Long::sum));
     outOfOrderRanges = List.copyOf(outOfOrder.keySet());
   }
 
-  /**
- * Adjusts the totals when a series' out-of-order samples are replaced.
- */
+  /** Adjusts the totals when a series' out-of-order samples are replaced. */
   void exchanged(OutOfOrder before, OutOfOrder after) {
     all.add(
         after.sampleCount() - before.sampleCount(),
@@ -107,9 +92,7 @@ final class HeadTotals {
         after.bytes() - before.bytes());
   }
 
-  /**
- * Drops a range whose out-of-order samples were all cut off.
- */
+  /** Drops a range whose out-of-order samples were all cut off. */
   void outOfOrderWasCut(long startMs) {
     outOfOrder.remove(startMs);
     outOfOrderRanges = List.copyOf(outOfOrder.keySet());
@@ -127,9 +110,7 @@ final class HeadTotals {
     return Math.floorDiv(timestampMs, rangeMs) * rangeMs;
   }
 
-  /**
- * Removes all ranges before an aligned time, and returns their sum.
- */
+  /** Removes all ranges before an aligned time, and returns their sum. */
   RangeTotals cut(long upToMs) {
     RangeTotals taken = new RangeTotals(upToMs);
     Map<Long, RangeTotals> old = ranges.headMap(upToMs, false);
@@ -159,8 +140,9 @@ final class HeadTotals {
   }
 
   /**
- * Counters of one aligned block range; no chunk crosses its bounds. A series counts in the range of its newest chunk. Owned by the apply thread.
- */
+   * Counters of one aligned block range; no chunk crosses its bounds. A series counts in the range
+   * of its newest chunk. Owned by the apply thread.
+   */
   static final class RangeTotals {
 
     final long startMs;

@@ -1,5 +1,7 @@
 package io.rafttsdb.storage.head;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.rafttsdb.storage.block.Intervals.Interval;
 import io.rafttsdb.storage.file.ChannelFile;
 import io.rafttsdb.storage.file.FileScanner;
@@ -13,6 +15,8 @@ import io.rafttsdb.storage.model.IngestSettings;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Settings;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,7 +24,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Restores a {@link Head} from an image (docs/format/head-image.md). Appends continue exactly as they would have in the original: open chunks are decoded to recover their writers' state.
+ * Restores a {@link Head} from an image (docs/format/head-image.md). Appends continue exactly as
+ * they would have in the original: open chunks are decoded to recover their writers' state.
  */
 public final class ImageReader {
 
@@ -58,16 +63,12 @@ public final class ImageReader {
     this.head = head;
   }
 
-  /**
- * Reads a self-contained image.
- */
+  /** Reads a self-contained image. */
   public static Head read(Path file) throws IOException {
     return read(file, ChunkStore.MEMORY);
   }
 
-  /**
- * Reads an image that may refer to chunks in the store's files.
- */
+  /** Reads an image that may refer to chunks in the store's files. */
   public static Head read(Path file, ChunkStore store) throws IOException {
     try (ChannelFile image = ChannelFile.open(file, bytes -> {})) {
       if (image.sizeBytes() < SIZE_BYTES_MIN) {
@@ -131,7 +132,7 @@ public final class ImageReader {
     head.metadata(MetadataTable.read(input));
     if (version >= ImageFormat.VERSION_OF_REPLICAS) {
       readIngestSettings();
-      OwnershipImage.read(input, head);
+      head.replicas.read(input, head.table);
     }
     if (version >= ImageFormat.VERSION_OF_KEY_VALUES) {
       head.keyValues(KeyValueTable.read(input));
@@ -279,9 +280,7 @@ public final class ImageReader {
         oldest instanceof DiskChunk ? Objects.requireNonNull(chunks.onDisk(ref, newest)) : newest);
   }
 
-  /**
- * Returns a series read earlier, or creates a dropped one that only immutable heads have.
- */
+  /** Returns a series read earlier, or creates a dropped one that only immutable heads have. */
   private MemSeries knownOrDropped(long ref, @Nullable Labels labels) throws IOException {
     MemSeries known = head.table.series(ref);
     if (labels == null && known != null) {
@@ -297,8 +296,8 @@ public final class ImageReader {
   }
 
   /**
- * Reads and links a series' chunks of one part, numbering their samples before the known ones.
- */
+   * Reads and links a series' chunks of one part, numbering their samples before the known ones.
+   */
   private HeadChunk readChunksBelowCut(
       long ref, @Nullable HeadChunk oldest, ImmutableHeadRange range, RangeTotals totals)
       throws IOException {
@@ -349,9 +348,7 @@ public final class ImageReader {
     /** "RTHI": raft-tsdb Head image. */
     static final int MAGIC = 0x52544849;
 
-    /**
- * Each later version appends one section to the hashed part.
- */
+    /** Each later version appends one section to the hashed part. */
     static final int VERSION_FIRST = 5;
 
     static final int VERSION_OF_REPLICAS = 6;
@@ -364,52 +361,36 @@ public final class ImageReader {
 
     static final int FOOTER_BYTES = 4;
 
-    /**
- * Upper bound for a label set, so that a corrupt length can't cause a huge allocation.
- */
+    /** Upper bound for a label set, so that a corrupt length can't cause a huge allocation. */
     static final int LABELS_BYTES_MAX = 16 << 20;
 
-    /**
- * Upper bound for a manifest, for the same reason.
- */
+    /** Upper bound for a manifest, for the same reason. */
     static final int MANIFEST_BYTES_MAX = 64 << 20;
 
     static final int SETTINGS_ABSENT = 0;
     static final int SETTINGS_PRESENT = 1;
 
-    /**
- * Replaces a label set's length + 1 if the series appeared earlier in the image.
- */
+    /** Replaces a label set's length + 1 if the series appeared earlier in the image. */
     static final int LABELS_KNOWN = 0;
 
-    /**
- * Upper bound, since a chunk never crosses a block range.
- */
+    /** Upper bound, since a chunk never crosses a block range. */
     static final long CHUNK_SPAN_MAX_MS = 0xffffffffL;
 
     /**
- * Upper bound for a histogram or a chunk of them; size ends a chunk only from ten samples on.
- */
+     * Upper bound for a histogram or a chunk of them; size ends a chunk only from ten samples on.
+     */
     static final int HISTOGRAMS_BYTES_MAX = 1 << 30;
 
-    /**
- * Replaces a closed chunk's place on disk if its bytes follow inline.
- */
+    /** Replaces a closed chunk's place on disk if its bytes follow inline. */
     static final int CARRIED = 0;
 
-    /**
- * Replaces the length of an out-of-order histogram if the sample is a float.
- */
+    /** Replaces the length of an out-of-order histogram if the sample is a float. */
     static final int FLOAT = 0;
 
-    /**
- * An open histogram chunk without a planned end: so far it ends with its aligned range.
- */
+    /** An open histogram chunk without a planned end: so far it ends with its aligned range. */
     static final int END_OF_RANGE = 0;
 
-    /**
- * An open histogram chunk whose planned end follows.
- */
+    /** An open histogram chunk whose planned end follows. */
     static final int END_PLANNED = 1;
 
     static final int KIND_IN_ORDER = 0;
@@ -417,14 +398,21 @@ public final class ImageReader {
 
     private ImageFormat() {}
 
-    /**
- * Returns the newest image version that all members of a cluster can read.
- */
+    /** Returns the newest image version that all members of a cluster can read. */
     static int version(int clusterVersion) {
       if (clusterVersion >= ClusterVersions.KEY_VALUES) {
         return VERSION_OF_KEY_VALUES;
       }
       return clusterVersion >= ClusterVersions.REPLICAS ? VERSION_OF_REPLICAS : VERSION_FIRST;
+    }
+
+    static String text(FileScanner input, int bytesMax) throws IOException {
+      byte[] bytes = input.bytes(input.length(bytesMax, "a text"));
+      try {
+        return UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
+      } catch (CharacterCodingException e) {
+        throw input.corrupt("a text in UTF-8 before", String.valueOf(e.getMessage()));
+      }
     }
 
     static Labels labels(FileScanner input) throws IOException {

@@ -9,7 +9,7 @@ import io.rafttsdb.storage.file.DiskOutput;
 import io.rafttsdb.storage.head.HeadChunk.ChunkFacts;
 import io.rafttsdb.storage.head.HeadSnapshot.OpenHistogramChunk;
 import io.rafttsdb.storage.head.ImageReader.ImageFormat;
-import io.rafttsdb.storage.headchunk.HeadChunkPlace;
+import io.rafttsdb.storage.headchunk.HeadChunkFiles.HeadChunkPlace;
 import io.rafttsdb.storage.manifest.ManifestCodec;
 import io.rafttsdb.storage.model.HistogramEncoding;
 import io.rafttsdb.storage.model.ImmutableHeadRange;
@@ -26,7 +26,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a {@link HeadSnapshot} as an image, or hashes it (docs/format/head-image.md). Chunks in files linked next to the image are referenced; all others are written inline.
+ * Writes a {@link HeadSnapshot} as an image, or hashes it (docs/format/head-image.md). Chunks in
+ * files linked next to the image are referenced; all others are written inline.
  */
 public final class ImageWriter {
 
@@ -34,26 +35,20 @@ public final class ImageWriter {
   private final HeadState state;
   private final DiskOutput output;
 
-  /**
- * Numbers of the chunk files linked next to the image.
- */
+  /** Numbers of the chunk files linked next to the image. */
   private final Set<Integer> files;
 
   private final What what;
 
   private enum What {
     IMAGE,
-    /**
- * Skips what is not hashed.
- */
+    /** Skips what is not hashed. */
     HASH
   }
 
   private final MessageDigest sha256;
 
-  /**
- * Copy of an open chunk, without later samples.
- */
+  /** Copy of an open chunk, without later samples. */
   private byte[] scratch = new byte[0];
 
   /** Series whose labels were written. */
@@ -86,8 +81,9 @@ public final class ImageWriter {
   }
 
   /**
- * Hard-links the head chunk files into an empty directory and returns their numbers. They may hold chunks outside the snapshot too. Rotates the current file first.
- */
+   * Hard-links the head chunk files into an empty directory and returns their numbers. They may
+   * hold chunks outside the snapshot too. Rotates the current file first.
+   */
   public static Set<Integer> link(HeadSnapshot snapshot, Path into) throws IOException {
     return snapshot.chunks().link(into);
   }
@@ -125,7 +121,7 @@ public final class ImageWriter {
     if (version >= ImageFormat.VERSION_OF_REPLICAS) {
       Settings settings = state.settings();
       output.putSized(settings == null ? new byte[0] : settings.ingest().texts().canonical());
-      OwnershipImage.write(snapshot, output);
+      Replicas.write(snapshot, output);
     }
     if (version >= ImageFormat.VERSION_OF_KEY_VALUES) {
       state.keyValues().write(output);
@@ -291,9 +287,7 @@ public final class ImageWriter {
     output.putBytes(labels);
   }
 
-  /**
- * Writes a closed chunk's metadata. {@code memory} is null if its bytes are on disk.
- */
+  /** Writes a closed chunk's metadata. {@code memory} is null if its bytes are on disk. */
   private void writeFacts(HeadChunk chunk, long maxMs, byte @Nullable [] memory)
       throws IOException {
     output.putByte(chunk.encoding().code());
@@ -305,9 +299,7 @@ public final class ImageWriter {
     output.putInt(facts.checksum());
   }
 
-  /**
- * Writes a closed chunk's place in a linked file, or its bytes inline.
- */
+  /** Writes a closed chunk's place in a linked file, or its bytes inline. */
   private void writeBytes(long ref, HeadChunk chunk, byte @Nullable [] memory) throws IOException {
     if (what == What.HASH) {
       return;
@@ -340,9 +332,7 @@ public final class ImageWriter {
     }
   }
 
-  /**
- * Discards what is written, for computing only the hash.
- */
+  /** Discards what is written, for computing only the hash. */
   private static final class DiscardingFile implements DiskFile {
     private long length;
 

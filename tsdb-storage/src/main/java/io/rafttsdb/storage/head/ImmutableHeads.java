@@ -15,15 +15,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks what was cut off the Head: up to when, which parts wait for their blocks (replicated), which are in this node's memory (node-local), and the {@link HeadGc} that frees the rest.
+ * Tracks what was cut off the Head: up to when, which parts wait for their blocks (replicated),
+ * which are in this node's memory (node-local), and the {@link HeadGc} that frees the rest.
  *
  * <p>Owned by the apply thread, except for {@link #forget}.
  */
 final class ImmutableHeads {
 
-  /**
- * A cut is refused while this many in-order parts wait.
- */
+  /** A cut is refused while this many in-order parts wait. */
   static final int WAITING_MAX = 2;
 
   private final SeriesTable table;
@@ -36,17 +35,13 @@ final class ImmutableHeads {
 
   private List<ImmutableHeadRange> waiting = List.of();
 
-  /**
- * In memory, in time order. The list is immutable and replaced on change.
- */
+  /** In memory, in time order. The list is immutable and replaced on change. */
   private List<ImmutableInOrderHead> parts = List.of();
 
   /** In memory, in cut order. */
   private List<ImmutableOutOfOrderHead> outOfOrderParts = List.of();
 
-  /**
- * Tombstones of in-order samples, in the Head and the parts in memory.
- */
+  /** Tombstones of in-order samples, in the Head and the parts in memory. */
   private HeadDeletes deletes = HeadDeletes.NONE;
 
   private long forgottenCount;
@@ -55,14 +50,10 @@ final class ImmutableHeads {
   private final List<ImmutableInOrderHead> forgotten = new ArrayList<>();
   private @Nullable HeadGc gc;
 
-  /**
- * Belongs to the running GC; empty if none is running.
- */
+  /** Belongs to the running GC; empty if none is running. */
   private UnlinkedChunks unlinked = new UnlinkedChunks(Long.MIN_VALUE);
 
-  /**
- * The value of {@link #forgottenCount} when the last GC began.
- */
+  /** The value of {@link #forgottenCount} when the last GC began. */
   private long collectedCount;
 
   ImmutableHeads(SeriesTable table, LabelIndex index) {
@@ -98,18 +89,14 @@ final class ImmutableHeads {
     return deletes;
   }
 
-  /**
- * Adds in-order tombstones, and deletes [minMs, maxMs] of some series in out-of-order parts.
- */
+  /** Adds in-order tombstones, and deletes [minMs, maxMs] of some series in out-of-order parts. */
   void delete(HeadDeletes inOrder, Refs unwanted, long minMs, long maxMs) {
     deletes = deletes.and(inOrder);
     outOfOrderParts =
         outOfOrderParts.stream().map(part -> part.delete(unwanted, minMs, maxMs)).toList();
   }
 
-  /**
- * Returns why a cut up to an aligned time is refused, or null.
- */
+  /** Returns why a cut up to an aligned time is refused, or null. */
   @Nullable String refusal(long upToMs, Ulid ulid) {
     if (upToMs <= cutUpToMs) {
       return "expected a cut after " + cutUpToMs + ", the last one, got one at " + upToMs;
@@ -124,8 +111,9 @@ final class ImmutableHeads {
   }
 
   /**
- * Returns why an out-of-order cut is refused, or null. The range's in-order part must be built first, so that its samples win on equal timestamps; so must all earlier out-of-order parts.
- */
+   * Returns why an out-of-order cut is refused, or null. The range's in-order part must be built
+   * first, so that its samples win on equal timestamps; so must all earlier out-of-order parts.
+   */
   @Nullable String refusal(ImmutableHeadRange wanted, long rangeMs) {
     if (isInOrder(wanted)
         || Math.floorMod(wanted.fromMs(), rangeMs) != 0
@@ -149,22 +137,18 @@ final class ImmutableHeads {
   }
 
   /**
- * Whether a part of this name is waiting. Built parts are node-local, so apply must ignore them.
- */
+   * Whether a part of this name is waiting. Built parts are node-local, so apply must ignore them.
+   */
   private boolean isKnown(Ulid ulid) {
     return waiting.stream().anyMatch(range -> range.ulid().equals(ulid));
   }
 
-  /**
- * Advances the cut time.
- */
+  /** Advances the cut time. */
   void moveTo(long upToMs) {
     cutUpToMs = upToMs;
   }
 
-  /**
- * Adds a part that waits for its block.
- */
+  /** Adds a part that waits for its block. */
   void add(ImmutableInOrderHead part) {
     waiting = with(waiting, part.range());
     parts = with(parts, part);
@@ -176,18 +160,14 @@ final class ImmutableHeads {
     outOfOrderParts = with(outOfOrderParts, part);
   }
 
-  /**
- * Marks a part as built. Returns whether it was waiting.
- */
+  /** Marks a part as built. Returns whether it was waiting. */
   boolean built(Ulid ulid) {
     boolean isThere = isKnown(ulid);
     waiting = without(waiting, range -> range.ulid().equals(ulid));
     return isThere;
   }
 
-  /**
- * Restores the cut time and the waiting parts from an image.
- */
+  /** Restores the cut time and the waiting parts from an image. */
   void restore(long upToMs, List<ImmutableHeadRange> waitingRanges) {
     cutUpToMs = upToMs;
     waiting = List.copyOf(waitingRanges);
@@ -208,9 +188,7 @@ final class ImmutableHeads {
     toForget.add(ulid);
   }
 
-  /**
- * Drops the parts passed to {@link #forget}. Nothing is freed before the state is published.
- */
+  /** Drops the parts passed to {@link #forget}. Nothing is freed before the state is published. */
   void takeForgotten() {
     for (Ulid ulid = toForget.poll(); ulid != null; ulid = toForget.poll()) {
       Ulid name = ulid;
@@ -257,9 +235,7 @@ final class ImmutableHeads {
     return new HeadGc(table, index, unlinked, this::isHeld);
   }
 
-  /**
- * Whether a part in memory has out-of-order samples of a series.
- */
+  /** Whether a part in memory has out-of-order samples of a series. */
   private boolean isHeld(long ref) {
     return outOfOrderParts.stream().anyMatch(part -> part.samplesOf(ref) != null);
   }

@@ -18,9 +18,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The in-order samples before a cut: whole chunks that never change again, of series that may continue in the Head. The chunks stay linked below the Head's, so a cut moves nothing. This object identifies them, and still finds them after it was forgotten and they were unlinked.
+ * The in-order samples before a cut: whole chunks that never change again, of series that may
+ * continue in the Head. The chunks stay linked below the Head's, so a cut moves nothing. This
+ * object identifies them, and still finds them after it was forgotten and they were unlinked.
  *
- * <p>Immutable except for {@link #forgotten}. Readable on any thread, concurrently with the apply thread.
+ * <p>Immutable except for {@link #forgotten}. Readable on any thread, concurrently with the apply
+ * thread.
  */
 public final class ImmutableInOrderHead implements ImmutableHead {
 
@@ -37,9 +40,7 @@ public final class ImmutableInOrderHead implements ImmutableHead {
 
   private volatile @Nullable UnlinkedChunks unlinked;
 
-  /**
- * If set, its chunk files may be deleted, so new readers are refused.
- */
+  /** If set, its chunk files may be deleted, so new readers are refused. */
   private volatile boolean isForgotten;
 
   ImmutableInOrderHead(
@@ -106,8 +107,8 @@ public final class ImmutableInOrderHead implements ImmutableHead {
   }
 
   /**
- * Reads the part through a snapshot: valid until that is closed, even if the part is forgotten.
- */
+   * Reads the part through a snapshot: valid until that is closed, even if the part is forgotten.
+   */
   BlockReader keptBy(HeadSnapshot snapshot) {
     HeadReader kept =
         () -> {
@@ -136,16 +137,12 @@ public final class ImmutableInOrderHead implements ImmutableHead {
     return new ChunkSeries(labels, chunks, deleted(series.ref));
   }
 
-  /**
- * Returns a series' intervals deleted before the cut, which its block leaves out.
- */
+  /** Returns a series' intervals deleted before the cut, which its block leaves out. */
   Intervals deleted(long ref) {
     return deletes.of(ref, range.fromMs(), range.upToMs());
   }
 
-  /**
- * Returns a series' newest chunk in this part, or null, walking back from the given chunk.
- */
+  /** Returns a series' newest chunk in this part, or null, walking back from the given chunk. */
   @Nullable HeadChunk newest(@Nullable HeadChunk newest, long ref) {
     HeadChunk chunk = newest;
     while (chunk != null && chunk.minMs >= range.upToMs()) {
@@ -187,16 +184,12 @@ public final class ImmutableInOrderHead implements ImmutableHead {
     return new UsedAfterClose("immutable head " + range);
   }
 
-  /**
- * Marks the part as forgotten, before the first state without it is published.
- */
+  /** Marks the part as forgotten, before the first state without it is published. */
   void forget() {
     isForgotten = true;
   }
 
-  /**
- * Sets where the part's chunks will be found, before they are unlinked.
- */
+  /** Sets where the part's chunks will be found, before they are unlinked. */
   void forgotten(UnlinkedChunks chunks) {
     unlinked = chunks;
   }

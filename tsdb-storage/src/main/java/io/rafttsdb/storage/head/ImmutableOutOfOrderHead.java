@@ -12,7 +12,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The out-of-order samples of one aligned range as of their cut. A series' chunks are merged into non-overlapping ones on demand. Label sets are unique, because all series were live at the cut. Immutable.
+ * The out-of-order samples of one aligned range as of their cut. A series' chunks are merged into
+ * non-overlapping ones on demand. Label sets are unique, because all series were live at the cut.
+ * Immutable.
  */
 public final class ImmutableOutOfOrderHead implements ImmutableHead {
 
@@ -26,9 +28,7 @@ public final class ImmutableOutOfOrderHead implements ImmutableHead {
   /** What was deleted after the cut. */
   private final HeadDeletes later;
 
-  /**
- * Collects series in ref order. Not thread-safe, and unusable after build.
- */
+  /** Collects series in ref order. Not thread-safe, and unusable after build. */
   static final class Builder {
     private final long[] refs;
     private final MemSeries[] series;
@@ -80,9 +80,7 @@ public final class ImmutableOutOfOrderHead implements ImmutableHead {
     this.later = later;
   }
 
-  /**
- * Returns a copy with deletes made after the cut, which its block does not include.
- */
+  /** Returns a copy with deletes made after the cut, which its block does not include. */
   ImmutableOutOfOrderHead without(HeadDeletes deletes) {
     return deletes.isEmpty() ? this : new ImmutableOutOfOrderHead(this, later.and(deletes));
   }
@@ -134,9 +132,7 @@ public final class ImmutableOutOfOrderHead implements ImmutableHead {
     return samples[i];
   }
 
-  /**
- * Returns a series' samples as of the cut, or null.
- */
+  /** Returns a series' samples as of the cut, or null. */
   @Nullable OutOfOrder samplesOf(long ref) {
     int place = Arrays.binarySearch(refs, ref);
     return place < 0 ? null : samples[place];

@@ -14,29 +14,37 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Snapshot isolation for queries: a ring of undo records ("notes") with which a reader rolls back changes that are too new. A query thus sees the state after exactly one log entry while later ones are applied.
+ * Snapshot isolation for queries: a ring of undo records ("notes") with which a reader rolls back
+ * changes that are too new. A query thus sees the state after exactly one log entry while later
+ * ones are applied.
  *
- * <p>Before a batch row first changes a series, the apply thread notes the series' ref, sample count, newest timestamp and out-of-order samples here. At the end of an
- * entry it publishes a {@link HeadState} with the ring's position, by one volatile write. A reader
+ * <p>Before a batch row first changes a series, the apply thread notes the series' ref, sample
+ * count, newest timestamp and out-of-order samples here. At the end of an entry it publishes a
+ * {@link HeadState} with the ring's position, by one volatile write. A reader
  *
  * <ol>
  *   <li>reads the published state S,
- *   <li>reads newest timestamp, count, newest chunk and out-of-order samples of the selected series, each with acquire,
+ *   <li>reads newest timestamp, count, newest chunk and out-of-order samples of the selected
+ *       series, each with acquire,
  *   <li>then reads the ring's position and the notes from S's position up to it ({@link
- *       NotesSince}), and for each series that has one takes the first: it holds the values of S. The reader may alternate between 2 and 3; a note once seen stays valid.
+ *       NotesSince}), and for each series that has one takes the first: it holds the values of S.
+ *       The reader may alternate between 2 and 3; a note once seen stays valid.
  * </ol>
  *
- * <p>Why this yields S under the Java memory model: what the apply thread wrote up to S happened before
- * S's publication, so step 2 reads that or something newer. If it read something newer of a series,
- * that value was written with release after the note of that change was published with release, in the apply thread's program order; so the note's publication happens before the read of the position
- * in step 3, and the note is among those read. As counts only grow and notes are kept in order, the
- * first note after S has the values of S. If a series has no note, the values read belong to S. A newest
- * chunk read in step 2 may be too new as well, but the chunks of S are reached from it, and its
- * array, read with acquire, has every sample that S had. A series whose ref is at least S's nextRef is not in S, and needs no note.
+ * <p>Why this yields S under the Java memory model: what the apply thread wrote up to S happened
+ * before S's publication, so step 2 reads that or something newer. If it read something newer of a
+ * series, that value was written with release after the note of that change was published with
+ * release, in the apply thread's program order; so the note's publication happens before the read
+ * of the position in step 3, and the note is among those read. As counts only grow and notes are
+ * kept in order, the first note after S has the values of S. If a series has no note, the values
+ * read belong to S. A newest chunk read in step 2 may be too new as well, but the chunks of S are
+ * reached from it, and its array, read with acquire, has every sample that S had. A series whose
+ * ref is at least S's nextRef is not in S, and needs no note.
  *
- * <p>The ring wraps around. The apply thread writes the slot of note p with release after
- * it published position p. A reader that read part of note p instead of note p - capacity
- * therefore finds a position of at least p when it rereads the position. So notes are trusted only while the position is less than capacity beyond the first one wanted.
+ * <p>The ring wraps around. The apply thread writes the slot of note p with release after it
+ * published position p. A reader that read part of note p instead of note p - capacity therefore
+ * finds a position of at least p when it rereads the position. So notes are trusted only while the
+ * position is less than capacity beyond the first one wanted.
  */
 final class Isolation {
 
@@ -52,9 +60,7 @@ final class Isolation {
     }
   }
 
-  /**
- * Longs per note: ref, previous sample count, previous newest timestamp.
- */
+  /** Longs per note: ref, previous sample count, previous newest timestamp. */
   private static final int NOTE_WORDS = 3;
 
   private final long[] words;
@@ -62,9 +68,7 @@ final class Isolation {
   private final int capacity;
   private long position;
 
-  /**
- * The capacity is in notes and must be a power of two.
- */
+  /** The capacity is in notes and must be a power of two. */
   Isolation(int capacity) {
     if (Integer.bitCount(capacity) != 1) {
       throw new IllegalArgumentException("ring of " + capacity + " notes, expected a power of two");
@@ -74,9 +78,7 @@ final class Isolation {
     this.outOfOrder = new OutOfOrder[capacity];
   }
 
-  /**
- * Records a series' state before a change. Apply thread only.
- */
+  /** Records a series' state before a change. Apply thread only. */
   void note(long ref, long total, long newestMs, @Nullable OutOfOrder samples) {
     int place = placeOf(position);
     int slot = place * NOTE_WORDS;
@@ -91,9 +93,7 @@ final class Isolation {
     return (long) POSITION.getAcquire(this);
   }
 
-  /**
- * Whether this note and later ones were still intact when read before this call.
- */
+  /** Whether this note and later ones were still intact when read before this call. */
   boolean holds(long note) {
     return position() - note < capacity;
   }
@@ -103,8 +103,10 @@ final class Isolation {
   }
 
   /**
- * The first note of each series since a published state. Notes are copied from the {@link Isolation} ring incrementally, so the ring only has to last from one copy to the next. Owned by one reader thread.
- */
+   * The first note of each series since a published state. Notes are copied from the {@link
+   * Isolation} ring incrementally, so the ring only has to last from one copy to the next. Owned by
+   * one reader thread.
+   */
   static final class NotesSince {
 
     private static final int SLOTS_FIRST = 64;
@@ -125,9 +127,7 @@ final class Isolation {
       this.position = position;
     }
 
-    /**
- * Copies new notes. Returns false if some were overwritten; this object is then invalid.
- */
+    /** Copies new notes. Returns false if some were overwritten; this object is then invalid. */
     boolean collect() {
       long end = ring.position();
       long start = position;
@@ -217,13 +217,12 @@ final class Isolation {
   }
 
   /**
- * The counts and chunks of a set of series as of one published state; {@link Isolation} explains the protocol. Owned by one reader thread.
- */
+   * The counts and chunks of a set of series as of one published state; {@link Isolation} explains
+   * the protocol. Owned by one reader thread.
+   */
   static final class SeriesCounts {
 
-    /**
- * Series read between two checks of the ring.
- */
+    /** Series read between two checks of the ring. */
     private static final int PORTION_SERIES = 1024;
 
     private final SeriesTable table;
@@ -234,9 +233,7 @@ final class Isolation {
     private final long[] totals;
     private final long[] newestMs;
 
-    /**
- * Scratch list, reused because there are many series and most have few chunks.
- */
+    /** Scratch list, reused because there are many series and most have few chunks. */
     private final List<CapturedChunk> found = new ArrayList<>();
 
     SeriesCounts(SeriesTable table, Refs refs) {
@@ -249,9 +246,7 @@ final class Isolation {
       this.newestMs = new long[refs.count()];
     }
 
-    /**
- * Reads all series. Returns false if notes were overwritten before they could be collected.
- */
+    /** Reads all series. Returns false if notes were overwritten before they could be collected. */
     boolean read(NotesSince notes) {
       for (int i = 0; i < series.length; ) {
         int end = Math.min(series.length, i + PORTION_SERIES);
@@ -273,8 +268,8 @@ final class Isolation {
     }
 
     /**
- * Undoes the changes made after the state. Call after the last {@link #read} on these notes.
- */
+     * Undoes the changes made after the state. Call after the last {@link #read} on these notes.
+     */
     void rollBack(NotesSince notes) {
       if (notes.isEmpty()) {
         return;
@@ -293,9 +288,7 @@ final class Isolation {
       return series.length;
     }
 
-    /**
- * Returns a series' data that overlaps the selected range, or null if it has none.
- */
+    /** Returns a series' data that overlaps the selected range, or null if it has none. */
     @Nullable HeadSeriesView view(int i, Selection selection, HeadState state, ChunkLease lease) {
       MemSeries each = series[i];
       if (each == null) {
@@ -316,9 +309,7 @@ final class Isolation {
               state.rangeMs());
     }
 
-    /**
- * Returns the in-order chunks that are not entirely deleted, oldest first.
- */
+    /** Returns the in-order chunks that are not entirely deleted, oldest first. */
     private List<CapturedChunk> inOrder(
         int i, Intervals deleted, Selection selection, HeadState state, ChunkLease lease) {
       long total = totals[i];

@@ -4,13 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.storage.file.DiskOutput;
 import io.rafttsdb.storage.file.FileScanner;
+import io.rafttsdb.storage.head.ImageReader.ImageFormat;
 import io.rafttsdb.storage.model.KeyValue;
 import io.rafttsdb.storage.model.Labels.Bytewise;
 import io.rafttsdb.storage.model.Transaction.Change;
 import io.rafttsdb.storage.model.Transaction.Condition;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
@@ -18,7 +17,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The key-values of a shard. Each transaction copies the table, so it suits thousands of keys that change a few times a second. The limits are part of the format, equal on every replica. Immutable.
+ * The key-values of a shard. Each transaction copies the table, so it suits thousands of keys that
+ * change a few times a second. The limits are part of the format, equal on every replica.
+ * Immutable.
  */
 final class KeyValueTable {
 
@@ -26,9 +27,7 @@ final class KeyValueTable {
   static final int KEY_LENGTH_MAX = 1 << 10;
   static final int VALUE_LENGTH_MAX = 2 << 20;
 
-  /**
- * Limit for all keys and values together. All lengths are in Java chars.
- */
+  /** Limit for all keys and values together. All lengths are in Java chars. */
   static final long LENGTH_MAX = 32 << 20;
 
   private static final int CHARACTER_BYTES_MAX = 3;
@@ -38,9 +37,7 @@ final class KeyValueTable {
 
   private final NavigableMap<String, KeyValue> values;
 
-  /**
- * Revision of the last transaction.
- */
+  /** Revision of the last transaction. */
   private final long revision;
 
   private final long length;
@@ -51,9 +48,7 @@ final class KeyValueTable {
     this.length = length;
   }
 
-  /**
- * Returns the first key whose revision differs from its condition, or null.
- */
+  /** Returns the first key whose revision differs from its condition, or null. */
   @Nullable String overtaken(List<Condition> conditions) {
     for (Condition each : conditions) {
       if (revisionOf(each.key()) != each.revision()) {
@@ -69,9 +64,10 @@ final class KeyValueTable {
   }
 
   /**
- * Returns the table with the changes applied in order.
- * @throws TableFull if a limit would be exceeded
- */
+   * Returns the table with the changes applied in order.
+   *
+   * @throws TableFull if a limit would be exceeded
+   */
   KeyValueTable with(List<Change> changes) throws TableFull {
     NavigableMap<String, KeyValue> changed = new TreeMap<>(values);
     long sum = length;
@@ -105,9 +101,7 @@ final class KeyValueTable {
     return (long) key.length() + value.length();
   }
 
-  /**
- * Returns the entries whose keys start with the prefix, sorted by key.
- */
+  /** Returns the entries whose keys start with the prefix, sorted by key. */
   List<KeyValue> startingWith(String prefix) {
     List<KeyValue> found = new ArrayList<>();
     for (KeyValue each : values.tailMap(prefix, true).values()) {
@@ -123,9 +117,7 @@ final class KeyValueTable {
     return revision;
   }
 
-  /**
- * Writes the format of docs/format/head-image.md.
- */
+  /** Writes the format of docs/format/head-image.md. */
   void write(DiskOutput output) throws IOException {
     output.putUvarint(revision);
     output.putUvarint(values.size());
@@ -155,17 +147,10 @@ final class KeyValueTable {
   }
 
   private static String text(FileScanner input, int lengthMax) throws IOException {
-    byte[] bytes = input.bytes(input.length(lengthMax * CHARACTER_BYTES_MAX, "a text"));
-    try {
-      return UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
-    } catch (CharacterCodingException e) {
-      throw input.corrupt("a text in UTF-8 before", String.valueOf(e.getMessage()));
-    }
+    return ImageFormat.text(input, lengthMax * CHARACTER_BYTES_MAX);
   }
 
-  /**
- * A change would exceed a limit.
- */
+  /** A change would exceed a limit. */
   static final class TableFull extends Exception {
     private static final long serialVersionUID = 1;
 

@@ -18,18 +18,16 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the label names or values that occur in a selection's series in one state. One series per candidate is enough, and usually the first will do. So it reads a few series of every candidate, then more of those still unresolved, instead of all series. Owned by one reader thread.
+ * Finds the label names or values that occur in a selection's series in one state. One series per
+ * candidate is enough, and usually the first will do. So it reads a few series of every candidate,
+ * then more of those still unresolved, instead of all series. Owned by one reader thread.
  */
 final class LiveLabels {
 
-  /**
- * Factor by which the series read per candidate grow from round to round.
- */
+  /** Factor by which the series read per candidate grow from round to round. */
   private static final int GROWTH = 8;
 
-  /**
- * Most series read at once.
- */
+  /** Most series read at once. */
   private static final int SERIES_MAX = 1 << 20;
 
   private final SeriesTable table;
@@ -38,9 +36,7 @@ final class LiveLabels {
   private final Selection selection;
   private final @Nullable Refs within;
 
-  /**
- * {@code within} has the series that match the selection; null means all series.
- */
+  /** {@code within} has the series that match the selection; null means all series. */
   LiveLabels(
       SeriesTable table,
       HeadState state,
@@ -54,18 +50,14 @@ final class LiveLabels {
     this.within = within;
   }
 
-  /**
- * A label name or value, and its series not yet checked.
- */
+  /** A label name or value, and its series not yet checked. */
   private static final class Candidate {
     final String text;
     private final Iterator<Refs> lists;
     private Refs list = Refs.NONE;
     private int next;
 
-    /**
- * Where its refs start in the shared array.
- */
+    /** Where its refs start in the shared array. */
     private int start;
 
     private int end;
@@ -75,9 +67,7 @@ final class LiveLabels {
       this.lists = lists;
     }
 
-    /**
- * Copies up to {@code max} refs into the array at {@code from}; returns the end position.
- */
+    /** Copies up to {@code max} refs into the array at {@code from}; returns the end position. */
     int take(int max, @Nullable Refs within, long[] refs, int from) {
       start = from;
       end = from;
@@ -96,9 +86,7 @@ final class LiveLabels {
     }
   }
 
-  /**
- * Adds the candidates that have a selected series. Returns false if notes were overwritten.
- */
+  /** Adds the candidates that have a selected series. Returns false if notes were overwritten. */
   boolean addTo(Set<String> found, Map<String, ? extends Iterable<Refs>> candidates) {
     List<Candidate> open = new ArrayList<>(candidates.size());
     candidates.forEach((text, lists) -> {
@@ -119,9 +107,7 @@ final class LiveLabels {
     return true;
   }
 
-  /**
- * Adds the names or values of all matching series. Returns false if notes were overwritten.
- */
+  /** Adds the names or values of all matching series. Returns false if notes were overwritten. */
   boolean addOfSelected(Set<String> found, BiConsumer<Labels, Set<String>> texts) {
     SeriesCounts counts = new SeriesCounts(table, requireNonNull(within));
     if (!counts.read(notes)) {
@@ -137,9 +123,7 @@ final class LiveLabels {
     return true;
   }
 
-  /**
- * Checks up to {@code each} series per candidate, and marks the exhausted candidates.
- */
+  /** Checks up to {@code each} series per candidate, and marks the exhausted candidates. */
   private boolean look(List<Candidate> portion, int each, Set<String> found) {
     long[] refs = new long[portion.size() * each];
     int count = 0;

@@ -17,20 +17,22 @@ import java.lang.invoke.VarHandle;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One series of the Head: its labels, chunks, the open chunk's writer and its out-of-order samples. It always has a sample: a series is created with its first stored sample, whereas Prometheus creates it even if all samples are rejected. So rejected requests, say from a sender whose clock is hours behind, can't fill the Head. Its chunk list continues into the chunks that were cut off. A series whose samples were all cut off never changes again.
+ * One series of the Head: its labels, chunks, the open chunk's writer and its out-of-order samples.
+ * It always has a sample: a series is created with its first stored sample, whereas Prometheus
+ * creates it even if all samples are rejected. So rejected requests, say from a sender whose clock
+ * is hours behind, can't fill the Head. Its chunk list continues into the chunks that were cut off.
+ * A series whose samples were all cut off never changes again.
  *
- * <p>Owned by the apply thread, which publishes {@link #newest}, {@link #newestMs}, {@link #total} and {@link #outOfOrder} with release, each after the data it describes. {@link Isolation} explains what a reader may conclude from them.
+ * <p>Owned by the apply thread, which publishes {@link #newest}, {@link #newestMs}, {@link #total}
+ * and {@link #outOfOrder} with release, each after the data it describes. {@link Isolation}
+ * explains what a reader may conclude from them.
  */
 final class MemSeries {
 
-  /**
- * Accounted memory of a series without labels and chunks: objects and table slots.
- */
+  /** Accounted memory of a series without labels and chunks: objects and table slots. */
   static final int SERIES_BYTES = 216;
 
-  /**
- * Accounted memory of the histogram writer and the idle float writer, without arrays.
- */
+  /** Accounted memory of the histogram writer and the idle float writer, without arrays. */
   private static final int HISTOGRAMS_BYTES = 416;
 
   private static final VarHandle NEWEST;
@@ -48,9 +50,7 @@ final class MemSeries {
     }
   }
 
-  /**
- * The page that holds its newest timestamp.
- */
+  /** The page that holds its newest timestamp. */
   final SeriesPage page;
 
   final long ref;
@@ -61,13 +61,12 @@ final class MemSeries {
   private final int ownBytes;
 
   /**
- * Writes the open chunk while {@link #histograms} is null, and is idle otherwise. Each chunk gets a new writer, because {@link #finalBytes} may read the old one while the next chunk starts.
- */
+   * Writes the open chunk while {@link #histograms} is null, and is idle otherwise. Each chunk gets
+   * a new writer, because {@link #finalBytes} may read the old one while the next chunk starts.
+   */
   private XorWriter writer;
 
-  /**
- * The open chunk if it has histograms.
- */
+  /** The open chunk if it has histograms. */
   private @Nullable OpenHistograms histograms;
 
   private @Nullable HeadChunk newest;
@@ -76,19 +75,13 @@ final class MemSeries {
   @SuppressWarnings("UnusedVariable") // read through OUT_OF_ORDER
   private @Nullable OutOfOrder outOfOrder;
 
-  /**
- * Null if no HA replica wrote it. Replaced by the apply thread, read by any thread.
- */
+  /** Null if no HA replica wrote it. Replaced by the apply thread, read by any thread. */
   private volatile @Nullable Ownership ownership;
 
-  /**
- * End of the open float chunk, exclusive; {@link Long#MIN_VALUE} before the first.
- */
+  /** End of the open float chunk, exclusive; {@link Long#MIN_VALUE} before the first. */
   private long chunkEndMs = Long.MIN_VALUE;
 
-  /**
- * Creates an empty series; the caller adds the first sample at once.
- */
+  /** Creates an empty series; the caller adds the first sample at once. */
   MemSeries(SeriesPage page, long ref, byte[][] labels) {
     this.page = page;
     this.ref = ref;
@@ -98,9 +91,7 @@ final class MemSeries {
     page.newestMs(ref, Long.MIN_VALUE);
   }
 
-  /**
- * Restores a series with an open histogram chunk, which switches to the writer's array.
- */
+  /** Restores a series with an open histogram chunk, which switches to the writer's array. */
   MemSeries(SeriesPage page, long ref, byte[][] labels, MemoryChunk newest, OpenHistograms open) {
     this(page, ref, labels);
     this.newest = newest;
@@ -111,9 +102,11 @@ final class MemSeries {
   }
 
   /**
- * Restores a series with an open float chunk, which switches to the writer's array.
- * @param predictMs timestamp of sample number {@link ChunkCut#SAMPLES_PREDICT}, if the chunk has more samples than that
- */
+   * Restores a series with an open float chunk, which switches to the writer's array.
+   *
+   * @param predictMs timestamp of sample number {@link ChunkCut#SAMPLES_PREDICT}, if the chunk has
+   *     more samples than that
+   */
   MemSeries(
       SeriesPage page,
       long ref,
@@ -154,8 +147,8 @@ final class MemSeries {
   }
 
   /**
- * Timestamp of the oldest in-order sample not cut off; {@link Long#MAX_VALUE} if there is none.
- */
+   * Timestamp of the oldest in-order sample not cut off; {@link Long#MAX_VALUE} if there is none.
+   */
   long oldestMs(long cutUpToMs) {
     long oldestMs = Long.MAX_VALUE;
     for (HeadChunk chunk = newest();
@@ -166,9 +159,7 @@ final class MemSeries {
     return oldestMs;
   }
 
-  /**
- * Accounted memory without chunks, as if no label were shared. Thread-safe.
- */
+  /** Accounted memory without chunks, as if no label were shared. Thread-safe. */
   int ownBytes() {
     return ownBytes;
   }
@@ -188,9 +179,7 @@ final class MemSeries {
     return LabelBytes.areOf(labels, wanted);
   }
 
-  /**
- * Appends a newer float, and returns by how many bytes the chunks grew. Apply thread only.
- */
+  /** Appends a newer float, and returns by how many bytes the chunks grew. Apply thread only. */
   int append(long timestampMs, long valueBits, long rangeMs) {
     HeadChunk open = newest;
     int grown = 0;
@@ -211,8 +200,10 @@ final class MemSeries {
   }
 
   /**
- * Prefetches what appends will need: the series, then their writers, then their arrays. The reads of a loop are independent, so their cache misses overlap ({@code AppendBenchmark}). The result is meaningless. Apply thread only.
- */
+   * Prefetches what appends will need: the series, then their writers, then their arrays. The reads
+   * of a loop are independent, so their cache misses overlap ({@code AppendBenchmark}). The result
+   * is meaningless. Apply thread only.
+   */
   static long touch(@Nullable MemSeries[] series, int start, int end) {
     long read = 0;
     for (int i = start; i < end; i++) {
@@ -247,9 +238,7 @@ final class MemSeries {
     return closedBytes + openCapacityBytes();
   }
 
-  /**
- * Closes the open chunk, if any, and returns by how many bytes its memory grew.
- */
+  /** Closes the open chunk, if any, and returns by how many bytes its memory grew. */
   private int closeOpen() {
     if (openCount() == 0 || !(newest instanceof MemoryChunk open)) {
       return 0;
@@ -260,16 +249,15 @@ final class MemSeries {
     return closed.length - before;
   }
 
-  /**
- * Publishes a new open chunk after the one just closed.
- */
+  /** Publishes a new open chunk after the one just closed. */
   private void link(SampleKind kind, long minMs, byte[] array) {
     NEWEST.setRelease(this, new MemoryChunk(Encoding.of(kind), newest, total, minMs, array));
   }
 
   /**
- * Appends a newer histogram, and returns the growth in bytes. A chunk from before {@code cutUpToMs} has no effect on the next chunk's counter reset state.
- */
+   * Appends a newer histogram, and returns the growth in bytes. A chunk from before {@code
+   * cutUpToMs} has no effect on the next chunk's counter reset state.
+   */
   int append(long timestampMs, NativeHistogram histogram, long cutUpToMs, long rangeMs) {
     OpenHistograms present = histograms;
     int grown;
@@ -308,30 +296,22 @@ final class MemSeries {
     return closed.length - before + openCapacityBytes();
   }
 
-  /**
- * Timestamp of the newest in-order sample; {@link Long#MIN_VALUE} if there is none.
- */
+  /** Timestamp of the newest in-order sample; {@link Long#MIN_VALUE} if there is none. */
   long newestMs() {
     return page.newestMs(ref);
   }
 
-  /**
- * The out-of-order samples not yet cut off, or null.
- */
+  /** The out-of-order samples not yet cut off, or null. */
   @Nullable OutOfOrder outOfOrder() {
     return (OutOfOrder) OUT_OF_ORDER.getAcquire(this);
   }
 
-  /**
- * Replaces the out-of-order samples. Apply thread only.
- */
+  /** Replaces the out-of-order samples. Apply thread only. */
   void outOfOrder(@Nullable OutOfOrder samples) {
     OUT_OF_ORDER.setRelease(this, samples);
   }
 
-  /**
- * Count of in-order samples, from an arbitrary origin.
- */
+  /** Count of in-order samples, from an arbitrary origin. */
   long total() {
     return (long) TOTAL.getAcquire(this);
   }
@@ -340,9 +320,7 @@ final class MemSeries {
     return (HeadChunk) NEWEST.getAcquire(this);
   }
 
-  /**
- * Apply thread only, like all accessors of the open chunk.
- */
+  /** Apply thread only, like all accessors of the open chunk. */
   int openCount() {
     return histograms == null ? writer.count() : histograms.writer().count();
   }
@@ -355,18 +333,18 @@ final class MemSeries {
     return histograms;
   }
 
-  /**
- * Returns a copy of the open chunk as it would be if closed now. Apply thread only.
- */
+  /** Returns a copy of the open chunk as it would be if closed now. Apply thread only. */
   byte[] openBytes() {
     return histograms == null ? writer.toBytes() : histograms.writer().toBytes();
   }
 
   /**
- * Returns the bytes of a chunk that was cut off and is no longer written: a closed one, or the newest if it was cut off too. Null if they are on disk. For any thread that has seen the cut.
- *
- * <p>The newest chunk may be closed concurrently if the series continues. The writer then belongs to another array, and the read is retried.
- */
+   * Returns the bytes of a chunk that was cut off and is no longer written: a closed one, or the
+   * newest if it was cut off too. Null if they are on disk. For any thread that has seen the cut.
+   *
+   * <p>The newest chunk may be closed concurrently if the series continues. The writer then belongs
+   * to another array, and the read is retried.
+   */
   @SuppressWarnings("ReferenceEquality") // is it the writer of this very array?
   byte @Nullable [] finalBytes(HeadChunk chunk) {
     while (true) {
@@ -390,17 +368,13 @@ final class MemSeries {
     }
   }
 
-  /**
- * Timestamp of the last sample of a chunk that was cut off.
- */
+  /** Timestamp of the last sample of a chunk that was cut off. */
   long maxMsOf(HeadChunk chunk) {
     long newest = newestMs();
     return chunk.isClosed() ? chunk.closedMaxMs() : newest;
   }
 
-  /**
- * The oldest chunk that is still linked, or null. Apply thread only.
- */
+  /** The oldest chunk that is still linked, or null. Apply thread only. */
   @Nullable HeadChunk oldest() {
     HeadChunk oldest = newest;
     for (HeadChunk chunk = oldest; chunk != null; chunk = chunk.previous()) {
@@ -409,9 +383,7 @@ final class MemSeries {
     return oldest;
   }
 
-  /**
- * Prepends closed chunks from an image. They must be on disk if any later chunk is.
- */
+  /** Prepends closed chunks from an image. They must be on disk if any later chunk is. */
   void putBefore(HeadChunk chunks) {
     switch (newest) {
       case null -> {
@@ -429,9 +401,7 @@ final class MemSeries {
     }
   }
 
-  /**
- * Accounted memory of the open chunk's array, plus the state of a histogram writer.
- */
+  /** Accounted memory of the open chunk's array, plus the state of a histogram writer. */
   int openCapacityBytes() {
     OpenHistograms open = histograms;
     return open == null
@@ -440,8 +410,9 @@ final class MemSeries {
   }
 
   /**
- * Whether the newest in-order sample equals the histogram or, if that is null, the float. Apply thread only.
- */
+   * Whether the newest in-order sample equals the histogram or, if that is null, the float. Apply
+   * thread only.
+   */
   boolean endsWith(long valueBits, @Nullable NativeHistogram histogram) {
     OpenHistograms open = histograms;
     return open == null

@@ -11,7 +11,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A chunk in memory, open or closed. Owned by the apply thread, except for {@link #flushed}. A reader's array holds every sample published before it got the chunk, even if the array has been replaced since.
+ * A chunk in memory, open or closed. Owned by the apply thread, except for {@link #flushed}. A
+ * reader's array holds every sample published before it got the chunk, even if the array has been
+ * replaced since.
  */
 final class MemoryChunk extends HeadChunk {
 
@@ -29,17 +31,16 @@ final class MemoryChunk extends HeadChunk {
   }
 
   /**
- * The previous chunk in memory, the {@link DiskChunk#packed} array of earlier chunks on disk, or null.
- */
+   * The previous chunk in memory, the {@link DiskChunk#packed} array of earlier chunks on disk, or
+   * null.
+   */
   @SuppressWarnings("UnusedVariable") // read through LINK
   private @Nullable Object link;
 
   @SuppressWarnings("UnusedVariable") // read through BYTES
   private byte[] bytes;
 
-  /**
- * Last minus first timestamp once closed, unsigned; fits since it is within one block range.
- */
+  /** Last minus first timestamp once closed, unsigned; fits since it is within one block range. */
   private int spanMs;
 
   MemoryChunk(
@@ -57,9 +58,7 @@ final class MemoryChunk extends HeadChunk {
     return chunk instanceof DiskChunk onDisk ? onDisk.packed(minMs) : chunk;
   }
 
-  /**
- * Switches to an array that starts with the same samples. Apply thread only.
- */
+  /** Switches to an array that starts with the same samples. Apply thread only. */
   void moveTo(byte[] array) {
     BYTES.setRelease(this, array);
   }
@@ -80,9 +79,7 @@ final class MemoryChunk extends HeadChunk {
     return before instanceof byte[] packed ? DiskChunk.newest(packed, this) : (HeadChunk) before;
   }
 
-  /**
- * Prepends a chunk while an image is read. Any existing predecessors must be on disk.
- */
+  /** Prepends a chunk while an image is read. Any existing predecessors must be on disk. */
   void putBefore(HeadChunk chunk) {
     HeadChunk previous = previous();
     LINK.setRelease(
@@ -90,9 +87,7 @@ final class MemoryChunk extends HeadChunk {
         linkTo(previous == null ? chunk : ((DiskChunk) previous).withOldest((DiskChunk) chunk)));
   }
 
-  /**
- * Unlinks the given earlier chunk, and with it all before it. Apply thread only.
- */
+  /** Unlinks the given earlier chunk, and with it all before it. Apply thread only. */
   void unlink(HeadChunk chunk) {
     Object present;
     Object kept;
@@ -113,9 +108,7 @@ final class MemoryChunk extends HeadChunk {
     return closed.reversed();
   }
 
-  /**
- * Replaces the link to the flushed chunks, which frees their bytes. Flush thread only.
- */
+  /** Replaces the link to the flushed chunks, which frees their bytes. Flush thread only. */
   void flushed(MemoryChunk before, DiskChunk onDisk) {
     // If the apply thread has unlinked the chunk meanwhile, it is no longer needed.
     boolean _ = LINK.compareAndSet(this, before, onDisk.packed(minMs));

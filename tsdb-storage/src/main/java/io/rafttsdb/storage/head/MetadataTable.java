@@ -4,12 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.storage.file.DiskOutput;
 import io.rafttsdb.storage.file.FileScanner;
+import io.rafttsdb.storage.head.ImageReader.ImageFormat;
 import io.rafttsdb.storage.model.Labels.Bytewise;
 import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.MetricMetadata.MetricType;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -18,7 +17,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The latest metadata of each metric family. Families are never evicted: when the table is full, new families and texts that no longer fit are rejected. Eviction would churn forever, because senders repeat all their metadata every minute.
+ * The latest metadata of each metric family. Families are never evicted: when the table is full,
+ * new families and texts that no longer fit are rejected. Eviction would churn forever, because
+ * senders repeat all their metadata every minute.
  *
  * <p>The limits are part of the format, equal on every replica. Immutable.
  */
@@ -40,14 +41,10 @@ final class MetadataTable {
     this.bytes = bytes;
   }
 
-  /**
- * The updated table, and the number of rejected entries.
- */
+  /** The updated table, and the number of rejected entries. */
   record Changed(MetadataTable table, int refused) {}
 
-  /**
- * Applies entries in order; the last one of a family wins.
- */
+  /** Applies entries in order; the last one of a family wins. */
   Changed with(List<MetricMetadata> entries) {
     SortedMap<String, MetricMetadata> changes = new TreeMap<>(Bytewise.ORDER);
     int added = 0;
@@ -92,9 +89,7 @@ final class MetadataTable {
     return merged;
   }
 
-  /**
- * Binary search: the family's index, or (-insertion point - 1).
- */
+  /** Binary search: the family's index, or (-insertion point - 1). */
   private int place(String family) {
     int low = 0;
     int high = families.length - 1;
@@ -130,9 +125,7 @@ final class MetadataTable {
     return bytes;
   }
 
-  /**
- * Writes the format of docs/format/head-image.md.
- */
+  /** Writes the format of docs/format/head-image.md. */
   void write(DiskOutput output) throws IOException {
     output.putUvarint(families.length);
     for (MetricMetadata each : families) {
@@ -166,11 +159,6 @@ final class MetadataTable {
   }
 
   private static String text(FileScanner input) throws IOException {
-    byte[] bytes = input.bytes(input.length(FAMILY_BYTES_MAX, "a text"));
-    try {
-      return UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
-    } catch (CharacterCodingException e) {
-      throw input.corrupt("a text in UTF-8 before", String.valueOf(e.getMessage()));
-    }
+    return ImageFormat.text(input, FAMILY_BYTES_MAX);
   }
 }

@@ -16,7 +16,10 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The out-of-order samples of a series: a sorted buffer that may mix floats and histograms, and the chunks encoded from full buffers. Chunks may overlap but never cross a block range boundary. Follows Prometheus (tsdb/ooo_head.go), with copy-on-write instead of locks: immutable, so a reader keeps the version it captured.
+ * The out-of-order samples of a series: a sorted buffer that may mix floats and histograms, and the
+ * chunks encoded from full buffers. Chunks may overlap but never cross a block range boundary.
+ * Follows Prometheus (tsdb/ooo_head.go), with copy-on-write instead of locks: immutable, so a
+ * reader keeps the version it captured.
  */
 final class OutOfOrder {
 
@@ -33,9 +36,7 @@ final class OutOfOrder {
   private final long bytes;
   private final int sampleCount;
 
-  /**
- * The chunks are in the order in which they were closed; the buffer is not full.
- */
+  /** The chunks are in the order in which they were closed; the buffer is not full. */
   OutOfOrder(List<Chunk> chunks, SampleBuffer buffer, Intervals deleted) {
     this.chunks = chunks;
     this.buffer = buffer;
@@ -76,9 +77,7 @@ final class OutOfOrder {
     return all.equals(deleted) ? this : new OutOfOrder(chunks, buffer, all);
   }
 
-  /**
- * Returns a copy in which the existing samples in [fromMs, toMs] are deleted.
- */
+  /** Returns a copy in which the existing samples in [fromMs, toMs] are deleted. */
   OutOfOrder delete(long fromMs, long toMs) {
     long minMs = Math.max(fromMs, oldestMs);
     long maxMs = Math.min(toMs, newestMs);
@@ -108,9 +107,7 @@ final class OutOfOrder {
     }
   }
 
-  /**
- * Compares the sample at a timestamp with the histogram or, if that is null, the float.
- */
+  /** Compares the sample at a timestamp with the histogram or, if that is null, the float. */
   Stored find(long timestampMs, long valueBits, @Nullable NativeHistogram histogram) {
     int place = buffer.find(timestampMs);
     if (place >= 0) {
@@ -132,9 +129,7 @@ final class OutOfOrder {
     return Stored.NOTHING;
   }
 
-  /**
- * Returns a copy with a sample at a new timestamp, visible despite earlier deletes there.
- */
+  /** Returns a copy with a sample at a new timestamp, visible despite earlier deletes there. */
   OutOfOrder with(
       long timestampMs, long valueBits, @Nullable NativeHistogram histogram, long rangeMs) {
     SampleBuffer longer = buffer.with(timestampMs, valueBits, histogram);
@@ -147,9 +142,7 @@ final class OutOfOrder {
     return new OutOfOrder(List.copyOf(more), SampleBuffer.EMPTY, rest);
   }
 
-  /**
- * Returns the samples in [fromMs, upToMs); both bounds are aligned.
- */
+  /** Returns the samples in [fromMs, upToMs); both bounds are aligned. */
   OutOfOrder between(long fromMs, long upToMs) {
     if (isInside(fromMs, upToMs)) {
       return this;
@@ -161,9 +154,7 @@ final class OutOfOrder {
     return newestMs;
   }
 
-  /**
- * Returns the samples outside [fromMs, upToMs); both bounds are aligned.
- */
+  /** Returns the samples outside [fromMs, upToMs); both bounds are aligned. */
   OutOfOrder outside(long fromMs, long upToMs) {
     if (isInside(fromMs, upToMs)) {
       return NONE;
@@ -171,16 +162,12 @@ final class OutOfOrder {
     return mayReach(fromMs, upToMs) ? select(time -> time < fromMs || time >= upToMs) : this;
   }
 
-  /**
- * Whether all samples are in [fromMs, upToMs). There must be at least one.
- */
+  /** Whether all samples are in [fromMs, upToMs). There must be at least one. */
   private boolean isInside(long fromMs, long upToMs) {
     return fromMs <= oldestMs && newestMs < upToMs;
   }
 
-  /**
- * Whether any sample may be in [fromMs, upToMs).
- */
+  /** Whether any sample may be in [fromMs, upToMs). */
   private boolean mayReach(long fromMs, long upToMs) {
     return oldestMs < upToMs && fromMs <= newestMs;
   }
@@ -192,8 +179,8 @@ final class OutOfOrder {
   }
 
   /**
- * Whether a chunk, or a run of the buffer, overlaps [minMs, maxMs] and is not entirely deleted.
- */
+   * Whether a chunk, or a run of the buffer, overlaps [minMs, maxMs] and is not entirely deleted.
+   */
   boolean reaches(long minMs, long maxMs, long rangeMs) {
     for (Chunk chunk : chunks) {
       if (chunk.minMs() <= maxMs
@@ -214,9 +201,7 @@ final class OutOfOrder {
     return false;
   }
 
-  /**
- * Re-encodes all samples as non-overlapping chunks that cross no block range boundary.
- */
+  /** Re-encodes all samples as non-overlapping chunks that cross no block range boundary. */
   List<Chunk> merged(long rangeMs) {
     SampleBuffer.Builder all = new SampleBuffer.Builder(sampleCount);
     all.addAll(buffer.samples());

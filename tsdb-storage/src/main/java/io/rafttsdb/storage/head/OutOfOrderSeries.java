@@ -7,7 +7,9 @@ import io.rafttsdb.storage.model.NativeHistogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Manages the series that have out-of-order samples. They are pinned: no cut drops them, and they count in no range. When their last such sample is cut off, they are dropped or become ordinary series again.
+ * Manages the series that have out-of-order samples. They are pinned: no cut drops them, and they
+ * count in no range. When their last such sample is cut off, they are dropped or become ordinary
+ * series again.
  *
  * <p>Owned by the apply thread.
  */
@@ -24,9 +26,7 @@ final class OutOfOrderSeries {
     this.totals = totals;
   }
 
-  /**
- * Adds a sample at a new timestamp. The caller has written the undo note.
- */
+  /** Adds a sample at a new timestamp. The caller has written the undo note. */
   void insert(
       MemSeries series,
       long timestampMs,
@@ -53,9 +53,7 @@ final class OutOfOrderSeries {
     series.page.pin(series.ref);
   }
 
-  /**
- * Deletes the out-of-order samples in [minMs, maxMs] of some series.
- */
+  /** Deletes the out-of-order samples in [minMs, maxMs] of some series. */
   void delete(Refs unwanted, long minMs, long maxMs) {
     for (int i = 0; i < unwanted.count() && count > 0; i++) {
       MemSeries series = table.series(unwanted.get(i));
@@ -67,18 +65,14 @@ final class OutOfOrderSeries {
     }
   }
 
-  /**
- * Restores a series' out-of-order samples from an image.
- */
+  /** Restores a series' out-of-order samples from an image. */
   void restore(MemSeries series, OutOfOrder samples) {
     series.outOfOrder(samples);
     totals.outOfOrder(samples);
     pin(series);
   }
 
-  /**
- * Cuts off a range, and drops the series left with no sample, in order or out of order.
- */
+  /** Cuts off a range, and drops the series left with no sample, in order or out of order. */
   ImmutableOutOfOrderHead cut(ImmutableHeadRange range, long cutUpToMs) {
     ImmutableOutOfOrderHead.Builder part = new ImmutableOutOfOrderHead.Builder(count);
     Portion portion = new Portion(range);
@@ -94,8 +88,10 @@ final class OutOfOrderSeries {
   }
 
   /**
- * The series of one page that have samples in a range. They are read in tight loops, so that cache misses overlap, and staged here, because each reference store into an old-generation array costs a fence.
- */
+   * The series of one page that have samples in a range. They are read in tight loops, so that
+   * cache misses overlap, and staged here, because each reference store into an old-generation
+   * array costs a fence.
+   */
   private static final class Portion {
     private final ImmutableHeadRange range;
     final MemSeries[] series = new MemSeries[SeriesPage.SERIES];

@@ -9,60 +9,58 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks which HA replica writes a series: its owner. Samples from the others are duplicates until the owner is half a scrape interval late; then the next sender takes over, for that series only. See docs/ha-pairs.md. Immutable.
+ * Tracks which HA replica writes a series: its owner. Samples from the others are duplicates until
+ * the owner is half a scrape interval late; then the next sender takes over, for that series only.
+ * See docs/ha-pairs.md. Immutable.
+ *
  * @param owner the owner's id in {@link Replicas}
  * @param intervalMs estimated interval between the owner's samples
- * @param isMeasured whether the next interval updates the estimate; false after another replica's sample, a stale marker or a start sample
+ * @param isMeasured whether the next interval updates the estimate; false after another replica's
+ *     sample, a stale marker or a start sample
  * @param startMs all samples after this time are the owner's
  * @param holes gaps before the newest sample, oldest first
  */
 record Ownership(int owner, int intervalMs, boolean isMeasured, long startMs, List<Hole> holes) {
 
-  /**
- * Beyond this many, a series' oldest hole is forgotten.
- */
+  /** Beyond this many, a series' oldest hole is forgotten. */
   static final int HOLES_MAX = 4;
 
   /**
- * A gap without samples. A replica that was disconnected for longer may fill it later.
- * @param startMs all samples in the gap after this time are the filling replica's
- * @param frontMs newest sample in the gap, or the one before the gap
- * @param endMs the first sample after the gap
- * @param owner the filling replica, or {@link Replicas#NOBODY}
- */
+   * A gap without samples. A replica that was disconnected for longer may fill it later.
+   *
+   * @param startMs all samples in the gap after this time are the filling replica's
+   * @param frontMs newest sample in the gap, or the one before the gap
+   * @param endMs the first sample after the gap
+   * @param owner the filling replica, or {@link Replicas#NOBODY}
+   */
   record Hole(long startMs, long frontMs, long endMs, int owner) {}
 
   Ownership {
     holes = List.copyOf(holes);
   }
 
-  /**
- * The given interval applies until it can be measured from two samples.
- */
+  /** The given interval applies until it can be measured from two samples. */
   static Ownership begun(int owner, int intervalMs) {
     return new Ownership(owner, intervalMs, false, Long.MIN_VALUE, List.of());
   }
 
-  /**
- * Samples closer than nine tenths of the interval are the same scrape by two replicas.
- */
+  /** Samples closer than nine tenths of the interval are the same scrape by two replicas. */
   private long scrapeMs() {
     return intervalMs - intervalMs / 10L;
   }
 
-  /**
- * The owner is late after one and a half scrape intervals.
- */
+  /** The owner is late after one and a half scrape intervals. */
   long lateMs() {
     return intervalMs + intervalMs / 2L;
   }
 
   /**
- * Decides what happens to a replica's sample.
- * @param isReplica tests whether an id is the sender's
- * @param isPreferred whether the sender takes over even if the owner is not late
- * @param oldestMs timestamp of the oldest in-order sample
- */
+   * Decides what happens to a replica's sample.
+   *
+   * @param isReplica tests whether an id is the sender's
+   * @param isPreferred whether the sender takes over even if the owner is not late
+   * @param oldestMs timestamp of the oldest in-order sample
+   */
   ReplicaVerdict judge(
       IntPredicate isReplica,
       boolean isPreferred,
@@ -102,9 +100,7 @@ record Ownership(int owner, int intervalMs, boolean isMeasured, long startMs, Li
     return isTaken ? ReplicaVerdict.TAKEN : ReplicaVerdict.DUPLICATE;
   }
 
-  /**
- * Returns the hole that contains a time, or null. The time before all samples is a hole too.
- */
+  /** Returns the hole that contains a time, or null. The time before all samples is a hole too. */
   private @Nullable Hole holeOf(long timestampMs, LongSupplier oldestMs) {
     for (Hole hole : holes) {
       if (timestampMs > hole.startMs && timestampMs < hole.endMs) {
@@ -121,24 +117,23 @@ record Ownership(int owner, int intervalMs, boolean isMeasured, long startMs, Li
   }
 
   /**
- * Hands over to a replica, from its first sample of a later scrape than the newest stored one.
- */
+   * Hands over to a replica, from its first sample of a later scrape than the newest stored one.
+   */
   Ownership takenOver(int replica, long newestMs) {
     return new Ownership(replica, intervalMs, false, newestMs + scrapeMs(), holes);
   }
 
-  /**
- * Hands over to a replica from its next sample, however close that is.
- */
+  /** Hands over to a replica from its next sample, however close that is. */
   Ownership takenOverAtOnce(int replica, long newestMs) {
     return new Ownership(replica, intervalMs, false, newestMs, holes);
   }
 
   /**
- * Returns the ownership after the owner stored a new newest sample.
- * @param beforeMs the previous newest timestamp, or {@link Long#MIN_VALUE}
- * @param isRegular whether the sample is neither a stale marker nor a start sample
- */
+   * Returns the ownership after the owner stored a new newest sample.
+   *
+   * @param beforeMs the previous newest timestamp, or {@link Long#MIN_VALUE}
+   * @param isRegular whether the sample is neither a stale marker nor a start sample
+   */
   Ownership stored(long beforeMs, long timestampMs, boolean isRegular) {
     long distanceMs = beforeMs == Long.MIN_VALUE ? 0 : timestampMs - beforeMs;
     int interval = isMeasured && isRegular ? estimateInterval(distanceMs) : intervalMs;
@@ -154,8 +149,9 @@ record Ownership(int owner, int intervalMs, boolean isMeasured, long startMs, Li
   }
 
   /**
- * Estimates the interval. It at most doubles, since one long gap is a missed scrape. It is rounded to a 64th to absorb jitter, so that this object can be reused from sample to sample.
- */
+   * Estimates the interval. It at most doubles, since one long gap is a missed scrape. It is
+   * rounded to a 64th to absorb jitter, so that this object can be reused from sample to sample.
+   */
   private int estimateInterval(long distanceMs) {
     int ms = (int) Math.min(Math.min(distanceMs, 2L * intervalMs), Integer.MAX_VALUE);
     return Math.max(1, ms - ms % Math.max(1, ms >>> 6));
@@ -168,9 +164,7 @@ record Ownership(int owner, int intervalMs, boolean isMeasured, long startMs, Li
     return all.size() > HOLES_MAX ? all.subList(1, all.size()) : all;
   }
 
-  /**
- * Returns the ownership after a sample older than the newest was accepted.
- */
+  /** Returns the ownership after a sample older than the newest was accepted. */
   Ownership storedLate(
       IntPredicate isReplica, int replica, LongSupplier oldestMs, long timestampMs) {
     Hole hole = holeOf(timestampMs, oldestMs);
@@ -193,9 +187,7 @@ record Ownership(int owner, int intervalMs, boolean isMeasured, long startMs, Li
         with(filled, others));
   }
 
-  /**
- * Drops the holes that end at or before the cut, which can no longer be filled.
- */
+  /** Drops the holes that end at or before the cut, which can no longer be filled. */
   Ownership after(long cutUpToMs) {
     if (holes.isEmpty() || holes.getFirst().endMs > cutUpToMs) {
       return this;

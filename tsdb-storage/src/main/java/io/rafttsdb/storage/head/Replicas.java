@@ -1,10 +1,16 @@
 package io.rafttsdb.storage.head;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.rafttsdb.storage.file.DiskOutput;
+import io.rafttsdb.storage.file.FileScanner;
+import io.rafttsdb.storage.head.Ownership.Hole;
 import io.rafttsdb.storage.model.IngestSettings;
 import io.rafttsdb.storage.model.Replica;
 import io.rafttsdb.storage.model.ReplicaStats;
 import io.rafttsdb.storage.model.ReplicaVerdict;
 import io.rafttsdb.storage.model.ReplicaVerdict.Takeover;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.EnumMap;
@@ -16,7 +22,8 @@ import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * The HA replicas that own series, by two-byte id. A cut of the Head frees the ids that no series uses any more.
+ * The HA replicas that own series, by two-byte id. A cut of the Head frees the ids that no series
+ * uses any more.
  *
  * <p>Owned by the apply thread; {@link #isSame} is thread-safe.
  */
@@ -27,9 +34,7 @@ final class Replicas {
 
   static final int ID_MAX = 0xffff;
 
-  /**
- * Placeholder for a free id.
- */
+  /** Placeholder for a free id. */
   static final Replica FREE = new Replica("", "");
 
   private Map<Replica, Integer> ids = new HashMap<>();
@@ -40,9 +45,7 @@ final class Replicas {
   /** By id; replaced at each change. */
   private volatile List<Replica> all = List.of(FREE);
 
-  /**
- * Returns a replica's id, assigning one if needed; {@link #NOBODY} if none is free.
- */
+  /** Returns a replica's id, assigning one if needed; {@link #NOBODY} if none is free. */
   int enter(Replica replica) {
     Integer known = ids.get(replica);
     if (known != null) {
@@ -66,9 +69,7 @@ final class Replicas {
     return id;
   }
 
-  /**
- * Decides what happens to a replica's sample of an existing series. Thread-safe.
- */
+  /** Decides what happens to a replica's sample of an existing series. Thread-safe. */
   ReplicaVerdict judge(
       MemSeries series,
       Replica replica,
@@ -86,24 +87,18 @@ final class Replicas {
             timestampMs);
   }
 
-  /**
- * Whether an id denotes the same sender as the replica. Thread-safe.
- */
+  /** Whether an id denotes the same sender as the replica. Thread-safe. */
   boolean isSame(int id, Replica replica) {
     List<Replica> present = all;
     return id != NOBODY && id < present.size() && present.get(id).isSame(replica);
   }
 
-  /**
- * Indexed by id; id 0 and unused ids are {@link #FREE}. Thread-safe.
- */
+  /** Indexed by id; id 0 and unused ids are {@link #FREE}. Thread-safe. */
   List<Replica> all() {
     return all;
   }
 
-  /**
- * Replaces all replicas, indexed by id.
- */
+  /** Replaces all replicas, indexed by id. */
   void restore(List<Replica> replicas) {
     all = List.copyOf(replicas);
     ids = new HashMap<>();
@@ -114,9 +109,7 @@ final class Replicas {
     }
   }
 
-  /**
- * Counts owned series and takeovers per replica. Thread-safe; scans all series.
- */
+  /** Counts owned series and takeovers per replica. Thread-safe; scans all series. */
   List<ReplicaStats> stats(SeriesTable table, long nextRef) {
     List<Replica> present = all;
     if (present.size() == 1) {
@@ -148,18 +141,14 @@ final class Replicas {
     return stats;
   }
 
-  /**
- * Counts a takeover. The count is node-local.
- */
+  /** Counts a takeover. The count is node-local. */
   void takenOver(int replica, Takeover reason) {
     takeovers
         .computeIfAbsent(new TakeoverKind(all.get(replica), reason), _ -> new LongAdder())
         .increment();
   }
 
-  /**
- * After a cut, drops the holes before it and frees the ids that are no longer used.
- */
+  /** After a cut, drops the holes before it and frees the ids that are no longer used. */
   void collect(SeriesTable table, long cutUpToMs) {
     if (all.size() == 1) {
       return;
@@ -191,5 +180,76 @@ final class Replicas {
       present.removeLast();
     }
     restore(present);
+  }
+
+  /** Writes the replicas and what they own, in the format of docs/format/head-image.md. */
+  static void write(HeadSnapshot snapshot, DiskOutput output) throws IOException {
+    List<Replica> replicas = snapshot.state().replicas();
+    output.putUvarint(replicas.size() - 1L);
+    for (Replica each : replicas.subList(1, replicas.size())) {
+      output.putSized(each.cluster().getBytes(UTF_8));
+      output.putSized(each.name().getBytes(UTF_8));
+    }
+    long refBefore = 0;
+    for (int i = 0; i < snapshot.seriesCount(); i++) {
+      Ownership each = snapshot.ownership(i);
+      if (each != null && snapshot.isLive(i)) {
+        output.putUvarint(snapshot.series(i).ref - refBefore);
+        refBefore = snapshot.series(i).ref;
+        write(each, output);
+      }
+    }
+    output.putUvarint(0);
+  }
+
+  private static void write(Ownership ownership, DiskOutput output) throws IOException {
+    output.putUvarint(ownership.owner());
+    output.putInt(ownership.intervalMs());
+    output.putByte(ownership.isMeasured() ? 1 : 0);
+    output.putLong(ownership.startMs());
+    output.putUvarint(ownership.holes().size());
+    for (Hole hole : ownership.holes()) {
+      output.putLong(hole.startMs());
+      output.putLong(hole.frontMs());
+      output.putLong(hole.endMs());
+      output.putUvarint(hole.owner());
+    }
+  }
+
+  void read(FileScanner input, SeriesTable table) throws IOException {
+    int count = input.length(ID_MAX, "replicas");
+    List<Replica> replicas = new ArrayList<>();
+    replicas.add(FREE);
+    for (int i = 0; i < count; i++) {
+      replicas.add(new Replica(text(input), text(input)));
+    }
+    restore(replicas);
+    long ref = 0;
+    for (long step = input.uvarint(); step != 0; step = input.uvarint()) {
+      ref += step;
+      MemSeries series = step < 0 || ref < 0 ? null : table.series(ref);
+      if (series == null) {
+        throw input.corrupt("the ref of a series", Long.toUnsignedString(ref));
+      }
+      series.ownership(ownership(input, count));
+    }
+  }
+
+  private static String text(FileScanner input) throws IOException {
+    return new String(input.bytes(input.length(Replica.TEXT_BYTES_MAX, "a replica")), UTF_8);
+  }
+
+  private static Ownership ownership(FileScanner input, int replicas) throws IOException {
+    int owner = input.length(replicas, "an owner");
+    int intervalMs = input.int32();
+    boolean isMeasured = input.uint8() != 0;
+    long startMs = input.int64();
+    List<Hole> holes = new ArrayList<>();
+    for (int left = input.length(Ownership.HOLES_MAX, "holes"); left > 0; left--) {
+      holes.add(
+          new Hole(
+              input.int64(), input.int64(), input.int64(), input.length(replicas, "an owner")));
+    }
+    return new Ownership(owner, intervalMs, isMeasured, startMs, holes);
   }
 }

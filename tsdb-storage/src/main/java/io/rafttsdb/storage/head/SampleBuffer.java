@@ -11,7 +11,8 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Samples of one series in columns, sorted by unique timestamps. A sample is a float or a native histogram; the histogram column is omitted if all are floats. Immutable.
+ * Samples of one series in columns, sorted by unique timestamps. A sample is a float or a native
+ * histogram; the histogram column is omitted if all are floats. Immutable.
  */
 final class SampleBuffer {
 
@@ -27,9 +28,7 @@ final class SampleBuffer {
   private final long[] bits;
   private final @Nullable NativeHistogram @Nullable [] histograms;
 
-  /**
- * For a histogram the bits are 0; for a float the histogram is null.
- */
+  /** For a histogram the bits are 0; for a float the histogram is null. */
   private SampleBuffer(
       long[] timesMs, long[] bits, @Nullable NativeHistogram @Nullable [] histograms) {
     this.timesMs = timesMs;
@@ -62,9 +61,7 @@ final class SampleBuffer {
     return histogram == null ? SampleKind.FLOAT : histogram.kind();
   }
 
-  /**
- * Binary search: the timestamp's index, or (-insertion point - 1).
- */
+  /** Binary search: the timestamp's index, or (-insertion point - 1). */
   int find(long timestampMs) {
     return Arrays.binarySearch(timesMs, timestampMs);
   }
@@ -85,9 +82,7 @@ final class SampleBuffer {
     return HISTOGRAM_BYTES + Long.BYTES * (spans + buckets + layout.customBounds().length);
   }
 
-  /**
- * Returns a copy with a sample at a new timestamp; a float if the histogram is null.
- */
+  /** Returns a copy with a sample at a new timestamp; a float if the histogram is null. */
   SampleBuffer with(long timestampMs, long valueBits, @Nullable NativeHistogram histogram) {
     int place = -find(timestampMs) - 1;
     @Nullable NativeHistogram[] all = null;
@@ -121,8 +116,9 @@ final class SampleBuffer {
   }
 
   /**
- * Returns the exclusive end of the run of samples with the kind and block range of {@code start}. A run makes one chunk, or several if its histograms are incompatible.
- */
+   * Returns the exclusive end of the run of samples with the kind and block range of {@code start}.
+   * A run makes one chunk, or several if its histograms are incompatible.
+   */
   int runEnd(int start, long rangeMs) {
     long endMs = ChunkCut.rangeEndMs(timesMs[start], rangeMs);
     SampleKind kind = kind(start);
@@ -181,9 +177,7 @@ final class SampleBuffer {
     }
   }
 
-  /**
- * Collects samples with distinct timestamps. Not thread-safe, and unusable after build.
- */
+  /** Collects samples with distinct timestamps. Not thread-safe, and unusable after build. */
   static final class Builder {
     private final long[] timesMs;
     private final long[] bits;
@@ -209,9 +203,7 @@ final class SampleBuffer {
       count++;
     }
 
-    /**
- * Adds all samples of a fresh cursor.
- */
+    /** Adds all samples of a fresh cursor. */
     void addAll(SampleCursor samples) {
       while (samples.next()) {
         boolean isFloat = samples.kind() == SampleKind.FLOAT;

@@ -8,7 +8,8 @@ import java.io.UncheckedIOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks up a series' sample at a timestamp, to recognize repeats. It ignores cut-off samples, because which of them are in memory differs between nodes.
+ * Looks up a series' sample at a timestamp, to recognize repeats. It ignores cut-off samples,
+ * because which of them are in memory differs between nodes.
  *
  * <p>Owned by the apply thread.
  */
@@ -17,20 +18,17 @@ final class SampleLookup {
   private final ChunkStore chunks;
 
   /**
- * Place of the last chunk read from disk, or 0; cached because repeats come in runs. Repeats older than the open chunk are the only reason for apply to read the disk.
- */
+   * Place of the last chunk read from disk, or 0; cached because repeats come in runs. Repeats
+   * older than the open chunk are the only reason for apply to read the disk.
+   */
   private long lastPlace;
 
   private byte[] lastBytes = {};
 
-  /**
- * The full chunk searched last: repeats come in runs, oldest first.
- */
+  /** The full chunk searched last: repeats come in runs, oldest first. */
   private @Nullable Run run;
 
-  /**
- * A cursor on a full chunk, positioned at the last lookup.
- */
+  /** A cursor on a full chunk, positioned at the last lookup. */
   private static final class Run {
     private final MemSeries series;
     private final long minMs;
@@ -65,9 +63,7 @@ final class SampleLookup {
     this.chunks = chunks;
   }
 
-  /**
- * Compares the sample at a timestamp with the histogram or, if that is null, the float.
- */
+  /** Compares the sample at a timestamp with the histogram or, if that is null, the float. */
   Stored find(
       MemSeries series,
       long timestampMs,
@@ -84,9 +80,7 @@ final class SampleLookup {
     return others == null ? Stored.NOTHING : others.find(timestampMs, valueBits, histogram);
   }
 
-  /**
- * Stops at the cut: older chunks may still be linked although their files are gone.
- */
+  /** Stops at the cut: older chunks may still be linked although their files are gone. */
   private Stored findInOrder(
       MemSeries series,
       long timestampMs,
@@ -119,8 +113,9 @@ final class SampleLookup {
   }
 
   /**
- * Returns a cursor on the first {@code count} samples of a chunk. If the disk read fails, the sample can't be validated and the node must stop.
- */
+   * Returns a cursor on the first {@code count} samples of a chunk. If the disk read fails, the
+   * sample can't be validated and the node must stop.
+   */
   private SampleCursor read(long ref, HeadChunk chunk, int count) {
     byte[] bytes =
         switch (chunk) {
@@ -142,9 +137,7 @@ final class SampleLookup {
     return lastBytes;
   }
 
-  /**
- * How the sample stored at a timestamp compares with an incoming one.
- */
+  /** How the sample stored at a timestamp compares with an incoming one. */
   enum Stored {
     NOTHING,
     SAME_VALUE,
@@ -154,9 +147,7 @@ final class SampleLookup {
       return isSame ? SAME_VALUE : OTHER_VALUE;
     }
 
-    /**
- * Compares a cursor's current sample with the histogram or, if that is null, the float.
- */
+    /** Compares a cursor's current sample with the histogram or, if that is null, the float. */
     static Stored of(SampleCursor there, long valueBits, @Nullable NativeHistogram histogram) {
       return of(
           histogram == null

@@ -1,24 +1,33 @@
 package io.rafttsdb.storage.head;
 
+import io.rafttsdb.storage.model.AppendResult.Reason;
+import io.rafttsdb.storage.model.IngestSettings;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All series, by ref and by labels. Refs are assigned in order from 1 and never reused; a page is freed when all its series are gone. A series is <em>live</em> until a cut leaves it without samples. A dropped series stays, found only by ref, while an immutable head needs it.
+ * All series, by ref and by labels. Refs are assigned in order from 1 and never reused; a page is
+ * freed when all its series are gone. A series is <em>live</em> until a cut leaves it without
+ * samples. A dropped series stays, found only by ref, while an immutable head needs it.
  *
- * <p>Owned by the apply thread. Readers may look up refs below the nextRef of a published state, and labels at any time: a slot is published with release after its series, and labels are compared in full. A series that is being added may be missed, and one that is being dropped may still be found.
+ * <p>Owned by the apply thread. Readers may look up refs below the nextRef of a published state,
+ * and labels at any time: a slot is published with release after its series, and labels are
+ * compared in full. A series that is being added may be missed, and one that is being dropped may
+ * still be found.
  */
 final class SeriesTable {
 
   /**
- * Largest ref in an image: 17 trillion, small enough that the directory array can be allocated.
- */
+   * Largest ref in an image: 17 trillion, small enough that the directory array can be allocated.
+   */
   static final long REF_MAX = 1L << 44;
 
   private static final int DIRECTORY_BITS = 12;
@@ -35,9 +44,7 @@ final class SeriesTable {
   private long nextRef = 1;
   private int seriesCount;
 
-  /**
- * A hash table with linear probing, at most half full. Ref 0 marks a free slot.
- */
+  /** A hash table with linear probing, at most half full. Ref 0 marks a free slot. */
   private static final class Slots {
     final long[] refs;
     final int[] hashes;
@@ -73,9 +80,7 @@ final class SeriesTable {
     return nextRef;
   }
 
-  /**
- * Number of series, including dropped ones. Apply thread only.
- */
+  /** Number of series, including dropped ones. Apply thread only. */
   int seriesCount() {
     return seriesCount;
   }
@@ -90,9 +95,7 @@ final class SeriesTable {
     return page != null && page.isLive(ref);
   }
 
-  /**
- * Returns the page of a ref, or null if it was freed or never created.
- */
+  /** Returns the page of a ref, or null if it was freed or never created. */
   @Nullable SeriesPage page(long ref) {
     long page = ref >>> SeriesPage.BITS;
     @Nullable SeriesPage[] @Nullable [] all = directories;
@@ -103,9 +106,7 @@ final class SeriesTable {
     return directory == null ? null : directory[(int) page & (DIRECTORY_PAGES - 1)];
   }
 
-  /**
- * Visits the series in [startRef, endRef) in ref order.
- */
+  /** Visits the series in [startRef, endRef) in ref order. */
   void forEach(long startRef, long endRef, Consumer<MemSeries> action) {
     for (long ref = startRef; ref < endRef; ) {
       SeriesPage page = page(ref);
@@ -129,9 +130,7 @@ final class SeriesTable {
     }
   }
 
-  /**
- * Returns the first ref from {@code startRef} on whose page exists, or {@code endRef}.
- */
+  /** Returns the first ref from {@code startRef} on whose page exists, or {@code endRef}. */
   long presentFrom(long startRef, long endRef) {
     long ref = startRef;
     while (ref < endRef && page(ref) == null) {
@@ -140,9 +139,7 @@ final class SeriesTable {
     return Math.min(ref, endRef);
   }
 
-  /**
- * Returns the first ref of the next page, skipping an empty directory.
- */
+  /** Returns the first ref of the next page, skipping an empty directory. */
   private long pageAfter(long ref) {
     long page = (ref >>> SeriesPage.BITS) + 1;
     @Nullable SeriesPage[] @Nullable [] all = directories;
@@ -165,8 +162,9 @@ final class SeriesTable {
   }
 
   /**
- * Returns the slot of a label set, live or dropped, or {@link #NO_SLOT}. A slot stays with its labels. A free slot is never returned, because another series may take it at any moment.
- */
+   * Returns the slot of a label set, live or dropped, or {@link #NO_SLOT}. A slot stays with its
+   * labels. A free slot is never returned, because another series may take it at any moment.
+   */
   private int slotOf(Slots table, Labels labels) {
     int hash = labels.hashCode();
     for (int slot = table.first(hash); ; slot = table.after(slot)) {
@@ -183,9 +181,7 @@ final class SeriesTable {
     }
   }
 
-  /**
- * Returns the page for a new series, creating it if needed. Apply thread only.
- */
+  /** Returns the page for a new series, creating it if needed. Apply thread only. */
   SeriesPage pageFor(long ref) {
     int top = (int) (ref >>> SeriesPage.BITS >>> DIRECTORY_BITS);
     @Nullable SeriesPage[] @Nullable [] all = directories;
@@ -218,17 +214,13 @@ final class SeriesTable {
     nextRef = ref;
   }
 
-  /**
- * Makes a series findable by ref only. Apply thread only.
- */
+  /** Makes a series findable by ref only. Apply thread only. */
   void put(MemSeries series) {
     series.page.put(series.ref, series);
     seriesCount++;
   }
 
-  /**
- * Makes a series findable by labels. Apply thread only.
- */
+  /** Makes a series findable by labels. Apply thread only. */
   void register(MemSeries series, Labels labels) {
     Slots table = slots;
     int slot = slotOf(table, labels);
@@ -243,9 +235,7 @@ final class SeriesTable {
     slots = table;
   }
 
-  /**
- * Builds a table of the live series, doubled in size if they need it.
- */
+  /** Builds a table of the live series, doubled in size if they need it. */
   private Slots rehash(Slots old) {
     int live = 0;
     for (long ref : old.refs) {
@@ -260,17 +250,13 @@ final class SeriesTable {
     return next;
   }
 
-  /**
- * Removes a dropped series. Apply thread only.
- */
+  /** Removes a dropped series. Apply thread only. */
   void remove(MemSeries series) {
     series.page.remove(series.ref);
     seriesCount--;
   }
 
-  /**
- * Frees empty pages whose refs have all been assigned. Apply thread only.
- */
+  /** Frees empty pages whose refs have all been assigned. Apply thread only. */
   void freeEmptyPages(long startRef, long endRef) {
     long newestPage = nextRef >>> SeriesPage.BITS;
     for (long ref = startRef; ref < endRef; ref = pageAfter(ref)) {
@@ -295,10 +281,12 @@ final class SeriesTable {
   }
 
   /**
- * The series of 4,096 consecutive refs. Fields that the apply thread scans for all series are stored in columns, so a cut reads 8 sequential bytes per series instead of an object.
- *
- * <p>Owned by the apply thread. Readers may get series and newest timestamps; {@link Isolation} explains how these relate to a published state.
- */
+   * The series of 4,096 consecutive refs. Fields that the apply thread scans for all series are
+   * stored in columns, so a cut reads 8 sequential bytes per series instead of an object.
+   *
+   * <p>Owned by the apply thread. Readers may get series and newest timestamps; {@link Isolation}
+   * explains how these relate to a published state.
+   */
   static final class SeriesPage {
 
     static final int BITS = 12;
@@ -311,14 +299,10 @@ final class SeriesTable {
     private final @Nullable MemSeries[] series = new MemSeries[SERIES];
     private final long[] newestMs = new long[SERIES];
 
-    /**
- * One bit per series: it has no samples after the last cut.
- */
+    /** One bit per series: it has no samples after the last cut. */
     private final long[] dropped = new long[SERIES / Long.SIZE];
 
-    /**
- * One bit per series: it has out-of-order samples, so no cut drops it.
- */
+    /** One bit per series: it has out-of-order samples, so no cut drops it. */
     private final long[] pinned = new long[SERIES / Long.SIZE];
 
     private int count;
@@ -337,8 +321,8 @@ final class SeriesTable {
     }
 
     /**
- * Whether a log entry may use this ref. Exact on the apply thread, possibly stale on others.
- */
+     * Whether a log entry may use this ref. Exact on the apply thread, possibly stale on others.
+     */
     boolean isLive(long ref) {
       int slot = (int) ref & MASK;
       return series[slot] != null && (dropped[slot >>> 6] & 1L << slot) == 0;
@@ -355,9 +339,7 @@ final class SeriesTable {
       return end;
     }
 
-    /**
- * Copies the pinned series in ref order, and returns their count. Apply thread only.
- */
+    /** Copies the pinned series in ref order, and returns their count. Apply thread only. */
     int copyPinnedTo(MemSeries[] target) {
       int end = 0;
       for (int word = 0; word < pinned.length; word++) {
@@ -411,9 +393,7 @@ final class SeriesTable {
       dropped[slot >>> 6] |= 1L << slot;
     }
 
-    /**
- * Drops the unpinned series whose samples are all before a time.
- */
+    /** Drops the unpinned series whose samples are all before a time. */
     void dropBefore(long timestampMs) {
       for (int slot = 0; slot < SERIES; slot++) {
         if (newestMs[slot] < timestampMs && series[slot] != null) {
@@ -424,6 +404,62 @@ final class SeriesTable {
 
     boolean isEmpty() {
       return count == 0;
+    }
+  }
+
+  /**
+   * Checks new series against this shard's share of the cluster's series limits. Existing series
+   * are never rejected. Series per metric are counted only if limited, and recounted after each
+   * cut, which drops some.
+   *
+   * <p>Owned by the apply thread.
+   */
+  static final class SeriesLimits {
+
+    private final SeriesTable table;
+    private @Nullable Map<String, Integer> byMetric;
+
+    SeriesLimits(SeriesTable table) {
+      this.table = table;
+    }
+
+    /** Returns why a new series is rejected; otherwise counts it and returns null. */
+    @Nullable Reason refusal(Labels labels, IngestSettings settings, long present) {
+      if (settings.seriesMax() > 0 && present >= settings.shareOf(settings.seriesMax())) {
+        return Reason.SERIES_LIMIT;
+      }
+      if (settings.seriesOfMetricMax() == 0) {
+        return null;
+      }
+      Map<String, Integer> counts = byMetric;
+      if (counts == null) {
+        counts = count();
+        byMetric = counts;
+      }
+      int known = counts.getOrDefault(labels.metricName(), 0);
+      if (known >= settings.shareOf(settings.seriesOfMetricMax())) {
+        return Reason.METRIC_LIMIT;
+      }
+      counts.put(labels.metricName(), known + 1);
+      return null;
+    }
+
+    private Map<String, Integer> count() {
+      Map<String, Integer> counts = new HashMap<>();
+      table.forEach(
+          1,
+          table.nextRef(),
+          series -> {
+            if (series.page.isLive(series.ref)) {
+              counts.merge(series.labels().metricName(), 1, Integer::sum);
+            }
+          });
+      return counts;
+    }
+
+    /** Invalidates the counts after series were dropped or the limits changed. */
+    void changed() {
+      byMetric = null;
     }
   }
 }

@@ -4,9 +4,13 @@ import io.rafttsdb.storage.file.Leases;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Epoch-based reclamation: defers freeing a resource until every reader that may have seen it has left.
+ * Epoch-based reclamation: defers freeing a resource until every reader that may have seen it has
+ * left.
  *
- * <p>Readers enter the current epoch. Retiring a resource ends that epoch and starts the next. An ended epoch is over once it has no readers and its predecessor is over; then its cleanup runs. So a reader pins everything retired at the end of its epoch or later. Any thread may enter and leave; {@link #retire} and {@link #close} must be called by one thread at a time.
+ * <p>Readers enter the current epoch. Retiring a resource ends that epoch and starts the next. An
+ * ended epoch is over once it has no readers and its predecessor is over; then its cleanup runs. So
+ * a reader pins everything retired at the end of its epoch or later. Any thread may enter and
+ * leave; {@link #retire} and {@link #close} must be called by one thread at a time.
  */
 final class Epochs {
 
@@ -24,9 +28,7 @@ final class Epochs {
       }
     }
 
-    /**
- * Call exactly once per successful enter.
- */
+    /** Call exactly once per successful enter. */
     void leave() {
       leases.release();
     }
@@ -38,9 +40,7 @@ final class Epochs {
     }
   }
 
-  /**
- * Enters the current epoch; returns null after close.
- */
+  /** Enters the current epoch; returns null after close. */
   @Nullable Epoch enter() {
     while (true) {
       Epoch epoch = present;
@@ -51,8 +51,9 @@ final class Epochs {
   }
 
   /**
- * Runs the cleanup once, now or on the thread of the last reader to leave. The resource must already be unreachable for readers that enter after this call.
- */
+   * Runs the cleanup once, now or on the thread of the last reader to leave. The resource must
+   * already be unreachable for readers that enter after this call.
+   */
   void retire(Runnable cleanup) {
     Epoch ending = present;
     if (ending == null) {
@@ -66,9 +67,7 @@ final class Epochs {
     ending.end(cleanup, next);
   }
 
-  /**
- * Refuses new readers, and runs the cleanup when the last one has left.
- */
+  /** Refuses new readers, and runs the cleanup when the last one has left. */
   void close(Runnable cleanup) {
     Epoch ending = present;
     if (ending != null) {

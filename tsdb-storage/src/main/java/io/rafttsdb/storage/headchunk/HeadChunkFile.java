@@ -8,6 +8,7 @@ import io.rafttsdb.storage.file.FileScanner;
 import io.rafttsdb.storage.file.MappedFile;
 import io.rafttsdb.storage.file.ReadableFile;
 import io.rafttsdb.storage.headchunk.HeadChunkFiles.HeadChunkLease.FlushedChunk;
+import io.rafttsdb.storage.headchunk.HeadChunkFiles.HeadChunkPlace;
 import io.rafttsdb.storage.headchunk.HeadChunkFormat.HeadChunkRecord;
 import io.rafttsdb.storage.headchunk.HeadChunkFormat.HeadChunkRecord.Mark;
 import io.rafttsdb.storage.model.CorruptFile;
@@ -19,7 +20,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The readers' view of a head chunk file: the part that has been forced. A finished file is mapped whole. A growing one is remapped from time to time, and its unmapped tail is read with system calls. All mappings share one arena.
+ * The readers' view of a head chunk file: the part that has been forced. A finished file is mapped
+ * whole. A growing one is remapped from time to time, and its unmapped tail is read with system
+ * calls. All mappings share one arena.
  *
  * <p>Updated by one thread at a time; readable on any thread until {@link #unmap}.
  */
@@ -27,9 +30,7 @@ final class HeadChunkFile {
 
   private static final int WINDOW_BYTES = 512;
 
-  /**
- * A growing file is remapped once a fifth of it is unmapped.
- */
+  /** A growing file is remapped once a fifth of it is unmapped. */
   private static final int UNMAPPED_PART = 4;
 
   private final Path path;
@@ -38,14 +39,10 @@ final class HeadChunkFile {
   private final Arena arena = Arena.ofShared();
   private volatile View view = new View(0, 0, null);
 
-  /**
- * The readable length and the mapped length; both are at record boundaries.
- */
+  /** The readable length and the mapped length; both are at record boundaries. */
   private record View(long readableBytes, long mappedBytes, @Nullable MappedFile mapped) {}
 
-  /**
- * A growing file is remapped only after it has grown by {@code mapStepBytes}.
- */
+  /** A growing file is remapped only after it has grown by {@code mapStepBytes}. */
   HeadChunkFile(Path path, int number, long mapStepBytes) {
     this.path = path;
     this.number = number;
@@ -74,18 +71,14 @@ final class HeadChunkFile {
     }
   }
 
-  /**
- * Maps the file up to a forced length; that part is no longer read by file name.
- */
+  /** Maps the file up to a forced length; that part is no longer read by file name. */
   void ended(long sizeBytes) throws IOException {
     MappedFile mapped = MappedFile.map(path, arena);
     mapped.checkRange(0, sizeBytes);
     view = new View(sizeBytes, sizeBytes, mapped);
   }
 
-  /**
- * Call when no reader is left. Briefly pauses all threads of the process.
- */
+  /** Call when no reader is left. Briefly pauses all threads of the process. */
   void unmap() {
     arena.close();
   }
@@ -102,8 +95,10 @@ final class HeadChunkFile {
   }
 
   /**
- * Reads by file name, which is valid only while the file grows. If the offset has been mapped meanwhile, the file may have ended and its name be deleted or reused; the result or error is then discarded and the mapping used.
- */
+   * Reads by file name, which is valid only while the file grows. If the offset has been mapped
+   * meanwhile, the file may have ended and its name be deleted or reused; the result or error is
+   * then discarded and the mapping used.
+   */
   private FlushedChunk readUnmapped(View present, long offset) throws IOException {
     try (ChannelFile file = ChannelFile.open(path, bytes -> {})) {
       FlushedChunk found = read(file, offset, present.readableBytes);
@@ -137,7 +132,8 @@ final class HeadChunkFile {
   }
 
   /**
-   * Writes one file from its start to its end. After an error nothing more is written: the disk's contents after a failed force are unknown. For one thread at a time.
+   * Writes one file from its start to its end. After an error nothing more is written: the disk's
+   * contents after a failed force are unknown. For one thread at a time.
    *
    * <pre>
    *   state      append           force         end
@@ -157,9 +153,7 @@ final class HeadChunkFile {
       this.out = out;
     }
 
-    /**
- * Creates a file, and forces its header and directory entry.
- */
+    /** Creates a file, and forces its header and directory entry. */
     static HeadChunkWriter create(Disk disk, Path path, int number) throws IOException {
       HeadChunkWriter writer = begin(disk, path, number);
       try {
@@ -171,9 +165,7 @@ final class HeadChunkFile {
       }
     }
 
-    /**
- * Creates a file without forcing its directory entry.
- */
+    /** Creates a file without forcing its directory entry. */
     static HeadChunkWriter begin(Disk disk, Path path, int number) throws IOException {
       HeadChunkWriter writer = new HeadChunkWriter(new DiskOutput(disk.create(path)));
       try {
@@ -203,9 +195,7 @@ final class HeadChunkFile {
       return offset;
     }
 
-    /**
- * Copies the records of another file with the same number, up to a length.
- */
+    /** Copies the records of another file with the same number, up to a length. */
     void copy(ReadableFile file, long lengthBytes) throws IOException {
       byte[] window = new byte[COPY_BYTES];
       while (position() < lengthBytes) {
@@ -223,9 +213,7 @@ final class HeadChunkFile {
       }
     }
 
-    /**
- * Forces the contents, then writes and forces the end mark.
- */
+    /** Forces the contents, then writes and forces the end mark. */
     void end() throws IOException {
       force();
       HeadChunkRecord.put(out, Mark.END);

@@ -24,29 +24,30 @@ import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Head's full chunks on disk: a directory of numbered files, of which only the newest may grow (docs/format/chunks-head.md).
+ * The Head's full chunks on disk: a directory of numbered files, of which only the newest may grow
+ * (docs/format/chunks-head.md).
  *
- * <p>A Head appends each full chunk and remembers its place. It keeps the bytes too until {@link #isForced} reports the place as readable and durable. A query acquires a lease, captures the Head's state, then reads through the lease. A snapshot calls {@link #rotate} and {@link #link}, and refers to places in the linked files. A file is deleted once no published state refers to it.
+ * <p>A Head appends each full chunk and remembers its place. It keeps the bytes too until {@link
+ * #isForced} reports the place as readable and durable. A query acquires a lease, captures the
+ * Head's state, then reads through the lease. A snapshot calls {@link #rotate} and {@link #link},
+ * and refers to places in the linked files. A file is deleted once no published state refers to it.
  *
- * <p>Append, force, rotate, link, delete and close may run on any thread. They block on the disk and on each other, so the apply thread hands chunks to another thread. Reads and {@link #isForced} never wait for them.
+ * <p>Append, force, rotate, link, delete and close may run on any thread. They block on the disk
+ * and on each other, so the apply thread hands chunks to another thread. Reads and {@link
+ * #isForced} never wait for them.
  *
- * <p>After a failed append, force or rotate nothing more is written, because the disk's contents are unknown. What was forced before stays readable.
+ * <p>After a failed append, force or rotate nothing more is written, because the disk's contents
+ * are unknown. What was forced before stays readable.
  */
 public final class HeadChunkFiles implements Closeable {
 
-  /**
- * Default length at which a new file is started.
- */
+  /** Default length at which a new file is started. */
   public static final long FILE_BYTES = 128 << 20;
 
-  /**
- * Longest chunk that is written or accepted on reading.
- */
+  /** Longest chunk that is written or accepted on reading. */
   public static final int CHUNK_BYTES_MAX = 64 << 20;
 
-  /**
- * A growing file is remapped only after it has grown by a full file's length divided by this.
- */
+  /** A growing file is remapped only after it has grown by a full file's length divided by this. */
   private static final int MAP_STEPS = 128;
 
   private final Disk disk;
@@ -55,14 +56,10 @@ public final class HeadChunkFiles implements Closeable {
   private final Executor unmapper;
   private final Epochs epochs = new Epochs();
 
-  /**
- * All readable files, including deleted ones until their last lease is closed.
- */
+  /** All readable files, including deleted ones until their last lease is closed. */
   private final Map<Integer, HeadChunkFile> readable = new ConcurrentHashMap<>();
 
-  /**
- * Finished files that are not deleted. Guarded by this, like the fields below.
- */
+  /** Finished files that are not deleted. Guarded by this, like the fields below. */
   private final NavigableMap<Integer, HeadChunkFile> ended = new TreeMap<>();
 
   private int nextNumber;
@@ -73,23 +70,17 @@ public final class HeadChunkFiles implements Closeable {
   /** All places below it are forced. Written under the lock. */
   private volatile long forcedUpTo;
 
-  /**
- * The writer and the readers' view of the newest file.
- */
+  /** The writer and the readers' view of the newest file. */
   private record Growing(HeadChunkWriter writer, HeadChunkFile file) {}
 
-  /**
- * The opened files, the refused ones, and the length of the torn tail cut off the newest.
- */
+  /** The opened files, the refused ones, and the length of the torn tail cut off the newest. */
   public record Opened(HeadChunkFiles files, List<Refused> refused, long cutBytes) {
     public Opened {
       refused = List.copyOf(refused);
     }
   }
 
-  /**
- * An unusable file. It is quarantined unless another version or a retry might read it.
- */
+  /** An unusable file. It is quarantined unless another version or a retry might read it. */
   public record Refused(int file, IOException reason, Optional<Path> movedTo) {}
 
   private HeadChunkFiles(
@@ -103,9 +94,12 @@ public final class HeadChunkFiles implements Closeable {
   }
 
   /**
- * Opens a directory, recovering from a crash: keeps the files whose header and end mark are valid, and the valid prefix of an unfinished newest file. Chunks are verified when read, and by {@link HeadChunkScan#ended}. Later appends go to new files.
- * @param unmapper unmaps files, which briefly pauses all threads of the process
- */
+   * Opens a directory, recovering from a crash: keeps the files whose header and end mark are
+   * valid, and the valid prefix of an unfinished newest file. Chunks are verified when read, and by
+   * {@link HeadChunkScan#ended}. Later appends go to new files.
+   *
+   * @param unmapper unmaps files, which briefly pauses all threads of the process
+   */
   public static Opened open(Disk disk, Path directory, long fileBytesMax, Executor unmapper)
       throws IOException {
     long shortest = HeadChunkFormat.HEADER_BYTES + HeadChunkFormat.MARK_BYTES;
@@ -130,8 +124,9 @@ public final class HeadChunkFiles implements Closeable {
   }
 
   /**
- * Replaces the files of a directory that is not open with those that {@link #link} made. Can be repeated after a crash.
- */
+   * Replaces the files of a directory that is not open with those that {@link #link} made. Can be
+   * repeated after a crash.
+   */
   public static void restore(Disk disk, Path from, Path directory) throws IOException {
     HeadChunkOpening.deleteReplacements(disk, directory);
     for (int number : HeadChunkOpening.numbers(directory)) {
@@ -176,8 +171,10 @@ public final class HeadChunkFiles implements Closeable {
   }
 
   /**
- * Appends a chunk and returns its place, which is higher than all earlier ones. The ref must not be 0. The chunk is readable and durable only after the next {@link #force} or {@link #rotate}. A full file is rotated automatically.
- */
+   * Appends a chunk and returns its place, which is higher than all earlier ones. The ref must not
+   * be 0. The chunk is readable and durable only after the next {@link #force} or {@link #rotate}.
+   * A full file is rotated automatically.
+   */
   public long append(long seriesRef, Chunk chunk) throws IOException {
     if (seriesRef == HeadChunkFormat.MARK_REF) {
       throw new IllegalArgumentException("a chunk of series 0, expected another ref");
@@ -193,9 +190,7 @@ public final class HeadChunkFiles implements Closeable {
     });
   }
 
-  /**
- * Returns a file with room for the chunk and a mark on either side, rotating if needed.
- */
+  /** Returns a file with room for the chunk and a mark on either side, rotating if needed. */
   private Growing growingFor(int dataBytes) throws IOException {
     Growing present = growing;
     if (present != null) {
@@ -231,9 +226,7 @@ public final class HeadChunkFiles implements Closeable {
     });
   }
 
-  /**
- * Finishes the growing file, if any, and makes all appended chunks durable.
- */
+  /** Finishes the growing file, if any, and makes all appended chunks durable. */
   public void rotate() throws IOException {
     writing(() -> {
       end();
@@ -252,9 +245,7 @@ public final class HeadChunkFiles implements Closeable {
     }
   }
 
-  /**
- * Whether the chunk appended at a place is durable and, unless deleted, readable.
- */
+  /** Whether the chunk appended at a place is durable and, unless deleted, readable. */
   public boolean isForced(long place) {
     return place < forcedUpTo;
   }
@@ -273,9 +264,7 @@ public final class HeadChunkFiles implements Closeable {
     return growingBytes + ended.values().stream().mapToLong(HeadChunkFile::readableBytes).sum();
   }
 
-  /**
- * Hard-links all finished files into an empty directory; returns their numbers, ascending.
- */
+  /** Hard-links all finished files into an empty directory; returns their numbers, ascending. */
   public synchronized List<Integer> link(Path into) throws IOException {
     checkOpen();
     for (HeadChunkFile file : ended.values()) {
@@ -286,8 +275,9 @@ public final class HeadChunkFiles implements Closeable {
   }
 
   /**
- * Deletes finished files by number, and returns how many. Existing leases can still read them; leases acquired after this call must not need them. A deleted file may reappear after a crash.
- */
+   * Deletes finished files by number, and returns how many. Existing leases can still read them;
+   * leases acquired after this call must not need them. A deleted file may reappear after a crash.
+   */
   public synchronized int delete(IntPredicate unneeded) throws IOException {
     checkOpen();
     List<HeadChunkFile> deleted = new ArrayList<>();
@@ -327,18 +317,14 @@ public final class HeadChunkFiles implements Closeable {
     return new HeadChunkLease(epoch);
   }
 
-  /**
- * Reads a chunk. Its file must not be deleted meanwhile.
- */
+  /** Reads a chunk. Its file must not be deleted meanwhile. */
   public FlushedChunk read(long place) throws IOException {
     try (HeadChunkLease lease = acquire()) {
       return lease.read(place);
     }
   }
 
-  /**
- * Files are unmapped when the last lease is closed. Unforced chunks may be lost.
- */
+  /** Files are unmapped when the last lease is closed. Unforced chunks may be lost. */
   @Override
   public synchronized void close() throws IOException {
     try {
@@ -359,8 +345,10 @@ public final class HeadChunkFiles implements Closeable {
   }
 
   /**
- * Keeps chunks readable. A query acquires one before capturing its state. Every place that it captures, or that its chunks get later, stays readable until the lease is closed, even if the file is deleted. Thread-safe; close is idempotent.
- */
+   * Keeps chunks readable. A query acquires one before capturing its state. Every place that it
+   * captures, or that its chunks get later, stays readable until the lease is closed, even if the
+   * file is deleted. Thread-safe; close is idempotent.
+   */
   public final class HeadChunkLease implements AutoCloseable {
 
     private final Epochs.Epoch epoch;
@@ -370,9 +358,7 @@ public final class HeadChunkFiles implements Closeable {
       this.epoch = epoch;
     }
 
-    /**
- * Reads and verifies the chunk at a place that {@link HeadChunkFiles#isForced}.
- */
+    /** Reads and verifies the chunk at a place that {@link HeadChunkFiles#isForced}. */
     public FlushedChunk read(long place) throws IOException {
       if (ended.get()) {
         throw new UsedAfterClose("lease of Head chunks");
@@ -384,9 +370,7 @@ public final class HeadChunkFiles implements Closeable {
       return file.read(HeadChunkPlace.offset(place));
     }
 
-    /**
- * Builds the error for a place that does not hold the expected chunk.
- */
+    /** Builds the error for a place that does not hold the expected chunk. */
     public CorruptFile corrupt(long place, String expected, String found) {
       Path path = directory.resolve(HeadChunkFormat.name(HeadChunkPlace.file(place)));
       return new CorruptFile(path, HeadChunkPlace.offset(place), expected, found);
@@ -400,8 +384,34 @@ public final class HeadChunkFiles implements Closeable {
     }
 
     /**
- * A chunk read from disk, with its series ref so that the caller can check it is the right one.
- */
+     * A chunk read from disk, with its series ref so that the caller can check it is the right one.
+     */
     public record FlushedChunk(long place, long seriesRef, Chunk chunk) {}
+  }
+
+  /**
+   * A chunk's location: file number and record offset packed into a long. Places are positive, and
+   * increase in append order.
+   */
+  public static final class HeadChunkPlace {
+
+    private HeadChunkPlace() {}
+
+    public static long of(int file, long offset) {
+      return (long) file << Integer.SIZE | offset;
+    }
+
+    public static int file(long place) {
+      return (int) (place >>> Integer.SIZE);
+    }
+
+    public static long offset(long place) {
+      return place & 0xffffffffL;
+    }
+
+    /** Whether a number can be a place: offsets have 30 bits. */
+    public static boolean isPossible(long place) {
+      return file(place) > 0 && offset(place) < HeadChunkFormat.FILE_BYTES_MAX;
+    }
   }
 }

@@ -23,14 +23,10 @@ final class HeadChunkFormat {
   /** Magic, version, three zeros, file number, checksum; the first record follows. */
   static final int HEADER_BYTES = 16;
 
-  /**
- * The fields before a record's length: ref, first and last timestamp, encoding.
- */
+  /** The fields before a record's length: ref, first and last timestamp, encoding. */
   static final int RECORD_FIXED_BYTES = 3 * Long.BYTES + 1;
 
-  /**
- * Largest overhead of a record: fixed fields, longest length and checksum.
- */
+  /** Largest overhead of a record: fixed fields, longest length and checksum. */
   static final int RECORD_EXTRA_BYTES_MAX = RECORD_FIXED_BYTES + 5 + Integer.BYTES;
 
   /** A mark: a record without data. */
@@ -42,9 +38,7 @@ final class HeadChunkFormat {
   /** Encoding of a mark; no chunk has it. */
   static final int MARK_ENCODING = 0;
 
-  /**
- * Upper bound of a file's length; it has room for the longest chunk and its marks.
- */
+  /** Upper bound of a file's length; it has room for the longest chunk and its marks. */
   static final long FILE_BYTES_MAX = 1 << 30;
 
   static final int NUMBER_MAX = Integer.MAX_VALUE - 1;
@@ -56,9 +50,7 @@ final class HeadChunkFormat {
     return String.format(Locale.ROOT, "%06d", number);
   }
 
-  /**
- * Parses a chunk file's name; empty for any other name.
- */
+  /** Parses a chunk file's name; empty for any other name. */
   static OptionalInt number(String name) {
     if (!name.matches("[0-9]{6,10}")) {
       return OptionalInt.empty();
@@ -68,16 +60,12 @@ final class HeadChunkFormat {
     return canonical ? OptionalInt.of((int) number) : OptionalInt.empty();
   }
 
-  /**
- * A record of a chunk file, and the codec for records and the file header.
- */
+  /** A record of a chunk file, and the codec for records and the file header. */
   sealed interface HeadChunkRecord {
 
     record OfChunk(long seriesRef, Chunk chunk) implements HeadChunkRecord {}
 
-    /**
- * Attests that everything before it had been forced when it was written.
- */
+    /** Attests that everything before it had been forced when it was written. */
     enum Mark implements HeadChunkRecord {
       FORCED(0),
       /** The file ends after it and is never written again. */
@@ -139,9 +127,7 @@ final class HeadChunkFormat {
       out.putChecksum();
     }
 
-    /**
- * Reads the next record; throws {@link CorruptFile} if it is missing or damaged.
- */
+    /** Reads the next record; throws {@link CorruptFile} if it is missing or damaged. */
     static HeadChunkRecord read(FileScanner in) throws IOException {
       long start = in.position();
       in.startChecksum();

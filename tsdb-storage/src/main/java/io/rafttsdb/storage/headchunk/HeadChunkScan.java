@@ -7,6 +7,7 @@ import io.rafttsdb.storage.file.FileScanner;
 import io.rafttsdb.storage.file.ReadableFile;
 import io.rafttsdb.storage.headchunk.HeadChunkFile.HeadChunkWriter;
 import io.rafttsdb.storage.headchunk.HeadChunkFiles.HeadChunkLease.FlushedChunk;
+import io.rafttsdb.storage.headchunk.HeadChunkFiles.HeadChunkPlace;
 import io.rafttsdb.storage.headchunk.HeadChunkFiles.Refused;
 import io.rafttsdb.storage.headchunk.HeadChunkFormat.HeadChunkRecord;
 import io.rafttsdb.storage.headchunk.HeadChunkFormat.HeadChunkRecord.Mark;
@@ -29,24 +30,22 @@ import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Scans head chunk files sequentially, with system calls. Thread-safe.
- */
+/** Scans head chunk files sequentially, with system calls. Thread-safe. */
 public final class HeadChunkScan {
 
   private static final int SEARCH_BYTES = 64 << 10;
 
   private HeadChunkScan() {}
 
-  /**
- * The length of the valid records, and the damage that follows them, if any.
- */
+  /** The length of the valid records, and the damage that follows them, if any. */
   record Found(long goodBytes, long chunkCount, boolean isEnded, @Nullable CorruptFile damage) {}
 
   /**
- * Verifies a finished file, live or in a snapshot, and passes on its chunks in order, up to the first damage.
- * @param beforeRead gets the size of each read beforehand, and may block to throttle it
- */
+   * Verifies a finished file, live or in a snapshot, and passes on its chunks in order, up to the
+   * first damage.
+   *
+   * @param beforeRead gets the size of each read beforehand, and may block to throttle it
+   */
   public static void ended(Path path, LongConsumer beforeRead, Consumer<FlushedChunk> chunks)
       throws IOException {
     int number =
@@ -64,9 +63,7 @@ public final class HeadChunkScan {
     }
   }
 
-  /**
- * Reads the records after a valid header, up to the first invalid one.
- */
+  /** Reads the records after a valid header, up to the first invalid one. */
   static Found records(ReadableFile file, int number, Consumer<FlushedChunk> chunks)
       throws IOException {
     FileScanner in = new FileScanner(file, HeadChunkFormat.HEADER_BYTES, file.sizeBytes());
@@ -95,9 +92,7 @@ public final class HeadChunkScan {
     return new Found(file.sizeBytes(), chunkCount, isEnded, null);
   }
 
-  /**
- * Whether a file ends with an end mark; its contents are not checked.
- */
+  /** Whether a file ends with an end mark; its contents are not checked. */
   static boolean hasEnd(ReadableFile file) throws IOException {
     long place = file.sizeBytes() - HeadChunkFormat.MARK_BYTES;
     return place >= HeadChunkFormat.HEADER_BYTES && isMark(file, place, Mark.END);
@@ -113,8 +108,10 @@ public final class HeadChunkScan {
   }
 
   /**
- * Whether a mark after {@code place} proves that the bytes there had been forced. Record boundaries after damage are unknown, so a mark is recognized by its own offset and its checksum.
- */
+   * Whether a mark after {@code place} proves that the bytes there had been forced. Record
+   * boundaries after damage are unknown, so a mark is recognized by its own offset and its
+   * checksum.
+   */
   static boolean wasForcedBeyond(ReadableFile file, long place) throws IOException {
     byte[] window = new byte[SEARCH_BYTES];
     long start = place + 1;
@@ -136,18 +133,18 @@ public final class HeadChunkScan {
   }
 
   /**
- * Crash recovery of a directory, after which all its files are finished. Single use, one thread.
- *
- * <p>Every file but the last was finished before the next was created. The last may have a torn tail, which is cut off if it was never forced. The file is replaced by a copy rather than truncated, because it may be linked into a snapshot.
- */
+   * Crash recovery of a directory, after which all its files are finished. Single use, one thread.
+   *
+   * <p>Every file but the last was finished before the next was created. The last may have a torn
+   * tail, which is cut off if it was never forced. The file is replaced by a copy rather than
+   * truncated, because it may be linked into a snapshot.
+   */
   static final class HeadChunkOpening {
 
     private final Disk disk;
     private final Path directory;
 
-    /**
- * Lengths of the finished files, by number.
- */
+    /** Lengths of the finished files, by number. */
     final NavigableMap<Integer, Long> endedBytes = new TreeMap<>();
 
     final List<Refused> refused = new ArrayList<>();
@@ -158,9 +155,7 @@ public final class HeadChunkScan {
       this.directory = directory;
     }
 
-    /**
- * Checks all files, and returns the number for the next one.
- */
+    /** Checks all files, and returns the number for the next one. */
     int run() throws IOException {
       deleteReplacements(disk, directory);
       NavigableSet<Integer> numbers = numbers(directory);
@@ -176,9 +171,7 @@ public final class HeadChunkScan {
       return numbers.isEmpty() ? 1 : Math.addExact(numbers.last(), 1);
     }
 
-    /**
- * Deletes replacement files left by a crash.
- */
+    /** Deletes replacement files left by a crash. */
     static void deleteReplacements(Disk disk, Path directory) throws IOException {
       for (String name : names(directory)) {
         if (name.endsWith(HeadChunkFormat.REPLACEMENT)) {
@@ -190,9 +183,7 @@ public final class HeadChunkScan {
       }
     }
 
-    /**
- * Returns the numbers of a directory's chunk files, ignoring other names.
- */
+    /** Returns the numbers of a directory's chunk files, ignoring other names. */
     static NavigableSet<Integer> numbers(Path directory) throws IOException {
       NavigableSet<Integer> numbers = new TreeSet<>();
       for (String name : names(directory)) {
@@ -208,8 +199,9 @@ public final class HeadChunkScan {
     }
 
     /**
- * Finishes a file if needed and returns its length; empty if it was removed for having no chunk.
- */
+     * Finishes a file if needed and returns its length; empty if it was removed for having no
+     * chunk.
+     */
     private Optional<Long> open(Path path, int number, boolean isLast) throws IOException {
       try (ChannelFile file = ChannelFile.open(path, bytes -> {})) {
         if (isLast && wasNeverBegun(file, number)) {
@@ -231,9 +223,7 @@ public final class HeadChunkScan {
       }
     }
 
-    /**
- * Whether a crash came before the header was forced, so that the file can hold no chunk.
- */
+    /** Whether a crash came before the header was forced, so that the file can hold no chunk. */
     private static boolean wasNeverBegun(ReadableFile file, int number) throws IOException {
       if (file.sizeBytes() > HeadChunkFormat.HEADER_BYTES) {
         return false;
@@ -254,9 +244,7 @@ public final class HeadChunkScan {
       return Optional.empty();
     }
 
-    /**
- * Replaces a file with a copy of its valid prefix plus an end mark.
- */
+    /** Replaces a file with a copy of its valid prefix plus an end mark. */
     private Optional<Long> end(ReadableFile file, int number, long goodBytes) throws IOException {
       Path replacement =
           directory.resolve(HeadChunkFormat.name(number) + HeadChunkFormat.REPLACEMENT);

@@ -1,5 +1,6 @@
 /**
- * The head chunk files (chunks_head), which keep the Head's full chunks off the heap. Begin with {@link io.rafttsdb.storage.headchunk.HeadChunkFiles}.
+ * The head chunk files (chunks_head), which keep the Head's full chunks off the heap. Begin with
+ * {@link io.rafttsdb.storage.headchunk.HeadChunkFiles}.
  */
 @NullMarked
 package io.rafttsdb.storage.headchunk;

@@ -16,7 +16,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Iterates over one part's samples of a series in a time range, skipping deleted ones. Chunks are loaded lazily, one at a time; those that end before the seek target or are entirely deleted are not loaded.
+ * Iterates over one part's samples of a series in a time range, skipping deleted ones. Chunks are
+ * loaded lazily, one at a time; those that end before the seek target or are entirely deleted are
+ * not loaded.
  *
  * <p>A read error is thrown as {@link UncheckedIOException}, or as the part's ReadFailure maps it.
  */
@@ -33,28 +35,20 @@ public final class ChunkCursor implements SampleCursor {
   private final long maxMs;
   private final ReadFailure failure;
 
-  /**
- * Samples before this time are skipped.
- */
+  /** Samples before this time are skipped. */
   private long fromMs;
 
   private int nextChunk;
 
-  /**
- * The first deleted interval that may affect the remaining samples.
- */
+  /** The first deleted interval that may affect the remaining samples. */
   private int nextDeleted;
 
-  /**
- * Cursor of the current chunk; null before the first, between two, and at the end.
- */
+  /** Cursor of the current chunk; null before the first, between two, and at the end. */
   private @Nullable SampleCursor samples;
 
   private State state = State.BEFORE;
 
-  /**
- * Whether deleted samples were skipped just before the current one.
- */
+  /** Whether deleted samples were skipped just before the current one. */
   private boolean isAfterDeleted;
 
   public ChunkCursor(ChunkSeries series, long minMs, long maxMs) {
@@ -95,9 +89,7 @@ public final class ChunkCursor implements SampleCursor {
     return true;
   }
 
-  /**
- * Continues after the current chunk's cursor has moved to a later sample or to its end.
- */
+  /** Continues after the current chunk's cursor has moved to a later sample or to its end. */
   private boolean arrive(boolean isThere) {
     isAfterDeleted = false;
     if (!isThere) {
@@ -145,9 +137,7 @@ public final class ChunkCursor implements SampleCursor {
     return false;
   }
 
-  /**
- * Loads the next chunk that may have a visible sample; returns null at the end.
- */
+  /** Loads the next chunk that may have a visible sample; returns null at the end. */
   private @Nullable SampleCursor loadNextChunk() {
     while (nextChunk < chunks.size()) {
       ChunkPointer chunk = chunks.get(nextChunk++);
@@ -201,9 +191,7 @@ public final class ChunkCursor implements SampleCursor {
     return samples().kind();
   }
 
-  /**
- * Clears the counter reset hint after deleted samples, since it would refer to one of them.
- */
+  /** Clears the counter reset hint after deleted samples, since it would refer to one of them. */
   @Override
   public NativeHistogram histogram() {
     NativeHistogram histogram = samples().histogram();

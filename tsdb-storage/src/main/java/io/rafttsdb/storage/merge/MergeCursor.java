@@ -11,31 +11,27 @@ import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Merges several cursors in time order, one sample per timestamp. On equal timestamps the first cursor wins.
+ * Merges several cursors in time order, one sample per timestamp. On equal timestamps the first
+ * cursor wins.
  *
- * <p>Lazy: a cursor is not read before its start time is reached, and a seek reads only the cursors that may have the target sample.
+ * <p>Lazy: a cursor is not read before its start time is reached, and a seek reads only the cursors
+ * that may have the target sample.
  */
 public final class MergeCursor implements SampleCursor {
 
-  /**
- * A fresh cursor, and a lower bound of its timestamps.
- */
+  /** A fresh cursor, and a lower bound of its timestamps. */
   public record Source(SampleCursor cursor, long fromMs) {}
 
   private static final class Part implements Comparable<Part> {
     final SampleCursor cursor;
     final int rank;
 
-    /**
- * Timestamp of the current sample or, if not on one, a lower bound of the next.
- */
+    /** Timestamp of the current sample or, if not on one, a lower bound of the next. */
     long timestampMs;
 
     boolean isOnSample;
 
-    /**
- * Orders by time, then unpositioned cursors first as they may have that time, then by rank.
- */
+    /** Orders by time, then unpositioned cursors first as they may have that time, then by rank. */
     @Override
     public int compareTo(Part other) {
       if (timestampMs != other.timestampMs) {
@@ -54,9 +50,7 @@ public final class MergeCursor implements SampleCursor {
       return arrive(cursor.next());
     }
 
-    /**
- * Seeks to the lower bound. Returns false at the end.
- */
+    /** Seeks to the lower bound. Returns false at the end. */
     boolean settle() {
       return arrive(cursor.seek(timestampMs));
     }
@@ -77,24 +71,21 @@ public final class MergeCursor implements SampleCursor {
     }
   }
 
-  /**
- * The cursors that may have more samples, except the current one.
- */
+  /** The cursors that may have more samples, except the current one. */
   private final PriorityQueue<Part> others;
 
   /** Null before the first sample and at the end. */
   private @Nullable Part present;
 
   /**
- * Whether the previous sample came from the same cursor. If not, a histogram's counter reset hint refers to a different predecessor.
- */
+   * Whether the previous sample came from the same cursor. If not, a histogram's counter reset hint
+   * refers to a different predecessor.
+   */
   private boolean isConsecutive;
 
   private boolean isAtEnd;
 
-  /**
- * Merges the sources; on equal timestamps the first wins.
- */
+  /** Merges the sources; on equal timestamps the first wins. */
   public static SampleCursor of(List<Source> sources) {
     return sources.size() == 1 ? sources.getFirst().cursor : new MergeCursor(sources);
   }
@@ -149,9 +140,7 @@ public final class MergeCursor implements SampleCursor {
     return settle();
   }
 
-  /**
- * Reads in bulk from the current cursor while no other can have an earlier sample.
- */
+  /** Reads in bulk from the current cursor while no other can have an earlier sample. */
   @Override
   public boolean addTo(FloatRun run, long maxMs) {
     while (!run.isFull() && timestampMs() <= maxMs && kind() == SampleKind.FLOAT) {
@@ -186,9 +175,7 @@ public final class MergeCursor implements SampleCursor {
     }
   }
 
-  /**
- * Picks the cursor with the next sample; the current one stays unless another comes first.
- */
+  /** Picks the cursor with the next sample; the current one stays unless another comes first. */
   private boolean settle() {
     while (true) {
       Part first = others.peek();

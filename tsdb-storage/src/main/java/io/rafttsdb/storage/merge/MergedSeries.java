@@ -17,21 +17,15 @@ import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A selected series made of one or more parts. On equal timestamps the first part wins.
- */
+/** A selected series made of one or more parts. On equal timestamps the first part wins. */
 public record MergedSeries(List<? extends Part> parts) implements SeriesView {
 
-  /**
- * The series' data in one part of the storage: the Head, an immutable head or a block.
- */
+  /** The series' data in one part of the storage: the Head, an immutable head or a block. */
   public interface Part {
 
     Labels labels();
 
-    /**
- * Looks the chunks up on each call, when the series is read.
- */
+    /** Looks the chunks up on each call, when the series is read. */
     PartChunks chunks();
   }
 
@@ -61,18 +55,14 @@ public record MergedSeries(List<? extends Part> parts) implements SeriesView {
     return chunks;
   }
 
-  /**
- * A part's chunks of a series in [minMs, maxMs], and the exception to throw on a read error.
- */
+  /** A part's chunks of a series in [minMs, maxMs], and the exception to throw on a read error. */
   public record PartChunks(ChunkSeries series, long minMs, long maxMs, ReadFailure failure) {
 
     public SampleCursor samples() {
       return new ChunkCursor(this);
     }
 
-    /**
- * Merges the samples of several parts; on equal timestamps the first part wins.
- */
+    /** Merges the samples of several parts; on equal timestamps the first part wins. */
     static SampleCursor samples(List<PartChunks> parts) {
       if (parts.size() == 1) {
         return parts.getFirst().samples();
@@ -96,17 +86,15 @@ public record MergedSeries(List<? extends Part> parts) implements SeriesView {
   }
 
   /**
- * Merges the chunks of one series from several parts. Chunks without overlaps or deletes pass through; the others are re-encoded from their visible samples. On equal timestamps the first part wins. Holds one chunk at a time. Not thread-safe.
- */
+   * Merges the chunks of one series from several parts. Chunks without overlaps or deletes pass
+   * through; the others are re-encoded from their visible samples. On equal timestamps the first
+   * part wins. Holds one chunk at a time. Not thread-safe.
+   */
   static final class SeriesChunks implements ChunkStream {
 
-    /**
- * How to treat a chunk that extends beyond the range.
- */
+    /** How to treat a chunk that extends beyond the range. */
     enum Edges {
-      /**
- * Returns it whole, for queries whose reader applies the range itself.
- */
+      /** Returns it whole, for queries whose reader applies the range itself. */
       WHOLE,
       CUT
     }
@@ -114,16 +102,12 @@ public record MergedSeries(List<? extends Part> parts) implements SeriesView {
     private final List<PartChunks> parts;
     private final Edges edges;
 
-    /**
- * Chunks that overlap the range and are not entirely deleted, in time order.
- */
+    /** Chunks that overlap the range and are not entirely deleted, in time order. */
     private final List<Placed> chunks = new ArrayList<>();
 
     private int next;
 
-    /**
- * Re-encodes the current run of chunks, if any.
- */
+    /** Re-encodes the current run of chunks, if any. */
     private @Nullable ChunkEncoder encoder;
 
     private record Placed(ChunkPointer chunk, int part) {
@@ -149,9 +133,7 @@ public record MergedSeries(List<? extends Part> parts) implements SeriesView {
       }
     }
 
-    /**
- * Returns the next chunk, loaded only if it was re-encoded; null after the last.
- */
+    /** Returns the next chunk, loaded only if it was re-encoded; null after the last. */
     @Nullable ChunkPointer nextPointer() {
       Placed placed = nextPlaced();
       return placed == null ? null : placed.chunk;
@@ -190,9 +172,7 @@ public record MergedSeries(List<? extends Part> parts) implements SeriesView {
       }
     }
 
-    /**
- * Returns the next maximal run of overlapping chunks.
- */
+    /** Returns the next maximal run of overlapping chunks. */
     private List<Placed> nextRun() {
       int start = next;
       long runMaxMs = chunks.get(next++).chunk.maxMs();

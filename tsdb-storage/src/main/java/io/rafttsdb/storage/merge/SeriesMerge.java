@@ -21,9 +21,14 @@ import java.util.PriorityQueue;
 import java.util.function.Function;
 
 /**
- * Reads several parts of the storage as one, for compaction: each series once, with the samples of all parts in a time range. On equal timestamps the first part wins. A part's deletes hide only its own samples, and leave no tombstones in the result.
+ * Reads several parts of the storage as one, for compaction: each series once, with the samples of
+ * all parts in a time range. On equal timestamps the first part wins. A part's deletes hide only
+ * its own samples, and leave no tombstones in the result.
  *
- * <p>A chunk within the range that has no overlaps or deletes passes through; the others are decoded, merged and re-encoded ({@link io.rafttsdb.storage.chunk.ChunkEncoder}). A native histogram's counter reset hint refers to the previous sample: if that changes, the hint becomes unknown and readers compare the counts. Gauges stay gauges.
+ * <p>A chunk within the range that has no overlaps or deletes passes through; the others are
+ * decoded, merged and re-encoded ({@link io.rafttsdb.storage.chunk.ChunkEncoder}). A native
+ * histogram's counter reset hint refers to the previous sample: if that changes, the hint becomes
+ * unknown and readers compare the counts. Gauges stay gauges.
  *
  * <p>Queries get the same samples through {@link #cursor}.
  */
@@ -33,9 +38,7 @@ public final class SeriesMerge implements BlockReader {
   private final long minMs;
   private final long maxMs;
 
-  /**
- * Merges the samples in [minMs, endMs) of parts given in manifest order.
- */
+  /** Merges the samples in [minMs, endMs) of parts given in manifest order. */
   public SeriesMerge(List<? extends BlockReader> parts, long minMs, long endMs) {
     if (minMs >= endMs) {
       throw new IllegalArgumentException("empty range [" + minMs + ", " + endMs + ")");
@@ -45,9 +48,7 @@ public final class SeriesMerge implements BlockReader {
     this.maxMs = endMs - 1;
   }
 
-  /**
- * Iterates over one series' samples in [minMs, maxMs]; the parts are in manifest order.
- */
+  /** Iterates over one series' samples in [minMs, maxMs]; the parts are in manifest order. */
   public static SampleCursor cursor(List<ChunkSeries> parts, long minMs, long maxMs) {
     return PartChunks.samples(partChunks(parts, minMs, maxMs));
   }
@@ -58,9 +59,7 @@ public final class SeriesMerge implements BlockReader {
         .toList();
   }
 
-  /**
- * Includes symbols of deleted series, as in Prometheus; label values come from the postings.
- */
+  /** Includes symbols of deleted series, as in Prometheus; label values come from the postings. */
   @Override
   public Iterator<String> symbols() throws IOException {
     List<Iterator<String>> symbols = new ArrayList<>(parts.size());
@@ -72,9 +71,7 @@ public final class SeriesMerge implements BlockReader {
         .iterator();
   }
 
-  /**
- * Returns the series that have samples, merged lazily one at a time.
- */
+  /** Returns the series that have samples, merged lazily one at a time. */
   @Override
   public Iterator<ChunkSeries> series() throws IOException {
     List<Iterator<ChunkSeries>> series = new ArrayList<>(parts.size());
@@ -88,9 +85,7 @@ public final class SeriesMerge implements BlockReader {
         .iterator();
   }
 
-  /**
- * Merges one series, applying its deletes. It has no chunks if no sample is in the range.
- */
+  /** Merges one series, applying its deletes. It has no chunks if no sample is in the range. */
   private ChunkSeries merged(List<ChunkSeries> ofParts) {
     Labels labels = ofParts.getFirst().labels();
     SeriesChunks chunks =
@@ -108,8 +103,10 @@ public final class SeriesMerge implements BlockReader {
   }
 
   /**
- * A k-way merge that groups items by key, such as series by labels. Each source must be sorted by unique keys. The result has one list per key, in source order. Sources are read lazily, one item ahead.
- */
+   * A k-way merge that groups items by key, such as series by labels. Each source must be sorted by
+   * unique keys. The result has one list per key, in source order. Sources are read lazily, one
+   * item ahead.
+   */
   public static final class SortedMerge<T, K> implements Iterator<List<T>> {
 
     private static final class Source<T, K> {
@@ -153,9 +150,7 @@ public final class SeriesMerge implements BlockReader {
       return !sources.isEmpty();
     }
 
-    /**
- * Throws {@link IllegalStateException} if a source is not sorted.
- */
+    /** Throws {@link IllegalStateException} if a source is not sorted. */
     @Override
     public List<T> next() {
       Source<T, K> first = sources.poll();

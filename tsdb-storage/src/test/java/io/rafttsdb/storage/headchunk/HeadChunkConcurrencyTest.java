@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rafttsdb.storage.file.ForgetfulDisk;
 import io.rafttsdb.storage.file.Leases.UsedAfterClose;
 import io.rafttsdb.storage.headchunk.HeadChunkFiles.HeadChunkLease;
+import io.rafttsdb.storage.headchunk.HeadChunkFiles.HeadChunkPlace;
 import io.rafttsdb.storage.headchunk.RandomChunks.Owned;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -9,6 +9,7 @@ import io.rafttsdb.storage.file.Disk.DiskFile;
 import io.rafttsdb.storage.file.ForgetfulDisk;
 import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.headchunk.HeadChunkFiles.HeadChunkLease.FlushedChunk;
+import io.rafttsdb.storage.headchunk.HeadChunkFiles.HeadChunkPlace;
 import io.rafttsdb.storage.headchunk.HeadChunkFiles.Opened;
 import io.rafttsdb.storage.headchunk.RandomChunks.Owned;
 import java.io.IOException;

@@ -10,6 +10,7 @@ import io.rafttsdb.storage.file.ForgetfulDisk;
 import io.rafttsdb.storage.file.Leases.UsedAfterClose;
 import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.headchunk.HeadChunkFiles.HeadChunkLease;
+import io.rafttsdb.storage.headchunk.HeadChunkFiles.HeadChunkPlace;
 import io.rafttsdb.storage.headchunk.HeadChunkFiles.Opened;
 import io.rafttsdb.storage.headchunk.HeadChunkFiles.Refused;
 import io.rafttsdb.storage.headchunk.RandomChunks.Owned;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.file.ForgetfulDisk;
 import io.rafttsdb.storage.headchunk.HeadChunkFiles.HeadChunkLease.FlushedChunk;
+import io.rafttsdb.storage.headchunk.HeadChunkFiles.HeadChunkPlace;
 import io.rafttsdb.storage.headchunk.HeadChunkFiles.Opened;
 import io.rafttsdb.storage.headchunk.RandomChunks.Owned;
 import io.rafttsdb.storage.model.CorruptFile;
