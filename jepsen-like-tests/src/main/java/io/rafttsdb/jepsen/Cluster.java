@@ -2,6 +2,7 @@ package io.rafttsdb.jepsen;
 
 import io.rafttsdb.client.ClientOptions;
 import io.rafttsdb.client.RaftTsdbClient;
+import io.rafttsdb.jepsen.Ground.Member;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.nio.file.Files;

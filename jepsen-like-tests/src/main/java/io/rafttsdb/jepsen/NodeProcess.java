@@ -4,6 +4,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.rafttsdb.client.ClientOptions;
 import io.rafttsdb.client.RaftTsdbClient;
+import io.rafttsdb.jepsen.Ground.Member;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

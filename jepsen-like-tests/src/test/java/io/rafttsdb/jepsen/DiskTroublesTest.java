@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.jepsen.environment.Disks;
 import io.rafttsdb.jepsen.environment.Machine;
-import io.rafttsdb.jepsen.environment.Means;
+import io.rafttsdb.jepsen.environment.Machine.Means;
 import io.rafttsdb.jepsen.environment.Shell;
 import java.io.IOException;
 import java.nio.file.Files;

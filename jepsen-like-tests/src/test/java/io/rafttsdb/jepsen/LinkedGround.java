@@ -16,7 +16,7 @@ final class LinkedGround implements Ground {
       "-ea -Xmx256m -XX:MaxDirectMemorySize=192m -XX:+UseSerialGC -XX:TieredStopAtLevel=1";
   private static final String LINK = "raft-tsdb";
 
-  private final LoopbackGround ground;
+  private final Ground.Loopback ground;
   private final Path first;
 
   /**
@@ -25,7 +25,7 @@ final class LinkedGround implements Ground {
    * @param first the launcher of the version that each node has at first
    */
   LinkedGround(LoopbackPorts ports, Path first) {
-    this.ground = new LoopbackGround(ports);
+    this.ground = new Ground.Loopback(ports);
     this.first = first;
   }
 

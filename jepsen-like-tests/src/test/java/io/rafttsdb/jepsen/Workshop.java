@@ -70,7 +70,7 @@ final class Workshop
 
   /** A cluster whose nodes are not started yet, with more settings as lines of configuration. */
   Cluster cluster(int size, String... settings) throws IOException {
-    return cluster(new LoopbackGround(ports), size, settings);
+    return cluster(new Ground.Loopback(ports), size, settings);
   }
 
   /** The same on another ground. */
@@ -83,7 +83,7 @@ final class Workshop
   /** As {@link #cluster(int, String...)}, in a directory of its own, for one of several. */
   Cluster cluster(String name, int size, String... settings) throws IOException {
     Path own = Files.createDirectories(directory.resolve(name));
-    Cluster cluster = new Cluster(own, size, new LoopbackGround(ports), List.of(settings));
+    Cluster cluster = new Cluster(own, size, new Ground.Loopback(ports), List.of(settings));
     cluster.nodes().forEach(processes::add);
     return use(cluster);
   }

@@ -1,13 +1,19 @@
 package io.rafttsdb.jepsen.checker;
 
+import io.rafttsdb.jepsen.checker.Verdict.Violation;
 import io.rafttsdb.jepsen.history.Action.ReadBatches;
+import io.rafttsdb.jepsen.history.Action.View;
 import io.rafttsdb.jepsen.history.Action.WriteBatch;
 import io.rafttsdb.jepsen.history.History;
 import io.rafttsdb.jepsen.history.Operation;
-import io.rafttsdb.jepsen.history.View;
+import io.rafttsdb.jepsen.history.Operation.Outcome;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -131,5 +137,146 @@ public final class BatchChecks {
                   violations.add(new Violation(operation.endNs(), operation.node() + ": " + text)));
         });
     return new Verdict(promise, checked[0], 0, violations);
+  }
+
+  /**
+   * In the end, samples within the retention are present and clearly older ones are gone. Age is
+   * measured from the newest sample.
+   *
+   * @param lateMax how much longer than the retention a sample may stay
+   */
+  public record Retained(Duration retention, Duration lateMax) implements Checker {
+
+    @Override
+    public Verdict check(History history) {
+      long[] newest = {Long.MIN_VALUE};
+      history.each(
+          WriteBatch.class,
+          (operation, batch) -> {
+            if (operation.isOk()) {
+              newest[0] = Math.max(newest[0], batch.timeMs());
+            }
+          });
+      long keptFromMs = newest[0] - retention.toMillis();
+      long goneBeforeMs = keptFromMs - lateMax.toMillis();
+      Map<Integer, BatchesOfWriter> writers = BatchesOfWriter.of(history);
+      List<Violation> violations = new ArrayList<>();
+      long[] judged = {0, 0};
+      history.each(
+          ReadBatches.class,
+          (operation, read) -> {
+            BatchesOfWriter writer = writers.get(read.writer());
+            if (!operation.isOk() || !read.view().isSettled() || writer == null) {
+              return;
+            }
+            for (BatchesOfWriter.Sent each : writer.in(read)) {
+              if (!each.operation().isOk()) {
+                continue;
+              }
+              WriteBatch batch = each.batch();
+              int there = read.seen().at(batch.timeMs());
+              String wrong = "";
+              if (batch.timeMs() >= keptFromMs) {
+                judged[0]++;
+                wrong = there < batch.series() ? " is young enough, and lacks" : "";
+              } else if (batch.timeMs() < goneBeforeMs) {
+                judged[1]++;
+                wrong = there > 0 ? " is too old, and is there" : "";
+              }
+              if (!wrong.isEmpty()) {
+                String age =
+                    String.format(Locale.ROOT, " (%.1f s)", (newest[0] - batch.timeMs()) / 1e3);
+                violations.add(
+                    new Violation(
+                        operation.endNs(), operation.node() + ": " + batch + wrong + age));
+              }
+            }
+          });
+      // The run proves nothing unless it had both samples to keep and samples to expire.
+      long checked = judged[0] > 0 && judged[1] > 0 ? judged[0] + judged[1] : 0;
+      return new Verdict("samples stay for the retention, and go after it", checked, 0, violations);
+    }
+  }
+
+  /** The batches that one writer sent, in timestamp order. */
+  static final class BatchesOfWriter {
+
+    /** A request and its outcome. */
+    record Sent(WriteBatch batch, Operation operation) {}
+
+    private final List<Sent> sent = new ArrayList<>();
+    private final List<Long> times = new ArrayList<>();
+
+    /** Groups the batches of a history by writer. */
+    static Map<Integer, BatchesOfWriter> of(History history) {
+      Map<Integer, BatchesOfWriter> writers = new TreeMap<>();
+      history.each(
+          WriteBatch.class,
+          (operation, batch) ->
+              writers
+                  .computeIfAbsent(batch.writer(), writer -> new BatchesOfWriter())
+                  .add(new Sent(batch, operation)));
+      return writers;
+    }
+
+    private void add(Sent next) {
+      if (!times.isEmpty() && times.getLast() >= next.batch().timeMs()) {
+        throw new IllegalArgumentException("a writer went back in time: " + next);
+      }
+      sent.add(next);
+      times.add(next.batch().timeMs());
+    }
+
+    /** The batches within the time range of a read. */
+    List<Sent> in(ReadBatches read) {
+      return sent.subList(place(read.fromMs()), place(read.toMs() + 1));
+    }
+
+    /** The number of batches before a time. */
+    private int place(long timeMs) {
+      int found = Collections.binarySearch(times, timeMs);
+      return found < 0 ? -found - 1 : found;
+    }
+
+    /** Reports each batch acknowledged before the read began that it lacks wholly or in part. */
+    void missing(Operation operation, ReadBatches read, Consumer<String> found) {
+      for (Sent each : in(read)) {
+        boolean isDue = each.operation().isOk() && each.operation().endNs() < operation.startNs();
+        int there = read.seen().at(each.batch().timeMs());
+        if (isDue && there < each.batch().series()) {
+          found.accept(
+              String.format(
+                  Locale.ROOT,
+                  "%d of %d samples of %s, acknowledged %.1f s before, are not there",
+                  each.batch().series() - there,
+                  each.batch().series(),
+                  each.batch(),
+                  (operation.startNs() - each.operation().endNs()) / 1e9));
+        }
+      }
+    }
+
+    /** Reports samples in a read that cannot have been stored by then. */
+    void invented(Operation operation, ReadBatches read, Consumer<String> found) {
+      read.seen().wrong().forEach(found);
+      int known = 0;
+      for (Sent each : in(read)) {
+        int there = read.seen().at(each.batch().timeMs());
+        if (there == 0) {
+          continue;
+        }
+        known++;
+        if (each.operation().outcome() == Outcome.FAIL) {
+          found.accept(each.batch() + " was refused, and is there");
+        } else if (each.operation().startNs() > operation.endNs()) {
+          found.accept(each.batch() + " was sent after the read had ended");
+        } else if (there > each.batch().series()) {
+          found.accept(there + " series have a sample at the time of " + each.batch());
+        }
+      }
+      if (known < read.seen().size()) {
+        found.accept((read.seen().size() - known) + " times have samples that nobody sent");
+      }
+    }
   }
 }

@@ -1,5 +1,6 @@
 package io.rafttsdb.jepsen.checker;
 
+import io.rafttsdb.jepsen.checker.Verdict.Violation;
 import io.rafttsdb.jepsen.history.Action.ReadReplicas;
 import io.rafttsdb.jepsen.history.Action.WriteReplica;
 import io.rafttsdb.jepsen.history.History;

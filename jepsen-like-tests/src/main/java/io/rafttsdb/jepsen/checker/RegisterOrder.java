@@ -1,10 +1,11 @@
 package io.rafttsdb.jepsen.checker;
 
+import io.rafttsdb.jepsen.checker.Verdict.Violation;
 import io.rafttsdb.jepsen.history.Action.ReadRegister;
 import io.rafttsdb.jepsen.history.Action.WriteRegister;
 import io.rafttsdb.jepsen.history.History;
 import io.rafttsdb.jepsen.history.Operation;
-import io.rafttsdb.jepsen.history.Outcome;
+import io.rafttsdb.jepsen.history.Operation.Outcome;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -21,4 +21,11 @@ public record Verdict(String promise, long checked, long undecided, List<Violati
   public boolean isKept() {
     return violations.isEmpty() && checked > 0;
   }
+
+  /**
+   * One violation of a guarantee.
+   *
+   * @param atNs when it was observed, on the recorder's clock
+   */
+  public record Violation(long atNs, String text) {}
 }

@@ -15,7 +15,7 @@ record ClockShim(Path library) {
   static final String OFFSET_FILE = "CLOCK_OFFSET_FILE";
 
   static ClockShim compile(Path directory) throws IOException {
-    return new ClockShim(Compiler.compile("clock.c", directory, "clock.so", "-shared", "-fPIC"));
+    return new ClockShim(Shell.compile("clock.c", directory, "clock.so", "-shared", "-fPIC"));
   }
 
   /** Takes effect at once in a process that has the file open. */

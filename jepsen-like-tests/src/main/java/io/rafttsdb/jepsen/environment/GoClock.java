@@ -1,5 +1,6 @@
 package io.rafttsdb.jepsen.environment;
 
+import io.rafttsdb.jepsen.environment.Machine.Means;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -33,7 +34,7 @@ public final class GoClock {
    * @param directory for the library and the offset file; not shared with another clock
    */
   public static GoClock in(Path directory) throws IOException {
-    Path library = Compiler.compile("goclock.c", directory, "goclock.so", "-shared", "-fPIC");
+    Path library = Shell.compile("goclock.c", directory, "goclock.so", "-shared", "-fPIC");
     GoClock clock = new GoClock(library, directory.resolve("clock"));
     clock.set(Duration.ZERO);
     return clock;

@@ -1,7 +1,10 @@
 package io.rafttsdb.jepsen.environment;
 
+import io.rafttsdb.jepsen.ServerProcess;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -49,7 +52,7 @@ public final class Network {
     LOSSY;
 
     private String set() {
-      return name().toLowerCase(java.util.Locale.ROOT);
+      return name().toLowerCase(Locale.ROOT);
     }
   }
 
@@ -142,5 +145,71 @@ public final class Network {
     List<String> command = new ArrayList<>(List.of(program));
     command.addAll(List.of(arguments.split(" ")));
     return command;
+  }
+
+  /** A directed link between two nodes, or between a node and the clients. */
+  public record Link(String from, String to) {
+
+    /** The endpoint name of the clients. */
+    public static final String CLIENTS = "clients";
+  }
+
+  /**
+   * Delays, reorders and sometimes duplicates the frames that one node sends. The kernel redirects
+   * them to {@code detour.c}, which passes them on to the bridge.
+   */
+  public static final class Detour implements AutoCloseable {
+
+    private static final String DEVICE = "detour";
+    private static final Duration SEEN_MAX = Duration.ofSeconds(20);
+
+    private final String port;
+    private final ServerProcess program;
+
+    /**
+     * Starts the detour and waits until frames pass through it.
+     *
+     * @param port the bridge port on which the node's frames arrive
+     */
+    Detour(String port, String bridge, Path directory, long seed) throws IOException {
+      this.port = port;
+      Path compiled = Shell.compile("detour.c", Files.createDirectories(directory), DEVICE);
+      Path log = directory.resolve("detour.log");
+      Files.deleteIfExists(log);
+      this.program =
+          new ServerProcess(DEVICE, List.of(compiled.toString(), DEVICE, Long.toString(seed)), log);
+      program.start();
+      try {
+        program.awaitOutput("device", SEEN_MAX);
+        // Frames to the node still go through its own port.
+        ip("link set " + DEVICE + " master " + bridge);
+        ip(
+            "link set "
+                + DEVICE
+                + " type bridge_slave learning off flood off mcast_flood off bcast_flood off");
+        ip("link set " + DEVICE + " up");
+        tc("qdisc add dev " + port + " clsact");
+        tc(
+            "filter add dev "
+                + port
+                + " ingress protocol all u32 match u32 0 0 action mirred egress redirect dev "
+                + DEVICE);
+        program.awaitOutput("frames", SEEN_MAX);
+      } catch (AssertionError | IllegalStateException e) {
+        close();
+        throw e;
+      }
+    }
+
+    private static void tc(String arguments) {
+      Shell.run("", command("tc", arguments));
+    }
+
+    /** Restores the direct path. Frames in flight are lost. */
+    @Override
+    public void close() {
+      Shell.attempt("", command("tc", "qdisc del dev " + port + " clsact"));
+      program.close();
+    }
   }
 }

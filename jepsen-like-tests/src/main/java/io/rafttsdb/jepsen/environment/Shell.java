@@ -3,7 +3,12 @@ package io.rafttsdb.jepsen.environment;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
@@ -55,5 +60,25 @@ public final class Shell {
       Thread.currentThread().interrupt();
       throw new IllegalStateException("interrupted", e);
     }
+  }
+
+  /**
+   * Compiles a C source from this package's resources into a directory and returns the output file.
+   */
+  static Path compile(String source, Path directory, String result, String... options)
+      throws IOException {
+    Path copy = directory.resolve(source);
+    try (InputStream in = Shell.class.getResourceAsStream(source)) {
+      if (in == null) {
+        throw new IOException("no resource " + source);
+      }
+      Files.copy(in, copy, StandardCopyOption.REPLACE_EXISTING);
+    }
+    Path compiled = directory.resolve(result);
+    List<String> command = new ArrayList<>(List.of("cc", "-O2", "-o", compiled.toString()));
+    command.addAll(List.of(options));
+    command.add(copy.toString());
+    run("", command);
+    return compiled;
   }
 }

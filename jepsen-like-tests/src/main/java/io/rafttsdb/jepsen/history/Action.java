@@ -1,7 +1,10 @@
 package io.rafttsdb.jepsen.history;
 
+import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /** A client's request together with the response. Each checker picks the kinds that it knows. */
 public sealed interface Action {
@@ -69,4 +72,74 @@ public sealed interface Action {
 
   /** A node's use of a resource, and its limit. */
   record Measured(String subject, long value, long max) implements Action {}
+
+  /** The consistency that a read is entitled to. */
+  enum View {
+    /** Everything that was acknowledged before it began. */
+    LINEARIZABLE,
+    /** The node's local state, however stale. */
+    OWN,
+    /** The node's local state after it has caught up: nothing may be missing. */
+    SETTLED;
+
+    /** Whether everything acknowledged before the read has to be in it. */
+    public boolean isComplete() {
+      return this != OWN;
+    }
+
+    /** Whether the read was made at the end, after all writes had stopped. */
+    public boolean isSettled() {
+      return this == SETTLED;
+    }
+  }
+
+  /** What a read returned of one writer's batches, which are identified by their timestamps. */
+  final class Batches {
+
+    public static final Batches NONE = new Batches(new TreeMap<>(), List.of());
+
+    private final long[] timesMs;
+    private final int[] series;
+    private final List<String> wrong;
+
+    /**
+     * @param series for each timestamp found, the number of series with the correct sample
+     * @param wrong a message for each sample that was never written or was returned twice
+     */
+    public Batches(SortedMap<Long, Integer> series, List<String> wrong) {
+      this.timesMs = series.keySet().stream().mapToLong(Long::longValue).toArray();
+      this.series = series.values().stream().mapToInt(Integer::intValue).toArray();
+      this.wrong = List.copyOf(wrong);
+    }
+
+    /** The number of series that had a sample at the timestamp. */
+    public int at(long timeMs) {
+      int place = Arrays.binarySearch(timesMs, timeMs);
+      return place < 0 ? 0 : series[place];
+    }
+
+    /** The number of distinct timestamps found. */
+    public int size() {
+      return timesMs.length;
+    }
+
+    /** The number of correct samples. */
+    public long samples() {
+      return Arrays.stream(series).asLongStream().sum();
+    }
+
+    public List<String> wrong() {
+      return wrong;
+    }
+
+    @Override
+    public String toString() {
+      return timesMs.length
+          + " batches"
+          + (timesMs.length == 0
+              ? ""
+              : " from " + timesMs[0] + " to " + timesMs[timesMs.length - 1])
+          + (wrong.isEmpty() ? "" : ", wrong: " + wrong);
+    }
+  }
 }

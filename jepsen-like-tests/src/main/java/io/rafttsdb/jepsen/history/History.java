@@ -1,5 +1,6 @@
 package io.rafttsdb.jepsen.history;
 
+import io.rafttsdb.jepsen.history.Operation.Outcome;
 import java.util.List;
 import java.util.function.BiConsumer;
 

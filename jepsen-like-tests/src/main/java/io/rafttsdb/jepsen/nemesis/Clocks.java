@@ -1,7 +1,7 @@
 package io.rafttsdb.jepsen.nemesis;
 
 import io.rafttsdb.jepsen.NodeProcess;
-import io.rafttsdb.jepsen.environment.Means;
+import io.rafttsdb.jepsen.environment.Machine.Means;
 import io.rafttsdb.jepsen.environment.Site;
 import io.rafttsdb.jepsen.nemesis.Fault.Group;
 import io.rafttsdb.jepsen.nemesis.Fault.Remedy;
@@ -54,7 +54,7 @@ final class Clocks {
       offsets.add(random.nextLong(-HOUR_MS, HOUR_MS));
     }
     int[] next = {0};
-    return Pulse.start(
+    return Fault.pulse(
         50,
         50,
         isOn -> scene.site().setClock(node, isOn ? offsets.get(next[0]++ % offsets.size()) : 0));

@@ -1,18 +1,19 @@
 package io.rafttsdb.jepsen.nemesis;
 
 import io.rafttsdb.jepsen.NodeProcess;
-import io.rafttsdb.jepsen.environment.Means;
+import io.rafttsdb.jepsen.environment.Disks;
+import io.rafttsdb.jepsen.environment.Machine.Means;
 import io.rafttsdb.jepsen.nemesis.Fault.Group;
 import io.rafttsdb.jepsen.nemesis.Fault.Remedy;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** Process faults: kills, pauses, power losses and CPU starvation. */
+/** Process faults: kills, pauses and power losses. */
 final class Crashes {
 
   /** Chooses the affected nodes. */
   @FunctionalInterface
-  interface Choice {
+  private interface Choice {
     List<NodeProcess> nodes(Scene scene, RandomGenerator random);
   }
 
@@ -28,7 +29,10 @@ final class Crashes {
         new Fault("kill-while-starting", Group.CRASH, Means.PROCESSES, 1, Crashes::killStarting),
         pause("pause-leader", (scene, random) -> List.of(scene.leader())),
         pause("pause-majority", Scene::majority),
-        pause("pause-all", Scene::shuffled));
+        pause("pause-all", Scene::shuffled),
+        power("power-loss-of-all", Scene::shuffled),
+        power("power-loss-of-leader", (scene, random) -> List.of(scene.leader())),
+        power("power-loss-of-majority", Scene::majority));
   }
 
   private static Fault kill(String name, Choice choice) {
@@ -77,9 +81,30 @@ final class Crashes {
     node.kill();
     for (int i = 0; i < 3; i++) {
       node.start();
-      Pause.ofMillis(random.nextInt(200, 2500));
+      Scene.pause(random.nextInt(200, 2500));
       node.kill();
     }
     return node::start;
+  }
+
+  /** Cuts the power: whatever was not fsynced is lost. */
+  private static Fault power(String name, Choice choice) {
+    return new Fault(
+        name,
+        Group.POWER,
+        Means.DISKS,
+        1,
+        (scene, random) -> {
+          Disks disks = scene.site().disks();
+          List<NodeProcess> nodes = List.copyOf(choice.nodes(scene, random));
+          nodes.forEach(node -> disks.cutPower(node.data()));
+          nodes.forEach(NodeProcess::kill);
+          return () -> {
+            for (NodeProcess node : nodes) {
+              disks.restorePower(node.name(), node.data());
+              node.start();
+            }
+          };
+        });
   }
 }

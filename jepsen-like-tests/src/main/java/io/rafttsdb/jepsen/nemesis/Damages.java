@@ -3,7 +3,7 @@ package io.rafttsdb.jepsen.nemesis;
 import io.rafttsdb.jepsen.NodeProcess;
 import io.rafttsdb.jepsen.RaftLogFile;
 import io.rafttsdb.jepsen.RaftLogFiles;
-import io.rafttsdb.jepsen.environment.Means;
+import io.rafttsdb.jepsen.environment.Machine.Means;
 import io.rafttsdb.jepsen.nemesis.Fault.Group;
 import io.rafttsdb.jepsen.nemesis.Fault.Remedy;
 import java.io.IOException;

@@ -2,7 +2,7 @@ package io.rafttsdb.jepsen.nemesis;
 
 import io.rafttsdb.jepsen.NodeProcess;
 import io.rafttsdb.jepsen.environment.Disks;
-import io.rafttsdb.jepsen.environment.Means;
+import io.rafttsdb.jepsen.environment.Machine.Means;
 import io.rafttsdb.jepsen.environment.Shell;
 import io.rafttsdb.jepsen.nemesis.Fault.Group;
 import io.rafttsdb.jepsen.nemesis.Fault.Remedy;
@@ -101,7 +101,7 @@ final class DiskFaults {
   private static Remedy slow(Scene scene, RandomGenerator random) {
     Disks disks = scene.site().disks();
     List<NodeProcess> nodes = List.copyOf(scene.cluster().nodes());
-    return Pulse.start(
+    return Fault.pulse(
         100,
         100,
         isOn -> {

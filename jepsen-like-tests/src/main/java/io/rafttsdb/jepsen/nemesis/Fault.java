@@ -1,6 +1,11 @@
 package io.rafttsdb.jepsen.nemesis;
 
-import io.rafttsdb.jepsen.environment.Means;
+import io.rafttsdb.jepsen.environment.Machine.Means;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
 /**
@@ -39,5 +44,36 @@ public record Fault(String name, Group group, Means means, int nodesMin, Injecti
   @FunctionalInterface
   public interface Remedy {
     void heal() throws Exception;
+  }
+
+  /** Switches a fault on or off. */
+  @FunctionalInterface
+  interface Toggle {
+    void set(boolean isOn) throws Exception;
+  }
+
+  /**
+   * Switches a fault on for {@code onMs} and off for {@code offMs}, in turn, until it is healed.
+   */
+  static Remedy pulse(long onMs, long offMs, Toggle toggle) {
+    ExecutorService thread = Executors.newSingleThreadExecutor();
+    CountDownLatch stopped = new CountDownLatch(1);
+    Future<?> pulse =
+        thread.submit(() -> {
+          boolean isOn = true;
+          do {
+            toggle.set(isOn);
+            isOn = !isOn;
+          } while (!stopped.await(isOn ? offMs : onMs, TimeUnit.MILLISECONDS));
+          return null;
+        });
+    return () -> {
+      stopped.countDown();
+      try (thread) {
+        pulse.get();
+      } finally {
+        toggle.set(false);
+      }
+    };
   }
 }

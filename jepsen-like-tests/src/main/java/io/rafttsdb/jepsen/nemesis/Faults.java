@@ -8,10 +8,8 @@ public final class Faults {
 
   private static final List<Fault> ALL =
       Stream.of(
-              Partitions.all(),
-              Links.all(),
+              NetworkFaults.all(),
               Crashes.all(),
-              PowerLosses.all(),
               DiskFaults.all(),
               Damages.all(),
               Clocks.all(),

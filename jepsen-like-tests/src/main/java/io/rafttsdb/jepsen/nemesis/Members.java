@@ -1,7 +1,7 @@
 package io.rafttsdb.jepsen.nemesis;
 
 import io.rafttsdb.jepsen.NodeProcess;
-import io.rafttsdb.jepsen.environment.Means;
+import io.rafttsdb.jepsen.environment.Machine.Means;
 import io.rafttsdb.jepsen.environment.Shell;
 import io.rafttsdb.jepsen.nemesis.Fault.Group;
 import io.rafttsdb.jepsen.nemesis.Fault.Remedy;
@@ -44,7 +44,7 @@ final class Members {
     Shell.run("cp", "-a", node.data().toString(), copy.toString());
     node.start();
     node.awaitReady();
-    Pause.ofMillis(random.nextInt(200, 2_000));
+    Scene.pause(random.nextInt(200, 2_000));
     node.kill();
     empty(node.data());
     Shell.run("cp", "-a", copy + "/.", node.data().toString());

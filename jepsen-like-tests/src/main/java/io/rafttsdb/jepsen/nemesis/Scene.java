@@ -10,6 +10,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import org.awaitility.Awaitility;
 
@@ -79,5 +81,16 @@ public record Scene(Site site, Cluster cluster, NodeWatch watch) {
         .pollInterval(Duration.ofMillis(50))
         .ignoreExceptions()
         .until(condition);
+  }
+
+  /** Sleeps, for example while a fault lasts. */
+  public static void pause(long millis) {
+    try {
+      boolean isOver = new CountDownLatch(1).await(millis, TimeUnit.MILLISECONDS);
+      assert !isOver;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException("interrupted", e);
+    }
   }
 }

@@ -3,6 +3,7 @@ package io.rafttsdb.jepsen.report;
 import io.rafttsdb.jepsen.history.Action.WriteBatch;
 import io.rafttsdb.jepsen.history.NodeState;
 import io.rafttsdb.jepsen.history.Operation;
+import io.rafttsdb.jepsen.report.RunResult.Round;
 import java.awt.BasicStroke;
 import java.awt.Color;
 import java.awt.Font;

@@ -1,11 +1,15 @@
 package io.rafttsdb.jepsen.report;
 
 import io.rafttsdb.jepsen.checker.Verdict;
+import io.rafttsdb.jepsen.history.Action.WriteBatch;
 import io.rafttsdb.jepsen.history.History;
 import io.rafttsdb.jepsen.history.NodeState;
 import io.rafttsdb.jepsen.history.Operation;
+import io.rafttsdb.jepsen.history.Operation.Outcome;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.stream.LongStream;
 
 /**
  * The result of a run after checking.
@@ -77,5 +81,109 @@ public record RunResult(
 
   public long failed() {
     return rounds.size() + verdicts.size() - passed();
+  }
+
+  /**
+   * One fault of a run. Times are on the recorder's clock.
+   *
+   * @param group the fault's category
+   * @param startNs when the injection began
+   * @param healedNs when it was undone
+   * @param recoveredNs when every node served again
+   * @param outageNs longest time in between without an acknowledged write
+   * @param failure why the round failed, or empty
+   */
+  public record Round(
+      String fault,
+      String group,
+      long startNs,
+      long healedNs,
+      long recoveredNs,
+      long outageNs,
+      String failure) {
+
+    /** The group of a round that is not a fault, such as the final checks. */
+    public static final String END = "END";
+
+    public boolean isPassed() {
+      return failure.isEmpty();
+    }
+
+    public boolean isFault() {
+      return !group.equals(END);
+    }
+
+    Round withOutage(long longestNs) {
+      return new Round(fault, group, startNs, healedNs, recoveredNs, longestNs, failure);
+    }
+  }
+
+  /** Operation counts by {@link Outcome}, acknowledged samples and duration. */
+  public record Totals(long ok, long fail, long info, long acknowledgedSamples, double seconds) {
+
+    static Totals of(History history) {
+      long[] samples = {0};
+      history.each(
+          WriteBatch.class,
+          (operation, batch) -> samples[0] += operation.isOk() ? batch.series() : 0);
+      return new Totals(
+          history.count(Outcome.OK),
+          history.count(Outcome.FAIL),
+          history.count(Outcome.INFO),
+          samples[0],
+          history.operations().stream().mapToLong(Operation::endNs).max().orElse(0) / 1e9);
+    }
+
+    /** The sum over all runs. */
+    public static Totals of(List<RunResult> runs) {
+      return runs.stream().map(RunResult::totals).reduce(new Totals(0, 0, 0, 0, 0), Totals::plus);
+    }
+
+    private Totals plus(Totals other) {
+      return new Totals(
+          ok + other.ok,
+          fail + other.fail,
+          info + other.info,
+          acknowledgedSamples + other.acknowledgedSamples,
+          seconds + other.seconds);
+    }
+
+    public long operations() {
+      return ok + fail + info;
+    }
+  }
+
+  /** Finds the periods in which no client had a write acknowledged. */
+  static final class Outage {
+
+    private final long[] acknowledgedNs;
+
+    Outage(History history) {
+      LongStream.Builder ends = LongStream.builder();
+      history.each(
+          WriteBatch.class,
+          (operation, batch) -> {
+            if (operation.isOk()) {
+              ends.add(operation.endNs());
+            }
+          });
+      this.acknowledgedNs = ends.build().sorted().toArray();
+    }
+
+    /** The longest gap between acknowledgements from the start of a fault until recovery. */
+    long longestNs(Round round) {
+      long last = round.startNs();
+      long longest = 0;
+      for (int i = place(round.startNs()); i < place(round.recoveredNs()); i++) {
+        longest = Math.max(longest, acknowledgedNs[i] - last);
+        last = acknowledgedNs[i];
+      }
+      return Math.max(longest, round.recoveredNs() - last);
+    }
+
+    private int place(long ns) {
+      int found = Arrays.binarySearch(acknowledgedNs, ns);
+      return found < 0 ? -found - 1 : found;
+    }
   }
 }

@@ -1,15 +1,15 @@
 package io.rafttsdb.jepsen.session;
 
 import io.rafttsdb.jepsen.NodeProcess;
-import io.rafttsdb.jepsen.checker.Agreement;
 import io.rafttsdb.jepsen.checker.BatchChecks;
-import io.rafttsdb.jepsen.checker.Retained;
+import io.rafttsdb.jepsen.checker.BatchChecks.Retained;
+import io.rafttsdb.jepsen.checker.NodeChecks;
 import io.rafttsdb.jepsen.checker.Verdict;
 import io.rafttsdb.jepsen.environment.Machine;
 import io.rafttsdb.jepsen.environment.Network;
 import io.rafttsdb.jepsen.environment.Program;
 import io.rafttsdb.jepsen.history.History;
-import io.rafttsdb.jepsen.nemesis.Pause;
+import io.rafttsdb.jepsen.nemesis.Scene;
 import io.rafttsdb.jepsen.report.RunResult;
 import io.rafttsdb.jepsen.workload.Workloads;
 import java.nio.file.Path;
@@ -49,10 +49,10 @@ record Expiry(Machine machine, @Nullable Network network, Program program, Path 
       List<NodeProcess> nodes = stage.cluster().nodes();
       try (Workloads load = stage.load(seed)) {
         for (int i = 0; i < LEADER_KILLS; i++) {
-          Pause.ofMillis(WRITE_MS);
+          Scene.pause(WRITE_MS);
           NodeProcess leader = stage.cluster().awaitLeader();
           leader.kill();
-          Pause.ofMillis(WRITE_MS / LEADER_KILLS);
+          Scene.pause(WRITE_MS / LEADER_KILLS);
           leader.start();
           stage.awaitRecovery();
         }
@@ -71,7 +71,7 @@ record Expiry(Machine machine, @Nullable Network network, Program program, Path 
       verdicts.add(new Retained(RETENTION, LATE_MAX).check(history));
       verdicts.add(BatchChecks.nothingIsInvented(history));
       verdicts.add(BatchChecks.requestsAreWhole(history));
-      verdicts.add(new Agreement().check(history));
+      verdicts.add(NodeChecks.nodesAgree(history));
       return RunResult.of(NAME, seed, NODES, List.of(), verdicts, history, stage.watch().states());
     }
   }

@@ -10,7 +10,7 @@ import io.rafttsdb.jepsen.environment.Shell;
 import io.rafttsdb.jepsen.history.History;
 import io.rafttsdb.jepsen.nemesis.Fault;
 import io.rafttsdb.jepsen.nemesis.Faults;
-import io.rafttsdb.jepsen.nemesis.Pause;
+import io.rafttsdb.jepsen.nemesis.Scene;
 import io.rafttsdb.jepsen.report.RunResult;
 import io.rafttsdb.jepsen.workload.Workloads;
 import java.nio.file.Path;
@@ -37,7 +37,7 @@ record LyingDisks(Machine machine, @Nullable Network network, Program program, P
         Shell.run("sync", "-f", node.data().toString());
       }
       try (Workloads load = stage.load(seed)) {
-        Pause.ofMillis(WRITE_MS);
+        Scene.pause(WRITE_MS);
         load.stop();
         Fault.Remedy remedy =
             Faults.named("power-loss-of-all")

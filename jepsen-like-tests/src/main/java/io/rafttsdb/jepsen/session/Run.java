@@ -1,28 +1,32 @@
 package io.rafttsdb.jepsen.session;
 
-import io.rafttsdb.jepsen.checker.Agreement;
+import io.rafttsdb.jepsen.Cluster;
+import io.rafttsdb.jepsen.Ground;
+import io.rafttsdb.jepsen.Ground.Member;
+import io.rafttsdb.jepsen.NodeProcess;
+import io.rafttsdb.jepsen.ServerProcess;
 import io.rafttsdb.jepsen.checker.BatchChecks;
 import io.rafttsdb.jepsen.checker.Checker;
-import io.rafttsdb.jepsen.checker.DeletesLast;
-import io.rafttsdb.jepsen.checker.FirstValueStays;
-import io.rafttsdb.jepsen.checker.OneLeader;
+import io.rafttsdb.jepsen.checker.KeyChecks;
+import io.rafttsdb.jepsen.checker.NodeChecks;
 import io.rafttsdb.jepsen.checker.OneOfReplicas;
 import io.rafttsdb.jepsen.checker.RegisterOrder;
-import io.rafttsdb.jepsen.checker.SessionOrder;
 import io.rafttsdb.jepsen.checker.Verdict;
-import io.rafttsdb.jepsen.checker.WithinLimits;
 import io.rafttsdb.jepsen.environment.Machine;
 import io.rafttsdb.jepsen.environment.Network;
 import io.rafttsdb.jepsen.environment.Program;
+import io.rafttsdb.jepsen.environment.Site;
 import io.rafttsdb.jepsen.history.History;
 import io.rafttsdb.jepsen.history.NodeState;
 import io.rafttsdb.jepsen.nemesis.Fault;
 import io.rafttsdb.jepsen.nemesis.Faults;
-import io.rafttsdb.jepsen.nemesis.Pause;
+import io.rafttsdb.jepsen.nemesis.Scene;
 import io.rafttsdb.jepsen.nemesis.Schedule;
-import io.rafttsdb.jepsen.report.Round;
 import io.rafttsdb.jepsen.report.RunResult;
+import io.rafttsdb.jepsen.report.RunResult.Round;
+import io.rafttsdb.jepsen.workload.BackupClient;
 import io.rafttsdb.jepsen.workload.Workloads;
+import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -54,12 +58,12 @@ final class Run {
           BatchChecks::historyHasNoHoles,
           BatchChecks::nothingIsTooLate,
           new RegisterOrder(),
-          new FirstValueStays(),
-          new SessionOrder(),
+          KeyChecks::firstValueStays,
+          KeyChecks::sessionOrder,
           new OneOfReplicas(),
-          new DeletesLast(),
-          new Agreement(),
-          new WithinLimits());
+          KeyChecks::deletesLast,
+          NodeChecks::nodesAgree,
+          NodeChecks::withinLimits);
 
   private final String name;
   private final long seed;
@@ -100,7 +104,7 @@ final class Run {
   private RunResult result(List<Round> rounds, History history, List<NodeState> states) {
     List<Verdict> verdicts = new ArrayList<>();
     CHECKERS.forEach(checker -> verdicts.add(checker.check(history)));
-    verdicts.add(OneLeader.check(states));
+    verdicts.add(NodeChecks.oneLeaderPerTerm(states));
     return RunResult.of(name, seed, nodes, rounds, verdicts, history, states);
   }
 
@@ -111,10 +115,10 @@ final class Run {
       if (System.nanoTime() - endNs > 0) {
         break;
       }
-      Pause.ofMillis(CALM_MS);
+      Scene.pause(CALM_MS);
       Round round = round(planned, stage);
       rounds.add(round);
-      tell(rounds.size(), round);
+      print(rounds.size(), round);
       if (!round.isPassed()) {
         break; // after a failed round the cluster's state is unknown
       }
@@ -132,7 +136,7 @@ final class Run {
     }
     long endNs = stage.recorder().nowNs();
     Round round = new Round("last checks", Round.END, startNs, endNs, endNs, 0, failure);
-    tell(0, round);
+    print(0, round);
     return round;
   }
 
@@ -144,7 +148,7 @@ final class Run {
     try {
       Fault.Remedy remedy =
           fault.injection().inject(stage.scene(), new SplittableRandom(planned.seed()));
-      Pause.ofMillis(planned.holdMs());
+      Scene.pause(planned.holdMs());
       remedy.heal();
       healedNs = stage.recorder().nowNs();
       stage.awaitRecovery();
@@ -155,7 +159,7 @@ final class Run {
     return new Round(fault.name(), fault.group().name(), startNs, healedNs, endNs, 0, failure);
   }
 
-  private void tell(int number, Round round) {
+  private void print(int number, Round round) {
     out.printf(
         "%-8s %3d  %-24s %5.1f s, all well %5.1f s later%s%n",
         name,
@@ -164,5 +168,68 @@ final class Run {
         (round.healedNs() - round.startNs()) / 1e9,
         (round.recoveredNs() - round.healedNs()) / 1e9,
         round.isPassed() ? "" : "  FAILED: " + round.failure());
+  }
+
+  /** The final checks of a cluster, after faults and writes have stopped. */
+  record LastChecks(Stage stage, Workloads load, List<String> settings, Path directory) {
+
+    private static final int NUMBER_OF_RESTORED = 90;
+
+    /** Reads everything, kills all nodes, compares their logs, restarts them and reads again. */
+    void run() throws Exception {
+      List<NodeProcess> nodes = stage.cluster().nodes();
+      look(nodes);
+      load.observations().blocks(nodes);
+      load.observations().hygiene(nodes);
+      stage.cluster().killAll();
+      load.observations().logs(nodes);
+      nodes.forEach(NodeProcess::start);
+      stage.awaitRecovery();
+      look(nodes);
+      if (load.lastBackup().isPresent()) {
+        restore(stage.scene().site(), load.lastBackup().get());
+      }
+    }
+
+    private void look(List<NodeProcess> nodes) throws IOException, InterruptedException {
+      load.lastReads().read(nodes);
+      load.observations().queries(nodes);
+      load.observations().states(nodes);
+    }
+
+    /** Restores a backup into a new single-node cluster and reads it back. */
+    private void restore(Site site, BackupClient.Backup backup) throws Exception {
+      Ground elsewhere =
+          new Ground() {
+            @Override
+            public Member member(int number) {
+              return site.member(NUMBER_OF_RESTORED);
+            }
+
+            @Override
+            public List<String> command(Member member, Path config) {
+              return site.command(member, config);
+            }
+          };
+      try (Cluster restored = new Cluster(directory.resolve("restored"), 1, elsewhere, settings)) {
+        NodeProcess node = restored.start().node(1);
+        List<String> command =
+            site.tool(
+                "restore",
+                "--from",
+                backup.directory().toString(),
+                "--url",
+                node.http().toString());
+        try (ServerProcess restore =
+            new ServerProcess("restore", command, directory.resolve("restore.log"))) {
+          restore.start();
+          int code = restore.awaitExit();
+          if (code != 0) {
+            throw new AssertionError("restore ended with code " + code + "\n" + restore.describe());
+          }
+        }
+        load.lastReads().readBackup(node, backup);
+      }
+    }
   }
 }

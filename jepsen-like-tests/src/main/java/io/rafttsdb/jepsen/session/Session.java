@@ -2,7 +2,7 @@ package io.rafttsdb.jepsen.session;
 
 import io.rafttsdb.jepsen.checker.Verdict;
 import io.rafttsdb.jepsen.environment.Machine;
-import io.rafttsdb.jepsen.environment.Means;
+import io.rafttsdb.jepsen.environment.Machine.Means;
 import io.rafttsdb.jepsen.environment.Network;
 import io.rafttsdb.jepsen.environment.Program;
 import io.rafttsdb.jepsen.environment.Shell;
@@ -181,7 +181,7 @@ final class Session implements Callable<Integer> {
         runs.set(i, runs.get(i).withoutOperations());
       }
     }
-    tell(result);
+    printVerdicts(result);
     Picture.write(out.resolve(name + ".png"), result);
     Summary.write(out.resolve("summary.json"), sandbox.name(), skipped, runs);
     Page.write(out.resolve("report.html"), sandbox.name(), runs);
@@ -210,7 +210,7 @@ final class Session implements Callable<Integer> {
     return possible;
   }
 
-  private void tell(RunResult run) {
+  private void printVerdicts(RunResult run) {
     for (Verdict verdict : run.verdicts()) {
       print.printf(
           "%s %s (%d checked%s)%n",

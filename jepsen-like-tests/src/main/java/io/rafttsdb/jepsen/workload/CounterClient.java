@@ -6,7 +6,7 @@ import io.rafttsdb.client.ReadQuery;
 import io.rafttsdb.client.RemoteWriteRequest;
 import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.jepsen.history.Action;
-import io.rafttsdb.jepsen.history.Outcome;
+import io.rafttsdb.jepsen.history.Operation.Outcome;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -26,7 +26,7 @@ final class CounterClient implements Worker {
   private final int key;
   private final int keys;
   private final List<NodeHttp> nodes;
-  private final Told told;
+  private final ClientRecorder recorder;
   private final InstantSource clock;
   private final RandomGenerator random;
   private String token = "";
@@ -41,13 +41,13 @@ final class CounterClient implements Worker {
       int key,
       int keys,
       List<NodeHttp> nodes,
-      Told told,
+      ClientRecorder recorder,
       InstantSource clock,
       RandomGenerator random) {
     this.key = key;
     this.keys = keys;
     this.nodes = nodes;
-    this.told = told;
+    this.recorder = recorder;
     this.clock = clock;
     this.random = random;
   }
@@ -59,7 +59,7 @@ final class CounterClient implements Worker {
       write(node);
     } else {
       int other = random.nextInt(keys);
-      told.read(node.name(), new Action.ReadCounter(other, 0), () -> read(node, other));
+      recorder.read(node.name(), new Action.ReadCounter(other, 0), () -> read(node, other));
     }
   }
 
@@ -67,12 +67,12 @@ final class CounterClient implements Worker {
     lastMs = Math.max(lastMs + 1, clock.millis());
     RemoteWriteRequest request =
         RemoteWriteRequest.of(List.of(TimeSeries.of(labels(key), lastMs, (double) lastMs)));
-    long startNs = told.recorder().nowNs();
+    long startNs = recorder.nowNs();
     WriteCall.Written written = node.write().write(request, DEADLINE);
     if (written.outcome() == Outcome.OK) {
       token = written.token();
     }
-    told.write(node.name(), new Action.WriteCounter(key, lastMs), startNs, written);
+    recorder.write(node.name(), new Action.WriteCounter(key, lastMs), startNs, written);
   }
 
   private Action read(NodeHttp node, int other) throws IOException, InterruptedException {

@@ -30,15 +30,20 @@ final class DuelClient implements Worker {
 
   private final long value;
   private final List<Node> nodes;
-  private final Told told;
+  private final ClientRecorder recorder;
   private final InstantSource clock;
   private final RandomGenerator random;
   private int written = -1;
 
-  DuelClient(long value, List<Node> nodes, Told told, InstantSource clock, RandomGenerator random) {
+  DuelClient(
+      long value,
+      List<Node> nodes,
+      ClientRecorder recorder,
+      InstantSource clock,
+      RandomGenerator random) {
     this.value = value;
     this.nodes = nodes;
-    this.told = told;
+    this.recorder = recorder;
     this.clock = clock;
     this.random = random;
   }
@@ -49,15 +54,15 @@ final class DuelClient implements Worker {
     int key = (int) (place % Integer.MAX_VALUE);
     Node node = nodes.get(random.nextInt(nodes.size()));
     if (key == written) {
-      told.read(node.http().name(), new Action.ReadOnce(key, 0), () -> read(node, key));
+      recorder.read(node.http().name(), new Action.ReadOnce(key, 0), () -> read(node, key));
       return;
     }
     written = key;
     TimeSeries series = TimeSeries.of(labels(key), place * PLACE_MS, (double) value);
     RemoteWriteRequest request = RemoteWriteRequest.of(List.of(series));
-    long startNs = told.recorder().nowNs();
+    long startNs = recorder.nowNs();
     WriteCall.Written answer = node.http().write().write(request, DEADLINE);
-    told.write(node.http().name(), new Action.WriteOnce(key, value), startNs, answer);
+    recorder.write(node.http().name(), new Action.WriteOnce(key, value), startNs, answer);
   }
 
   private static Action read(Node node, int key) throws IOException, InterruptedException {

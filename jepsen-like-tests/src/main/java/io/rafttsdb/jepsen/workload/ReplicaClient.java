@@ -1,11 +1,19 @@
 package io.rafttsdb.jepsen.workload;
 
+import io.rafttsdb.client.Consistency;
+import io.rafttsdb.client.Matcher;
+import io.rafttsdb.client.ReadQuery;
+import io.rafttsdb.client.RemoteWriteRequest;
+import io.rafttsdb.client.Sample;
+import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.jepsen.history.Action;
-import io.rafttsdb.jepsen.history.Outcome;
+import io.rafttsdb.jepsen.history.Operation.Outcome;
+import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.random.RandomGenerator;
 
 /**
@@ -25,7 +33,7 @@ final class ReplicaClient implements Worker {
 
   private final int number;
   private final List<NodeHttp> nodes;
-  private final Told told;
+  private final ClientRecorder recorder;
   private final InstantSource clock;
   private final RandomGenerator random;
   private final List<Long> unsent = new ArrayList<>();
@@ -37,10 +45,14 @@ final class ReplicaClient implements Worker {
    * @param number the replica's number, counting from 0
    */
   ReplicaClient(
-      int number, List<NodeHttp> nodes, Told told, InstantSource clock, RandomGenerator random) {
+      int number,
+      List<NodeHttp> nodes,
+      ClientRecorder recorder,
+      InstantSource clock,
+      RandomGenerator random) {
     this.number = number;
     this.nodes = nodes;
-    this.told = told;
+    this.recorder = recorder;
     this.clock = clock;
     this.random = random;
   }
@@ -59,10 +71,10 @@ final class ReplicaClient implements Worker {
     }
     NodeHttp node = nodes.get(random.nextInt(nodes.size()));
     List<Long> timesMs = List.copyOf(unsent);
-    long startNs = told.recorder().nowNs();
+    long startNs = recorder.nowNs();
     WriteCall.Written written =
         node.write().write(ReplicaSeries.request("replica" + number, timesMs), DEADLINE);
-    told.write(node.name(), new Action.WriteReplica(number, timesMs), startNs, written);
+    recorder.write(node.name(), new Action.WriteReplica(number, timesMs), startNs, written);
     if (written.outcome() == Outcome.OK || written.isRefused()) {
       unsent.clear();
     }
@@ -81,6 +93,45 @@ final class ReplicaClient implements Worker {
     }
     for (; dueMs <= nowMs; dueMs += rhythmMs) {
       unsent.add(dueMs);
+    }
+  }
+
+  /** The series that two replicas write. A sample's value is its time. */
+  static final class ReplicaSeries {
+
+    private static final String METRIC = "jepsen_replicas";
+    private static final String CLUSTER = "jepsen";
+
+    private ReplicaSeries() {}
+
+    static RemoteWriteRequest request(String replica, List<Long> timesMs) {
+      Map<String, String> labels =
+          Map.of(TimeSeries.METRIC_NAME, METRIC, "cluster", CLUSTER, "__replica__", replica);
+      List<Sample> samples = timesMs.stream().map(each -> Sample.of(each, each)).toList();
+      return RemoteWriteRequest.of(List.of(new TimeSeries(labels, samples)));
+    }
+
+    /** Reads the series from a node's local state. */
+    static Action read(NodeReader node, Duration deadline)
+        throws IOException, InterruptedException {
+      ReadQuery query =
+          new ReadQuery(
+              0, Long.MAX_VALUE / 2, List.of(Matcher.equal(TimeSeries.METRIC_NAME, METRIC)));
+      List<Long> timesMs = new ArrayList<>();
+      List<String> wrong = new ArrayList<>();
+      for (TimeSeries series : node.read(query, Consistency.STALE, deadline).series()) {
+        if (!series.labels().equals(Map.of(TimeSeries.METRIC_NAME, METRIC, "cluster", CLUSTER))) {
+          wrong.add("nobody writes the series " + series.labels());
+        }
+        for (Sample sample : series.samples()) {
+          if (sample.value() == sample.timestampMs()) {
+            timesMs.add(sample.timestampMs());
+          } else {
+            wrong.add("another value at " + sample);
+          }
+        }
+      }
+      return new Action.ReadReplicas(timesMs, wrong);
     }
   }
 }

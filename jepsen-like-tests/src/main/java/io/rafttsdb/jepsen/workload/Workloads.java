@@ -4,6 +4,9 @@ import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.jepsen.Cluster;
 import io.rafttsdb.jepsen.NodeProcess;
 import io.rafttsdb.jepsen.history.Recorder;
+import io.rafttsdb.jepsen.workload.BatchSeries.BatchReader;
+import io.rafttsdb.jepsen.workload.BatchSeries.BatchWriter;
+import io.rafttsdb.jepsen.workload.RegisterClient.Registers;
 import java.net.http.HttpClient;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -14,6 +17,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
 /** All clients of a run. */
@@ -79,12 +88,18 @@ public final class Workloads implements AutoCloseable {
               .toList();
       InstantSource own = i < WRITE_CLIENTS - 1 ? clock : () -> clock.instant().minus(BEHIND);
       load.start(
-          new BatchWriter("writer " + i, writers, calls, recorder, own, random.split()),
+          new BatchWriter(
+              writers, calls, new ClientRecorder("writer " + i, recorder), own, random.split()),
           WRITE_PAUSE);
     }
     for (int i = 0; i < READERS; i++) {
       load.start(
-          new BatchReader("reader " + i, WRITERS, readers(), recorder, clock, random.split()),
+          new BatchReader(
+              WRITERS,
+              readers(),
+              new ClientRecorder("reader " + i, recorder),
+              clock,
+              random.split()),
           READ_PAUSE);
     }
     Registers registers = new Registers(clock);
@@ -92,24 +107,26 @@ public final class Workloads implements AutoCloseable {
       load.start(register("register client " + i, registers, random.split()), READ_PAUSE);
     }
     for (int i = 0; i < COUNTER_CLIENTS; i++) {
-      Told told = new Told("counter client " + i, recorder);
+      ClientRecorder client = new ClientRecorder("counter client " + i, recorder);
       load.start(
-          new CounterClient(i, COUNTER_CLIENTS, https(), told, clock, random.split()), READ_PAUSE);
+          new CounterClient(i, COUNTER_CLIENTS, https(), client, clock, random.split()),
+          READ_PAUSE);
     }
     for (int i = 1; i <= DUEL_CLIENTS; i++) {
-      Told told = new Told("rival " + i, recorder);
-      load.start(new DuelClient(i, pairs(), told, clock, random.split()), DUEL_PAUSE);
+      ClientRecorder client = new ClientRecorder("rival " + i, recorder);
+      load.start(new DuelClient(i, pairs(), client, clock, random.split()), DUEL_PAUSE);
     }
     load.start(
-        new DeleteClient(pairs(), deletable, new Told("deleter", recorder), clock, random.split()),
+        new DeleteClient(
+            pairs(), deletable, new ClientRecorder("deleter", recorder), clock, random.split()),
         DUEL_PAUSE);
     backups =
         new BackupClient(cluster.nodes(), http, directory, recorder, deletable, random.split());
     load.start(backups, BACKUP_PAUSE);
     observations = new Observations(recorder, http, random.split());
     for (int i = 0; i < ReplicaClient.REPLICAS; i++) {
-      Told told = new Told("replica " + i, recorder);
-      load.start(new ReplicaClient(i, https(), told, clock, random.split()), READ_PAUSE);
+      ClientRecorder client = new ClientRecorder("replica " + i, recorder);
+      load.start(new ReplicaClient(i, https(), client, clock, random.split()), READ_PAUSE);
     }
   }
 
@@ -142,7 +159,7 @@ public final class Workloads implements AutoCloseable {
     for (NodeProcess node : cluster.nodes()) {
       nodes.add(new RegisterClient.Node(once(node), new NodeReader(node.name(), node.http())));
     }
-    return new RegisterClient(name, registers, nodes, recorder, random);
+    return new RegisterClient(registers, nodes, new ClientRecorder(name, recorder), random);
   }
 
   private WriteCall once(NodeProcess node) {
@@ -163,5 +180,44 @@ public final class Workloads implements AutoCloseable {
     load.close();
     library.close();
     http.shutdownNow();
+  }
+
+  /** Runs clients until they are stopped. */
+  static final class Load implements AutoCloseable {
+
+    private final CountDownLatch stopped = new CountDownLatch(1);
+    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+    private final List<Future<?>> clients = new ArrayList<>();
+
+    /** Starts a client that pauses after each operation. */
+    void start(Worker worker, Duration pause) {
+      clients.add(
+          threads.submit(() -> {
+            try (worker) {
+              do {
+                worker.step();
+              } while (!stopped.await(pause.toMillis(), TimeUnit.MILLISECONDS));
+            }
+            return null;
+          }));
+    }
+
+    /** Lets every client finish its current operation. Throws if a client has failed. */
+    void stop() throws InterruptedException {
+      stopped.countDown();
+      for (Future<?> client : clients) {
+        try {
+          client.get();
+        } catch (ExecutionException e) {
+          throw new IllegalStateException("a client failed", e.getCause());
+        }
+      }
+    }
+
+    @Override
+    public void close() {
+      stopped.countDown();
+      threads.shutdownNow();
+    }
   }
 }

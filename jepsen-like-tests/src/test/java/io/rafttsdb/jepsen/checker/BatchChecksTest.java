@@ -1,11 +1,11 @@
 package io.rafttsdb.jepsen.checker;
 
-import static io.rafttsdb.jepsen.history.Outcome.FAIL;
-import static io.rafttsdb.jepsen.history.Outcome.INFO;
-import static io.rafttsdb.jepsen.history.Outcome.OK;
-import static io.rafttsdb.jepsen.history.View.LINEARIZABLE;
-import static io.rafttsdb.jepsen.history.View.OWN;
-import static io.rafttsdb.jepsen.history.View.SETTLED;
+import static io.rafttsdb.jepsen.history.Action.View.LINEARIZABLE;
+import static io.rafttsdb.jepsen.history.Action.View.OWN;
+import static io.rafttsdb.jepsen.history.Action.View.SETTLED;
+import static io.rafttsdb.jepsen.history.Operation.Outcome.FAIL;
+import static io.rafttsdb.jepsen.history.Operation.Outcome.INFO;
+import static io.rafttsdb.jepsen.history.Operation.Outcome.OK;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.jepsen.history.Action;

@@ -1,13 +1,13 @@
 package io.rafttsdb.jepsen.checker;
 
-import static io.rafttsdb.jepsen.history.Outcome.FAIL;
-import static io.rafttsdb.jepsen.history.Outcome.INFO;
-import static io.rafttsdb.jepsen.history.Outcome.OK;
+import static io.rafttsdb.jepsen.history.Operation.Outcome.FAIL;
+import static io.rafttsdb.jepsen.history.Operation.Outcome.INFO;
+import static io.rafttsdb.jepsen.history.Operation.Outcome.OK;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.jepsen.history.Action;
+import io.rafttsdb.jepsen.history.Action.View;
 import io.rafttsdb.jepsen.history.NodeState;
-import io.rafttsdb.jepsen.history.View;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -31,7 +31,7 @@ class ObjectsTest {
 
   @Test
   void theFirstValueStays() {
-    Checker checker = new FirstValueStays();
+    Checker checker = KeyChecks::firstValueStays;
     assertViolations(0, checker, rivals().add(6, 7, OK, new Action.ReadOnce(1, 7), ""));
     assertViolations(0, checker, rivals().add(1, 2, OK, new Action.ReadOnce(1, 0), ""));
     assertViolations(1, checker, rivals().add(6, 7, OK, new Action.ReadOnce(1, 8), ""));
@@ -48,7 +48,7 @@ class ObjectsTest {
 
   @Test
   void aSessionNeverGoesBack() {
-    Checker checker = new SessionOrder();
+    Checker checker = KeyChecks::sessionOrder;
     Told told =
         new Told()
             .add(0, 1, OK, new Action.WriteCounter(1, 5), "")
@@ -89,7 +89,7 @@ class ObjectsTest {
 
   @Test
   void whatIsDeletedStaysDeleted() {
-    Checker checker = new DeletesLast();
+    Checker checker = KeyChecks::deletesLast;
     Told told = new Told().add(2, 3, OK, new Action.Delete(1), "");
     Set<Integer> both = Set.of(1, 2);
     assertViolations(0, checker, told.add(4, 5, OK, deletable(both, Set.of(2)), ""));
@@ -109,8 +109,9 @@ class ObjectsTest {
             .add(0, 1, OK, new Action.Observed("block", "a"), "")
             .add(0, 1, OK, new Action.Observed("log", "b"), "")
             .add(0, 1, OK, new Action.Observed("block", "a"), "");
-    assertViolations(0, new Agreement(), told);
-    assertViolations(1, new Agreement(), told.add(0, 1, OK, new Action.Observed("log", "c"), ""));
+    assertViolations(0, NodeChecks::nodesAgree, told);
+    assertViolations(
+        1, NodeChecks::nodesAgree, told.add(0, 1, OK, new Action.Observed("log", "c"), ""));
   }
 
   @Test
@@ -118,7 +119,7 @@ class ObjectsTest {
     NodeState first = new NodeState("node1", 1, "leader", 3, 0, true, 0);
     NodeState later = new NodeState("node2", 2, "leader", 4, 0, true, 0);
     NodeState second = new NodeState("node2", 3, "leader", 3, 0, true, 0);
-    assertThat(OneLeader.check(List.of(first, first, later)).isKept()).isTrue();
-    assertThat(OneLeader.check(List.of(first, later, second)).violations()).hasSize(1);
+    assertThat(NodeChecks.oneLeaderPerTerm(List.of(first, first, later)).isKept()).isTrue();
+    assertThat(NodeChecks.oneLeaderPerTerm(List.of(first, later, second)).violations()).hasSize(1);
   }
 }

@@ -6,7 +6,7 @@ import io.rafttsdb.jepsen.history.Action;
 import io.rafttsdb.jepsen.history.Action.ReadRegister;
 import io.rafttsdb.jepsen.history.Action.WriteRegister;
 import io.rafttsdb.jepsen.history.Operation;
-import io.rafttsdb.jepsen.history.Outcome;
+import io.rafttsdb.jepsen.history.Operation.Outcome;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;

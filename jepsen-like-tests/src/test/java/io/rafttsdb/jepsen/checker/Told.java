@@ -1,11 +1,11 @@
 package io.rafttsdb.jepsen.checker;
 
 import io.rafttsdb.jepsen.history.Action;
-import io.rafttsdb.jepsen.history.Batches;
+import io.rafttsdb.jepsen.history.Action.Batches;
+import io.rafttsdb.jepsen.history.Action.View;
 import io.rafttsdb.jepsen.history.History;
 import io.rafttsdb.jepsen.history.Operation;
-import io.rafttsdb.jepsen.history.Outcome;
-import io.rafttsdb.jepsen.history.View;
+import io.rafttsdb.jepsen.history.Operation.Outcome;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

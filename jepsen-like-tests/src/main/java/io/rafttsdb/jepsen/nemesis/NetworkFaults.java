@@ -1,13 +1,16 @@
 package io.rafttsdb.jepsen.nemesis;
 
 import io.rafttsdb.jepsen.NodeProcess;
-import io.rafttsdb.jepsen.environment.Link;
-import io.rafttsdb.jepsen.environment.Means;
+import io.rafttsdb.jepsen.environment.Machine.Means;
 import io.rafttsdb.jepsen.environment.Network;
+import io.rafttsdb.jepsen.environment.Network.Detour;
 import io.rafttsdb.jepsen.environment.Network.Harm;
+import io.rafttsdb.jepsen.environment.Network.Link;
+import io.rafttsdb.jepsen.environment.Shell;
 import io.rafttsdb.jepsen.nemesis.Fault.Group;
 import io.rafttsdb.jepsen.nemesis.Fault.Remedy;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
@@ -18,7 +21,7 @@ import java.util.random.RandomGenerator;
  * Network faults: partitions and unreliable links. Unless a fault says otherwise, clients can still
  * reach every node.
  */
-final class Partitions {
+final class NetworkFaults {
 
   private static final Duration SEEN_MAX = Duration.ofSeconds(10);
 
@@ -28,15 +31,15 @@ final class Partitions {
     Collection<Link> links(Scene scene, RandomGenerator random);
   }
 
-  private Partitions() {}
+  private NetworkFaults() {}
 
   static List<Fault> all() {
     return List.of(
         cut("partition-leader", 3, (scene, random) -> isolated(scene, scene.leader())),
         cut("partition-follower", 3, (scene, random) -> isolated(scene, scene.follower(random))),
-        cut("partition-halves", 3, Partitions::halves),
-        cut("partition-bridge", 3, Partitions::bridge),
-        cut("partition-ring", 5, Partitions::ring),
+        cut("partition-halves", 3, NetworkFaults::halves),
+        cut("partition-bridge", 3, NetworkFaults::bridge),
+        cut("partition-ring", 5, NetworkFaults::ring),
         cut(
             "leader-hears-nobody",
             3,
@@ -47,7 +50,12 @@ final class Partitions {
             3,
             (scene, random) ->
                 oneWay(List.of(scene.leader()), scene.cluster().others(scene.leader()))),
-        cut("clients-cut-from-leader", 3, Partitions::clients));
+        cut("clients-cut-from-leader", 3, NetworkFaults::clients),
+        link("packet-loss", NetworkFaults::lose),
+        link("link-of-leader-flaps", NetworkFaults::flap),
+        link("narrow-link-of-leader", NetworkFaults::narrow),
+        link("connections-reset", NetworkFaults::reset),
+        new Fault("late-doubled-frames", Group.LINK, Means.DETOURS, 3, NetworkFaults::detour));
   }
 
   private static Fault cut(String name, int nodesMin, Choice choice) {
@@ -59,7 +67,7 @@ final class Partitions {
         (scene, random) -> harm(scene, Harm.CUT, choice.links(scene, random)));
   }
 
-  static Remedy harm(Scene scene, Harm harm, Collection<Link> links) {
+  private static Remedy harm(Scene scene, Harm harm, Collection<Link> links) {
     Network network = scene.site().network();
     long before = network.dropped(harm);
     network.set(harm, links);
@@ -67,7 +75,7 @@ final class Partitions {
     return () -> network.set(harm, List.of());
   }
 
-  static Set<Link> isolated(Scene scene, NodeProcess node) {
+  private static Set<Link> isolated(Scene scene, NodeProcess node) {
     return between(List.of(node), scene.cluster().others(node));
   }
 
@@ -106,7 +114,7 @@ final class Partitions {
     return Set.of(new Link(Link.CLIENTS, leader), new Link(leader, Link.CLIENTS));
   }
 
-  static Set<Link> everyLink(Scene scene) {
+  private static Set<Link> everyLink(Scene scene) {
     List<NodeProcess> nodes = scene.cluster().nodes();
     Set<Link> links = oneWay(nodes, nodes);
     links.removeIf(link -> link.from().equals(link.to()));
@@ -125,5 +133,75 @@ final class Partitions {
       to.forEach(target -> links.add(new Link(source.name(), target.name())));
     }
     return links;
+  }
+
+  private static Fault link(String name, Fault.Injection injection) {
+    return new Fault(name, Group.LINK, Means.NETWORK, 3, injection);
+  }
+
+  private static Remedy lose(Scene scene, RandomGenerator random) {
+    return harm(scene, Harm.LOSSY, everyLink(scene));
+  }
+
+  private static Remedy flap(Scene scene, RandomGenerator random) {
+    Network network = scene.site().network();
+    NodeProcess leader = scene.leader();
+    long before = network.dropped(Harm.CUT);
+    Remedy remedy =
+        Fault.pulse(
+            random.nextInt(100, 900),
+            random.nextInt(50, 400),
+            isOn -> network.set(Harm.CUT, isOn ? isolated(scene, leader) : List.of()));
+    Scene.await("frames are lost", SEEN_MAX, () -> network.dropped(Harm.CUT) > before);
+    return remedy;
+  }
+
+  /** Throttles the leader to 512 kbit/s, which is less than the load needs. */
+  private static Remedy narrow(Scene scene, RandomGenerator random) {
+    List<String> device = List.of("dev", "eth0", "root");
+    NodeProcess leader = scene.leader();
+    at(leader, "tc", "qdisc", "add", device, "tbf rate 512kbit burst 8kb latency 400ms");
+    return () -> at(leader, "tc", "qdisc", "del", device, "");
+  }
+
+  /** Delays, reorders and sometimes duplicates what the leader sends. */
+  private static Remedy detour(Scene scene, RandomGenerator random) throws Exception {
+    NodeProcess leader = scene.leader();
+    Detour detour =
+        scene
+            .site()
+            .network()
+            .detour(
+                leader.name(), leader.data().resolveSibling("detour"), random.nextLong(1L << 31));
+    return detour::close;
+  }
+
+  /** Repeatedly resets all TCP connections of the leader. */
+  private static Remedy reset(Scene scene, RandomGenerator random) {
+    NodeProcess leader = scene.leader();
+    return Fault.pulse(
+        400,
+        400,
+        isOn -> {
+          if (isOn) {
+            at(leader, "ss", "-K", "-t", List.of(), "state established");
+          }
+        });
+  }
+
+  private static void at(
+      NodeProcess node,
+      String program,
+      String first,
+      String second,
+      List<String> more,
+      String last) {
+    List<String> command = new ArrayList<>(Network.at(node.name()));
+    command.addAll(List.of(program, first, second));
+    command.addAll(more);
+    if (!last.isEmpty()) {
+      command.addAll(List.of(last.split(" ", -1)));
+    }
+    Shell.run("", command);
   }
 }

@@ -2,17 +2,21 @@ package io.rafttsdb.jepsen.workload;
 
 import io.rafttsdb.jepsen.history.Action;
 import io.rafttsdb.jepsen.history.Operation;
-import io.rafttsdb.jepsen.history.Outcome;
+import io.rafttsdb.jepsen.history.Operation.Outcome;
 import io.rafttsdb.jepsen.history.Recorder;
 import java.io.IOException;
 
 /** Times the operations of one client and records them. */
-record Told(String client, Recorder recorder) {
+record ClientRecorder(String client, Recorder recorder) {
 
   /** Performs a read and returns what it saw. */
   @FunctionalInterface
   interface Read {
     Action read() throws IOException, InterruptedException;
+  }
+
+  long nowNs() {
+    return recorder.nowNs();
   }
 
   /** Performs and records a read. An unanswered read has no effect, so it counts as failed. */
