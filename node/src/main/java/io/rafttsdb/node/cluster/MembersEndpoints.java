@@ -100,24 +100,25 @@ public final class MembersEndpoints implements AutoCloseable {
         : null;
   }
 
-  private HttpReply members(HttpRequest request) throws IOException, InterruptedException {
+  private HttpReply members(HttpRequest request) throws InterruptedException {
     LocalNode here = here();
     if (here == null) {
-      return unavailable("this node is not ready: " + slot.notReadyReason());
+      return HttpReply.unavailable("this node is not ready: " + slot.notReadyReason());
     }
     if (here.replica.isLeader()) {
-      return json(MembersReport.full(peers, here.identity, here.shards, changes.text()));
+      return HttpReply.json(
+          MembersReport.full(peers, here.identity, here.shards, changes.text()).toJson());
     }
     Member leader = here.replica.leader();
     if ("true".equals(request.parameter("local"))
         || leader == null
         || !LeaderProxy.mayPass(request)) {
-      return json(MembersReport.local(here.identity, here.shards, ""));
+      return HttpReply.json(MembersReport.local(here.identity, here.shards, "").toJson());
     }
     try {
       return proxy.pass(request, PeerAddress.of(here.identity.clusterId(), leader), GRACE);
     } catch (IOException e) {
-      return json(MembersReport.local(here.identity, here.shards, ""));
+      return HttpReply.json(MembersReport.local(here.identity, here.shards, "").toJson());
     }
   }
 
@@ -128,7 +129,7 @@ public final class MembersEndpoints implements AutoCloseable {
   private HttpReply status(HttpRequest request) throws InterruptedException {
     LocalNode here = here();
     if (here == null) {
-      return unavailable("this node is not ready: " + slot.notReadyReason());
+      return HttpReply.unavailable("this node is not ready: " + slot.notReadyReason());
     }
     String name = request.segment("name");
     String incarnation = request.parameter("incarnation");
@@ -143,12 +144,8 @@ public final class MembersEndpoints implements AutoCloseable {
     try {
       return HttpReply.of(200, HttpReply.JSON, peers.status(node));
     } catch (IOException e) {
-      return unavailable(name + " does not answer: " + e);
+      return HttpReply.unavailable(name + " does not answer: " + e);
     }
-  }
-
-  private static HttpReply json(MembersReport report) throws IOException {
-    return HttpReply.json(report.toJson());
   }
 
   private HttpReply answer(HttpRequest request, LeaderAction action) throws InterruptedException {
@@ -161,7 +158,7 @@ public final class MembersEndpoints implements AutoCloseable {
           return reply;
         }
         if (System.nanoTime() >= deadline) {
-          return unavailable("no leader is known");
+          return HttpReply.unavailable("no leader is known");
         }
         Pause.of(NO_LEADER_PAUSE);
       }
@@ -175,7 +172,7 @@ public final class MembersEndpoints implements AutoCloseable {
       throws BadParameter, InterruptedException {
     LocalNode here = request.path().equals(LEADER_PATH) ? here(slot.replica(request)) : here();
     if (here == null) {
-      return unavailable("this node is not ready: " + slot.notReadyReason());
+      return HttpReply.unavailable("this node is not ready: " + slot.notReadyReason());
     }
     if (here.replica.isLeader()) {
       return reply(action.run(request, here, wait));
@@ -185,13 +182,14 @@ public final class MembersEndpoints implements AutoCloseable {
       return null;
     }
     if (!LeaderProxy.mayPass(request)) {
-      return unavailable("leadership moves; ask again");
+      return HttpReply.unavailable("leadership moves; ask again");
     }
     try {
       return proxy.pass(
           request, PeerAddress.of(here.identity.clusterId(), leader), wait.plus(GRACE));
     } catch (IOException e) {
-      return unavailable("the leader " + leader.name() + " did not answer, it may go on: " + e);
+      return HttpReply.unavailable(
+          "the leader " + leader.name() + " did not answer, it may go on: " + e);
     }
   }
 
@@ -201,13 +199,9 @@ public final class MembersEndpoints implements AutoCloseable {
       case ChangeResult.Underway(String text) -> HttpReply.text(202, text);
       case ChangeResult.Refused(String text) -> HttpReply.text(409, text);
       case ChangeResult.NoMember(String text) -> HttpReply.text(404, text);
-      case ChangeResult.NotNow(String text) -> unavailable(text);
+      case ChangeResult.NotNow(String text) -> HttpReply.unavailable(text);
       case ChangeResult.LeaderElsewhere() -> null;
     };
-  }
-
-  private static HttpReply unavailable(String reason) {
-    return HttpReply.text(503, reason).withHeader("Retry-After", "1");
   }
 
   private ChangeResult add(HttpRequest request, LocalNode leader, Duration wait)

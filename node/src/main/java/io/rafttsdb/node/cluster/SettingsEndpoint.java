@@ -53,7 +53,7 @@ public record SettingsEndpoint(ReplicaSlot slot, LeaderProxy leader, ClusterStor
     long index = storage.publishedIndex(); // the settings are at least this new
     Settings settings = storage.settings();
     if (settings == null) {
-      return unavailable("the cluster waits for its first settings");
+      return HttpReply.unavailable("the cluster waits for its first settings");
     }
     JsonObject values = new JsonObject();
     SettingsText.of(settings).forEach(values::with);
@@ -81,7 +81,7 @@ public record SettingsEndpoint(ReplicaSlot slot, LeaderProxy leader, ClusterStor
     } catch (IllegalArgumentException e) {
       return HttpReply.text(400, String.valueOf(e.getMessage()));
     } catch (StoreUnavailable e) {
-      return unavailable(e.getMessage() + "; the same may be asked again");
+      return HttpReply.unavailable(e.getMessage() + "; the same may be asked again");
     }
   }
 
@@ -121,15 +121,15 @@ public record SettingsEndpoint(ReplicaSlot slot, LeaderProxy leader, ClusterStor
       CommandResult result =
           replica.configure(change).get(CHANGE_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
       return result instanceof CommandResult.Refused(String reason)
-          ? unavailable(reason)
+          ? HttpReply.unavailable(reason)
           : present(replica.storage());
     } catch (ExecutionException e) {
       if (e.getCause() instanceof ReplicaFailure failure) {
-        return unavailable(failure.getMessage() + "; the same may be asked again");
+        return HttpReply.unavailable(failure.getMessage() + "; the same may be asked again");
       }
       throw new IllegalStateException("expected a failure of the replica", e);
     } catch (TimeoutException e) {
-      return unavailable(
+      return HttpReply.unavailable(
           "not done within " + CHANGE_LIMIT.toSeconds() + " s; the same may be asked again");
     }
   }
@@ -137,23 +137,19 @@ public record SettingsEndpoint(ReplicaSlot slot, LeaderProxy leader, ClusterStor
   private HttpReply pass(HttpRequest request, ShardReplica replica) throws InterruptedException {
     Member to = replica.leader();
     if (to == null || !LeaderProxy.mayPass(request)) {
-      return unavailable("no leader is known; try again");
+      return HttpReply.unavailable("no leader is known; try again");
     }
     try {
       PeerAddress address = PeerAddress.of(replica.clusterId(), to);
       return LeaderProxy.awaitAnswer(
           replica, to, () -> leader.pass(request, address, CHANGE_LIMIT));
     } catch (IOException e) {
-      return unavailable(
+      return HttpReply.unavailable(
           "the leader " + to.name() + " did not answer: " + e + "; the same may be asked again");
     }
   }
 
   private HttpReply notReady() {
-    return unavailable("this node is not ready: " + slot.notReadyReason());
-  }
-
-  private static HttpReply unavailable(String reason) {
-    return HttpReply.text(503, reason).withHeader("Retry-After", "1");
+    return HttpReply.unavailable("this node is not ready: " + slot.notReadyReason());
   }
 }

@@ -267,7 +267,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
     return rest.startsWith("/") ? rest : uri;
   }
 
-  private static String path(HttpRequest request) {
+  /** The URI without its query. */
+  static String path(HttpRequest request) {
     String uri = request.uri();
     int question = uri.indexOf('?');
     return question < 0 ? uri : uri.substring(0, question);

@@ -68,6 +68,11 @@ public record HttpReply(
     return of(status, TEXT, lines.getBytes(UTF_8));
   }
 
+  /** A 503 that asks the client to retry after a second. */
+  public static HttpReply unavailable(String reason) {
+    return text(503, reason).withHeader("Retry-After", "1");
+  }
+
   public static HttpReply json(JsonObject object) {
     return of(200, JSON, object.toBytes());
   }

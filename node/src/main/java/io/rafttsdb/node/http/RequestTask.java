@@ -60,13 +60,7 @@ final class RequestTask implements Runnable, HttpRequest.Client {
     this.body = body;
     this.counted = counted;
     this.userLabel = userLabel;
-    this.match = parts.router().match(head.method().name(), path());
-  }
-
-  private String path() {
-    String uri = head.uri();
-    int question = uri.indexOf('?');
-    return question < 0 ? uri : uri.substring(0, question);
+    this.match = parts.router().match(head.method().name(), Connection.path(head));
   }
 
   /** Whether the handler is CPU-bound and should get a platform thread. */
@@ -226,7 +220,8 @@ final class RequestTask implements Runnable, HttpRequest.Client {
                 Map<String, String> names) -> {
           route = pattern;
           boolean isForm = handler.takesForms() && Parameters.isForm(head.headers());
-          yield withCors(handle(handler, request(method, path(), query, names, isForm)));
+          yield withCors(
+              handle(handler, request(method, Connection.path(head), query, names, isForm)));
         }
       };
     } catch (IllegalArgumentException e) {
@@ -250,13 +245,12 @@ final class RequestTask implements Runnable, HttpRequest.Client {
     return new HttpRequest(handled, path, parameters, headers, segments, body, this, userLabel);
   }
 
-  @SuppressWarnings("CatchAndPrintStackTrace")
   private HttpReply handle(Router.Handler handler, HttpRequest request) {
     try {
       return handler.handle(request);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return HttpReply.text(503, "the server is closing").withHeader("Retry-After", "1");
+      return HttpReply.unavailable("the server is closing");
     } catch (Exception | Error e) {
       LOG.error("{} {} failed", request.method(), request.path(), e);
       return HttpReply.text(500, e.toString());
