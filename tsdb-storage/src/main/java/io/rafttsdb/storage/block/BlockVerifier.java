@@ -7,7 +7,7 @@ import io.rafttsdb.storage.chunk.Chunk.CorruptChunk;
 import io.rafttsdb.storage.file.ChannelFile;
 import io.rafttsdb.storage.file.ChannelFile.ReadAhead;
 import io.rafttsdb.storage.file.ReadableFile;
-import io.rafttsdb.storage.index.IndexVerifier;
+import io.rafttsdb.storage.index.IndexReader;
 import io.rafttsdb.storage.index.SeriesCursor;
 import io.rafttsdb.storage.index.SeriesCursor.ChunkMeta;
 import io.rafttsdb.storage.model.CorruptFile;
@@ -28,10 +28,10 @@ import java.util.stream.Collectors;
  * Checks everything that a block on disk can be checked for, the way a scrubber should: by system
  * calls, which report a bad sector, and at a bounded rate. The first problem is thrown.
  *
- * <p>Checked are all checksums, the index in itself ({@link IndexVerifier}), that the chunks of the
- * series lie in the segments one after the other without gaps, every sample's order, the first and
- * last timestamps, the time range and the counts of meta.json, and the tombstones. The count of
- * tombstones in meta.json is not: nothing believes it.
+ * <p>Checked are all checksums, the index in itself ({@link IndexReader#verify}), that the chunks
+ * of the series lie in the segments one after the other without gaps, every sample's order, the
+ * first and last timestamps, the time range and the counts of meta.json, and the tombstones. The
+ * count of tombstones in meta.json is not: nothing believes it.
  */
 public final class BlockVerifier {
 
@@ -123,7 +123,7 @@ public final class BlockVerifier {
   }
 
   private void verify(ReadableFile index) throws IOException {
-    long series = IndexVerifier.verify(index, this::checkSeries);
+    long series = IndexReader.open(index).verify(this::checkSeries);
     if (segment + 1 != files.size() || (segment >= 0 && offset != segments.sizeBytes(segment))) {
       throw new CorruptFile(
           directory.resolve(Block.CHUNKS),

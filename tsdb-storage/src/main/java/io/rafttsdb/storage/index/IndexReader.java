@@ -2,12 +2,14 @@ package io.rafttsdb.storage.index;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rafttsdb.storage.file.ChannelFile.ReadAhead;
 import io.rafttsdb.storage.file.FileScanner;
 import io.rafttsdb.storage.file.ReadableFile;
 import io.rafttsdb.storage.file.ReadableFile.ReadInterrupted;
 import io.rafttsdb.storage.index.IndexFormat.Toc;
 import io.rafttsdb.storage.index.IndexQuery.PostingsSource;
 import io.rafttsdb.storage.index.IndexQuery.ValueTest;
+import io.rafttsdb.storage.index.SeriesCursor.SeriesScanner;
 import io.rafttsdb.storage.model.CorruptFile;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
@@ -27,10 +29,10 @@ public final class IndexReader {
 
   private static final int POSTINGS_WINDOW_BYTES = 8 << 10;
 
-  final ReadableFile file;
-  final Toc toc;
-  final SymbolTable symbols;
-  final PostingsTable table;
+  private final ReadableFile file;
+  private final Toc toc;
+  private final SymbolTable symbols;
+  private final PostingsTable table;
 
   private IndexReader(ReadableFile file, Toc toc, SymbolTable symbols, PostingsTable table) {
     this.file = file;
@@ -91,6 +93,23 @@ public final class IndexReader {
     return values;
   }
 
+  public interface SeriesVisitor {
+    void series(SeriesCursor cursor) throws IOException;
+  }
+
+  /**
+   * Checks the whole file: that symbols are sorted and unique, every series entry, their order, the
+   * list of all series, and that the postings match the series' labels exactly. Throws on the first
+   * problem. Needs about twenty bytes per distinct label, eight per series, and what {@link
+   * IndexWriter} needs for postings.
+   *
+   * @param visitor called for each series, in order
+   * @return the number of series
+   */
+  public long verify(SeriesVisitor visitor) throws IOException {
+    return new Verifier().verify(visitor);
+  }
+
   private Refs postings(String name, String value) throws IOException {
     long place = table.postings(name, value);
     return place == PostingsTable.NONE ? Refs.NONE : postings(place);
@@ -107,7 +126,7 @@ public final class IndexReader {
     return in.uint32();
   }
 
-  static Refs postings(ReadableFile file, Toc toc, long place) throws IOException {
+  private static Refs postings(ReadableFile file, Toc toc, long place) throws IOException {
     if (place < toc.postings() || place >= toc.postingsEnd()) {
       throw new CorruptFile(
           file.path(),
@@ -191,6 +210,99 @@ public final class IndexReader {
         return cursor.labels();
       } catch (IOException e) {
         throw new UncheckedIOException(e);
+      }
+    }
+  }
+
+  /** The state of one {@link IndexReader#verify} pass. */
+  private final class Verifier {
+
+    private static final byte[] EMPTY = {};
+
+    private final LabelPairs pairs = new LabelPairs();
+
+    private long verify(SeriesVisitor visitor) throws IOException {
+      symbols.checkOrder();
+      PostingsTable.Walk entries = table.new Walk();
+      ReadableFile lists = new ReadAhead(file);
+      Refs all = postingsOf(entries, lists, EMPTY, EMPTY);
+      int seriesCount = checkSeries(all, visitor);
+      pairs.order();
+      pairs.postings(
+          labels -> SeriesScanner.forEachLabel(file, toc.series(), toc.seriesEnd(), labels),
+          Math.max(IndexWriter.POSTINGS_IDS_MIN, seriesCount),
+          (pair, ids, start, end) -> checkPostings(entries, lists, pair, ids, start, end));
+      if (entries.next()) {
+        throw corrupt(entries.place, "the end of the labels", "an entry of " + entries.entry);
+      }
+      return seriesCount;
+    }
+
+    /** The series of the next entry of the table, which must be that of a label. */
+    private Refs postingsOf(
+        PostingsTable.Walk entries, ReadableFile lists, byte[] name, byte[] value)
+        throws IOException {
+      boolean isThere = entries.next();
+      if (!isThere || !entries.entry.is(name, value)) {
+        throw corrupt(
+            entries.place,
+            "an entry of " + PostingsTable.text(name, value),
+            isThere ? entries.entry.toString() : "the end");
+      }
+      return IndexReader.postings(lists, toc, entries.entry.postings);
+    }
+
+    private CorruptFile corrupt(long offset, String expected, String found) {
+      return new CorruptFile(file.path(), offset, expected, found);
+    }
+
+    private int checkSeries(Refs all, SeriesVisitor visitor) throws IOException {
+      SeriesScanner scanner = new SeriesScanner(file, toc.series(), toc.seriesEnd());
+      SeriesCursor cursor = new SeriesCursor(new ReadAhead(file), toc, symbols);
+      Labels previous = null;
+      int count = 0;
+      while (scanner.next()) {
+        long id = Integer.toUnsignedLong(scanner.id());
+        if (count == all.count() || all.get(count) != id) {
+          throw corrupt(
+              toc.postings(),
+              "series " + id + " in the list of all series at place " + count,
+              count == all.count() ? "its end" : "series " + all.get(count));
+        }
+        cursor.read(id);
+        Labels labels = cursor.labels();
+        if (previous != null && labels.compareTo(previous) <= 0) {
+          throw corrupt(
+              id * IndexFormat.SERIES_ALIGNMENT, "a series after " + previous, labels.toString());
+        }
+        previous = labels;
+        for (int i = 0; i < cursor.labelCount(); i++) {
+          pairs.add(cursor.nameSymbol(i), cursor.valueSymbol(i));
+        }
+        visitor.series(cursor);
+        count++;
+      }
+      if (count != all.count()) {
+        throw corrupt(toc.seriesEnd(), all.count() + " series", count + " series");
+      }
+      return count;
+    }
+
+    private void checkPostings(
+        PostingsTable.Walk entries, ReadableFile lists, int pair, int[] ids, int start, int end)
+        throws IOException {
+      Refs found =
+          postingsOf(
+              entries, lists, symbols.symbol(pairs.name(pair)), symbols.symbol(pairs.value(pair)));
+      boolean isEqual = found.count() == end - start;
+      for (int i = 0; isEqual && i < found.count(); i++) {
+        isEqual = found.get(i) == Integer.toUnsignedLong(ids[start + i]);
+      }
+      if (!isEqual) {
+        throw corrupt(
+            entries.entry.postings,
+            "the " + (end - start) + " series with " + entries.entry,
+            found.count() + " series, not the same");
       }
     }
   }
