@@ -22,8 +22,8 @@ public record FloatHistogram(
   private static final long[] NO_BUCKETS = {};
 
   public FloatHistogram {
-    HistogramRules.checkFits("positive", layout.positive(), positiveBits);
-    HistogramRules.checkFits("negative", layout.negative(), negativeBits);
+    BucketSpans.checkFits("positive", layout.positive(), positiveBits);
+    BucketSpans.checkFits("negative", layout.negative(), negativeBits);
   }
 
   public static FloatHistogram stale(CounterResetHint hint) {
@@ -56,8 +56,8 @@ public record FloatHistogram(
         countBits,
         zeroCountBits,
         sumBits,
-        HistogramRules.widen(layout.positive(), wider.positive(), positiveBits),
-        HistogramRules.widen(layout.negative(), wider.negative(), negativeBits));
+        BucketSpans.widen(layout.positive(), wider.positive(), positiveBits),
+        BucketSpans.widen(layout.negative(), wider.negative(), negativeBits));
   }
 
   @Override
@@ -68,13 +68,13 @@ public record FloatHistogram(
             : sumBits == histogram.sumBits
                 && countBits == histogram.countBits
                 && zeroCountBits == histogram.zeroCountBits
-                && HistogramRules.sameFrame(this, histogram)
-                && HistogramRules.sameBuckets(
+                && BucketLayout.sameFrame(this, histogram)
+                && BucketSpans.sameBuckets(
                     layout.positive(),
                     positiveBits,
                     histogram.layout.positive(),
                     histogram.positiveBits)
-                && HistogramRules.sameBuckets(
+                && BucketSpans.sameBuckets(
                     layout.negative(),
                     negativeBits,
                     histogram.layout.negative(),
@@ -87,7 +87,7 @@ public record FloatHistogram(
     if (isStale()) {
       return null;
     }
-    String problem = HistogramRules.problemOf(layout, Double.longBitsToDouble(zeroCountBits) != 0);
+    String problem = layout.problem(Double.longBitsToDouble(zeroCountBits) != 0);
     if (problem == null) {
       problem = negativeCount("positive", positiveBits);
     }
@@ -98,7 +98,7 @@ public record FloatHistogram(
     for (int i = 0; i < bits.length; i++) {
       double count = Double.longBitsToDouble(bits[i]);
       if (count < 0) {
-        return HistogramRules.negativeCount(side, i, Double.toString(count));
+        return BucketLayout.negativeCount(side, i, Double.toString(count));
       }
     }
     return null;

@@ -26,8 +26,8 @@ public record IntegerHistogram(
   private static final long[] NO_BUCKETS = {};
 
   public IntegerHistogram {
-    HistogramRules.checkFits("positive", layout.positive(), positiveDeltas);
-    HistogramRules.checkFits("negative", layout.negative(), negativeDeltas);
+    BucketSpans.checkFits("positive", layout.positive(), positiveDeltas);
+    BucketSpans.checkFits("negative", layout.negative(), negativeDeltas);
   }
 
   public static IntegerHistogram stale(CounterResetHint hint) {
@@ -60,8 +60,8 @@ public record IntegerHistogram(
         count,
         zeroCount,
         sumBits,
-        deltas(HistogramRules.widen(layout.positive(), wider.positive(), counts(positiveDeltas))),
-        deltas(HistogramRules.widen(layout.negative(), wider.negative(), counts(negativeDeltas))));
+        deltas(BucketSpans.widen(layout.positive(), wider.positive(), counts(positiveDeltas))),
+        deltas(BucketSpans.widen(layout.negative(), wider.negative(), counts(negativeDeltas))));
   }
 
   /** Count per bucket; a new array. */
@@ -88,13 +88,13 @@ public record IntegerHistogram(
             : sumBits == histogram.sumBits
                 && count == histogram.count
                 && zeroCount == histogram.zeroCount
-                && HistogramRules.sameFrame(this, histogram)
-                && HistogramRules.sameBuckets(
+                && BucketLayout.sameFrame(this, histogram)
+                && BucketSpans.sameBuckets(
                     layout.positive(),
                     counts(positiveDeltas),
                     histogram.layout.positive(),
                     counts(histogram.positiveDeltas))
-                && HistogramRules.sameBuckets(
+                && BucketSpans.sameBuckets(
                     layout.negative(),
                     counts(negativeDeltas),
                     histogram.layout.negative(),
@@ -106,7 +106,7 @@ public record IntegerHistogram(
     if (isStale()) {
       return null;
     }
-    String problem = HistogramRules.problemOf(layout, zeroCount != 0);
+    String problem = layout.problem(zeroCount != 0);
     if (problem != null) {
       return problem;
     }
@@ -122,7 +122,7 @@ public record IntegerHistogram(
   private static @Nullable String negativeCount(String side, long[] counts) {
     for (int i = 0; i < counts.length; i++) {
       if (counts[i] < 0) {
-        return HistogramRules.negativeCount(side, i, Long.toString(counts[i]));
+        return BucketLayout.negativeCount(side, i, Long.toString(counts[i]));
       }
     }
     return null;
