@@ -11,9 +11,7 @@ import io.rafttsdb.storage.model.CorruptFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.HexFormat;
 import java.util.List;
-import java.util.zip.CRC32C;
 
 /** Reads chunks from a block's segment files. On any thread, while the files are open. */
 final class SegmentReader {
@@ -76,23 +74,8 @@ final class SegmentReader {
       bytes = Arrays.copyOf(bytes, size);
       file.read(offset + had, bytes, had, size - had);
     }
-    checkChecksum(file, offset, bytes, start, size);
+    FileBytes.checkChecksum(file.path(), offset + start, bytes, start, 1 + length, "a chunk");
     return new Found(chunk(file, offset, bytes, start, size, meta), offset + size);
-  }
-
-  private static void checkChecksum(
-      ReadableFile file, long offset, byte[] bytes, int start, int size) throws CorruptFile {
-    int end = size - Integer.BYTES;
-    CRC32C crc = new CRC32C();
-    crc.update(bytes, start, end - start);
-    int found = new FileBytes(file.path(), offset + end, bytes, end, size).int32();
-    if (found != (int) crc.getValue()) {
-      throw new CorruptFile(
-          file.path(),
-          offset + end,
-          "checksum " + HexFormat.of().toHexDigits((int) crc.getValue()) + " of a chunk",
-          HexFormat.of().toHexDigits(found));
-    }
   }
 
   private static Chunk chunk(

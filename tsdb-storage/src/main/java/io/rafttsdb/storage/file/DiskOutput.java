@@ -1,6 +1,7 @@
 package io.rafttsdb.storage.file;
 
 import io.rafttsdb.storage.file.Disk.DiskFile;
+import io.rafttsdb.storage.model.Uvarint;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.invoke.MethodHandles;
@@ -65,7 +66,7 @@ public final class DiskOutput implements Closeable {
   }
 
   public void putUvarint(long value) throws IOException {
-    room(FileBytes.UVARINT_BYTES_MAX);
+    room(Uvarint.BYTES_MAX);
     long rest = value;
     while ((rest & ~0x7fL) != 0) {
       buffer[length++] = (byte) (rest | 0x80);

@@ -1,6 +1,7 @@
 package io.rafttsdb.storage.file;
 
 import io.rafttsdb.storage.model.CorruptFile;
+import io.rafttsdb.storage.model.Uvarint;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
@@ -19,9 +20,6 @@ public final class FileBytes {
       MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
   private static final VarHandle LONG =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
-
-  /** Most bytes that a 64-bit number takes as a uvarint. */
-  public static final int UVARINT_BYTES_MAX = 10;
 
   private final Path path;
   private final long fileOffset;
@@ -103,7 +101,7 @@ public final class FileBytes {
 
   public long uvarint() throws CorruptFile {
     long value = 0;
-    for (int shift = 0; shift < UVARINT_BYTES_MAX * 7; shift += 7) {
+    for (int shift = 0; shift < Uvarint.BYTES_MAX * 7; shift += 7) {
       int b = uint8();
       value |= (long) (b & 0x7f) << shift;
       if (b < 0x80) {

@@ -1,6 +1,7 @@
 package io.rafttsdb.storage.file;
 
 import io.rafttsdb.storage.model.CorruptFile;
+import io.rafttsdb.storage.model.Uvarint;
 import java.io.IOException;
 import java.util.HexFormat;
 import java.util.zip.CRC32C;
@@ -89,7 +90,7 @@ public final class FileScanner {
 
   public long uvarint() throws IOException {
     long value = 0;
-    for (int shift = 0; shift < FileBytes.UVARINT_BYTES_MAX * 7; shift += 7) {
+    for (int shift = 0; shift < Uvarint.BYTES_MAX * 7; shift += 7) {
       int b = uint8();
       value |= (long) (b & 0x7f) << shift;
       if (b < 0x80) {

@@ -17,11 +17,6 @@ public final class RegexTemplate {
     this.text = text;
   }
 
-  /** Whether it names a group, and so depends on what it is expanded with. */
-  public boolean hasGroups() {
-    return text.indexOf('$') >= 0;
-  }
-
   /**
    * The text with what the groups have.
    *

@@ -149,7 +149,7 @@ public final class ShardRecovery implements Closeable {
       }
     } catch (IOException e) {
       flaw = String.valueOf(e.getMessage());
-      requireUnreadable(block, e, e instanceof CorruptFile);
+      requireUnreadable(block, e);
     }
     if (!flaw.isEmpty()) {
       flaws.add(block + ": " + flaw);
@@ -170,9 +170,8 @@ public final class ShardRecovery implements Closeable {
   }
 
   /** Throws the failure where the source is readable: the new disk failed, and no data is lost. */
-  private static void requireUnreadable(Path block, IOException failure, boolean isCorrupt)
-      throws IOException {
-    if (isCorrupt) {
+  private static void requireUnreadable(Path block, IOException failure) throws IOException {
+    if (failure instanceof CorruptFile) {
       return;
     }
     try {
