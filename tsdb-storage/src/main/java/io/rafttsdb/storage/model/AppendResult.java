@@ -2,18 +2,20 @@ package io.rafttsdb.storage.model;
 
 import java.util.List;
 
-/** What became of a {@link SampleBatch}: a function of the state before it and of its bytes. */
+/**
+ * The outcome of appending a {@link SampleBatch}. Depends only on the batch and the prior state.
+ */
 public sealed interface AppendResult {
 
   /**
-   * Every sample was judged, one by one.
+   * Each sample was accepted or refused individually.
    *
-   * @param stored samples that the state has now and had not before
-   * @param repeated exact repeats of samples that it had
-   * @param refusedHistograms how many of those refused are histograms
-   * @param refused the first of the refused ones, at most {@link #REFUSED_KEPT_MAX}
-   * @param attached what became of that which is no sample
-   * @param duplicates samples that another {@link Replica} has written
+   * @param stored newly stored samples
+   * @param repeated exact repeats of samples already stored
+   * @param refusedHistograms how many of the refused samples are histograms
+   * @param refused the first refused samples, at most {@link #REFUSED_KEPT_MAX}
+   * @param attached the outcome for exemplars and metadata
+   * @param duplicates samples that another {@link Replica} has already written
    */
   record Judged(
       int stored,
@@ -44,16 +46,16 @@ public sealed interface AppendResult {
   }
 
   /**
-   * What became of exemplars and metadata. That some are refused changes nothing for samples, and
-   * is no error for who sent them.
+   * The outcome for exemplars and metadata. Refusing them does not affect samples and is not an
+   * error for the sender.
    *
-   * @param exemplarsStored that the state has now and had not before
-   * @param exemplarsRepeated the newest of their series once more
-   * @param exemplarsOutOfOrder refused: before the newest of their series
+   * @param exemplarsStored newly stored
+   * @param exemplarsRepeated equal to the newest exemplar of their series
+   * @param exemplarsOutOfOrder refused: older than the newest exemplar of their series
    * @param exemplarsTooLong refused: labels of more than {@link Exemplar#LABEL_CHARACTERS_MAX}
    *     characters
    * @param exemplarsWithoutSeries refused: the Head has no such series
-   * @param metadataRefused families for which there was no room
+   * @param metadataRefused metric families refused for lack of room
    */
   record Attached(
       int exemplarsStored,
@@ -73,7 +75,7 @@ public sealed interface AppendResult {
 
   int REFUSED_KEPT_MAX = 10;
 
-  /** A sample refused: its row and its place among the batch's samples. */
+  /** A refused sample: its row, and its index among the batch's samples. */
   record Refused(int row, int sample, Reason reason) {}
 
   /** Why a sample is refused, in Prometheus's words. */

@@ -1,6 +1,6 @@
 package io.rafttsdb.storage.model;
 
-/** A file of a block that never changes: meta.json, index or chunks/NNNNNN in its directory. */
+/** An immutable file of a block directory: meta.json, index or chunks/NNNNNN. */
 public record BlockFile(String name, long sizeBytes) {
   public BlockFile {
     if (!name.matches("meta\\.json|index|chunks/\\d{6}")) {
@@ -12,7 +12,9 @@ public record BlockFile(String name, long sizeBytes) {
     }
   }
 
-  /** Whether the block's size counts it: meta.json is not the same on all nodes. */
+  /**
+   * Whether it counts toward the block's size. meta.json doesn't, as it may differ between nodes.
+   */
   public boolean isCounted() {
     return !name.equals("meta.json");
   }

@@ -4,15 +4,15 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the buckets of a native histogram lie; the samples of a series mostly share one.
+ * The bucket layout of a native histogram, usually shared by the samples of a series.
  *
  * <p>Immutable; {@link #customBounds} is never changed. A threshold or bound of -0 becomes 0, as in
  * Prometheus's encoding.
  *
  * @param schema resolution: a bucket is 2^(2^-schema) times as wide as the one before, for schemas
- *     from {@link #SCHEMA_MIN} to {@link #SCHEMA_MAX}; {@link #SCHEMA_CUSTOM} for given bounds
+ *     from {@link #SCHEMA_MIN} to {@link #SCHEMA_MAX}; {@link #SCHEMA_CUSTOM} for custom bounds
  * @param zeroThresholdBits bits of the greatest absolute value in the zero bucket
- * @param customBounds bits of the upper bounds, for {@link #SCHEMA_CUSTOM} alone
+ * @param customBounds bits of the upper bounds, for {@link #SCHEMA_CUSTOM} only
  */
 @SuppressWarnings("ArrayRecordComponent") // equality is by content, below
 public record BucketLayout(
@@ -25,7 +25,7 @@ public record BucketLayout(
   public static final int SCHEMA_MIN = -4;
   public static final int SCHEMA_MAX = 8;
 
-  /** Buckets with bounds of their own, as a classic histogram has. */
+  /** Explicit bucket bounds, as in a classic histogram. */
   public static final int SCHEMA_CUSTOM = -53;
 
   private static final long[] NO_BOUNDS = {};
@@ -63,7 +63,7 @@ public record BucketLayout(
     return new BucketLayout(schema, zeroThresholdBits, positives, negatives, customBounds);
   }
 
-  /** Whether both divide the numbers alike but for {@link #customBounds}. */
+  /** Whether schema and zero threshold are equal; ignores {@link #customBounds}. */
   public boolean sameResolution(BucketLayout other) {
     return schema == other.schema
         && Double.longBitsToDouble(zeroThresholdBits)
@@ -164,7 +164,7 @@ public record BucketLayout(
         + ": histogram has a bucket whose observation count is negative";
   }
 
-  /** Whether buckets of the same index of both are the same range of numbers, and both gauges. */
+  /** Whether equal bucket indexes mean equal ranges in both, and both or neither are gauges. */
   static boolean sameFrame(NativeHistogram a, NativeHistogram b) {
     return a.layout().schema() == b.layout().schema()
         && a.layout().zeroThresholdBits() == b.layout().zeroThresholdBits()
@@ -192,13 +192,13 @@ public record BucketLayout(
   }
 
   /**
-   * Which buckets one side of a native histogram has: runs of neighbours. The first offset is the
-   * index of the first bucket; each later one is the count of buckets left out before its run. Runs
-   * may be empty, and may follow each other without a gap: another writing of the same buckets.
-   * Later offsets are not negative in what may be written ({@link NativeHistogram#problem}); they
-   * are in some chunks of Prometheus before 3.6, which can be read here.
+   * The buckets on one side of a native histogram, as spans of consecutive buckets. The first
+   * offset is the index of the first bucket; each later one is the number of buckets skipped before
+   * its span. Spans may be empty or adjacent, so the same buckets have several representations.
+   * Negative later offsets are refused on write ({@link NativeHistogram#problem}), but occur in
+   * some chunks of Prometheus before 3.6 and can be read.
    *
-   * <p>Immutable; the arrays belong to it and are never changed.
+   * <p>Immutable; owns its arrays.
    */
   @SuppressWarnings("ArrayRecordComponent") // equality is by content, below
   public record BucketSpans(int[] offsets, int[] lengths) {
@@ -225,9 +225,7 @@ public record BucketLayout(
       return new BucketSpans(offsets, lengths);
     }
 
-    /**
-     * The shortest spans that have exactly these buckets; a gap beyond 31 bits takes empty ones.
-     */
+    /** The fewest spans with exactly these buckets. A gap beyond 31 bits needs empty spans. */
     public static BucketSpans ofIndexes(int[] indexes) {
       int[] offsets = new int[indexes.length * OFFSETS_PER_GAP_MAX];
       int[] lengths = new int[offsets.length];
@@ -245,7 +243,7 @@ public record BucketLayout(
       return new BucketSpans(Arrays.copyOf(offsets, spans), Arrays.copyOf(lengths, spans));
     }
 
-    /** Why such arrays are no spans, or null where they are. */
+    /** Why these arrays are not valid spans, or null if they are. */
     public static @Nullable String problemOf(int[] offsets, int[] lengths) {
       if (offsets.length != lengths.length) {
         return "expected as many lengths as the "
@@ -280,7 +278,7 @@ public record BucketLayout(
       return count;
     }
 
-    /** Index of every bucket, ascending where no later offset is negative; a new array. */
+    /** A new array with the index of every bucket; ascending unless a later offset is negative. */
     public int[] bucketIndexes() {
       int[] indexes = new int[bucketCount()];
       int at = 0;
@@ -306,7 +304,7 @@ public record BucketLayout(
       }
     }
 
-    /** Whether the buckets with a count are the same, with the same counts. Empty: all bits 0. */
+    /** Whether both have the same non-empty buckets and counts. Empty means all bits are 0. */
     static boolean sameBuckets(BucketSpans a, long[] aCounts, BucketSpans b, long[] bCounts) {
       int[] aIndexes = a.bucketIndexes();
       int[] bIndexes = b.bucketIndexes();
@@ -328,9 +326,7 @@ public record BucketLayout(
       }
     }
 
-    /**
-     * The counts of some buckets among more of them; the others get 0. Both are in the same order.
-     */
+    /** Spreads counts over a superset of their buckets, in the same order; added buckets get 0. */
     static long[] widen(BucketSpans from, BucketSpans to, long[] counts) {
       int[] fromIndexes = from.bucketIndexes();
       int[] toIndexes = to.bucketIndexes();

@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * A file does not hold what its format says: it is set aside and got again, never repaired. The
- * subclasses are of other versions of the format.
+ * A file violates its format. It is quarantined and fetched again, never repaired. The subclasses
+ * stand for unsupported format versions.
  */
 @SuppressWarnings("serial") // never serialized
 public sealed class CorruptFile extends IOException {
@@ -13,16 +13,14 @@ public sealed class CorruptFile extends IOException {
   private final transient Path path;
   private final long offset;
 
-  /** The offset, in bytes, is that of what was expected. */
+  /** The offset is where the expected content should have been, in bytes. */
   public CorruptFile(Path path, long offset, String expected, String found) {
     super(path + " at offset " + offset + ": expected " + expected + ", found " + found);
     this.path = path;
     this.offset = offset;
   }
 
-  /**
-   * Refuses another version of a format than the known one, which stands at an offset, in bytes.
-   */
+  /** Rejects any format version but the known one. The offset is the version's, in bytes. */
   public static void checkVersion(Path path, long offset, long known, long found)
       throws CorruptFile {
     if (found > known) {
@@ -41,11 +39,11 @@ public sealed class CorruptFile extends IOException {
     return offset;
   }
 
-  /** A file of a format version that only a newer program knows: nothing is wrong with it. */
+  /** The file is intact, but only a newer release knows its format version. */
   public static final class FormatTooNew extends CorruptFile {
 
     /**
-     * @param offset place of the version in the file, in bytes
+     * @param offset position of the version in the file, in bytes
      */
     public FormatTooNew(Path path, long offset, long newest, long found) {
       super(
@@ -53,11 +51,11 @@ public sealed class CorruptFile extends IOException {
     }
   }
 
-  /** A file of a format version that is not read any more: nothing is wrong with it. */
+  /** The file is intact, but its format version is no longer supported. */
   public static final class FormatTooOld extends CorruptFile {
 
     /**
-     * @param offset place of the version in the file, in bytes
+     * @param offset position of the version in the file, in bytes
      */
     public FormatTooOld(Path path, long offset, long oldest, long found) {
       super(path, offset, "format version " + oldest + " or newer", "version " + found);

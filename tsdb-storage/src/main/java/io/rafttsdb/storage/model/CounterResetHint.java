@@ -1,13 +1,13 @@
 package io.rafttsdb.storage.model;
 
 /**
- * What is known of a native histogram beside its numbers: whether it continues the one before it,
- * as a counter does. The codes are those of Prometheus's protobuf and of our own encodings.
+ * Whether a native histogram continues the previous one as a counter. The codes are those of
+ * Prometheus's protobuf and of our own encodings.
  */
 public enum CounterResetHint {
   /** Nothing is known: a reader has to compare the numbers. */
   UNKNOWN(0),
-  /** The counter began anew with this histogram, whatever its numbers say. */
+  /** The counter was reset at this histogram, regardless of its values. */
   RESET(1),
   NOT_RESET(2),
   /** A gauge: its numbers rise and fall, nothing is ever reset. */

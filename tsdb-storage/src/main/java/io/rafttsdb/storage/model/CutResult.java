@@ -2,10 +2,12 @@ package io.rafttsdb.storage.model;
 
 import java.util.List;
 
-/** What became of a cut: the same on every replica. */
+/** The outcome of cutting the Head; the same on every replica. */
 public sealed interface CutResult {
 
-  /** Immutable heads wait for their blocks, oldest first. Without any only the border moved. */
+  /**
+   * The immutable heads that now wait for blocks, oldest first. If none, only the cut time moved.
+   */
   record Done(List<ImmutableHeadRange> ranges) implements CutResult {
     public Done {
       ranges = List.copyOf(ranges);

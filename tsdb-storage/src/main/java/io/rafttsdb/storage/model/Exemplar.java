@@ -4,19 +4,18 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * A single observation that stands for others of its series, told apart by labels of its own, as of
- * a trace.
+ * An example observation of a series, with labels of its own such as a trace id.
  *
- * <p>Those of one series are ordered by time, then value, then labels; two that are equal in this
- * order are the same exemplar. Values are compared as {@link Double#compare} does it, so that NaN
- * is the same as NaN, and labels by their bytes. Prometheus orders the last by a hash.
+ * <p>The exemplars of a series are ordered by time, then value, then labels; two that compare equal
+ * are the same exemplar. Values are compared by {@link Double#compare}, so NaN equals NaN. Labels
+ * are compared by their bytes, where Prometheus uses a hash.
  *
- * @param labels its own, perhaps none
- * @param valueBits of a float, as they came
+ * @param labels the exemplar's own labels; may be empty
+ * @param valueBits the float's bits, as received
  */
 public record Exemplar(Labels labels, long timestampMs, long valueBits) {
 
-  /** Unicode characters of all names and values of the labels together, as in OpenMetrics. */
+  /** Limit on the Unicode characters of all label names and values together, as in OpenMetrics. */
   public static final int LABEL_CHARACTERS_MAX = 128;
 
   public static final Comparator<Exemplar> ORDER =
@@ -32,7 +31,9 @@ public record Exemplar(Labels labels, long timestampMs, long valueBits) {
     return labels.characterCount() > LABEL_CHARACTERS_MAX;
   }
 
-  /** What a query asked for, as it was after exactly one log entry, by series, sorted by labels. */
+  /**
+   * The result of an exemplar query as of one log entry, grouped by series and sorted by labels.
+   */
   public record SelectedExemplars(long index, List<SeriesExemplars> series) {
     public SelectedExemplars {
       series = List.copyOf(series);

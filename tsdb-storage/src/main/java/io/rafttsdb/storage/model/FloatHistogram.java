@@ -4,10 +4,7 @@ import io.rafttsdb.storage.model.BucketLayout.BucketSpans;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A native histogram whose counts are floats, given by their bits, as rates and aggregations make
- * it.
- */
+/** A native histogram with float counts, held as bits. Rates and aggregations produce these. */
 @SuppressWarnings("ArrayRecordComponent") // equality is by content, below
 public record FloatHistogram(
     BucketLayout layout,

@@ -4,8 +4,8 @@ import java.util.List;
 import java.util.function.ObjLongConsumer;
 
 /**
- * Size of the Head after one log entry. Counted, not measured: a function of the entries alone, so
- * every replica has the same.
+ * Size of the Head after one log entry. Computed from the entries rather than measured, so it is
+ * the same on every replica.
  *
  * @param chunkCount chunks, the open ones included
  * @param bytes memory for label sets, chunks, index and series, by fixed costs per object
@@ -23,20 +23,20 @@ public record HeadStats(
     long minValidMs) {
 
   /**
-   * What is kept beside samples, counted likewise. Bytes of exemplars include their series' labels.
+   * Size of exemplars and metadata, computed likewise. Exemplar bytes include the series' labels.
    */
   public record AttachmentStats(
       int exemplarCount, long exemplarBytes, int metadataCount, long metadataBytes) {}
 
   /**
-   * How many series of the Head have which label, those of immutable heads in memory included;
-   * while it is asked series may be taken out. On any thread.
+   * Series counts per label in the Head, including immutable heads in memory. Series may be removed
+   * during a call. Thread-safe.
    */
   public interface LabelCounts {
 
     List<String> names();
 
-    /** Tells each value of a label with the number of series that have it, in no order. */
+    /** Visits each value of a label with its number of series, in no particular order. */
     void forEachValue(String name, ObjLongConsumer<String> visitor);
 
     long seriesOf(String name, String value);

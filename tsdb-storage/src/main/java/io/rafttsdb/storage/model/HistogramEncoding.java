@@ -7,8 +7,8 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
- * A native histogram as bytes, alone and complete (docs/format/histogram.md). Equal histograms give
- * equal bytes, and each has one form only. A stale marker keeps nothing but its hint.
+ * The self-contained binary form of a native histogram (docs/format/histogram.md). The form is
+ * canonical: equal histograms give equal bytes. A stale marker keeps only its hint.
  */
 public final class HistogramEncoding {
 
@@ -18,7 +18,7 @@ public final class HistogramEncoding {
   private static final int THRESHOLD = 1 << 4;
   private static final int FLAGS = HINT | FLOAT | STALE | THRESHOLD;
 
-  /** Flags, schema, threshold, four counts of things, count, zero count, sum. */
+  /** Flags, schema, threshold, four lengths, count, zero count, sum. */
   private static final int FIXED_BYTES_MAX = 1 + 5 + 8 + 4 * 5 + 3 * Uvarint.BYTES_MAX;
 
   private HistogramEncoding() {}
@@ -97,9 +97,7 @@ public final class HistogramEncoding {
     Uvarint.put(out, (value << 1) ^ (value >> 63));
   }
 
-  /**
-   * Refuses bytes in any other form than the one; whether the numbers make sense, is not looked at.
-   */
+  /** Rejects bytes that are not canonical. Does not validate the histogram's numbers. */
   public static NativeHistogram decode(byte[] bytes) {
     ByteBuffer in = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
     try {
@@ -206,7 +204,7 @@ public final class HistogramEncoding {
     return values;
   }
 
-  /** A count of things of at least so many bytes each. */
+  /** Reads a count of elements that take at least {@code bytesEach} bytes each. */
   private static int takeCount(ByteBuffer in, int bytesEach) {
     long count = Uvarint.take(in);
     checkLeft(in, count, bytesEach);

@@ -1,15 +1,15 @@
 package io.rafttsdb.storage.model;
 
 /**
- * Name and bounds of a part that was taken off the Head: samples with fromMs <= t < upToMs, both
- * ends aligned to block ranges. It becomes the block of this name.
+ * Name and bounds of a part cut off the Head: samples in [fromMs, upToMs), both ends aligned to
+ * block ranges. It becomes the block with this ULID.
  */
 public record ImmutableHeadRange(Ulid ulid, Kind kind, long fromMs, long upToMs) {
 
   public enum Kind {
-    /** All that came in order. */
+    /** All in-order samples. */
     IN_ORDER,
-    /** Those that came out of order since the last part of this kind for the range. */
+    /** The out-of-order samples received since the last such part for the range. */
     OUT_OF_ORDER
   }
 

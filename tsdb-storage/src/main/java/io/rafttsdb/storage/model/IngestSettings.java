@@ -9,17 +9,18 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * How samples are taken in: what {@link Settings} have from {@link ClusterVersions#REPLICAS} on.
+ * The ingestion settings, part of {@link Settings} since {@link ClusterVersions#REPLICAS}.
  *
- * @param replicaLabel names the {@link Replica} that a series comes from; empty: none is told apart
- * @param clusterLabel what the replicas of one group have in common
- * @param failoverTimeoutMs after which another replica takes over while a series' rhythm is unknown
- * @param clustersMax how many clusters are told one by one
- * @param preferences replicas that write although the others are not late
- * @param relabelConfigs rules in YAML
- * @param seriesMax series of the Head; 0: any number
- * @param seriesOfMetricMax series of one metric in the Head; 0: any number
- * @param shards of the cluster, among which these limits are divided
+ * @param replicaLabel the label that names a series' {@link Replica}; empty disables deduplication
+ * @param clusterLabel the label that the replicas of one group share
+ * @param failoverTimeoutMs after which another replica takes over a series whose scrape interval is
+ *     not known yet
+ * @param clustersMax how many clusters are reported individually
+ * @param preferences replicas that take over even though the others are not late
+ * @param relabelConfigs relabeling rules in YAML
+ * @param seriesMax limit on series in the Head; 0 for none
+ * @param seriesOfMetricMax limit on series of one metric in the Head; 0 for none
+ * @param shards the number of shards, among which these limits are divided
  */
 public record IngestSettings(
     String replicaLabel,
@@ -32,7 +33,7 @@ public record IngestSettings(
     long seriesOfMetricMax,
     int shards) {
 
-  // Names of the texts.
+  // The keys of texts().
   public static final String REPLICA_LABEL = "ha_replica_label";
   public static final String CLUSTER_LABEL = "ha_cluster_label";
   public static final String FAILOVER_TIMEOUT = "ha_failover_timeout";
@@ -45,20 +46,20 @@ public record IngestSettings(
 
   public static final String REPLICA_LABEL_DEFAULT = "__replica__";
 
-  /** Of clusters that came to be before there was anything to set. */
+  /** For clusters created before these settings existed. */
   public static final IngestSettings OFF =
       new IngestSettings("", "cluster", 30_000, 100, List.of(), "", 0, 0, 1);
 
-  /** Of new clusters: nobody sends a label of this name for another purpose. */
+  /** For new clusters. Safe as a default, since no sender uses this label for another purpose. */
   public static final IngestSettings DEFAULT = OFF.withReplicaLabel(REPLICA_LABEL_DEFAULT);
 
   private static final int PREFERENCES_MAX = 100;
   private static final int RELABEL_CONFIGS_MAX = 1 << 16;
 
   /**
-   * An operator's choice, such as while the other replica can't reach some targets.
+   * An operator's choice of replica, for example while the other one can't reach some targets.
    *
-   * @param untilMs samples from this time on are judged without it
+   * @param untilMs the preference does not apply to samples at or after this time
    */
   public record Preference(Replica replica, long untilMs) {}
 
@@ -102,12 +103,12 @@ public record IngestSettings(
         shards);
   }
 
-  /** The part of a limit that one shard has. */
+  /** One shard's share of a limit. */
   public long shareOf(long limit) {
     return Math.ceilDiv(limit, shards);
   }
 
-  /** Whether a replica was chosen to write at a time. */
+  /** Whether a replica is preferred for samples at this time. */
   public boolean prefers(Replica replica, long timestampMs) {
     for (Preference each : preferences) {
       if (timestampMs < each.untilMs && each.replica.equals(replica)) {
@@ -117,7 +118,9 @@ public record IngestSettings(
     return false;
   }
 
-  /** As texts by name, which the log and images have as a label set; {@link #of} reads them. */
+  /**
+   * The settings as name-value pairs, the form stored in the log and in images; see {@link #of}.
+   */
   public Labels texts() {
     return new Labels.Builder()
         .set(REPLICA_LABEL, replicaLabel)
@@ -133,9 +136,9 @@ public record IngestSettings(
   }
 
   /**
-   * The settings of such {@link #texts}.
+   * Parses {@link #texts}.
    *
-   * @throws IllegalArgumentException where they are none
+   * @throws IllegalArgumentException if they are not valid settings
    */
   public static IngestSettings of(Labels texts) {
     return new IngestSettings(
@@ -151,9 +154,9 @@ public record IngestSettings(
   }
 
   /**
-   * These settings with other texts for some names.
+   * Returns a copy with some of the {@link #texts} replaced.
    *
-   * @throws IllegalArgumentException where a value is not possible
+   * @throws IllegalArgumentException if a value is invalid
    */
   public IngestSettings with(Map<String, String> changed) {
     Labels.Builder texts = texts().toBuilder();
@@ -161,7 +164,7 @@ public record IngestSettings(
     return of(texts.build());
   }
 
-  /** A line each, so that names may have any characters. */
+  /** One line per preference, URL-encoded so that names may contain any character. */
   public static String text(List<Preference> preferences) {
     return preferences.stream()
         .map(each ->

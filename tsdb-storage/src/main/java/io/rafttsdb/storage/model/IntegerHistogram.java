@@ -5,11 +5,11 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A native histogram that counts in whole numbers.
+ * A native histogram with integer counts.
  *
  * @param count of all observations, unsigned
  * @param zeroCount of those in the zero bucket, unsigned
- * @param positiveDeltas per bucket its count minus that of the bucket before it, the first minus 0
+ * @param positiveDeltas each bucket's count minus the previous bucket's; the first is absolute
  * @param negativeDeltas likewise
  */
 @SuppressWarnings("ArrayRecordComponent") // equality is by content, below

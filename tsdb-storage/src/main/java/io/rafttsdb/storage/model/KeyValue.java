@@ -1,13 +1,12 @@
 package io.rafttsdb.storage.model;
 
 /**
- * A text that a shard keeps by a key beside its samples: what belongs to the cluster and is no
- * series.
+ * A key-value pair that a shard stores beside its samples, for cluster state that is not a series.
  *
- * @param revision of the {@link Transaction} that wrote it, from 1 on
+ * @param revision that of the {@link Transaction} that wrote it, starting at 1
  */
 public record KeyValue(String key, String value, long revision) {
 
-  /** Of a key that has no value. */
+  /** The revision of a key that has no value. */
   public static final long ABSENT = 0;
 }

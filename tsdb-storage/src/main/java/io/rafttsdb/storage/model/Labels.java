@@ -16,13 +16,13 @@ import java.util.function.BiConsumer;
  * uvarint valueLength, value} in UTF-8, sorted by name bytewise, each name once, no empty name, no
  * empty value (a label with an empty value is the same as no label).
  *
- * <p>The same bytes are what a log entry defines a series by and what a series keeps in memory, so
- * that two label sets are equal exactly when their bytes are. A remote write request has the same
- * runs of length and string, so that a known series is recognized without parsing its labels.
+ * <p>Log entries define a series by these bytes and a series keeps them in memory, so two label
+ * sets are equal exactly when their bytes are. A remote write request has the same length-prefixed
+ * strings, so that a known series is recognized without parsing its labels.
  *
- * <p>No symbol table: with 10 labels it would take about 80 bytes a series in place of 200, but it
- * has to count references to get rid of symbols, and each comparison follows pointers. Index files
- * have one.
+ * <p>No symbol table: with 10 labels one would take about 80 bytes per series instead of 200, but
+ * it would need reference counts to free symbols, and every comparison would follow pointers. Index
+ * files have one.
  */
 public final class Labels implements Comparable<Labels> {
 
@@ -38,7 +38,10 @@ public final class Labels implements Comparable<Labels> {
     this.bytes = bytes;
   }
 
-  /** Label set of names and values in turn, in any order, each name once and none empty. */
+  /**
+   * Builds a label set from alternating names and values, in any order. Names must be unique and
+   * not empty.
+   */
   public static Labels of(String... namesAndValues) {
     if (namesAndValues.length % 2 != 0) {
       throw new IllegalArgumentException(
@@ -54,7 +57,7 @@ public final class Labels implements Comparable<Labels> {
     return builder.build();
   }
 
-  /** Label set of bytes that are checked, and belong to the result then. */
+  /** Validates canonical bytes and takes ownership of the array. */
   public static Labels fromCanonical(byte[] canonical) {
     int offset = 0;
     int previousStart = -1;
@@ -95,12 +98,12 @@ public final class Labels implements Comparable<Labels> {
     }
   }
 
-  /** The canonical bytes themselves, not a copy: nobody may write to them. */
+  /** The canonical bytes, not a copy: callers must not modify them. */
   public byte[] canonical() {
     return bytes;
   }
 
-  /** Of bytes that {@link #canonical} gave, which are not checked. */
+  /** Wraps bytes that came from {@link #canonical}, without validating them. */
   public static Labels ofCanonical(byte[] canonical) {
     return new Labels(canonical);
   }
@@ -122,14 +125,14 @@ public final class Labels implements Comparable<Labels> {
     for (int offset = 0; offset < bytes.length; ) {
       int end = endOfString(offset);
       for (int i = startOfString(bytes, offset); i < end; i++) {
-        count += (bytes[i] & 0xc0) == 0x80 ? 0 : 1; // all but continuation bytes begin one
+        count += (bytes[i] & 0xc0) == 0x80 ? 0 : 1; // continuation bytes don't count
       }
       offset = end;
     }
     return count;
   }
 
-  /** Value of a label, or the empty string where the set lacks it. */
+  /** The value of a label, or the empty string if it is absent. */
   public String get(String name) {
     byte[] wanted = name.getBytes(UTF_8);
     int value = valueOffset(wanted);
@@ -197,7 +200,7 @@ public final class Labels implements Comparable<Labels> {
     return builder;
   }
 
-  /** By name, then value, label by label, bytewise; a set comes before one that it begins. */
+  /** By name, then value, label by label, bytewise; a prefix sorts first. */
   @Override
   public int compareTo(Labels other) {
     byte[] its = other.bytes;
@@ -250,7 +253,7 @@ public final class Labels implements Comparable<Labels> {
     return value.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n");
   }
 
-  /** Offset of the length before the value of this name, or -1. */
+  /** Offset of the length prefix of this label's value, or -1. */
   private int valueOffset(byte[] name) {
     for (int offset = 0; offset < bytes.length; ) {
       int value = endOfString(offset);
@@ -267,7 +270,7 @@ public final class Labels implements Comparable<Labels> {
     return -1;
   }
 
-  /** Offset in the canonical bytes after the label that begins at another one. */
+  /** The offset just past the label that begins at {@code offset} in the canonical bytes. */
   public int endOfLabel(int offset) {
     return endOfString(endOfString(offset));
   }
@@ -276,7 +279,7 @@ public final class Labels implements Comparable<Labels> {
     return endOfString(bytes, offset);
   }
 
-  /** Offset after a string whose length stands at another one. */
+  /** The offset just past the string whose length prefix is at {@code offset}. */
   public static int endOfString(byte[] bytes, int offset) {
     byte first = bytes[offset];
     if (first >= 0) {
@@ -286,7 +289,7 @@ public final class Labels implements Comparable<Labels> {
     return offset + uvarintSize(length) + length;
   }
 
-  /** Offset of a string's first byte; its length stands at another one. */
+  /** The offset of the first byte of the string whose length prefix is at {@code offset}. */
   public static int startOfString(byte[] bytes, int offset) {
     while (bytes[offset] < 0) {
       offset++;
@@ -298,7 +301,7 @@ public final class Labels implements Comparable<Labels> {
     return stringAt(bytes, offset);
   }
 
-  /** A string of canonical bytes, whose length stands at an offset. */
+  /** Decodes the string whose length prefix is at {@code offset}. */
   public static String stringAt(byte[] bytes, int offset) {
     int start = startOfString(bytes, offset);
     return new String(bytes, start, endOfString(bytes, offset) - start, UTF_8);
@@ -331,9 +334,9 @@ public final class Labels implements Comparable<Labels> {
     return size;
   }
 
-  /** Collects labels in any order; not for several threads. */
+  /** Collects labels in any order; not thread-safe. */
   public static final class Builder {
-    // By UTF-8 bytes, which order otherwise than a String's UTF-16 units.
+    // By UTF-8 bytes, which sort differently from a String's UTF-16 units.
     private final Map<byte[], byte[]> sorted = new TreeMap<>(Arrays::compareUnsigned);
 
     /** Sets a label; an empty value removes it. */
@@ -385,16 +388,14 @@ public final class Labels implements Comparable<Labels> {
     }
   }
 
-  /**
-   * The order of strings' UTF-8 bytes, in which everything is sorted; UTF-16 units have another.
-   */
+  /** Orders strings by their UTF-8 bytes, as the storage does everywhere. UTF-16 order differs. */
   public static final class Bytewise {
 
     public static final Comparator<String> ORDER = Bytewise::compare;
 
     private Bytewise() {}
 
-    /** Surrogates stand for what lies beyond all other units. */
+    /** Surrogates encode code points above all other chars, so they sort last. */
     private static int compare(String a, String b) {
       int length = Math.min(a.length(), b.length());
       for (int i = 0; i < length; i++) {

@@ -5,24 +5,24 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** What a regular expression says in plain characters: for that no pattern is needed. */
+/** Extracts the literal text of a regular expression, so that no pattern has to be compiled. */
 public final class LiteralRegex {
 
-  /** Characters of all values that are written out; more are left to a pattern. */
+  /** Limit on the characters of all expanded values; larger expressions are compiled instead. */
   private static final int LENGTH_MAX = 1 << 16;
 
   private LiteralRegex() {}
 
   /**
-   * All values of an expression that has no operator but alternatives, as {@code a|b\.c} or {@code
-   * a(b|c)d}; else null.
+   * All values that an expression matches if alternation is its only operator, as in {@code a|b\.c}
+   * or {@code a(b|c)d}; otherwise null.
    */
   public static @Nullable Set<String> values(String expression) {
     Set<String> alternatives = alternatives(expression);
     return alternatives == null ? aroundGroup(expression) : alternatives;
   }
 
-  /** The same of alternatives with nothing before or behind them. */
+  /** Like {@link #values}, but only for alternatives without a common prefix or suffix. */
   public static @Nullable Set<String> alternatives(String expression) {
     Set<String> literals = new HashSet<>();
     String inner = withoutGroup(expression);
@@ -57,7 +57,7 @@ public final class LiteralRegex {
             .collect(Collectors.toUnmodifiableSet());
   }
 
-  /** Expression without a group around the whole of it; what remains decides whether it was one. */
+  /** Strips outer parentheses. If they were not one group, the rest fails to parse as literals. */
   private static String withoutGroup(String expression) {
     for (String open : new String[] {"(?:", "("}) {
       if (expression.startsWith(open) && expression.endsWith(")")) {
@@ -67,7 +67,7 @@ public final class LiteralRegex {
     return expression;
   }
 
-  /** What every match of an expression begins with; empty where that is not plain to see. */
+  /** The literal prefix of every match; empty if there is no obvious one. */
   public static String prefix(String expression) {
     if (expression.indexOf('|') >= 0) {
       return "";
@@ -81,7 +81,7 @@ public final class LiteralRegex {
     return literal.toString();
   }
 
-  /** Appends the literal characters from a place on, and returns where they end. */
+  /** Appends the literal characters starting at {@code from} and returns where they end. */
   private static int readLiteral(String expression, int from, StringBuilder literal) {
     int at = from;
     while (at < expression.length()) {

@@ -31,9 +31,9 @@ public final class Matcher {
   private final Type type;
   private final String name;
   private final String value;
-  private final @Nullable Set<String> literals; // all that an expression of no operators matches
-  private final @Nullable RegexAlternatives alternatives; // of one that has many others
-  private final @Nullable Pattern pattern; // of any other expression
+  private final @Nullable Set<String> literals; // all matches, if the regex is literal
+  private final @Nullable RegexAlternatives alternatives; // for a regex of many alternatives
+  private final @Nullable Pattern pattern; // for any other regex
 
   public Matcher(Type type, String name, String value) {
     this.type = type;

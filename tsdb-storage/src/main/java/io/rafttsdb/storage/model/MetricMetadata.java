@@ -4,10 +4,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
 
-/** What a metric family, named without the suffixes of its series, is about; texts may be empty. */
+/** Metadata of a metric family, named without its series' suffixes. The texts may be empty. */
 public record MetricMetadata(String family, MetricType type, String help, String unit) {
 
-  /** Accounted memory beside the texts. */
+  /** Memory accounted in addition to the texts. */
   private static final int FIXED_BYTES = 128;
 
   public int bytes() {
@@ -18,7 +18,7 @@ public record MetricMetadata(String family, MetricType type, String help, String
     return text.getBytes(StandardCharsets.UTF_8).length;
   }
 
-  /** What kind of metric a family is, with the numbers of remote write. */
+  /** The type of a metric family, numbered as in remote write. */
   public enum MetricType {
     UNKNOWN(0),
     COUNTER(1),
@@ -36,7 +36,7 @@ public record MetricMetadata(String family, MetricType type, String help, String
       this.number = number;
     }
 
-    /** The type of a number, as it stands in messages, log entries and images. */
+    /** Looks up a type by the number used in messages, log entries and images. */
     public static MetricType of(int number) {
       for (MetricType type : values()) {
         if (type.number == number) {
@@ -46,7 +46,7 @@ public record MetricMetadata(String family, MetricType type, String help, String
       throw new IllegalArgumentException("metric type " + number + ", expected 0 to 7");
     }
 
-    /** The type of a number that anybody may have sent. */
+    /** Like {@link #of} for untrusted input: an invalid number gives {@link #UNKNOWN}. */
     public static MetricType orUnknown(long number) {
       return number < 0 || number >= values().length ? UNKNOWN : of((int) number);
     }
@@ -60,7 +60,7 @@ public record MetricMetadata(String family, MetricType type, String help, String
     }
   }
 
-  /** The metadata of metric families, sorted bytewise, as they were after exactly one log entry. */
+  /** The metadata of metric families, sorted bytewise, as of one log entry. */
   public record SelectedMetadata(long index, List<MetricMetadata> families) {
     public SelectedMetadata {
       families = List.copyOf(families);

@@ -3,8 +3,8 @@ package io.rafttsdb.storage.model;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A native histogram: how many observations fell into which bucket. Immutable; arrays belong to it.
- * Its arrays fit its layout; whether its numbers make sense, {@link #problem} says.
+ * A native histogram: how many observations fell into which bucket. Immutable; owns its arrays,
+ * which always fit its layout. {@link #problem} validates the numbers.
  */
 public sealed interface NativeHistogram permits IntegerHistogram, FloatHistogram {
 
@@ -17,12 +17,12 @@ public sealed interface NativeHistogram permits IntegerHistogram, FloatHistogram
 
   SampleKind kind();
 
-  /** Whether this is a stale marker: then nothing but the hint means anything. */
+  /** Whether this is a stale marker, of which only the hint is meaningful. */
   default boolean isStale() {
     return sumBits() == Samples.STALE;
   }
 
-  /** A stale marker without the numbers that mean nothing; any other histogram as it is. */
+  /** Drops the meaningless numbers of a stale marker; returns any other histogram unchanged. */
   default NativeHistogram stripped() {
     if (!isStale()) {
       return this;
@@ -35,19 +35,18 @@ public sealed interface NativeHistogram permits IntegerHistogram, FloatHistogram
 
   NativeHistogram empty();
 
-  /** The same observations, said to be so related to the histogram before. */
+  /** The same observations with another counter reset hint. */
   NativeHistogram with(CounterResetHint hint);
 
   /** The same observations in a layout that has all buckets of this one, and perhaps more. */
   NativeHistogram in(BucketLayout wider);
 
   /**
-   * Whether both say the same, bit for bit: the same numbers in the same buckets, of a gauge or of
-   * a counter. Empty buckets do not matter, since a chunk adds them, and neither does what the hint
-   * says of a counter.
+   * Whether both have bit-identical numbers in the same buckets, and both or neither are gauges.
+   * Ignores empty buckets, since a chunk adds them, and a counter's reset hint.
    */
   boolean sameSample(NativeHistogram other);
 
-  /** Why Prometheus would refuse these numbers, or null where it would store them. */
+  /** Why Prometheus would refuse these numbers, or null if it would store them. */
   @Nullable String problem();
 }

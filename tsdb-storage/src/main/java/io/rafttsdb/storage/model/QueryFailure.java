@@ -21,8 +21,7 @@ public abstract sealed class QueryFailure extends RuntimeException {
   }
 
   /**
-   * Writes overtook the query several times. Nothing is wrong with the data; it may succeed at
-   * once.
+   * Writes overtook the query several times. The data is fine, and an immediate retry may succeed.
    */
   public static final class QueryOvertaken extends QueryFailure {
 
@@ -34,7 +33,7 @@ public abstract sealed class QueryFailure extends RuntimeException {
     }
   }
 
-  /** The thread that asked was interrupted: nobody waits for the answer any more. */
+  /** The querying thread was interrupted because the result is no longer wanted. */
   public static final class ReadCanceled extends QueryFailure {
 
     public ReadCanceled() {
@@ -43,8 +42,7 @@ public abstract sealed class QueryFailure extends RuntimeException {
   }
 
   /**
-   * The engine was closed before the query began: a snapshot has taken its place, or the node
-   * stops.
+   * The engine was closed before the query began: a snapshot replaced it, or the node is stopping.
    */
   public static final class EngineClosed extends QueryFailure {
 
@@ -67,13 +65,14 @@ public abstract sealed class QueryFailure extends RuntimeException {
   }
 
   /**
-   * This node lacks a block or can't read it, and gets it again from another one, which can answer.
+   * A block is missing or unreadable on this node, which will fetch it again. Other nodes can
+   * answer.
    */
   public static final class MissingBlock extends QueryFailure {
 
     private final transient Ulid ulid;
 
-    /** The reason says what this node has instead of it. */
+    /** The reason describes the block's state on this node. */
     public MissingBlock(Ulid ulid, String reason) {
       super(
           "block "

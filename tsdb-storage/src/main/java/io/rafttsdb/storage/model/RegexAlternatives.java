@@ -12,21 +12,21 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An expression of many alternatives, as {@code web1.*|web2.*|...}: each is compiled by itself, and
- * tried only on values that contain the text that tells it from most others. So a value costs its
- * length, and not the number of alternatives.
+ * Matches a regex of many alternatives, such as {@code web1.*|web2.*|...}. Each alternative is
+ * compiled separately and tried only on values that contain its rarest literal substring. The cost
+ * of a match thus depends on the value's length, not on the number of alternatives.
  */
 final class RegexAlternatives {
 
-  /** Fewer are matched as one expression. */
+  /** Fewer alternatives are matched as one expression. */
   private static final int COUNT_MIN = 8;
 
   private static final int TEXT_MAX = 16;
 
   private final Set<String> literals = new HashSet<>();
   private final Map<String, List<Predicate<String>>> byText = new HashMap<>();
-  private final int[] lengths; // of the texts
-  private final List<Predicate<String>> others = new ArrayList<>(); // without any text
+  private final int[] lengths; // of the keys of byText
+  private final List<Predicate<String>> others = new ArrayList<>(); // no literal substring
 
   private RegexAlternatives(List<String> alternatives) {
     List<List<String>> texts = new ArrayList<>();
@@ -51,7 +51,7 @@ final class RegexAlternatives {
     lengths = byText.keySet().stream().mapToInt(String::length).distinct().toArray();
   }
 
-  /** The alternatives of an expression that can be compiled; null where they are not many. */
+  /** Splits and compiles an expression; null if it has too few alternatives. */
   static @Nullable RegexAlternatives of(String expression) {
     List<String> alternatives = split(expression);
     return alternatives.size() == 1 ? null : new RegexAlternatives(alternatives);
@@ -70,8 +70,8 @@ final class RegexAlternatives {
   }
 
   /**
-   * Whether an alternative is plain text but for dots, as an address that nobody has escaped: then
-   * nothing is compiled, which takes a hundred times the memory of the text.
+   * Whether an alternative is literal except for dots, like an unescaped address. These are not
+   * compiled, since a pattern takes a hundred times the memory of its text.
    */
   static boolean hasOnlyDots(String alternative) {
     return alternative.chars().noneMatch(c -> "\\+*?()|[]{}^$".indexOf(c) >= 0);
@@ -131,8 +131,8 @@ final class RegexAlternatives {
   }
 
   /**
-   * The alternatives of which an expression consists, in a group around all of them or without one.
-   * Where they are few, or that is not plain to see, the expression itself.
+   * Splits an expression into its top-level alternatives, which may be enclosed in one group.
+   * Returns the expression itself if they are few or can't be split safely.
    */
   static List<String> split(String expression) {
     String inner = expression;
@@ -143,7 +143,7 @@ final class RegexAlternatives {
       }
     }
     if (inner.startsWith("?")) {
-      return List.of(expression); // a name or flags of the group
+      return List.of(expression); // a named group, or one with flags
     }
     List<String> alternatives = new ArrayList<>();
     int start = 0;
@@ -155,7 +155,7 @@ final class RegexAlternatives {
       RegexScan scan = new RegexScan(inner, at);
       boolean isOpen = inner.charAt(at) == ')';
       at = scan.next();
-      if (isOpen || at < 0 || scan.isFlags()) { // flags hold for the alternatives after them, too
+      if (isOpen || at < 0 || scan.isFlags()) { // flags also apply to later alternatives
         return List.of(expression);
       }
     }
@@ -163,7 +163,7 @@ final class RegexAlternatives {
     return alternatives.size() < COUNT_MIN ? List.of(expression) : alternatives;
   }
 
-  /** Texts that every match of an expression without alternatives contains. */
+  /** Literal substrings that every match of an expression without alternatives contains. */
   private static List<String> texts(String expression) {
     List<String> texts = new ArrayList<>();
     StringBuilder text = new StringBuilder();
@@ -209,7 +209,7 @@ final class RegexAlternatives {
       this.start = start;
     }
 
-    /** Where the next element begins; -1 where this one has no end. */
+    /** Where the next element begins; -1 if this one is unterminated. */
     int next() {
       return switch (expression.charAt(start)) {
         case '(' -> endOfGroup();
@@ -220,7 +220,7 @@ final class RegexAlternatives {
       };
     }
 
-    /** Whether it changes the flags of all that follows it. */
+    /** Whether the element sets flags for everything after it. */
     boolean isFlags() {
       int end = start + 2;
       while (end < expression.length() && isFlag(expression.charAt(end))) {
@@ -233,7 +233,7 @@ final class RegexAlternatives {
       return Character.isLetter(c) || c == '-';
     }
 
-    /** The text that it stands for, or null where it is no plain character. */
+    /** The element's text if it is a literal character, otherwise null. */
     @Nullable String literal() {
       char c = expression.charAt(start);
       if (c == '\\') {
@@ -267,7 +267,7 @@ final class RegexAlternatives {
       return -1;
     }
 
-    /** A bracket that is the first character of a class is one of its characters. */
+    /** A closing bracket at the start of a class is a literal. */
     private int endOfClass(int from) {
       int at = from + (expression.startsWith("[^", from) ? 2 : 1);
       int first = at;
@@ -318,7 +318,7 @@ final class RegexAlternatives {
       return c >= '0' && c <= '7';
     }
 
-    /** A brace that begins no repeat is a character. */
+    /** A brace that does not start a repetition is a literal. */
     private int endOfRepeat() {
       int end = start + 1;
       while (end < expression.length()

@@ -7,29 +7,30 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Refuses regular expressions that can't be compiled or matched for their size: RE2/J writes
- * repeats out, and recurses wherever it goes on without a character. Their text is enough to tell.
- * Only for expressions that come from outside: whatever is in a log already, each replica has to
- * read alike. Nor for those that {@link LiteralRegex} knows the values of: they aren't compiled.
+ * Rejects regular expressions that are too large to compile or match, judging by their text alone.
+ * RE2/J expands repetitions, and recurses on every step that consumes no character.
+ *
+ * <p>Only for external input: an expression that is already in a log must be read alike by every
+ * replica. Not needed for expressions that {@link LiteralRegex} expands, which are never compiled.
  */
 public final class RegexLimits {
 
-  /** How often repeats within one another may repeat a part; as in Prometheus. */
+  /** Limit on the product of nested repeat counts, as in Prometheus. */
   private static final int REPEATS_MAX = 1000;
 
   /** Levels of the expression's tree. A thread's stack of 1 MiB has room for some 2,500. */
   private static final int HEIGHT_MAX = 1000;
 
-  /** Steps without a character. A thread's stack of 1 MiB has room for some 4,800. */
+  /** Steps that consume no character. A thread's stack of 1 MiB has room for some 4,800. */
   private static final int BRANCHES_MAX = 3000;
 
-  /** Characters, with repeats written out. */
+  /** Characters, with repetitions expanded. */
   private static final int LENGTH_MAX = 1 << 16;
 
-  /** Characters of all alternatives that are compiled, each by itself. */
+  /** Total characters of the alternatives that are compiled separately. */
   private static final int ALL_LENGTH_MAX = 1 << 18;
 
-  /** What a class of characters counts for, by its memory and the time to read it. */
+  /** The length charged for a character class, reflecting its memory and parse time. */
   private static final int CLASS_LENGTH = 32;
 
   private static final Pattern REPEAT =
@@ -46,7 +47,7 @@ public final class RegexLimits {
     this.expression = expression;
   }
 
-  /** Sizes of a part of the expression, none of them too small. */
+  /** Upper bounds on the size of a subexpression. */
   private record Part(long length, long branches, int height, int repeats) {
 
     static final Part EMPTY = new Part(0, 0, 0, 1);
@@ -59,14 +60,14 @@ public final class RegexLimits {
           Math.max(repeats, other.repeats));
     }
 
-    /** So many times in a row, of which the last ones may be left out. */
+    /** Repeated {@code times} times, of which the last {@code optional} may be skipped. */
     Part times(int times, int optional) {
       return new Part(
           length * times, branches * times + optional, height + 1 + 2 * optional, repeats * times);
     }
   }
 
-  /** What was read of a group; an operator repeats the last part. */
+  /** A group as parsed so far; a repetition operator applies to its last part. */
   private static final class Group {
     Part before = Part.EMPTY;
     Part last = Part.EMPTY;
@@ -83,7 +84,7 @@ public final class RegexLimits {
       parts++;
     }
 
-    /** The whole group. What alternatives begin with in common becomes levels of the tree. */
+    /** The finished group. Common prefixes of alternatives add levels to the tree. */
     Part closed() {
       Part all = before.and(last);
       int common = hasAlternatives ? 2 * (int) Math.sqrt(2.0 * parts) : 0;
@@ -91,14 +92,14 @@ public final class RegexLimits {
     }
   }
 
-  /** Refuses in Prometheus's words what is too large; wrong syntax may pass. */
+  /** Rejects an oversized expression with Prometheus's message. Does not check the syntax. */
   public static void check(String expression) {
     length(expression);
   }
 
   /**
-   * The same for a label matcher, which can have very many alternatives; false where these are
-   * compiled each by itself.
+   * Like {@link #check(String)} for a label matcher, which may have very many alternatives. Returns
+   * false if they are compiled separately.
    */
   public static boolean checkAlternatives(String expression) {
     List<String> alternatives = RegexAlternatives.split(expression);
@@ -174,7 +175,7 @@ public final class RegexLimits {
   private void open() {
     Matcher flags = FLAGS.matcher(expression).region(at, expression.length());
     if (flags.lookingAt()) {
-      at = flags.end(); // no part: an operator behind it repeats what is before it
+      at = flags.end(); // not a part: a following operator repeats what precedes it
       return;
     }
     if (open.size() > HEIGHT_MAX) {
@@ -233,7 +234,7 @@ public final class RegexLimits {
     at += 2;
   }
 
-  /** Moves behind the class's end: a bracket, but not the first character. */
+  /** Skips to the end of the class: the first closing bracket that is not its first character. */
   private void characterClass() {
     long length = CLASS_LENGTH;
     at += expression.startsWith("[^", at) ? 2 : 1;

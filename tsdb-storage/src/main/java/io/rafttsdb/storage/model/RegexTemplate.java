@@ -5,7 +5,7 @@ import com.google.re2j.Pattern;
 
 /**
  * A replacement with {@code $1}, {@code ${1}}, {@code $name}, {@code ${name}} and {@code $$}, as Go
- * expands it: a name is as long as it can be, and a group that is not there is empty.
+ * expands it: a name is as long as it can be, and a missing group is empty.
  */
 public final class RegexTemplate {
 
@@ -18,9 +18,9 @@ public final class RegexTemplate {
   }
 
   /**
-   * The text with what the groups have.
+   * Substitutes the captured groups.
    *
-   * @param match a successful one of the pattern
+   * @param match a successful match of the pattern
    */
   public String expand(Matcher match, Pattern pattern) {
     StringBuilder expanded = new StringBuilder();
@@ -36,7 +36,9 @@ public final class RegexTemplate {
     return expanded.toString();
   }
 
-  /** Expands what follows a dollar sign; the end of it. Where no name follows, the sign stays. */
+  /**
+   * Expands the reference after a dollar sign and returns its end. Without a name the sign stays.
+   */
   private int reference(int from, Matcher match, Pattern pattern, StringBuilder expanded) {
     if (text.startsWith("$", from)) {
       expanded.append('$');

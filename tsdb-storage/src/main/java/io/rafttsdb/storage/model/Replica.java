@@ -1,18 +1,18 @@
 package io.rafttsdb.storage.model;
 
 /**
- * One of several Prometheus servers that scrape the same targets and all write here, as its samples
- * name it.
+ * One of several Prometheus servers that scrape the same targets and all write here (an HA group),
+ * as identified by the labels of its samples.
  *
- * @param cluster what the servers of one group have in common; only to tell them apart in answers
- * @param name the value of the replica label: samples of equal names are of one sender
+ * @param cluster the name of the group; only used for reporting
+ * @param name the value of the replica label; equal names mean the same sender
  */
 public record Replica(String cluster, String name) {
 
-  /** UTF-8 bytes of either text. */
+  /** Limit on the UTF-8 bytes of the cluster and of the name. */
   public static final int TEXT_BYTES_MAX = 256;
 
-  /** Whether both stand for one sender. */
+  /** Whether both are the same sender. */
   public boolean isSame(Replica other) {
     return name.equals(other.name);
   }

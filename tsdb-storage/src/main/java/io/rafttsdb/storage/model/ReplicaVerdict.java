@@ -1,10 +1,10 @@
 package io.rafttsdb.storage.model;
 
-/** What becomes of a {@link Replica}'s sample, by who owns its series. */
+/** The deduplication decision for a {@link Replica}'s sample, based on who owns its series. */
 public enum ReplicaVerdict {
-  /** The ordinary rules hold for it. */
+  /** The usual append rules apply. */
   TAKEN,
-  /** The series has this scrape from another replica. */
+  /** The series already has this scrape from another replica. */
   DUPLICATE,
   /** The owner is late: the replica becomes the owner with this sample. */
   TAKES_OVER;

@@ -8,20 +8,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The samples of one write request in columnar form, in the order in which they came. A
- * <em>row</em> is one series with its samples; it names the series by a ref, or by its labels,
- * which means "this series, created if it is not there". The same series may stand in several rows.
- * A sample is a float or a native histogram; most batches have no histograms, and no column for
- * them.
+ * The samples of one write request in columnar form, in arrival order. A <em>row</em> is one series
+ * with its samples; it names the series by a ref, or by its labels, which means "this series,
+ * created if absent". The same series may appear in several rows. A sample is a float or a native
+ * histogram; most batches have no histograms, and no column for them.
  *
- * <p>A sample may be a <em>start</em>, which nobody has sent as such: the zero from which a counter
- * began. It is stored only where its series has no sample at or after its time, else it means
- * nothing; it is never refused.
+ * <p>A sample may be a <em>start</em>, a synthetic zero at the time when a counter began. It is
+ * stored only if its series has no sample at or after that time, and is otherwise ignored, never
+ * refused.
  *
- * <p>A row may have exemplars too, with samples or without; and there may be metadata of metric
- * families, which belong to no row.
+ * <p>A row may also have exemplars, with or without samples. Metric metadata belongs to the batch,
+ * not to a row.
  *
- * <p>Immutable; the arrays belong to it.
+ * <p>Immutable; owns its arrays.
  */
 public final class SampleBatch {
 
@@ -34,16 +33,16 @@ public final class SampleBatch {
   private final long[] timestampsMs;
   private final long[] valueBits;
 
-  /** Null at samples that are floats; no column where all are. */
+  /** Null for float samples; the array itself is null if all samples are floats. */
   private final @Nullable NativeHistogram @Nullable [] histograms;
 
-  /** A bit a sample that is a start; never changed. */
+  /** One bit per sample, set for starts; never modified. */
   private final BitSet starts;
 
   private final List<RowExemplar> exemplars;
   private final List<MetricMetadata> metadata;
 
-  /** Null at rows that name no replica; no column where none does. */
+  /** Null for rows that name no replica; the array itself is null if no row names one. */
   private final @Nullable Sender @Nullable [] senders;
 
   public record RowExemplar(int row, Exemplar exemplar) {}
@@ -56,10 +55,7 @@ public final class SampleBatch {
    */
   public record Sender(Replica replica, boolean standsIn) {}
 
-  /**
-   * A batch of whole columns, which are as this class has them and belong to it from then on;
-   * {@link Builder} makes one row by row.
-   */
+  /** Takes ownership of finished columns. Use {@link Builder} to add rows one at a time. */
   public SampleBatch(
       long[] refs,
       @Nullable Labels[] definitions,
@@ -140,7 +136,7 @@ public final class SampleBatch {
     return histograms != null;
   }
 
-  /** How many samples were sent: those that are no starts. */
+  /** The number of samples that were actually sent, which excludes starts. */
   public int sentCount() {
     return sampleCount() - starts.cardinality();
   }
@@ -163,7 +159,7 @@ public final class SampleBatch {
     return starts.get(sample);
   }
 
-  /** The first start from a sample on, or -1. */
+  /** The index of the first start at or after a sample, or -1. */
   public int nextStart(int sample) {
     return starts.nextSetBit(sample);
   }
@@ -172,7 +168,7 @@ public final class SampleBatch {
     return histograms == null ? null : histograms[sample];
   }
 
-  /** The exemplars, by rows in ascending order, within a row as they came. */
+  /** The exemplars by ascending row, and in arrival order within a row. */
   public List<RowExemplar> exemplars() {
     return exemplars;
   }
@@ -210,7 +206,7 @@ public final class SampleBatch {
     return "SampleBatch[" + rowCount() + " rows, " + sampleCount() + " samples]";
   }
 
-  /** Collects rows; not for several threads. May be used again after {@link #build}. */
+  /** Collects rows; not thread-safe. Reusable after {@link #build}. */
   public static final class Builder {
     private long[] refs = new long[64];
     private @Nullable Labels[] definitions = new Labels[64];
@@ -286,7 +282,7 @@ public final class SampleBatch {
       return this;
     }
 
-    /** Says who sent the row begun last. */
+    /** Sets the sender of the current row. */
     public Builder sender(@Nullable Sender sender) {
       @Nullable Sender[] column = senders;
       if (column == null) {
@@ -302,7 +298,7 @@ public final class SampleBatch {
       return this;
     }
 
-    /** Sorts the row begun last by time; what is of one time stays as it came. */
+    /** Sorts the current row by time; equal timestamps keep their order. */
     public Builder sortRow() {
       int start = rows < 2 ? 0 : sampleEnds[rows - 2];
       long[] times = Arrays.copyOfRange(timestampsMs, start, samples);

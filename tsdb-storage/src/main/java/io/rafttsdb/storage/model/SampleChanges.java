@@ -3,19 +3,19 @@ package io.rafttsdb.storage.model;
 import org.jspecify.annotations.Nullable;
 
 /**
- * From which time on samples of a shard have changed since an earlier log entry, so that whoever
- * keeps an answer knows how much of it still holds. Immutable; each entry that changes samples
- * makes another one.
+ * Tracks the earliest timestamp that has changed in a shard since a given log entry, so that a
+ * cache knows how much of a result is still valid. Immutable; each entry that changes samples
+ * creates a new instance.
  *
- * <p>A list, the newest entry first, in which the times fall as well: one that reaches further back
- * takes the place of those before it. Live samples make one element a second of their time.
+ * <p>A linked list, newest entry first, with descending times: an entry replaces its predecessors
+ * that reach back no further than it does. Live samples add one element per second of sample time.
  */
 public final class SampleChanges {
 
-  /** Times are rounded down to it. */
+  /** Times are rounded down to a multiple of this. */
   static final long PRECISION_MS = 1_000;
 
-  /** Then the older half becomes one entry that may have changed everything. */
+  /** At this length the older half collapses into one entry that may have changed everything. */
   static final int LENGTH_MAX = 1 << 12;
 
   private final Object engine;
@@ -33,15 +33,18 @@ public final class SampleChanges {
     this.older = older;
   }
 
-  /** A shard's state after an entry. States of different storage engines have nothing in common. */
+  /** Identifies a shard's state after an entry. Marks of different engines are not comparable. */
   public record Mark(Object engine, long index) {}
 
-  /** Those of a new storage engine. */
+  /** The empty history of a new storage engine. */
   public static SampleChanges none() {
     return new SampleChanges(new Object(), Long.MIN_VALUE, Long.MIN_VALUE, 1, null);
   }
 
-  /** With a newer entry, which changed nothing before a time; the smallest number: perhaps all. */
+  /**
+   * Adds an entry that changed nothing before a time; {@link Long#MIN_VALUE} if it may have changed
+   * anything.
+   */
   public SampleChanges with(long entryIndex, long changedFromMs) {
     long roundedMs =
         changedFromMs < Long.MIN_VALUE + PRECISION_MS
@@ -74,8 +77,8 @@ public final class SampleChanges {
   }
 
   /**
-   * Samples before this time are as they were in an earlier state; the largest number: all are, the
-   * smallest: none need be.
+   * Samples before the returned time are unchanged since the mark: {@link Long#MAX_VALUE} if
+   * nothing changed, {@link Long#MIN_VALUE} if anything may have.
    */
   public long fromMsSince(Mark earlier) {
     if (!earlier.engine.equals(engine)) {

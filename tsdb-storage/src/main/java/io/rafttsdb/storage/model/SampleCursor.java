@@ -1,6 +1,6 @@
 package io.rafttsdb.storage.model;
 
-/** Walks the samples of one series in order of time. For one thread; starts before the first. */
+/** Iterates over one series' samples in time order, starting before the first. Not thread-safe. */
 public interface SampleCursor {
 
   /** Moves to the next sample. False at the end, where it stays. */
@@ -9,19 +9,19 @@ public interface SampleCursor {
   /** Moves to the first sample at or after a time, never backwards. False where there is none. */
   boolean seek(long timestampMs);
 
-  /** Of the sample that it stands on, milliseconds since 1970. */
+  /** The current sample's timestamp, in milliseconds since 1970. */
   long timestampMs();
 
   /**
-   * The bits as they were written; {@link Samples#STALE} marks an end. {@link NotAFloat} on a
-   * histogram.
+   * The current value's bits as written; {@link Samples#STALE} is a stale marker. Throws {@link
+   * NotAFloat} on a histogram.
    */
   long valueBits();
 
   /**
-   * Adds the sample that it stands on, and those after it, to a run: as long as they are floats,
-   * not after a time, and the run has room. It stands on the first that was not added then; false
-   * where there is none, as {@link #next} says it.
+   * Adds the current and following samples to a run while they are floats, not after {@code maxMs},
+   * and the run has room. Stops on the first sample not added; returns false if there is none, like
+   * {@link #next}.
    */
   default boolean addTo(FloatRun run, long maxMs) {
     while (!run.isFull() && timestampMs() <= maxMs && kind() == SampleKind.FLOAT) {
@@ -33,7 +33,7 @@ public interface SampleCursor {
     return true;
   }
 
-  /** What the value of the sample is that it stands on; {@link #valueBits} is for floats only. */
+  /** The kind of the current sample; {@link #valueBits} is for floats only. */
   default SampleKind kind() {
     return SampleKind.FLOAT;
   }
@@ -42,10 +42,10 @@ public interface SampleCursor {
     throw new IllegalStateException("a histogram was asked for at a sample of kind " + kind());
   }
 
-  /** A cursor that has no shorter way to a time than to walk there, sample by sample. */
+  /** A cursor that can only seek by stepping through the samples. */
   public interface SequentialCursor extends SampleCursor {
 
-    /** Whether it stands on a sample: neither before the first nor at the end. */
+    /** Whether it is on a sample: neither before the first nor at the end. */
     boolean isOnSample();
 
     @Override
@@ -63,8 +63,8 @@ public interface SampleCursor {
   }
 
   /**
-   * Floats of one series in order of time, which a cursor gives many at a time: a call for each
-   * sample costs more than to decode it ({@code LongQueryBenchmark}). Reused; for one thread.
+   * A buffer of one series' floats in time order, which a cursor fills in bulk: a call per sample
+   * costs more than decoding it ({@code LongQueryBenchmark}). Reused; not thread-safe.
    */
   public static final class FloatRun {
 
@@ -99,7 +99,7 @@ public interface SampleCursor {
       count++;
     }
 
-    /** Takes in what was written into the arrays, up to a place, exclusive. */
+    /** Sets the count after the arrays were filled directly, up to {@code end}, exclusive. */
     public void filledTo(int end) {
       count = end;
     }

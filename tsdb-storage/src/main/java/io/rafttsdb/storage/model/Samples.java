@@ -1,6 +1,6 @@
 package io.rafttsdb.storage.model;
 
-/** Bit patterns with a meaning of their own, compared as bits: arithmetic changes them. */
+/** Special float values. Compare them as bits, since arithmetic changes them. */
 public final class Samples {
 
   /** The stale marker: the series has ended here (Prometheus, model/value). */

@@ -3,7 +3,7 @@ package io.rafttsdb.storage.model;
 import java.util.List;
 
 /**
- * What a selector asks of a storage: the series that fulfil all matchers and have a sample in
+ * What a selector asks of a storage: the series that satisfy all matchers and have a sample in
  * [minMs, maxMs], both ends included, milliseconds since 1970.
  */
 public record Selection(List<Matcher> matchers, long minMs, long maxMs) {
@@ -19,7 +19,7 @@ public record Selection(List<Matcher> matchers, long minMs, long maxMs) {
    * series may be read until it is closed, on any thread; it keeps the files of blocks mapped.
    *
    * @param series one list per selection, in the selections' order, each sorted by labels
-   * @param release gives back what the series need; called once for each {@link #close}
+   * @param release releases the resources behind the series; called once for each {@link #close}
    */
   public record SelectedSeries(long index, List<List<SeriesView>> series, Runnable release)
       implements AutoCloseable {

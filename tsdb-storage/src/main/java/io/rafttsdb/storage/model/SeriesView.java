@@ -14,15 +14,15 @@ public interface SeriesView {
   SampleCursor samples();
 
   /**
-   * The same samples as chunks, made or read as they are asked for; only of what a storage
-   * captured. A stored chunk is given as it is where nothing else overlaps it and nothing of it is
-   * deleted, so that the first and the last may reach beyond the selected range.
+   * The same samples as chunks, encoded or read on demand; only supported by series from the
+   * storage. A stored chunk is passed through if nothing overlaps it and none of it is deleted, so
+   * the first and the last may reach beyond the selected range.
    */
   default ChunkStream chunks() {
     throw new UnsupportedOperationException("a series of samples alone: " + labels());
   }
 
-  /** The chunks of one series, one after the other. For one thread. */
+  /** Iterates over the chunks of one series. Not thread-safe. */
   @FunctionalInterface
   public interface ChunkStream {
 
@@ -38,6 +38,6 @@ public interface SeriesView {
    * @param maxMs timestamp of its last sample
    * @param data not copied, never written to
    */
-  @SuppressWarnings("ArrayRecordComponent") // handed through, never compared
+  @SuppressWarnings("ArrayRecordComponent") // passed through, never compared
   public record EncodedChunk(int encoding, long minMs, long maxMs, byte[] data) {}
 }

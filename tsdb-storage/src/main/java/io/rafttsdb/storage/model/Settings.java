@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param blockRangeMs length of a block and the range that chunks are aligned to; fixed once set
  * @param outOfOrderWindowMs how far behind its series' newest sample a sample may come; 0: never
- * @param retentionMs age from which blocks go; {@link #UNLIMITED}: none goes
- * @param retentionBytes size of all blocks from which the oldest go; {@link #UNLIMITED}: any
+ * @param retentionMs age at which blocks are dropped, or {@link #UNLIMITED}
+ * @param retentionBytes total size above which the oldest blocks are dropped, or {@link #UNLIMITED}
  * @param rangeFactor how many blocks of a range make one of the next, 2 to 16
  * @param ingest {@link IngestSettings#OFF} before {@link ClusterVersions#REPLICAS}
  */
@@ -36,7 +36,8 @@ public record Settings(
   public static final int RANGE_FACTOR_DEFAULT = 2;
 
   /**
-   * What a Prometheus keeps for a receiver that is down: its log of samples has two to three hours.
+   * The backlog that Prometheus keeps for a receiver that is down: its WAL holds two to three
+   * hours.
    */
   private static final long BACKLOG_MS = Duration.ofHours(3).toMillis();
 
@@ -69,9 +70,9 @@ public record Settings(
   }
 
   /**
-   * How far behind the newest sample of all a sample may come, in whatever order and whoever wrote
-   * the newest one: the backlog of a sender that was cut off. With short block ranges one and a
-   * half of them, so that the Head stays as small as they ask for.
+   * How far a sample may lag behind the newest sample of any series or sender, in any order: the
+   * backlog of a disconnected sender. Capped at one and a half block ranges, so that short ranges
+   * keep the Head small.
    */
   public long lateMaxMs() {
     return Math.max(blockRangeMs / 2, Math.min(blockRangeMs + blockRangeMs / 2, BACKLOG_MS));
@@ -102,7 +103,7 @@ public record Settings(
   }
 
   /**
-   * New values of some settings; null where one stays as it is. The block range can't be changed.
+   * New values of some settings; null leaves a setting unchanged. The block range can't be changed.
    *
    * @param ingest new {@link IngestSettings#texts} by name
    */
@@ -127,7 +128,7 @@ public record Settings(
       this(outOfOrderWindowMs, retentionMs, retentionBytes, rangeFactor, Map.of());
     }
 
-    /** The same change, told how many shards share the limits that it may have. */
+    /** Adds the number of shards, among which any limits in this change are divided. */
     public SettingsChange ofShards(int shards) {
       if (ingest.isEmpty()) {
         return this;

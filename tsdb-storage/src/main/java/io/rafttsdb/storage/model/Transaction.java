@@ -6,8 +6,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes of key-values, and samples, that are taken together or not at all. Whoever makes one says
- * which revisions he has read, so that of two that know nothing of each other one is refused.
+ * Key-value changes and samples that are applied atomically. The conditions name the revisions that
+ * the caller has read, so that one of two conflicting transactions is refused.
  *
  * @param samples rows that name their series by labels
  */
@@ -25,7 +25,7 @@ public record Transaction(
   }
 
   /**
-   * Holds where the key's value has this revision.
+   * Holds if the key's value has this revision.
    *
    * @param revision {@link KeyValue#ABSENT}: there is no value
    */
@@ -35,7 +35,7 @@ public record Transaction(
     }
   }
 
-  /** A new value of a key; null: the key goes. */
+  /** A new value of a key; null deletes the key. */
   public record Change(String key, @Nullable String value) {
     public Change {
       checkText(key);
@@ -43,28 +43,30 @@ public record Transaction(
     }
   }
 
-  /** Half a surrogate would be another character on the nodes that read it from the log. */
+  /**
+   * An unpaired surrogate would become a different character on nodes that read it from the log.
+   */
   private static void checkText(String text) {
     if (!UTF_8.newEncoder().canEncode(text)) {
       throw new IllegalArgumentException("a text that UTF-8 has not");
     }
   }
 
-  /** What became of a transaction: the same on every replica. */
+  /** The outcome of a transaction; the same on every replica. */
   public sealed interface Outcome {
 
     /**
-     * All of it is there.
+     * The whole transaction was applied.
      *
      * @param revision of the values that it wrote
-     * @param samples what became of them; null where there were none
+     * @param samples the result of appending the samples; null if there were none
      */
     record Taken(long revision, @Nullable AppendResult samples) implements Outcome {}
 
-    /** A value has another revision than a condition says. */
+    /** A key's revision does not match its condition. */
     record Overtaken(String key) implements Outcome {}
 
-    /** It is beyond a limit, or too early for the cluster. */
+    /** It exceeds a limit, or the cluster version is too old. */
     record Refused(String reason) implements Outcome {}
   }
 }

@@ -2,7 +2,8 @@ package io.rafttsdb.storage.model;
 
 /**
  * The name of a block: 128 bits, 48 of them milliseconds since 1970, shown as 26 characters of
- * Crockford's base 32. Nothing here draws one; it comes with the command that orders the block.
+ * Crockford's base 32. Replicas don't generate them; a ULID comes with the command that orders the
+ * block.
  */
 public record Ulid(long high, long low) implements Comparable<Ulid> {
 
@@ -11,7 +12,7 @@ public record Ulid(long high, long low) implements Comparable<Ulid> {
   private static final String ALPHABET = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
   private static final int BITS = 5;
 
-  /** Takes capital letters only; others are an {@link IllegalArgumentException}. */
+  /** Accepts upper case only; throws {@link IllegalArgumentException} otherwise. */
   public static Ulid parse(String text) {
     if (text.length() != LENGTH || text.charAt(0) > '7') {
       throw new IllegalArgumentException("expected a ULID of 26 characters, got \"" + text + "\"");

@@ -2,7 +2,7 @@ package io.rafttsdb.storage.model;
 
 import java.nio.ByteBuffer;
 
-/** Numbers of 64 bits in as few bytes as they need, seven bits in each, the lowest first. */
+/** Unsigned 64-bit varints (LEB128): seven bits per byte, lowest first. */
 public final class Uvarint {
 
   public static final int BYTES_MAX = 10;
@@ -18,9 +18,7 @@ public final class Uvarint {
     out.put((byte) rest);
   }
 
-  /**
-   * Reads a number; an {@link IllegalArgumentException} where it is not as {@link #put} writes it.
-   */
+  /** Reads a number; throws {@link IllegalArgumentException} unless it is in its shortest form. */
   public static long take(ByteBuffer in) {
     long value = 0;
     for (int shift = 0; shift < 64; shift += 7) {
