@@ -30,22 +30,22 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.IntStream;
 
 /**
- * An open block: immutable but for its tombstones, mapped into memory until it is closed and the
- * last {@link Lease} is given back.
+ * An open block, immutable except for its tombstones. It stays memory-mapped until it is closed and
+ * the last {@link Lease} is released.
  *
- * <p>On any thread. Whoever reads holds a lease meanwhile, also for the chunks that it was handed.
- * Reading without one after the block was closed is {@link UsedAfterClose}, never more. What can't
- * be read, because the disk failed or the file is damaged, is an {@link IOException} of this block.
+ * <p>Thread-safe. A reader must hold a lease, also while it uses chunks that it got from here.
+ * Reading without one after close throws {@link UsedAfterClose} and does no other harm. A disk
+ * failure or a damaged file surfaces as an {@link IOException}.
  */
 public final class Block implements BlockReader, Closeable {
 
-  // What is in its directory; docs/format/block.md describes it.
+  // The entries of a block directory; see docs/format/block.md.
   public static final String META = "meta.json";
   public static final String INDEX = "index";
   public static final String CHUNKS = "chunks";
   public static final String TOMBSTONES = "tombstones";
 
-  /** Ending of a file that is to replace another. */
+  /** Suffix of a temporary file that will replace another. */
   static final String REPLACEMENT = ".tmp";
 
   private final Path directory;
@@ -56,7 +56,7 @@ public final class Block implements BlockReader, Closeable {
   private final Leases leases = new Leases(this::unmap);
   private final ReentrantLock deleting = new ReentrantLock();
   private volatile Deletable state;
-  private volatile HiddenSamples borne = HiddenSamples.NONE;
+  private volatile HiddenSamples cachedHidden = HiddenSamples.NONE;
 
   private record Deletable(BlockMeta meta, Tombstones tombstones) {}
 
@@ -75,20 +75,20 @@ public final class Block implements BlockReader, Closeable {
     this.unmapper = unmapper;
   }
 
-  /** Whoever leaves it last unmaps it. */
+  /** Opens a block that is unmapped by the last thread to release it. */
   public static Block open(Path directory) throws IOException {
     return open(directory, Runnable::run);
   }
 
   /**
-   * Checks the index as far as {@link IndexReader#open} does. Unmapping the files, which the
-   * executor does, makes all threads of the process stop for a moment.
+   * Checks the index as far as {@link IndexReader#open} does. The executor unmaps the files, which
+   * briefly pauses all threads of the process.
    */
   public static Block open(Path directory, Executor unmapper) throws IOException {
     return open(directory, unmapper, Tombstones.read(directory.resolve(TOMBSTONES)));
   }
 
-  /** In a bucket of Thanos or Mimir a block has no file of tombstones: nothing is deleted of it. */
+  /** Also accepts a block without a tombstones file, as found in Thanos and Mimir buckets. */
   public static Block openForeign(Path directory) throws IOException {
     boolean hasTombstones = Files.exists(directory.resolve(TOMBSTONES));
     return hasTombstones ? open(directory) : open(directory, Runnable::run, Tombstones.NONE);
@@ -116,7 +116,7 @@ public final class Block implements BlockReader, Closeable {
     }
   }
 
-  /** meta.json, which must name the directory that it is in where that has a block's name. */
+  /** Reads meta.json. If the directory is named by a ULID, the two must match. */
   static BlockMeta readMeta(Path directory) throws IOException {
     Path file = directory.resolve(META);
     BlockMeta meta = BlockMeta.read(file);
@@ -127,7 +127,7 @@ public final class Block implements BlockReader, Closeable {
     return meta;
   }
 
-  /** Segment files in order of their numbers, up to the first that is not there. */
+  /** Segment files in order of their numbers, up to the first missing one. */
   static List<Path> segmentFiles(Path directory) throws CorruptFile {
     Path chunks = directory.resolve(CHUNKS);
     List<Path> files = new ArrayList<>();
@@ -153,7 +153,7 @@ public final class Block implements BlockReader, Closeable {
     return directory;
   }
 
-  /** Bytes of its index and chunks: what never changes, and is the same on all replicas. */
+  /** Size of index and chunks, which never change and are the same on all replicas. */
   public long sizeBytes() {
     return index.sizeBytes() + segments.sizeBytes();
   }
@@ -162,7 +162,7 @@ public final class Block implements BlockReader, Closeable {
     return state.tombstones;
   }
 
-  /** The right to read it; {@link UsedAfterClose} once it was closed. */
+  /** Acquires a lease for reading; throws {@link UsedAfterClose} if the block is closed. */
   public Lease acquire() throws UsedAfterClose {
     if (!leases.acquire()) {
       throw new UsedAfterClose("block " + meta().ulid());
@@ -170,7 +170,7 @@ public final class Block implements BlockReader, Closeable {
     return new Lease(this, leases, new AtomicBoolean());
   }
 
-  /** No lease is given from now on; the last one to leave has the files unmapped. */
+  /** Refuses new leases. The files are unmapped when the last lease is released. */
   @Override
   public void close() {
     leases.close();
@@ -184,7 +184,7 @@ public final class Block implements BlockReader, Closeable {
     }
   }
 
-  /** Reads mapped files, whatever way their errors take. */
+  /** A read of mapped files, which may also fail with an unchecked exception or a memory fault. */
   private interface Reading<T> {
     T read() throws IOException;
   }
@@ -206,16 +206,16 @@ public final class Block implements BlockReader, Closeable {
   }
 
   /**
-   * The series that fulfil all matchers and have a chunk that reaches into the range and is not
-   * wholly deleted, sorted by labels; {@link LimitExceeded} on more than the limit. What is {@code
-   * hidden} counts as deleted, here and in all that follow.
+   * The series that satisfy all matchers and have a chunk in the range that is not fully deleted,
+   * sorted by labels. Throws {@link LimitExceeded} above the limit. Here and in the methods below,
+   * {@code hidden} counts as deleted.
    */
   public List<BlockSeries> select(Selection selection, int seriesMax, Tombstones hidden)
       throws IOException {
     return reading(() -> query(hidden).select(selection, seriesMax));
   }
 
-  /** A series that {@link #select} found, with the chunks for which it did. */
+  /** Reads the chunk list of a series that {@link #select} found, for the same time range. */
   public ChunkSeries read(BlockSeries series, long minMs, long maxMs) throws IOException {
     return reading(() -> query(Tombstones.NONE).read(series, minMs, maxMs));
   }
@@ -237,23 +237,25 @@ public final class Block implements BlockReader, Closeable {
   @Override
   public Iterator<ChunkSeries> series() throws IOException {
     BlockTable table = table();
-    return IntStream.range(0, table.count()).mapToObj(place -> series(table, place)).iterator();
+    return IntStream.range(0, table.count())
+        .mapToObj(position -> series(table, position))
+        .iterator();
   }
 
-  private static ChunkSeries series(BlockTable table, int place) {
+  private static ChunkSeries series(BlockTable table, int position) {
     try {
-      return table.series(place);
+      return table.series(position);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  /** The same series in whatever order. For one thread, which holds a lease meanwhile. */
+  /** Random access to the series. For one thread, which must hold a lease. */
   public BlockTable table() throws IOException {
     return new BlockTable();
   }
 
-  /** The same elements; a fault in mapped memory is an error of this block. */
+  /** Wraps an iterator so that a fault in mapped memory becomes an I/O error of this block. */
   private <T> Iterator<T> guarded(Iterator<T> elements) {
     return new Iterator<>() {
       @Override
@@ -272,24 +274,26 @@ public final class Block implements BlockReader, Closeable {
     };
   }
 
-  /** What a delete adds to the tombstones: ranges no longer than the series, both ends included. */
+  /**
+   * The tombstones for a delete: the range, both ends included, clamped to each matching series.
+   */
   public Tombstones tombstonesOf(List<Matcher> matchers, long minMs, long maxMs)
       throws IOException {
     return reading(() -> query(Tombstones.NONE).tombstonesOf(matchers, minMs, maxMs));
   }
 
-  /** The range as it is, for whoever reads with it: no series has to be looked at. */
+  /** Like {@link #tombstonesOf} without clamping, so that no series has to be read. For queries. */
   public Tombstones hiddenBy(List<Matcher> matchers, long minMs, long maxMs) throws IOException {
     return reading(() -> Tombstones.of(index.select(matchers), Intervals.NONE.with(minMs, maxMs)));
   }
 
-  /** What was remembered last; perhaps of other deletes than those that count now. */
-  public HiddenSamples borne() {
-    return borne;
+  /** The value cached last, which may be for a different list of deletes than the current one. */
+  public HiddenSamples cachedHidden() {
+    return cachedHidden;
   }
 
-  public void remember(HiddenSamples deletes) {
-    borne = deletes;
+  public void cacheHidden(HiddenSamples deletes) {
+    cachedHidden = deletes;
   }
 
   public void delete(Disk disk, Tombstones more) throws IOException {
@@ -306,7 +310,7 @@ public final class Block implements BlockReader, Closeable {
 
   /**
    * Replaces the tombstones, on disk first. The count in meta.json follows; a crash between the two
-   * leaves it behind, which nothing believes: {@link #meta} has the count of what is there.
+   * leaves it stale, which is harmless: {@link #meta} counts the actual tombstones.
    */
   public void replaceTombstones(Disk disk, Tombstones tombstones) throws IOException {
     deleting.lock();
@@ -337,7 +341,9 @@ public final class Block implements BlockReader, Closeable {
     return "block " + meta().ulid() + " [" + meta().minMs() + ", " + meta().endMs() + ")";
   }
 
-  /** What deletes of these numbers hide beside the tombstones, so that each is looked up once. */
+  /**
+   * What the deletes with these numbers hide beyond the tombstones; cached to look each up once.
+   */
   public record HiddenSamples(List<Long> numbers, Tombstones hidden) {
 
     public static final HiddenSamples NONE = new HiddenSamples(List.of(), Tombstones.NONE);
@@ -347,7 +353,7 @@ public final class Block implements BlockReader, Closeable {
     }
   }
 
-  /** The series of a block by their places, from 0 on in the order of their labels. */
+  /** The series of a block by position, from 0, in label order. */
   public final class BlockTable {
     private final BlockQuery query = query(Tombstones.NONE);
     private final Refs all = reading(index::all);
@@ -358,24 +364,23 @@ public final class Block implements BlockReader, Closeable {
       return all.count();
     }
 
-    public Labels labels(int place) throws IOException {
-      return reading(() -> query.labels(all.get(place)));
+    public Labels labels(int position) throws IOException {
+      return reading(() -> query.labels(all.get(position)));
     }
 
-    /** With the chunks that are not wholly deleted; perhaps none. */
-    public ChunkSeries series(int place) throws IOException {
-      return reading(() -> query.series(all.get(place)));
+    /** The series with its chunks that are not fully deleted; there may be none. */
+    public ChunkSeries series(int position) throws IOException {
+      return reading(() -> query.series(all.get(position)));
     }
   }
 
   /**
-   * A series that was selected, by its id in the index, without its chunks, which {@link
-   * Block#read} finds again: a query may have many series, of many chunks each, and reads few at a
-   * time.
+   * A selected series, with its id in the index but without its chunks. {@link Block#read} looks
+   * them up later, since a query may select many series of many chunks but reads few at a time.
    */
   public record BlockSeries(long id, Labels labels, Intervals deleted) {}
 
-  /** Keeps a block's files mapped until closed, by any thread. Closing twice is closing once. */
+  /** Keeps a block's files mapped until closed, by any thread. Closing is idempotent. */
   public record Lease(Block block, Leases leases, AtomicBoolean ended) implements AutoCloseable {
 
     @Override

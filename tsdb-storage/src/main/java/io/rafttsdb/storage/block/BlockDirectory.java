@@ -20,19 +20,22 @@ import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 
 /**
- * Blocks, ours or a Prometheus's, each in a directory that bears its ULID. Whatever else is there
- * (a Prometheus's wal, chunks_head, lock) is left alone. For one thread at a time.
+ * A directory of blocks, ours or Prometheus's, each in a subdirectory named by its ULID. Other
+ * entries (Prometheus's wal, chunks_head, lock) are ignored. For one thread at a time.
  */
 public record BlockDirectory(Path path, Disk disk) {
 
-  /** Ending of a block's directory that is being filled. */
+  /** Suffix of a block directory that is still being written. */
   public static final String CREATION = ".tmp-for-creation";
 
   private static final String DELETION = ".tmp-for-deletion";
 
   /**
-   * Open blocks by time, then ULID; those of which an open block says that it was made of them,
-   * which are closed again; and what could not be opened.
+   * The result of {@link #open}.
+   *
+   * @param blocks the open blocks, by time, then ULID
+   * @param replaced blocks that another one names as its parents; these are closed again
+   * @param refused blocks that could not be opened
    */
   public record Opened(List<Block> blocks, List<Ulid> replaced, List<Refused> refused) {
     public Opened {
@@ -42,10 +45,13 @@ public record BlockDirectory(Path path, Disk disk) {
     }
   }
 
-  /** A block that can't be opened, and its quarantine; empty where another version may read it. */
+  /**
+   * A block that can't be opened, and where it was quarantined. Only damaged or incomplete blocks
+   * are moved, not those that another version may read.
+   */
   public record Refused(Ulid ulid, IOException reason, Optional<Path> movedTo) {}
 
-  /** ULIDs of the blocks, ascending; whether they can be opened is another matter. */
+  /** ULIDs of the blocks, ascending; does not check that they can be opened. */
   public List<Ulid> list() throws IOException {
     try (Stream<Path> files = Files.list(path)) {
       return files
@@ -65,7 +71,7 @@ public record BlockDirectory(Path path, Disk disk) {
     return path.resolve(ulid + CREATION);
   }
 
-  /** Gives a complete, forced directory of this file system the name of a block, for good. */
+  /** Durably renames a complete, forced directory on this file system to the block's name. */
   public void adopt(Ulid ulid, Path complete) throws IOException {
     disk.rename(complete, of(ulid));
     disk.forceDirectory(path);
@@ -75,19 +81,21 @@ public record BlockDirectory(Path path, Disk disk) {
     return String.valueOf(file.getFileName());
   }
 
-  /** Removes what a crash left half made or half deleted; while nobody writes or deletes blocks. */
+  /**
+   * Removes what a crash left half written or half deleted. Must not run during writes or deletes.
+   */
   public void sweep() throws IOException {
-    List<Path> rests;
+    List<Path> leftovers;
     try (Stream<Path> files = Files.list(path)) {
-      rests =
+      leftovers =
           files
               .filter(file -> name(file).endsWith(CREATION) || name(file).endsWith(DELETION))
               .filter(file -> Ulid.isUlid(name(file).substring(0, name(file).indexOf('.'))))
               .sorted()
               .toList();
     }
-    for (Path rest : rests) {
-      disk.delete(rest);
+    for (Path leftover : leftovers) {
+      disk.delete(leftover);
     }
     for (Ulid ulid : list()) {
       for (String file : List.of(Block.META, Block.TOMBSTONES)) {
@@ -142,12 +150,12 @@ public record BlockDirectory(Path path, Disk disk) {
     };
   }
 
-  /** Moves a block aside for a person to look at, with a reason of small letters in its name. */
+  /** Moves a block aside for inspection. The reason, in lower case, becomes part of its name. */
   public Path quarantine(Ulid ulid, String reason) throws IOException {
     return disk.quarantine(of(ulid), reason);
   }
 
-  /** Deletes a block whole, if it is there: after a crash everything of it is, or nothing. */
+  /** Deletes a block if it exists. Atomic: a crash leaves all of it or nothing. */
   public void delete(Ulid ulid) throws IOException {
     Path target = path.resolve(ulid + DELETION);
     disk.delete(target);

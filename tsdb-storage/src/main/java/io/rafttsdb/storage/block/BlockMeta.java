@@ -22,12 +22,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 
-/** What meta.json says of a block of samples in [minMs, endMs): how much, and made of what. */
+/** The content of meta.json: time range [minMs, endMs), counts and origin of a block. */
 public record BlockMeta(Ulid ulid, long minMs, long endMs, Stats stats, Compaction compaction) {
 
   public static final int VERSION = 1;
 
-  /** Files are smaller, so that a damaged one takes no memory. */
+  /** Larger files are rejected, so that a damaged one can't exhaust the memory. */
   private static final int FILE_BYTES_MAX = 16 << 20;
 
   private static final JsonFactory JSON = new JsonFactory();
@@ -40,7 +40,7 @@ public record BlockMeta(Ulid ulid, long minMs, long endMs, Stats stats, Compacti
   }
 
   /**
-   * Floats and histograms are both 0 where an older writer did not count them apart. The count of
+   * Floats and histograms are both 0 if an older writer did not count them separately. The count of
    * tombstones is derived, not part of the block's identity.
    */
   public record Stats(
@@ -72,9 +72,9 @@ public record BlockMeta(Ulid ulid, long minMs, long endMs, Stats stats, Compacti
    * @param level 1 for a block from a Head, one more than the highest of its parents otherwise
    * @param sources the level 1 blocks in it, ascending; a block from a Head names itself
    * @param parents the blocks that it was made of directly; it replaces them
-   * @param deletable nothing is in it: it may go
+   * @param deletable it is empty and may be deleted
    * @param failed it could not be compacted and is to be left alone
-   * @param hints words for the planner, such as {@link #FROM_OUT_OF_ORDER}
+   * @param hints hints for the planner, such as {@link #FROM_OUT_OF_ORDER}
    */
   public record Compaction(
       int level,
@@ -190,7 +190,7 @@ public record BlockMeta(Ulid ulid, long minMs, long endMs, Stats stats, Compacti
     }
   }
 
-  /** Passes over fields that only newer versions know. */
+  /** Ignores fields that only newer versions know. */
   static BlockMeta read(Path file) throws IOException {
     long sizeBytes = Files.size(file);
     if (sizeBytes > FILE_BYTES_MAX) {
@@ -212,7 +212,7 @@ public record BlockMeta(Ulid ulid, long minMs, long endMs, Stats stats, Compacti
     }
   }
 
-  /** The fields of the object that begins here, but those that are null. */
+  /** The fields of the object that starts at the current token, except null ones. */
   private static Map<String, Object> object(JsonParser json) throws IOException {
     if (json.currentToken() != JsonToken.START_OBJECT) {
       throw new IllegalArgumentException("expected an object, got " + json.currentToken());

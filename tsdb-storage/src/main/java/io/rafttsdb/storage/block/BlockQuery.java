@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** One query of one block, with the tombstones that it began with. For one thread. */
+/** One query of one block, using the tombstones as of its start. Not thread-safe. */
 final class BlockQuery {
 
   private final Path directory;
@@ -47,7 +47,7 @@ final class BlockQuery {
     this.cursor = index.cursor();
   }
 
-  /** Is told the series on which the cursor stands, and what is deleted of it. */
+  /** Called with the cursor on a series, and given that series' deleted intervals. */
   private interface SeriesVisitor {
     void series(Intervals deleted) throws IOException;
   }
@@ -92,7 +92,7 @@ final class BlockQuery {
     return chunks;
   }
 
-  /** The same that the Head says of a chunk, which the answer must not depend on. */
+  /** Must match the Head's rule, so that results don't depend on where a chunk is stored. */
   private boolean isVisible(int chunk, Intervals deleted, long minMs, long maxMs) {
     long startMs = cursor.chunkMinMs(chunk);
     long lastMs = cursor.chunkMaxMs(chunk);
@@ -108,8 +108,8 @@ final class BlockQuery {
     return false;
   }
 
-  /** Whether a lookup is of every sample there is, so that the index alone has the answer. */
-  private boolean isOfAll(Selection selection) {
+  /** Whether the selection covers every sample, so that the postings table alone can answer. */
+  private boolean selectsEverything(Selection selection) {
     return selection.matchers().isEmpty()
         && tombstones.isEmpty()
         && selection.minMs() <= meta.minMs()
@@ -128,7 +128,7 @@ final class BlockQuery {
   }
 
   List<String> labelNames(Selection selection) throws IOException {
-    if (isOfAll(selection)) {
+    if (selectsEverything(selection)) {
       return index.labelNames();
     }
     BitSet symbols = new BitSet();
@@ -145,7 +145,7 @@ final class BlockQuery {
   }
 
   List<String> labelValues(String name, Selection selection) throws IOException {
-    if (isOfAll(selection)) {
+    if (selectsEverything(selection)) {
       return index.labelValues(name);
     }
     BitSet symbols = new BitSet();
@@ -156,14 +156,14 @@ final class BlockQuery {
         narrowed,
         deleted -> {
           if (isVisible(deleted, selection)) {
-            symbols.set(cursor.valueSymbol(place(name, nameSymbol)));
+            symbols.set(cursor.valueSymbol(labelPosition(name, nameSymbol)));
           }
         });
     return strings(symbols);
   }
 
-  /** Place of a label in the series on which the cursor stands, which has it. */
-  private int place(String name, int[] nameSymbol) throws IOException {
+  /** The position of a label in the cursor's current series, which must have it. */
+  private int labelPosition(String name, int[] nameSymbol) throws IOException {
     for (int i = 0; i < cursor.labelCount(); i++) {
       if (nameSymbol[0] < 0 && index.symbol(cursor.nameSymbol(i)).equals(name)) {
         nameSymbol[0] = cursor.nameSymbol(i);

@@ -10,24 +10,24 @@ import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
 /**
- * A part of the storage (a Head, what was cut off it, a block) as a block is built from it:
- * everything once, in order. What Prometheus asks a BlockReader for in turn, index, chunks and
- * tombstones, is in each {@link ChunkSeries}.
+ * A source that a block is built from (the Head, an immutable head or a block), read once and in
+ * order. Each {@link ChunkSeries} combines what Prometheus's BlockReader offers separately as
+ * index, chunks and tombstones.
  */
 public interface BlockReader {
 
-  /** All label names and values, sorted bytewise, each once, the empty string among them or not. */
+  /** All label names and values, sorted bytewise, each once; may include the empty string. */
   Iterator<String> symbols() throws IOException;
 
-  /** Sorted by labels. What can't be read comes out as an {@link java.io.UncheckedIOException}. */
+  /** Sorted by labels. Read errors are thrown as {@link java.io.UncheckedIOException}. */
   Iterator<ChunkSeries> series() throws IOException;
 
-  /** Elements that are looked at when their turn comes. */
+  /** A lazy stream over an iterator. */
   static <T> Stream<T> stream(Iterator<T> elements) {
     return StreamSupport.stream(Spliterators.spliteratorUnknownSize(elements, 0), false);
   }
 
-  /** A series with its chunks by time, which never overlap, and what of them is deleted. */
+  /** A series with its chunks, in time order and never overlapping, and its deleted intervals. */
   public record ChunkSeries(
       Labels labels, List<? extends ChunkPointer> chunks, Intervals deleted) {}
 }

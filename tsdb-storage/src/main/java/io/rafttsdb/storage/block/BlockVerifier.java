@@ -25,13 +25,13 @@ import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
 
 /**
- * Checks everything that a block on disk can be checked for, the way a scrubber should: by system
- * calls, which report a bad sector, and at a bounded rate. The first problem is thrown.
+ * Fully verifies a block on disk. Reads by system calls, which report bad sectors, and at a bounded
+ * rate. Throws on the first problem.
  *
- * <p>Checked are all checksums, the index in itself ({@link IndexReader#verify}), that the chunks
- * of the series lie in the segments one after the other without gaps, every sample's order, the
- * first and last timestamps, the time range and the counts of meta.json, and the tombstones. The
- * count of tombstones in meta.json is not: nothing believes it.
+ * <p>It checks all checksums, the index ({@link IndexReader#verify}), that chunks follow each other
+ * in the segments without gaps, the order of samples, each chunk's first and last timestamp, the
+ * time range and counts in meta.json, and the tombstones. It ignores the tombstone count in
+ * meta.json, which nothing relies on.
  */
 public final class BlockVerifier {
 
@@ -58,7 +58,7 @@ public final class BlockVerifier {
     this.tombstoneIds = tombstones.series().boxed().collect(Collectors.toCollection(TreeSet::new));
   }
 
-  /** Gives what meta.json says. {@code beforeRead} is told the bytes of each read, and may wait. */
+  /** Returns the block's meta. {@code beforeRead} gets the size of each read and may block. */
   public static BlockMeta verify(Path directory, LongConsumer beforeRead) throws IOException {
     List<ChannelFile> opened = new ArrayList<>();
     try {
@@ -83,9 +83,10 @@ public final class BlockVerifier {
   }
 
   /**
-   * What replicas compare of a block, good or not: SHA-256 over meta.json in its canonical form
-   * (the fields of {@link BlockMeta} as we write them, without the count of tombstones), the index
-   * and the chunk segments, each with its name and length before it. Tombstones are not part of it.
+   * The checksum that replicas compare, computed without verifying the block: SHA-256 over
+   * meta.json in its canonical form (the fields of {@link BlockMeta} as we write them, without the
+   * count of tombstones), the index and the chunk segments, each with its name and length before
+   * it. Tombstones are not part of it.
    */
   public static byte[] checksum(Path directory, LongConsumer beforeRead) throws IOException {
     MessageDigest digest;

@@ -23,13 +23,13 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a block, from the first series to the last, and publishes it whole: it is filled in a
- * directory that opening removes, forced, and renamed.
+ * Writes a block series by series and publishes it atomically: a temporary directory, which is
+ * removed at startup, is filled, forced and renamed.
  *
- * <p>{@link #symbols} once, {@link #series} for each series, {@link #finish}; then {@link #close},
- * which also cleans up where it did not come so far. After a call that failed only close is left.
- * The same calls give the same bytes on every machine. Memory: that of {@link IndexWriter}. For one
- * thread.
+ * <p>Call {@link #symbols} once, {@link #series} for each series, then {@link #finish}. Always call
+ * {@link #close}, which cleans up an unfinished block and is the only call allowed after a failure.
+ * The same calls give the same bytes on every machine. Needs the memory of an {@link IndexWriter}.
+ * Not thread-safe.
  */
 public final class BlockWriter implements Closeable {
 
@@ -53,10 +53,10 @@ public final class BlockWriter implements Closeable {
   private long maxMs = Long.MIN_VALUE;
   private boolean ended;
 
-  /** Set while a call is under way, and for good where it failed. */
+  /** Set during a call, and stays set if the call fails. */
   private boolean broken;
 
-  /** The directory of blocks has none of this name. */
+  /** {@code blocks} must not contain a block with this ULID yet. */
   public BlockWriter(Disk disk, Path blocks, Ulid ulid) throws IOException {
     this(disk, blocks, ulid, SEGMENT_BYTES_MAX);
   }
@@ -87,7 +87,9 @@ public final class BlockWriter implements Closeable {
     }
   }
 
-  /** First, once: all label names and values, perhaps more, sorted bytewise, each once. */
+  /**
+   * Call once, first, with all label names and values, perhaps more, sorted bytewise, each once.
+   */
   public void symbols(Iterator<String> sorted) throws IOException {
     begin();
     index.symbols(sorted);
@@ -95,8 +97,8 @@ public final class BlockWriter implements Closeable {
   }
 
   /**
-   * The next series, by labels; one without chunks is left out. Chunks are in order of time, each
-   * with samples, none overlapping the one before.
+   * Adds the next series in label order; one without chunks is skipped. Chunks must be non-empty,
+   * in time order and not overlapping.
    */
   public void series(Labels labels, List<Chunk> chunks) throws IOException {
     if (chunks.isEmpty()) {
@@ -132,7 +134,7 @@ public final class BlockWriter implements Closeable {
     broken = true;
   }
 
-  /** Publishes the block of [startMs, endMs); without series only its meta comes, deletable. */
+  /** Publishes the block for [startMs, endMs). Without series it only returns a deletable meta. */
   public BlockMeta finish(long startMs, long endMs, Compaction compaction) throws IOException {
     begin();
     Stats stats =
@@ -171,11 +173,11 @@ public final class BlockWriter implements Closeable {
     ended = true;
     try (segments;
         index) {
-      // Both are closed, whatever the other one says.
+      // Closes both, even if one fails.
     }
   }
 
-  /** Lets go of the files; what was not published is deleted. */
+  /** Closes the files and deletes the block unless it was published. */
   @Override
   public void close() throws IOException {
     try {
@@ -240,7 +242,7 @@ public final class BlockWriter implements Closeable {
       return next;
     }
 
-    /** Makes the present segment last; a next chunk would begin another. */
+    /** Forces and closes the current segment; a further chunk would start a new one. */
     void finish() throws IOException {
       DiskOutput present = out;
       if (present != null) {

@@ -29,7 +29,7 @@ public record Intervals(List<Interval> ranges) {
     }
   }
 
-  /** Intervals in any order, which may overlap. */
+  /** Sorts and merges intervals, which may overlap. */
   public static Intervals of(List<Interval> any) {
     List<Interval> sorted = new ArrayList<>(any);
     sorted.sort(Comparator.comparingLong(Interval::minMs));

@@ -13,7 +13,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 
-/** Reads chunks from a block's segment files. On any thread, while the files are open. */
+/** Reads chunks from a block's segment files. Thread-safe while the files are open. */
 final class SegmentReader {
 
   static final int MAGIC = 0x85bd40dd;
@@ -22,10 +22,10 @@ final class SegmentReader {
   /** Magic, version, three zeros; the first chunk follows. */
   static final int HEADER_BYTES = 8;
 
-  /** Longest chunk that is believed, so that a damaged length takes no memory. */
+  /** Longer chunks are rejected, so that a damaged length can't exhaust the memory. */
   static final int CHUNK_BYTES_MAX = 64 << 20;
 
-  /** Copied at once: most chunks are smaller. */
+  /** Size of the first read, which covers most chunks. */
   private static final int AHEAD_BYTES = 512;
 
   private final Path directory;
@@ -48,7 +48,7 @@ final class SegmentReader {
     return segments.get(segment).sizeBytes();
   }
 
-  /** A chunk, and the place in its file of what comes after it. */
+  /** A chunk, and the file offset just past it. */
   record Found(Chunk chunk, long end) {}
 
   Found find(ChunkMeta meta) throws IOException {

@@ -17,7 +17,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
 
-/** What of a block's series is deleted. Immutable and small: one delete may concern all of them. */
+/**
+ * The deleted intervals of a block's series. Immutable, and compact because one delete may affect
+ * every series.
+ */
 public final class Tombstones {
 
   public static final Tombstones NONE = new Tombstones(Collections.emptySortedMap());
@@ -28,13 +31,13 @@ public final class Tombstones {
   private static final int MAGIC = 0x0130ba30;
   private static final int VERSION = 1;
 
-  /** Of series in the block's index, ascending. */
+  /** Series ids in the block's index, ascending. */
   private final long[] ids;
 
-  /** What is deleted of each, never empty. Many series may have the same object. */
+  /** The intervals of each series, never empty. Many series may share one instance. */
   private final Intervals[] deleted;
 
-  /** Of deleted time ranges, none empty, by the series' ids in the block's index. */
+  /** Takes non-empty intervals, keyed by series id in the block's index. */
   public Tombstones(SortedMap<Long, Intervals> bySeries) {
     this(
         bySeries.keySet().stream().mapToLong(Long::longValue).toArray(),

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.function.LongConsumer;
 
-/** A file read by system calls, which report what the disk can't read, at a bounded rate. */
+/** A file read by system calls, which report disk errors, at a bounded rate. */
 public final class ChannelFile implements ReadableFile, Closeable {
 
   private final Path path;
@@ -24,7 +24,7 @@ public final class ChannelFile implements ReadableFile, Closeable {
     this.beforeRead = beforeRead;
   }
 
-  /** Opens a file. The consumer is told the bytes of each read before it, and may make it wait. */
+  /** Opens a file. {@code beforeRead} gets the size of each read in advance and may block. */
   public static ChannelFile open(Path path, LongConsumer beforeRead) throws IOException {
     FileChannel channel = FileChannel.open(path, StandardOpenOption.READ);
     try {
@@ -70,7 +70,7 @@ public final class ChannelFile implements ReadableFile, Closeable {
     channel.close();
   }
 
-  /** Reads ahead in a file that is read from its start to its end. For one thread. */
+  /** A read-ahead buffer for a file that is read sequentially. Not thread-safe. */
   public static final class ReadAhead implements ReadableFile {
 
     private static final int WINDOW_BYTES = 256 << 10;

@@ -6,35 +6,35 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * All that changes files: what is written here is on the disk for good only after the right force
- * calls, and a crash may keep or lose each change that was not forced. Reading does not go through
- * it. Two implementations: {@link LocalDisk}, and one in the tests that crashes.
+ * The operations that change files. A change is durable only after the matching force calls; a
+ * crash may keep or lose each unforced change. Reads don't go through this interface. Implemented
+ * by {@link LocalDisk}, and by a disk that simulates crashes in tests.
  */
 public interface Disk {
 
   String QUARANTINE = "quarantine";
 
-  /** Creates a file that must not be there, to be written from the start to the end. */
+  /** Creates a file, which must not exist, for sequential writing. */
   DiskFile create(Path file) throws IOException;
 
-  /** Creates a directory whose parent is there. */
+  /** Creates a directory whose parent exists. */
   void createDirectory(Path directory) throws IOException;
 
   /**
-   * Renames atomically, also where a file has the new name. Lasting only after {@link
-   * #forceDirectory} of the parents.
+   * Renames atomically, replacing an existing file. Durable only after {@link #forceDirectory} of
+   * the parents.
    */
   void rename(Path from, Path to) throws IOException;
 
-  /** Makes a second name for a file. Lasting only after {@link #forceDirectory} of its parent. */
+  /** Creates a hard link. Durable only after {@link #forceDirectory} of its parent. */
   void link(Path existing, Path link) throws IOException;
 
-  /** Deletes a file, or a directory with all that is in it; nothing happens where none is. */
+  /** Deletes a file, or a directory recursively; does nothing if the path does not exist. */
   void delete(Path path) throws IOException;
 
   void forceDirectory(Path directory) throws IOException;
 
-  /** Moves something damaged to {@link #QUARANTINE} beside it, where a person can look at it. */
+  /** Moves something damaged to {@link #QUARANTINE} beside it, for inspection. */
   default Path quarantine(Path damaged, String reason) throws IOException {
     if (!reason.matches("[a-z0-9-]+")) {
       throw new IllegalArgumentException("expected a word of small letters, got " + reason);
@@ -56,7 +56,7 @@ public interface Disk {
     return target;
   }
 
-  /** A file being written, from its start to its end. For one thread. */
+  /** A file that is being written sequentially. Not thread-safe. */
   public interface DiskFile extends Closeable {
 
     void write(byte[] bytes, int offset, int length) throws IOException;
@@ -65,7 +65,7 @@ public interface Disk {
 
     long length();
 
-    /** Makes all that was written last; the file's name is its directory's matter. */
+    /** Makes the content durable. The name is durable only once its directory is forced. */
     void force() throws IOException;
   }
 }

@@ -12,8 +12,9 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a file through a buffer: big endian numbers, uvarint (LEB128), zigzag, and the CRC-32C of
- * what was written since a place; and a hash of some of it. For one thread.
+ * Buffered output of big-endian numbers, uvarints (LEB128) and zigzag varints. Keeps a CRC-32C
+ * since the last {@link #startChecksum}, and can feed stretches of the output to a hash. Not
+ * thread-safe.
  */
 public final class DiskOutput implements Closeable {
 
@@ -30,7 +31,7 @@ public final class DiskOutput implements Closeable {
   private int length;
   private int summed;
 
-  /** Of the bytes that count for a hash; null while none do. */
+  /** Receives the bytes being written; null while hashing is paused. */
   private @Nullable MessageDigest hash;
 
   private int hashed;
@@ -123,7 +124,7 @@ public final class DiskOutput implements Closeable {
     summed = length;
   }
 
-  /** What comes next counts for a hash, until {@link #pauseHash}. */
+  /** Feeds all further output to a digest, until {@link #pauseHash}. */
   public void hash(MessageDigest digest) {
     hash = digest;
     hashed = length;
@@ -147,7 +148,7 @@ public final class DiskOutput implements Closeable {
     }
   }
 
-  /** Hands the buffer to the file, so that others see it there. */
+  /** Writes the buffer to the file, making it visible to readers. */
   public void flush() throws IOException {
     sum();
     updateHash();

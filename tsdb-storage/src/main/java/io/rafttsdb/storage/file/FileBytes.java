@@ -10,9 +10,8 @@ import java.util.HexFormat;
 import java.util.zip.CRC32C;
 
 /**
- * Bytes that were copied from a file, decoded one after the other: big endian numbers, uvarint
- * (LEB128), zigzag. What does not fit is {@link CorruptFile} with its place in the file. For one
- * thread.
+ * Sequentially decodes bytes copied from a file: big-endian numbers, uvarints (LEB128) and zigzag
+ * varints. Malformed input throws {@link CorruptFile} with the file offset. Not thread-safe.
  */
 public final class FileBytes {
 
@@ -27,7 +26,7 @@ public final class FileBytes {
   private final int end;
   private int at;
 
-  /** Decodes bytes[start, end), of which the first is at an offset in the file. */
+  /** Decodes bytes[start, end); {@code fileOffset} is the file offset of bytes[start]. */
   public FileBytes(Path path, long fileOffset, byte[] bytes, int start, int end) {
     this.path = path;
     this.fileOffset = fileOffset - start;
@@ -58,7 +57,7 @@ public final class FileBytes {
     }
   }
 
-  /** Checks bytes, of which the first is at an offset in the file, by the checksum behind them. */
+  /** Verifies the CRC-32C that follows the bytes; {@code fileOffset} is that of bytes[start]. */
   public static void checkChecksum(
       Path path, long fileOffset, byte[] bytes, int start, int length, String of)
       throws CorruptFile {

@@ -7,8 +7,8 @@ import java.util.HexFormat;
 import java.util.zip.CRC32C;
 
 /**
- * Reads a part of a file from its start to its end through a window: what {@link DiskOutput} wrote.
- * Memory is bounded by the window, whatever the file claims. For one thread.
+ * Sequentially reads a range of a file written by {@link DiskOutput}, through a window that bounds
+ * the memory whatever the file claims. Not thread-safe.
  */
 public final class FileScanner {
 
@@ -108,7 +108,7 @@ public final class FileScanner {
     return (value >>> 1) ^ -(value & 1);
   }
 
-  /** A length, of which so many bytes must be left. */
+  /** Reads a length and checks that that many bytes remain. */
   public int length(String what) throws IOException {
     return length(Integer.MAX_VALUE - 8, what);
   }
@@ -126,7 +126,7 @@ public final class FileScanner {
     return (int) length;
   }
 
-  /** The next bytes; whoever asks has checked that their number is sound. */
+  /** Reads the next bytes. The caller must have validated the count. */
   public byte[] bytes(int count) throws IOException {
     if (count > remaining()) {
       throw corrupt(count + " bytes", remaining() + " bytes");
@@ -151,7 +151,7 @@ public final class FileScanner {
     }
   }
 
-  /** Goes over bytes, which count for the checksum. */
+  /** Skips bytes; they still count toward the checksum. */
   public void skip(long count) throws IOException {
     if (count < 0 || count > remaining()) {
       throw corrupt(count + " bytes", remaining() + " bytes");
@@ -167,7 +167,7 @@ public final class FileScanner {
     }
   }
 
-  /** Reads what a file begins with: its magic, and the version of its format in one byte. */
+  /** Reads and checks a file's header: its magic number and one-byte format version. */
   public void header(int magic, int version, String of) throws IOException {
     int found = int32();
     if (found != magic) {

@@ -4,14 +4,14 @@ import java.io.IOException;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Counts who reads a thing that is to be given up once it was closed and nobody reads it any more.
- * On any thread.
+ * A reference count for a resource that is disposed of once it is closed and has no readers.
+ * Thread-safe.
  *
  * <pre>
  *   state            acquire     release                close
- *   open, n leases   n + 1       n - 1                  closed, n leases (give up if n = 0)
- *   closed, n > 0    refused     n - 1, give up at 0    nothing
- *   given up         refused     (can't be)             nothing
+ *   open, n leases   n + 1       n - 1                  closed, n leases (dispose if n = 0)
+ *   closed, n > 0    refused     n - 1, dispose at 0    nothing
+ *   disposed         refused     (can't be)             nothing
  * </pre>
  */
 public final class Leases {
@@ -19,11 +19,11 @@ public final class Leases {
   private static final long CLOSED = 1L << 62;
 
   private final AtomicLong state = new AtomicLong();
-  private final Runnable giveUp;
+  private final Runnable dispose;
 
-  /** The last one to leave runs this, once. */
-  public Leases(Runnable giveUp) {
-    this.giveUp = giveUp;
+  /** {@code dispose} runs once, on the thread of the last release or of the close. */
+  public Leases(Runnable dispose) {
+    this.dispose = dispose;
   }
 
   public boolean acquire() {
@@ -39,18 +39,18 @@ public final class Leases {
 
   public void release() {
     if (state.decrementAndGet() == CLOSED) {
-      giveUp.run();
+      dispose.run();
     }
   }
 
   public void close() {
     long before = state.getAndUpdate(present -> present | CLOSED);
     if (before == 0) {
-      giveUp.run();
+      dispose.run();
     }
   }
 
-  /** Something was read after it was closed. A query takes the present list of blocks then. */
+  /** A resource was read after it was closed. */
   public static final class UsedAfterClose extends IOException {
 
     private static final long serialVersionUID = 1L;

@@ -12,10 +12,10 @@ import java.nio.file.StandardOpenOption;
 /**
  * A file mapped into memory for as long as an arena lives.
  *
- * <p>Nothing looks at mapped memory but the copy in {@link #read}: where a page can't be read (a
- * bad sector, a file that was cut), the virtual machine turns the fault in a copy into an error
- * that can be caught, while a fault in a checksum over mapped memory ends the process. A copy after
- * the arena was closed is refused by it.
+ * <p>Only the copy in {@link #read} touches mapped memory. If a page can't be read (a bad sector, a
+ * truncated file), the virtual machine turns the fault in a copy into an error that can be caught,
+ * while a fault in a checksum over mapped memory kills the process. A closed arena refuses the
+ * copy.
  */
 public final class MappedFile implements ReadableFile {
 
@@ -63,8 +63,9 @@ public final class MappedFile implements ReadableFile {
   }
 
   /**
-   * The error of a fault in mapped memory, as an error of the file. Compiled code may see it a few
-   * instructions after the copy, so whoever reads mapped files catches it at its own border too.
+   * Converts a fault in mapped memory to an I/O error. Compiled code may raise the fault a few
+   * instructions after the copy, so readers of mapped files must also catch it at their own
+   * boundary.
    */
   public static IOException unreadable(Path path, InternalError fault) {
     return new IOException(path + " can't be read: the disk failed or the file was cut", fault);

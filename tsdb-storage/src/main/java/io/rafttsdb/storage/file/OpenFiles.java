@@ -10,12 +10,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class OpenFiles {
 
-  /** A failure so close to the limit is one of it: others open and close files meanwhile. */
+  /** A failure this close to the limit is blamed on it: other threads open and close files too. */
   private static final int FEW = 4;
 
   private OpenFiles() {}
 
-  /** How many more there may be; more than anybody needs where the system has no such limit. */
+  /** The number of free file descriptors; {@link Long#MAX_VALUE} if the system has no limit. */
   public static long left() {
     if (!(ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix)) {
       return Long.MAX_VALUE;
@@ -23,18 +23,21 @@ public final class OpenFiles {
     try {
       return Math.max(0, unix.getMaxFileDescriptorCount() - unix.getOpenFileDescriptorCount());
     } catch (InternalError e) {
-      return 0; // counting them takes one
+      return 0; // counting needs a descriptor itself
     }
   }
 
-  /** What to do about a file that could not be written: it need not be the disk's fault. */
+  /** Advice for the operator after a failed write, which need not be the disk's fault. */
   public static String advice(@Nullable Throwable failure) {
     return isWant(failure)
         ? "too many open files: allow the process more (LimitNOFILE of systemd, ulimit -n)"
         : "check the disk";
   }
 
-  /** Messages of the system are in the machine's language, so the number counts too. */
+  /**
+   * Whether a failure is due to a lack of file descriptors. System messages are localized, so this
+   * also checks the count.
+   */
   public static boolean isWant(@Nullable Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (String.valueOf(cause.getMessage()).contains("Too many open files")) {

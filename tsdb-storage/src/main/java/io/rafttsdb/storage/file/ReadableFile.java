@@ -8,9 +8,8 @@ import java.util.HexFormat;
 import java.util.zip.CRC32C;
 
 /**
- * A file that does not change any more, read anywhere. Bytes are copied out before anybody checks
- * or uses them. Mapped for queries, by a channel for the scrubber. On any thread unless it says
- * otherwise.
+ * Random access to an immutable file. Bytes are copied out before they are checked or used. Queries
+ * use a mapped file, the scrubber a channel. Thread-safe unless stated otherwise.
  */
 public interface ReadableFile {
 
@@ -29,7 +28,7 @@ public interface ReadableFile {
     return bytes;
   }
 
-  /** Checks that the file has bytes, before memory for them is taken. */
+  /** Checks that a range is within the file; call it before allocating memory for the range. */
   default void checkRange(long offset, long length) throws CorruptFile {
     if (offset < 0 || length < 0 || offset > sizeBytes() - length) {
       throw new CorruptFile(
@@ -37,7 +36,7 @@ public interface ReadableFile {
     }
   }
 
-  /** The reading thread was interrupted: nobody waits for the answer. Says nothing of the file. */
+  /** The reading thread was interrupted. This says nothing about the file's health. */
   public static final class ReadInterrupted extends InterruptedIOException {
 
     private static final long serialVersionUID = 1L;
@@ -46,7 +45,7 @@ public interface ReadableFile {
       super("interrupted while reading");
     }
 
-    /** Ends long walks through mapped memory. The thread stays interrupted. */
+    /** Lets an interrupt end a long scan of mapped memory. The interrupt flag stays set. */
     public static void check() throws ReadInterrupted {
       if (Thread.currentThread().isInterrupted()) {
         throw new ReadInterrupted();
@@ -55,42 +54,41 @@ public interface ReadableFile {
   }
 
   /**
-   * A part of a file whose own checksum covers it as a whole, too much to be summed up for each
-   * lookup. Each of its pages is summed up once, when that checksum has been found right, and
-   * compared whenever it is read: what rots on the disk later is an error and no wrong answer. On
-   * any thread.
+   * A file section whose stored checksum covers too much to be verified on each lookup. Once that
+   * checksum has been verified, one is computed per page and checked on every read, so that later
+   * bit rot causes an error instead of a wrong result. Thread-safe.
    */
-  public static final class SummedFile implements ReadableFile {
+  public static final class ChecksummedFile implements ReadableFile {
 
     private static final int PAGE_BYTES = 512;
 
     private final ReadableFile file;
     private final long start;
     private final long end;
-    private final int[] sums;
+    private final int[] checksums;
 
-    private SummedFile(ReadableFile file, long start, long end, int[] sums) {
+    private ChecksummedFile(ReadableFile file, long start, long end, int[] checksums) {
       this.file = file;
       this.start = start;
       this.end = end;
-      this.sums = sums;
+      this.checksums = checksums;
     }
 
-    /** Sums up [start, end) of a file. */
-    public static SummedFile of(ReadableFile file, long start, long end) throws IOException {
+    /** Computes the page checksums for [start, end) of a file. */
+    public static ChecksummedFile of(ReadableFile file, long start, long end) throws IOException {
       file.checkRange(start, end - start);
-      int[] sums = new int[Math.toIntExact((end - start + PAGE_BYTES - 1) / PAGE_BYTES)];
+      int[] checksums = new int[Math.toIntExact((end - start + PAGE_BYTES - 1) / PAGE_BYTES)];
       byte[] page = new byte[PAGE_BYTES];
-      for (int i = 0; i < sums.length; i++) {
+      for (int i = 0; i < checksums.length; i++) {
         long offset = start + (long) i * PAGE_BYTES;
         int length = (int) Math.min(PAGE_BYTES, end - offset);
         file.read(offset, page, 0, length);
-        sums[i] = sum(page, length);
+        checksums[i] = checksum(page, length);
       }
-      return new SummedFile(file, start, end, sums);
+      return new ChecksummedFile(file, start, end, checksums);
     }
 
-    private static int sum(byte[] page, int length) {
+    private static int checksum(byte[] page, int length) {
       CRC32C crc = new CRC32C();
       crc.update(page, 0, length);
       return (int) crc.getValue();
@@ -118,13 +116,13 @@ public interface ReadableFile {
         long pageOffset = start + (long) number * PAGE_BYTES;
         int pageBytes = (int) Math.min(PAGE_BYTES, end - pageOffset);
         file.read(pageOffset, page, 0, pageBytes);
-        int found = sum(page, pageBytes);
-        if (found != sums[number]) {
+        int found = checksum(page, pageBytes);
+        if (found != checksums[number]) {
           HexFormat hex = HexFormat.of();
           throw new CorruptFile(
               path(),
               pageOffset,
-              "bytes of checksum " + hex.toHexDigits(sums[number]) + ", as when it was opened",
+              "bytes of checksum " + hex.toHexDigits(checksums[number]) + ", as when it was opened",
               hex.toHexDigits(found));
         }
         int from = (int) (offset + done - pageOffset);

@@ -21,7 +21,7 @@ final class IndexFormat {
   /** Six offsets and their checksum, at the end of the file. */
   static final int TOC_BYTES = 6 * Long.BYTES + Integer.BYTES;
 
-  /** A series begins at a multiple of this; its id is its place divided by it. */
+  /** A series begins at a multiple of this; its id is its offset divided by this. */
   static final int SERIES_ALIGNMENT = 16;
 
   /** Ids of series have 32 bits. */
@@ -29,18 +29,18 @@ final class IndexFormat {
 
   static final int POSTINGS_ALIGNMENT = 4;
 
-  /** Names and values in an entry of the postings offset table: two strings. */
+  /** Strings per entry of the postings offset table: name and value. */
   static final int POSTINGS_KEY_STRINGS = 2;
 
   /** Length, count and checksum of a postings list. */
   static final int POSTINGS_EXTRA_BYTES = 3 * Integer.BYTES;
 
-  /** Longest part with a length of four bytes. */
+  /** The longest section that a four-byte length allows. */
   static final long SECTION_BYTES_MAX = (1L << 32) - 1;
 
   private IndexFormat() {}
 
-  /** Where the parts of an index file are. Zeros may come before the first series. */
+  /** The table of contents: offsets of the sections. Zero padding may precede the first series. */
   record Toc(
       long symbols,
       long series,
@@ -63,10 +63,10 @@ final class IndexFormat {
       long postings = in.int64();
       long postingsTable = in.int64();
       long[] all = {symbols, series, labelIndices, labelTable, postings, postingsTable, start};
-      for (long place : all) {
-        if (place < 0 || place > start) {
+      for (long position : all) {
+        if (position < 0 || position > start) {
           throw new CorruptFile(
-              file.path(), start, "places in the file before " + start, "" + place);
+              file.path(), start, "places in the file before " + start, "" + position);
         }
       }
       if (symbols < IndexFormat.HEADER_BYTES
@@ -95,15 +95,15 @@ final class IndexFormat {
           .header(IndexFormat.MAGIC, IndexFormat.VERSION, "an index");
     }
 
-    private static long next(long place, long[] all) {
-      return LongStream.of(all).filter(other -> other > place).min().orElse(Long.MAX_VALUE);
+    private static long next(long position, long[] all) {
+      return LongStream.of(all).filter(other -> other > position).min().orElse(Long.MAX_VALUE);
     }
   }
 
-  /** A part with its length before it, and a count, then [start, end), then a checksum. */
+  /** A section: length, count, the content in [start, end), checksum. */
   record Section(long count, long start, long end) {
 
-    /** Reads the section at a place once, to check it before anything in it is believed. */
+    /** Reads the section at an offset once to verify its checksum before its content is trusted. */
     static Section check(ReadableFile file, long offset, String what) throws IOException {
       FileScanner scanner = new FileScanner(file, offset, file.sizeBytes());
       long length = scanner.uint32();

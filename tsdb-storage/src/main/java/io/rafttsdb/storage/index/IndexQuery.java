@@ -16,21 +16,21 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the series that fulfil all of a selector's matchers, in the Head's index or in a block's.
- * On any thread.
+ * Finds the series that satisfy all matchers of a selector, in the Head's index or a block's.
+ * Thread-safe.
  *
- * <p>A matcher that the empty value does not fulfil <em>names</em> series: those with certain
- * values. One that it does fulfil <em>removes</em> series: those with the other values. Listed
- * values come from the index at once. Other conditions are tried on the label's values, or on the
- * series found so far, whichever costs less: so what a selection costs depends on what its listed
- * values find, and not on what else there is.
+ * <p>A matcher that rejects the empty value <em>names</em> series: those with a value that it
+ * accepts. A matcher that accepts the empty value <em>removes</em> series: those with a value that
+ * it rejects. Literal values are looked up directly. Other conditions are tested against the
+ * label's values or against the series found so far, whichever is cheaper. The cost of a selection
+ * thus depends on what its literal values find, not on the size of the index.
  */
 public final class IndexQuery {
 
-  /** Listed series that cost as much as to read the labels of one. */
+  /** Reading the labels of one series costs about as much as reading this many postings. */
   private static final int LISTED_PER_SERIES = 16;
 
-  /** Values of which it is kept whether they fulfil a condition. */
+  /** Limit on the values whose match result is cached. */
   private static final int TRIED_MAX = 1 << 14;
 
   private final PostingsSource index;
@@ -64,10 +64,10 @@ public final class IndexQuery {
     }
   }
 
-  /** The series that fulfil all matchers; all series without matchers. */
+  /** The series that satisfy all matchers; all series without matchers. */
   public Refs select(List<Matcher> matchers) {
     List<Condition> conditions = new ArrayList<>(matchers.stream().map(Condition::of).toList());
-    // Names before removals, and listed values first: they leave few series for the dear tests.
+    // Naming before removing, and literals first: they leave few series for the expensive tests.
     conditions.sort(
         Comparator.comparing((Condition c) -> !c.names).thenComparing(c -> !c.isListed()));
     Refs found = null;
@@ -124,8 +124,8 @@ public final class IndexQuery {
   }
 
   /**
-   * An index as a query sees it: the Head's, up to a ref, or a block's. On any thread. What can't
-   * be read comes out as {@link java.io.UncheckedIOException}.
+   * An index as a query sees it: the Head's, up to a ref, or a block's. Thread-safe. Read errors
+   * are thrown as {@link java.io.UncheckedIOException}.
    */
   interface PostingsSource {
 
@@ -133,7 +133,7 @@ public final class IndexQuery {
 
     Refs series(String name, String value);
 
-    /** Null where the series are listed too often, which is found out without reading them all. */
+    /** Null if there are more than {@code countMax} postings; stops reading at that point. */
     @Nullable Refs series(String name, ValueTest test, long countMax);
 
     int valueCount(String name);

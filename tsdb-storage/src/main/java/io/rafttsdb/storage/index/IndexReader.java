@@ -21,9 +21,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An index file of Prometheus's version 2. In memory are the label names, the place of every eighth
- * symbol and of every 32nd label; the rest is read when it is asked for. On any thread, while the
- * file is open.
+ * Reads an index file in Prometheus's format, version 2. Keeps the label names and the offsets of
+ * every eighth symbol and every 32nd label in memory; the rest is read on demand. Thread-safe while
+ * the file is open.
  */
 public final class IndexReader {
 
@@ -55,7 +55,7 @@ public final class IndexReader {
     return file.sizeBytes();
   }
 
-  /** All symbols, sorted. What can't be read comes out as {@link UncheckedIOException}. */
+  /** All symbols, sorted. Read errors are thrown as {@link UncheckedIOException}. */
   public Iterator<String> symbols() throws IOException {
     return symbols.iterator();
   }
@@ -111,30 +111,32 @@ public final class IndexReader {
   }
 
   private Refs postings(String name, String value) throws IOException {
-    long place = table.postings(name, value);
-    return place == PostingsTable.NONE ? Refs.NONE : postings(place);
+    long position = table.postings(name, value);
+    return position == PostingsTable.NONE ? Refs.NONE : postings(position);
   }
 
-  private Refs postings(long place) throws IOException {
-    return postings(file, toc, place);
+  private Refs postings(long position) throws IOException {
+    return postings(file, toc, position);
   }
 
-  /** How long the list of postings at a place says that it is; {@link #postings} checks it. */
-  private long count(long place) throws IOException {
-    FileScanner in = new FileScanner(file, place, toc.postingsEnd(), 2 * Integer.BYTES);
+  /**
+   * The stored count of the postings list at an offset, unverified; {@link #postings} checks it.
+   */
+  private long count(long position) throws IOException {
+    FileScanner in = new FileScanner(file, position, toc.postingsEnd(), 2 * Integer.BYTES);
     in.uint32();
     return in.uint32();
   }
 
-  private static Refs postings(ReadableFile file, Toc toc, long place) throws IOException {
-    if (place < toc.postings() || place >= toc.postingsEnd()) {
+  private static Refs postings(ReadableFile file, Toc toc, long position) throws IOException {
+    if (position < toc.postings() || position >= toc.postingsEnd()) {
       throw new CorruptFile(
           file.path(),
           toc.postingsTable(),
           "postings between " + toc.postings() + " and " + toc.postingsEnd(),
-          "place " + place);
+          "place " + position);
     }
-    FileScanner in = new FileScanner(file, place, toc.postingsEnd(), POSTINGS_WINDOW_BYTES);
+    FileScanner in = new FileScanner(file, position, toc.postingsEnd(), POSTINGS_WINDOW_BYTES);
     long length = in.uint32();
     in.startChecksum();
     long count = in.uint32();
@@ -182,11 +184,11 @@ public final class IndexReader {
         table.forEach(
             name,
             test.commonPrefix(),
-            (value, place) -> {
+            (value, position) -> {
               if (test.accepts(new String(value, UTF_8))) {
-                left[0] -= countMax == Long.MAX_VALUE ? 0 : count(place);
+                left[0] -= countMax == Long.MAX_VALUE ? 0 : count(position);
                 if (left[0] >= 0) {
-                  matching.add(postings(place));
+                  matching.add(postings(position));
                 }
               }
               return left[0] >= 0;
@@ -233,19 +235,19 @@ public final class IndexReader {
           Math.max(IndexWriter.POSTINGS_IDS_MIN, seriesCount),
           (pair, ids, start, end) -> checkPostings(entries, lists, pair, ids, start, end));
       if (entries.next()) {
-        throw corrupt(entries.place, "the end of the labels", "an entry of " + entries.entry);
+        throw corrupt(entries.position, "the end of the labels", "an entry of " + entries.entry);
       }
       return seriesCount;
     }
 
-    /** The series of the next entry of the table, which must be that of a label. */
+    /** The postings of the next table entry, which must be for the given label. */
     private Refs postingsOf(
         PostingsTable.Walk entries, ReadableFile lists, byte[] name, byte[] value)
         throws IOException {
       boolean isThere = entries.next();
       if (!isThere || !entries.entry.is(name, value)) {
         throw corrupt(
-            entries.place,
+            entries.position,
             "an entry of " + PostingsTable.text(name, value),
             isThere ? entries.entry.toString() : "the end");
       }

@@ -19,16 +19,16 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Writes an index file of Prometheus's version 2, without the label indices that nobody reads any
- * more: symbols first, then the series in order, then the rest at once.
+ * Writes an index file in Prometheus's format, version 2, without the obsolete label indices: first
+ * the symbols, then the series in order, then the rest in {@link #finish}.
  *
- * <p>In memory are four bytes a symbol, about twenty a different label, and, while postings are
- * written, at most {@link #POSTINGS_IDS_MIN} ids or as many as there are series, whichever is more.
- * What was written before is read back from the file. For one thread.
+ * <p>Needs four bytes per symbol, about twenty per distinct label and, while writing postings, at
+ * most {@link #POSTINGS_IDS_MIN} ids or one per series, whichever is more. Everything else is read
+ * back from the file. Not thread-safe.
  */
 public final class IndexWriter implements Closeable {
 
-  /** Ids of series that are kept in memory at a time, at least. */
+  /** The least number of series ids that may be buffered at a time. */
   static final int POSTINGS_IDS_MIN = 1 << 22;
 
   private final Path path;
@@ -37,7 +37,7 @@ public final class IndexWriter implements Closeable {
   private final WrittenSymbols symbols = new WrittenSymbols();
   private final LabelPairs pairs = new LabelPairs();
 
-  /** The body of the present series entry. */
+  /** The body of the current series entry. */
   private ByteBuffer entry = ByteBuffer.allocate(1 << 10);
 
   private long seriesStart;
@@ -155,7 +155,7 @@ public final class IndexWriter implements Closeable {
     return (value << 1) ^ (value >> 63);
   }
 
-  /** Writes what is found out from the series, and makes the file last. */
+  /** Writes the postings, their offset table and the table of contents, and forces the file. */
   public void finish() throws IOException {
     if (seriesStart == 0) {
       throw new IllegalStateException(path + ": no symbols were written");
@@ -207,15 +207,16 @@ public final class IndexWriter implements Closeable {
     out.putInt(0);
     out.startChecksum();
     out.putInt(pairs.size() + 1);
-    long place = postingsStart;
-    putTableEntry(new byte[0], new byte[0], place);
-    place += IndexFormat.POSTINGS_EXTRA_BYTES + Integer.BYTES * seriesCount;
+    long position = postingsStart;
+    putTableEntry(new byte[0], new byte[0], position);
+    position += IndexFormat.POSTINGS_EXTRA_BYTES + Integer.BYTES * seriesCount;
     for (int pair = 0; pair < pairs.size(); pair++) {
-      putTableEntry(symbols.symbol(pairs.name(pair)), symbols.symbol(pairs.value(pair)), place);
-      place += IndexFormat.POSTINGS_EXTRA_BYTES + (long) Integer.BYTES * pairs.count(pair);
+      putTableEntry(symbols.symbol(pairs.name(pair)), symbols.symbol(pairs.value(pair)), position);
+      position += IndexFormat.POSTINGS_EXTRA_BYTES + (long) Integer.BYTES * pairs.count(pair);
     }
-    if (place != start) {
-      throw new IllegalStateException(path + ": postings end at " + start + ", expected " + place);
+    if (position != start) {
+      throw new IllegalStateException(
+          path + ": postings end at " + start + ", expected " + position);
     }
     long end = out.position();
     if (end > IndexFormat.FILE_BYTES_MAX) {
@@ -226,11 +227,11 @@ public final class IndexWriter implements Closeable {
     out.overwrite(start, WrittenSymbols.bigEndian(sectionLength(end - start - Integer.BYTES)));
   }
 
-  private void putTableEntry(byte[] name, byte[] value, long place) throws IOException {
+  private void putTableEntry(byte[] name, byte[] value, long position) throws IOException {
     out.putByte(IndexFormat.POSTINGS_KEY_STRINGS);
     out.putSized(name);
     out.putSized(value);
-    out.putUvarint(place);
+    out.putUvarint(position);
   }
 
   private void putToc(long postingsStart, long tableStart) throws IOException {

@@ -4,8 +4,8 @@ import io.rafttsdb.storage.model.Labels;
 import java.util.Arrays;
 
 /**
- * A label set as the canonical bytes of each of its labels, in order, so that series can share
- * those of the labels that they have in common: most of what labels take in memory.
+ * A label set as one canonical byte array per label, in order, so that series can share the arrays
+ * of common labels. That saves most of the memory of labels.
  */
 public final class LabelBytes {
 
@@ -37,7 +37,7 @@ public final class LabelBytes {
     return Labels.ofCanonical(canonical);
   }
 
-  /** Like {@link Labels#compareTo}. Labels that they share cost a look at the reference. */
+  /** Like {@link Labels#compareTo}. Shared labels are compared by reference. */
   @SuppressWarnings("ReferenceEquality") // equal arrays that are not shared are compared below
   public static int compare(byte[][] one, byte[][] other) {
     int common = Math.min(one.length, other.length);

@@ -20,34 +20,34 @@ import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which series have which labels. One thread adds series, with ascending refs, and takes out those
- * that no reader asks for any more; readers see every series that was added before the state which
- * they read at was published, and leave out later ones by their refs.
+ * The Head's inverted index from labels to series refs. A single writer adds series with ascending
+ * refs and removes those that no reader needs any more. A reader sees every series that was added
+ * before its state was published, and excludes later ones by their refs.
  */
 public final class LabelIndex {
 
-  /** Name and value under which all series stand, as in a block's index. */
+  /** Name and value of the list of all series, as in a block's index. */
   private static final String ALL = "";
 
-  /** Without meaning, as it is no label. */
+  /** Placeholder bytes for the list of all series, which has no label. */
   private static final byte[] NO_BYTES = {};
 
-  /** Bytes that a label of a series costs beyond its own: two references and spare room. */
+  /** Overhead per label of a series, in bytes: two references and spare capacity. */
   public static final int LABEL_BYTES = 9;
 
   private final Map<String, Map<String, PostingsList>> names = new ConcurrentHashMap<>();
 
-  /** The same lists, for the writer. */
+  /** The same lists keyed by label bytes. Writer only. */
   private final LabelTable lists = new LabelTable();
 
-  /** Adds a series of a greater ref, and returns its labels' bytes, shared. For the writer. */
+  /** Adds a series with a ref above all others and returns its shared label bytes. Writer only. */
   public byte[][] add(long ref, Labels labels) {
     byte[][] shared = share(labels);
     add(ref, shared);
     return shared;
   }
 
-  /** Adds a series of a greater ref by the bytes that its labels share. For the writer. */
+  /** Adds a series with a ref above all others, given its {@link #share} bytes. Writer only. */
   public void add(long ref, byte[][] shared) {
     list(ALL, ALL, NO_BYTES).append(ref);
     for (byte[] label : shared) {
@@ -55,7 +55,9 @@ public final class LabelIndex {
     }
   }
 
-  /** The bytes of each label, which the lists have already, of a series to be added. */
+  /**
+   * Interns the labels of a series to be added: returns the arrays that the postings lists hold.
+   */
   public byte[][] share(Labels labels) {
     byte[] canonical = labels.canonical();
     byte[][] shared = new byte[labels.count()][];
@@ -68,7 +70,7 @@ public final class LabelIndex {
     return shared;
   }
 
-  /** The list of a label, whose canonical bytes are a part of others. */
+  /** The postings list of the label in bytes[start, end), created if absent. */
   @SuppressWarnings("ReferenceEquality") // whether the list was made here
   private PostingsList list(byte[] bytes, int start, int end) {
     PostingsList known = lists.get(bytes, start, end);
@@ -102,7 +104,7 @@ public final class LabelIndex {
     return names.values().stream().mapToLong(Map::size).sum();
   }
 
-  /** By label name the series below a ref that have it: a list for each value. */
+  /** For each label name, one list per value of the series below a ref. */
   public Map<String, Iterable<Refs>> seriesByName(long endRef) {
     Map<String, Iterable<Refs>> series = new HashMap<>();
     names.forEach((name, values) -> {
@@ -113,7 +115,7 @@ public final class LabelIndex {
     return series;
   }
 
-  /** By value of a label the series below a ref that have it: one list. */
+  /** For each value of a label, a single list of the series below a ref. */
   public Map<String, Iterable<Refs>> seriesByValue(String name, long endRef) {
     Map<String, PostingsList> values = values(name);
     Map<String, Iterable<Refs>> series = new HashMap<>();
@@ -121,7 +123,7 @@ public final class LabelIndex {
     return series;
   }
 
-  /** How many of the series below a ref have which label. */
+  /** Series counts per label, among the series below a ref. */
   public LabelCounts counts(long endRef) {
     return new LabelCounts() {
       @Override
@@ -199,8 +201,9 @@ public final class LabelIndex {
   }
 
   /**
-   * Takes series out of a {@link LabelIndex}, list by list, in steps; between them series may be
-   * added. A list is exchanged as a whole, so readers see the one or the other. For the writer.
+   * Removes series from a {@link LabelIndex} incrementally, list by list; series may be added
+   * between steps. Each list is replaced atomically, so readers see the old or the new one. Writer
+   * only.
    */
   public static final class IndexRemoval {
 
@@ -218,8 +221,8 @@ public final class LabelIndex {
     }
 
     /**
-     * Looks at so many refs, about, and returns whether all lists are done. Whether a ref stays has
-     * to be the same in every step for refs that were there at the first.
+     * Examines about {@code refs} refs and returns whether all lists are done. For refs that
+     * existed at the first step, {@code isWanted} must give the same answer in every step.
      */
     public boolean step(long refs, LongPredicate isWanted) {
       long left = refs;
@@ -258,12 +261,12 @@ public final class LabelIndex {
 
   /**
    * The refs of the series that have one label with one value, ascending: 4 bytes each, as long as
-   * they lie within 2^32 of the first, else 8. One thread appends; readers take a {@link Refs} at
+   * they are within 2^32 of the first, else 8. One thread appends; readers take a {@link Refs} at
    * any moment.
    *
    * <p>The writer fills a slot, then publishes the count with release; a reader takes the count
    * with acquire and the array after it, which then holds at least that many refs. A grown array,
-   * or one of longer numbers, is published with release too, after its content.
+   * or one widened to longs, is published with release too, after its content.
    */
   static final class PostingsList {
 
@@ -282,10 +285,12 @@ public final class LabelIndex {
 
     private final byte[] labelBytes;
 
-    /** What to add to the numbers in an int[]: the first ref; set before the first count. */
+    /**
+     * The first ref, to which int[] values are relative; set before the first count is published.
+     */
     private long base;
 
-    /** An int[] of refs less the base, unsigned, or a long[] of refs. */
+    /** An int[] of refs minus the base, unsigned, or a long[] of refs. */
     private Object refs;
 
     private int count;
@@ -303,12 +308,12 @@ public final class LabelIndex {
       return LabelTable.hash(labelBytes, 0, labelBytes.length);
     }
 
-    /** The list's bytes, unless these differ: some that are no UTF-8 may have the same name. */
+    /** The list's own array if the bytes are equal. Invalid UTF-8 may differ yet decode alike. */
     byte[] shared(byte[] bytes, int start, int end) {
       return isOf(bytes, start, end) ? labelBytes : Arrays.copyOfRange(bytes, start, end);
     }
 
-    /** Adds a ref greater than all before. For the writer. */
+    /** Adds a ref above all others. Writer only. */
     void append(long ref) {
       if (count == 0) {
         base = ref;
@@ -350,7 +355,7 @@ public final class LabelIndex {
       return count + Math.max(1, count >> 3);
     }
 
-    /** The wanted refs: this list if all are, null if none is. Readers may go on with this one. */
+    /** The wanted refs: this list if all are, null if none is. This list is unchanged. */
     @Nullable PostingsList filtered(LongPredicate isWanted) {
       Refs all = refs(refs, count);
       int same = 0;

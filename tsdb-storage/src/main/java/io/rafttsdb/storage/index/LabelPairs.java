@@ -4,20 +4,20 @@ import java.io.IOException;
 import java.util.Arrays;
 
 /**
- * The labels of an index, as pairs of symbols, with the number of series that have each. First they
- * are counted one by one; then, ordered, the series of each are found by going over all series, as
- * many pairs at a time as fit into memory. For one thread.
+ * The distinct labels of an index, as pairs of symbols, with their series counts. The pairs are
+ * first counted, then sorted; their postings are then collected by scanning all series, for as many
+ * pairs at a time as fit in memory. Not thread-safe.
  */
 final class LabelPairs {
 
   private static final int CAPACITY_FIRST = 1 << 10;
 
-  /** Of an empty slot: no pair, since symbols are fewer than 2^31. */
+  /** Marks an empty slot. Never a valid key, since there are fewer than 2^31 symbols. */
   private static final long EMPTY = -1;
 
   private long[] keys = new long[CAPACITY_FIRST];
 
-  /** Count of the pair in the slot; its place in the order once that is known. */
+  /** The count of the pair in each slot; after {@link #order}, its rank. */
   private int[] values = new int[CAPACITY_FIRST];
 
   private int size;
@@ -28,7 +28,7 @@ final class LabelPairs {
     Arrays.fill(keys, EMPTY);
   }
 
-  /** Goes over all series of an index, in order of their ids. */
+  /** Iterates over all series of an index, in order of their ids. */
   interface SeriesScan {
     void forEach(SeriesVisitor visitor) throws IOException;
   }
@@ -37,7 +37,7 @@ final class LabelPairs {
     void label(int seriesId, int name, int value) throws IOException;
   }
 
-  /** Is told the series of a pair: those of ids[start, end), ascending. */
+  /** Receives the postings of a pair: ids[start, end), ascending. */
   interface PostingsConsumer {
     void postings(int pair, int[] ids, int start, int end) throws IOException;
   }
@@ -56,7 +56,7 @@ final class LabelPairs {
     }
   }
 
-  /** Ends the counting: pairs have places from now on, by name, then value. */
+  /** Ends the counting and ranks the pairs by name, then value. */
   void order() {
     sortedKeys = new long[size];
     int n = 0;
@@ -67,10 +67,10 @@ final class LabelPairs {
     }
     Arrays.sort(sortedKeys);
     counts = new int[size];
-    for (int place = 0; place < size; place++) {
-      int slot = slot(name(place), value(place));
-      counts[place] = values[slot];
-      values[slot] = place;
+    for (int rank = 0; rank < size; rank++) {
+      int slot = slot(name(rank), value(rank));
+      counts[rank] = values[slot];
+      values[slot] = rank;
     }
   }
 
@@ -78,19 +78,21 @@ final class LabelPairs {
     return size;
   }
 
-  int name(int place) {
-    return (int) (sortedKeys[place] >>> 32);
+  int name(int rank) {
+    return (int) (sortedKeys[rank] >>> 32);
   }
 
-  int value(int place) {
-    return (int) sortedKeys[place];
+  int value(int rank) {
+    return (int) sortedKeys[rank];
   }
 
-  int count(int place) {
-    return counts[place];
+  int count(int rank) {
+    return counts[rank];
   }
 
-  /** Hands out the series of all pairs, in order, with so many ids at a time or one pair's. */
+  /**
+   * Emits the postings of all pairs in order, buffering {@code idsMax} ids, or one pair's if more.
+   */
   void postings(SeriesScan scan, long idsMax, PostingsConsumer consumer) throws IOException {
     for (int first = 0; first < size; ) {
       long total = counts[first];
@@ -98,12 +100,12 @@ final class LabelPairs {
       while (end < size && total + counts[end] <= Math.min(idsMax, Integer.MAX_VALUE - 8)) {
         total += counts[end++];
       }
-      portion(scan, first, end, (int) total, consumer);
+      emitBatch(scan, first, end, (int) total, consumer);
       first = end;
     }
   }
 
-  private void portion(SeriesScan scan, int first, int end, int total, PostingsConsumer consumer)
+  private void emitBatch(SeriesScan scan, int first, int end, int total, PostingsConsumer consumer)
       throws IOException {
     int[] ids = new int[total];
     int[] next = new int[end - first];
@@ -111,19 +113,19 @@ final class LabelPairs {
       next[i] = next[i - 1] + counts[first + i - 1];
     }
     scan.forEach((seriesId, name, value) -> {
-      int place = values[slot(name, value)];
-      if (place >= first && place < end) {
-        ids[next[place - first]++] = seriesId;
+      int rank = values[slot(name, value)];
+      if (rank >= first && rank < end) {
+        ids[next[rank - first]++] = seriesId;
       }
     });
     int start = 0;
-    for (int place = first; place < end; place++) {
-      int stop = next[place - first];
-      if (stop - start != counts[place]) {
+    for (int rank = first; rank < end; rank++) {
+      int stop = next[rank - first];
+      if (stop - start != counts[rank]) {
         throw new IllegalStateException(
-            "expected " + counts[place] + " series of a label, found " + (stop - start));
+            "expected " + counts[rank] + " series of a label, found " + (stop - start));
       }
-      consumer.postings(place, ids, start, stop);
+      consumer.postings(rank, ids, start, stop);
       start = stop;
     }
   }

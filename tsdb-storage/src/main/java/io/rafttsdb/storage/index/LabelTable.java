@@ -9,8 +9,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lists of a {@link LabelIndex} by the canonical bytes of their labels, so that a label which
- * is known costs no String. Open addressing with linear steps; at most half full. For the writer.
+ * The postings lists of a {@link LabelIndex} by canonical label bytes, so that looking up a known
+ * label allocates no String. Open addressing with linear probing; at most half full. Writer only.
  */
 final class LabelTable {
 
@@ -18,13 +18,13 @@ final class LabelTable {
   private static final VarHandle LONG =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
-  /** In the place of a list that was taken out: those after it are found past it. */
-  private static final PostingsList GONE = new PostingsList(new byte[0]);
+  /** Marks the slot of a removed list, so that probing continues past it. */
+  private static final PostingsList DELETED = new PostingsList(new byte[0]);
 
   private @Nullable PostingsList[] slots = new PostingsList[SLOTS_FIRST];
-  private int used; // also by GONE
+  private int used; // including deleted slots
 
-  /** The list of a label, whose bytes are a part of others; null where it is not here. */
+  /** The list of the label in bytes[start, end), or null. */
   @Nullable PostingsList get(byte[] bytes, int start, int end) {
     int slot = first(hash(bytes, start, end));
     PostingsList list = slots[slot];
@@ -35,7 +35,7 @@ final class LabelTable {
     return list;
   }
 
-  /** Adds a list whose label is not here. */
+  /** Adds a list whose label is not in the table yet. */
   void put(PostingsList list) {
     if (used >= slots.length / 2) {
       rehash();
@@ -52,27 +52,27 @@ final class LabelTable {
     return slot;
   }
 
-  /** Into as many slots as those lists need that are there still. */
+  /** Drops the deleted slots, and grows only if the live lists need it. */
   private void rehash() {
-    List<PostingsList> there = new ArrayList<>(used);
+    List<PostingsList> live = new ArrayList<>(used);
     for (PostingsList list : slots) {
-      if (list != null && !isGone(list)) {
-        there.add(list);
+      if (list != null && !isDeleted(list)) {
+        live.add(list);
       }
     }
-    slots = new PostingsList[there.size() > slots.length / 4 ? slots.length * 2 : slots.length];
-    used = there.size();
-    for (PostingsList list : there) {
+    slots = new PostingsList[live.size() > slots.length / 4 ? slots.length * 2 : slots.length];
+    used = live.size();
+    for (PostingsList list : live) {
       slots[freeFor(list)] = list;
     }
   }
 
-  @SuppressWarnings("ReferenceEquality") // there is one
-  private static boolean isGone(PostingsList list) {
-    return list == GONE;
+  @SuppressWarnings("ReferenceEquality") // a singleton
+  private static boolean isDeleted(PostingsList list) {
+    return list == DELETED;
   }
 
-  /** Puts another list of the same label in the place of one, or takes it out; if it is here. */
+  /** Replaces a list with another for the same label, or removes it on null. No-op if absent. */
   @SuppressWarnings("ReferenceEquality") // exactly this one
   void replace(PostingsList list, @Nullable PostingsList next) {
     int slot = first(list.labelHash());
@@ -80,7 +80,7 @@ final class LabelTable {
       slot = after(slot);
     }
     if (slots[slot] != null) {
-      slots[slot] = next == null ? GONE : next;
+      slots[slot] = next == null ? DELETED : next;
     }
   }
 

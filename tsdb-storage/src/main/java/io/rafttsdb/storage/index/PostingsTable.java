@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.storage.file.FileScanner;
 import io.rafttsdb.storage.file.ReadableFile;
+import io.rafttsdb.storage.file.ReadableFile.ChecksummedFile;
 import io.rafttsdb.storage.file.ReadableFile.ReadInterrupted;
-import io.rafttsdb.storage.file.ReadableFile.SummedFile;
 import io.rafttsdb.storage.index.IndexFormat.Section;
 import io.rafttsdb.storage.model.CorruptFile;
 import java.io.IOException;
@@ -15,14 +15,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The postings offset table of an index file, of which all names and every 32nd entry's place are
- * in memory. On any thread.
+ * The postings offset table of an index file. All label names and the offset of every 32nd entry
+ * are kept in memory. Thread-safe.
  */
-@SuppressWarnings("ArrayRecordComponent") // places relative to the first entry, unsigned
+@SuppressWarnings("ArrayRecordComponent") // offsets relative to the first entry, unsigned
 record PostingsTable(
-    ReadableFile file, long start, long end, Map<String, Name> ranges, int[] places) {
+    ReadableFile file, long start, long end, Map<String, Name> ranges, int[] positions) {
 
-  /** Entries for each that is in memory. */
+  /** The offset of one in this many entries is kept in memory. */
   static final int STEP = 32;
 
   static final long NONE = -1;
@@ -31,8 +31,8 @@ record PostingsTable(
 
   private static final byte[] EMPTY = {};
 
-  /** The entries of a name: [first, end), and the place of the first. */
-  record Name(int first, int end, long place) {}
+  /** The entries of a name: [first, end), and the file offset of the first. */
+  record Name(int first, int end, long position) {}
 
   interface ValueVisitor {
     boolean value(byte[] value, long postings) throws IOException;
@@ -65,52 +65,55 @@ record PostingsTable(
 
   static PostingsTable read(ReadableFile file, long offset) throws IOException {
     Section section = Section.check(file, offset, "the postings offset table");
-    SummedFile summed = SummedFile.of(file, section.start(), section.end());
-    FileScanner in = new FileScanner(summed, section.start(), section.end());
+    ChecksummedFile checksummed = ChecksummedFile.of(file, section.start(), section.end());
+    FileScanner in = new FileScanner(checksummed, section.start(), section.end());
     if (section.count() > in.remaining()) {
       throw in.corrupt("entries in " + in.remaining() + " bytes", "" + section.count());
     }
     int count = (int) section.count();
-    int[] places = new int[(count + STEP - 1) / STEP];
+    int[] positions = new int[(count + STEP - 1) / STEP];
     Map<String, Name> names = new LinkedHashMap<>();
     Entry entry = new Entry();
     byte[] name = EMPTY;
     byte[] value = EMPTY;
     int first = 0;
-    long firstPlace = section.start();
+    long firstPosition = section.start();
     for (int i = 0; i < count; i++) {
-      long place = in.position();
+      long position = in.position();
       if (i % STEP == 0) {
-        places[i / STEP] = (int) (place - section.start());
+        positions[i / STEP] = (int) (position - section.start());
       }
       entry.read(in);
       boolean isNewName = i == 0 || !Arrays.equals(entry.name, name);
       if (i > 0) {
-        checkOrder(file, place, entry, name, value);
+        checkOrder(file, position, entry, name, value);
       }
       if (isNewName && i > 0) {
-        names.put(new String(name, UTF_8), new Name(first, i, firstPlace));
+        names.put(new String(name, UTF_8), new Name(first, i, firstPosition));
         first = i;
-        firstPlace = place;
+        firstPosition = position;
       }
       name = entry.name;
       value = entry.value;
     }
     if (count > 0) {
-      names.put(new String(name, UTF_8), new Name(first, count, firstPlace));
+      names.put(new String(name, UTF_8), new Name(first, count, firstPosition));
     }
     if (in.remaining() > 0) {
       throw in.corrupt("the end of " + count + " entries", in.remaining() + " bytes");
     }
-    return new PostingsTable(summed, section.start(), section.end(), names, places);
+    return new PostingsTable(checksummed, section.start(), section.end(), names, positions);
   }
 
   private static void checkOrder(
-      ReadableFile file, long place, Entry entry, byte[] name, byte[] value) throws CorruptFile {
+      ReadableFile file, long position, Entry entry, byte[] name, byte[] value) throws CorruptFile {
     int byName = Arrays.compareUnsigned(entry.name, name);
     if (byName < 0 || (byName == 0 && Arrays.compareUnsigned(entry.value, value) <= 0)) {
       throw new CorruptFile(
-          file.path(), place, "an entry after " + text(name, value), text(entry.name, entry.value));
+          file.path(),
+          position,
+          "an entry after " + text(name, value),
+          text(entry.name, entry.value));
     }
   }
 
@@ -118,16 +121,16 @@ record PostingsTable(
     return new String(name, UTF_8) + "=\"" + new String(value, UTF_8) + "\"";
   }
 
-  /** Goes over all entries, in order. For one thread. */
+  /** Iterates over all entries in order. Not thread-safe. */
   final class Walk {
     private final FileScanner in = new FileScanner(file, start, end);
     final Entry entry = new Entry();
-    long place;
+    long position;
 
     Walk() throws IOException {}
 
     boolean next() throws IOException {
-      place = in.position();
+      position = in.position();
       if (in.remaining() == 0) {
         return false;
       }
@@ -146,7 +149,7 @@ record PostingsTable(
     return range == null ? 0 : range.end - range.first;
   }
 
-  /** Place of the postings of a label, or {@link #NONE}. */
+  /** File offset of the postings of a label, or {@link #NONE}. */
   long postings(String name, String value) throws IOException {
     byte[] wanted = value.getBytes(UTF_8);
     long[] found = {NONE};
@@ -183,13 +186,13 @@ record PostingsTable(
     }
     Entry entry = new Entry();
     int at = range.first;
-    long place = range.place;
+    long position = range.position;
     int sample = sampleBefore(range, from, entry);
     if (sample >= 0) {
       at = sample * STEP;
-      place = start + Integer.toUnsignedLong(places[sample]);
+      position = start + Integer.toUnsignedLong(positions[sample]);
     }
-    FileScanner in = new FileScanner(file, place, end, WINDOW_BYTES);
+    FileScanner in = new FileScanner(file, position, end, WINDOW_BYTES);
     for (; at < range.end; at++) {
       ReadInterrupted.check();
       entry.read(in);
@@ -200,15 +203,15 @@ record PostingsTable(
     }
   }
 
-  /** The last place in memory whose value is at or before a value, or -1. */
+  /** The last sampled entry whose value is at or before {@code from}, or -1. */
   private int sampleBefore(Name range, byte[] from, Entry entry) throws IOException {
     int low = (range.first + STEP - 1) / STEP;
     int high = (range.end - 1) / STEP;
     int found = -1;
     while (low <= high) {
       int middle = (low + high) >>> 1;
-      long place = start + Integer.toUnsignedLong(places[middle]);
-      entry.read(new FileScanner(file, place, end, WINDOW_BYTES));
+      long position = start + Integer.toUnsignedLong(positions[middle]);
+      entry.read(new FileScanner(file, position, end, WINDOW_BYTES));
       if (Arrays.compareUnsigned(entry.value, from) <= 0) {
         found = middle;
         low = middle + 1;

@@ -7,23 +7,23 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A set of series refs: the first {@code count} of an array, strictly ascending. The array may be
- * longer and may be shared with the index, so nobody writes to it.
+ * longer and may be shared with the index, so it must not be modified.
  */
 public final class Refs {
 
   public static final Refs NONE = new Refs(new long[0], 0);
 
-  /** The most by which a ref may be greater than the base of refs of 4 bytes. */
+  /** The largest distance from the base that a 4-byte ref can express. */
   static final long SMALL_MAX = 0xffff_ffffL;
 
-  /** Sizes that differ more than this are intersected by search, not step by step. */
+  /** Sets whose sizes differ by more than this factor are intersected by search, not by merging. */
   private static final int SEARCH_RATIO = 16;
 
   private static final long[] NO_LARGE = {};
 
   private final long base;
 
-  /** Refs less the base, unsigned; null where they are in the other array. */
+  /** Refs minus the base, unsigned; null if {@link #large} holds the refs. */
   private final int @Nullable [] small;
 
   private final long[] large;
@@ -37,7 +37,7 @@ public final class Refs {
     this.count = count;
   }
 
-  /** The numbers are refs less the base, unsigned and as above. */
+  /** Takes refs minus the base, unsigned; likewise ascending and not copied. */
   Refs(long base, int[] small, int count) {
     this.base = base;
     this.small = small;
@@ -62,7 +62,7 @@ public final class Refs {
     return new Refs(result, n);
   }
 
-  /** The refs of an array, which are ascending, each once. The array is not copied. */
+  /** Takes ownership of a sorted array and removes duplicates in place. */
   public static Refs ofSorted(long[] sorted) {
     int n = 0;
     for (long ref : sorted) {
@@ -73,7 +73,7 @@ public final class Refs {
     return new Refs(sorted, n);
   }
 
-  /** Place of a ref that is one of these. */
+  /** The index of a ref that is in this set. */
   public int placeOf(long ref) {
     return firstAtOrAfter(ref, 0);
   }
@@ -150,7 +150,7 @@ public final class Refs {
     return at;
   }
 
-  /** Place of the first ref at or after one, by doubling steps and a binary search. */
+  /** The index of the first ref at or after {@code ref}, by galloping search. */
   private int firstAtOrAfter(long ref, int from) {
     int low = from;
     int step = 1;

@@ -11,10 +11,10 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** Reads series of an index file, each checked. For one thread, while the file is open. */
+/** Reads and verifies series entries of an index file while it is open. Not thread-safe. */
 public final class SeriesCursor {
 
-  /** Entries are smaller, so that a damaged length takes no memory. */
+  /** Longer entries are rejected, so that a damaged length can't exhaust the memory. */
   static final int ENTRY_BYTES_MAX = 64 << 20;
 
   private static final int CACHE_SLOTS = 1 << 10;
@@ -23,7 +23,7 @@ public final class SeriesCursor {
   private final Toc toc;
   private final SymbolTable symbols;
 
-  /** Symbols by the last bits of their numbers, which are beside them; made for the first one. */
+  /** A direct-mapped cache of symbols by ordinal, allocated on first use. */
   private byte[][] cachedSymbols = {};
 
   private int[] cachedOrdinals = {};
@@ -138,7 +138,7 @@ public final class SeriesCursor {
     }
   }
 
-  /** A symbol with its length before it, which is its form in a label set too. */
+  /** A symbol with its length prefix, which is also its form in a label set. */
   private byte[] symbol(int ordinal) throws IOException {
     if (cachedSymbols.length == 0) {
       cachedSymbols = new byte[CACHE_SLOTS][];
@@ -159,7 +159,7 @@ public final class SeriesCursor {
     return labelCount;
   }
 
-  /** Number of the symbol that is its i-th label's name; symbols are sorted. */
+  /** The symbol ordinal of the i-th label's name; symbols are sorted. */
   public int nameSymbol(int i) {
     return ordinals[2 * i];
   }
@@ -184,7 +184,7 @@ public final class SeriesCursor {
     return chunks[3 * i + 1];
   }
 
-  /** Its chunks that have a time of [minMs, maxMs] between their first and last sample. */
+  /** The current series' chunks that overlap [minMs, maxMs]. */
   public List<ChunkMeta> chunks(long minMs, long maxMs) {
     List<ChunkMeta> found = new ArrayList<>();
     for (int i = 0; i < chunkCount; i++) {
@@ -195,7 +195,7 @@ public final class SeriesCursor {
     return found;
   }
 
-  /** Goes over all series entries of an index, each checked by its checksum. For one thread. */
+  /** Scans all series entries of an index, verifying their checksums. Not thread-safe. */
   static final class SeriesScanner {
 
     private final FileScanner in;
@@ -249,7 +249,10 @@ public final class SeriesCursor {
     }
   }
 
-  /** The ref says where it is: {@code (segment - 1) << 32 | offset in the segment}. */
+  /**
+   * A chunk's time range and location. The ref is {@code (segment - 1) << 32 | offset in the
+   * segment}.
+   */
   public record ChunkMeta(long minMs, long maxMs, long ref) {
     public ChunkMeta {
       if (minMs > maxMs) {

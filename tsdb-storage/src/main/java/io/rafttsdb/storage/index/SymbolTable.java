@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.rafttsdb.storage.file.DiskOutput;
 import io.rafttsdb.storage.file.FileScanner;
 import io.rafttsdb.storage.file.ReadableFile;
-import io.rafttsdb.storage.file.ReadableFile.SummedFile;
+import io.rafttsdb.storage.file.ReadableFile.ChecksummedFile;
 import io.rafttsdb.storage.index.IndexFormat.Section;
 import io.rafttsdb.storage.model.CorruptFile;
 import java.io.IOException;
@@ -18,9 +18,9 @@ import java.util.NoSuchElementException;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/** The symbols of an index file, of which every eighth's place is in memory. On any thread. */
-@SuppressWarnings("ArrayRecordComponent") // places relative to the first symbol, unsigned
-record SymbolTable(ReadableFile file, int count, long start, long end, int[] places) {
+/** The symbols of an index file; the offset of every eighth is kept in memory. Thread-safe. */
+@SuppressWarnings("ArrayRecordComponent") // offsets relative to the first symbol, unsigned
+record SymbolTable(ReadableFile file, int count, long start, long end, int[] positions) {
 
   private static final int STEP = 8;
 
@@ -35,19 +35,19 @@ record SymbolTable(ReadableFile file, int count, long start, long end, int[] pla
           file.path(), offset, "symbols in " + (end - start) + " bytes", "" + section.count());
     }
     int count = (int) section.count();
-    int[] places = new int[(count + STEP - 1) / STEP];
-    SummedFile summed = SummedFile.of(file, start, end);
-    FileScanner scanner = new FileScanner(summed, start, end);
+    int[] positions = new int[(count + STEP - 1) / STEP];
+    ChecksummedFile checksummed = ChecksummedFile.of(file, start, end);
+    FileScanner scanner = new FileScanner(checksummed, start, end);
     for (int i = 0; i < count; i++) {
       if (i % STEP == 0) {
-        places[i / STEP] = (int) (scanner.position() - start);
+        positions[i / STEP] = (int) (scanner.position() - start);
       }
       scanner.skip(scanner.length("a symbol"));
     }
     if (scanner.remaining() > 0) {
       throw scanner.corrupt("the end of " + count + " symbols", scanner.remaining() + " bytes");
     }
-    return new SymbolTable(summed, count, start, end, places);
+    return new SymbolTable(checksummed, count, start, end, positions);
   }
 
   /** Checks that they are sorted bytewise, each once. */
@@ -55,12 +55,12 @@ record SymbolTable(ReadableFile file, int count, long start, long end, int[] pla
     FileScanner scanner = new FileScanner(file, start, end);
     byte[] previous = {};
     for (int i = 0; i < count; i++) {
-      long place = scanner.position();
+      long position = scanner.position();
       byte[] symbol = scanner.bytes(scanner.length("a symbol"));
       if (i > 0 && Arrays.compareUnsigned(previous, symbol) >= 0) {
         throw new CorruptFile(
             file.path(),
-            place,
+            position,
             "a symbol after \"" + new String(previous, UTF_8) + "\"",
             "\"" + new String(symbol, UTF_8) + "\"");
       }
@@ -73,12 +73,12 @@ record SymbolTable(ReadableFile file, int count, long start, long end, int[] pla
     return scanner.bytes(scanner.length("a symbol"));
   }
 
-  /** The same with its length before it, as the file has it. */
+  /** A symbol with its length prefix, as stored in the file. */
   byte[] entry(int ordinal) throws IOException {
     FileScanner scanner = at(ordinal);
-    long place = scanner.position();
+    long position = scanner.position();
     int length = scanner.length("a symbol");
-    int prefix = (int) (scanner.position() - place);
+    int prefix = (int) (scanner.position() - position);
     byte[] entry = new byte[prefix + length];
     scanner.bytes(entry, prefix, length);
     for (int i = 0, rest = length; i < prefix; i++, rest >>>= 7) {
@@ -88,15 +88,15 @@ record SymbolTable(ReadableFile file, int count, long start, long end, int[] pla
   }
 
   private FileScanner at(int ordinal) throws IOException {
-    long place = start + Integer.toUnsignedLong(places[ordinal / STEP]);
-    FileScanner scanner = new FileScanner(file, place, end, WINDOW_BYTES);
+    long position = start + Integer.toUnsignedLong(positions[ordinal / STEP]);
+    FileScanner scanner = new FileScanner(file, position, end, WINDOW_BYTES);
     for (int i = 0; i < ordinal % STEP; i++) {
       scanner.skip(scanner.length("a symbol"));
     }
     return scanner;
   }
 
-  /** All of them, in order. What can't be read comes out as {@link UncheckedIOException}. */
+  /** All symbols in order. Read errors are thrown as {@link UncheckedIOException}. */
   Iterator<String> iterator() throws IOException {
     FileScanner scanner = new FileScanner(file, start, end);
     return new Iterator<>() {
@@ -120,8 +120,8 @@ record SymbolTable(ReadableFile file, int count, long start, long end, int[] pla
   }
 
   /**
-   * The symbols of an index that is being written: their places in the file are kept in memory,
-   * four bytes each, the strings themselves are looked up in the file. For one thread.
+   * The symbols of an index that is being written: their offsets in the file are kept in memory,
+   * four bytes each, the strings themselves are looked up in the file. Not thread-safe.
    */
   static final class WrittenSymbols {
 
@@ -129,8 +129,8 @@ record SymbolTable(ReadableFile file, int count, long start, long end, int[] pla
 
     private static final int UVARINT_BYTES_MAX = 5;
 
-    /** Places relative to the symbols' section, as unsigned numbers. */
-    private int[] places = new int[1 << 8];
+    /** Offsets relative to the symbols' section, as unsigned numbers. */
+    private int[] positions = new int[1 << 8];
 
     private int count;
     private final byte[][] cachedStrings = new byte[CACHE_SLOTS][];
@@ -170,10 +170,10 @@ record SymbolTable(ReadableFile file, int count, long start, long end, int[] pla
     }
 
     private void add(DiskOutput out, byte[] symbol) throws IOException {
-      if (count == places.length) {
-        places = Arrays.copyOf(places, Math.addExact(count, count >> 1));
+      if (count == positions.length) {
+        positions = Arrays.copyOf(positions, Math.addExact(count, count >> 1));
       }
-      places[count++] = IndexWriter.sectionLength(out.position() - IndexFormat.HEADER_BYTES);
+      positions[count++] = IndexWriter.sectionLength(out.position() - IndexFormat.HEADER_BYTES);
       out.putSized(symbol);
     }
 
@@ -197,7 +197,7 @@ record SymbolTable(ReadableFile file, int count, long start, long end, int[] pla
       return ByteBuffer.allocate(Integer.BYTES).putInt(number).array();
     }
 
-    /** The number of a symbol, or -1 where there is no such symbol. */
+    /** The ordinal of a symbol, or -1 if it is absent. */
     int ordinal(byte[] bytes, int start, int end) throws IOException {
       int hash = 0;
       for (int i = start; i < end; i++) {
@@ -245,16 +245,16 @@ record SymbolTable(ReadableFile file, int count, long start, long end, int[] pla
       if (written == null) {
         throw new IllegalStateException("symbols are looked up before they are complete");
       }
-      long place = IndexFormat.HEADER_BYTES + Integer.toUnsignedLong(places[ordinal]);
-      long nextPlace =
+      long position = IndexFormat.HEADER_BYTES + Integer.toUnsignedLong(positions[ordinal]);
+      long nextPosition =
           ordinal + 1 < count
-              ? IndexFormat.HEADER_BYTES + Integer.toUnsignedLong(places[ordinal + 1])
+              ? IndexFormat.HEADER_BYTES + Integer.toUnsignedLong(positions[ordinal + 1])
               : written.sizeBytes() - Integer.BYTES;
-      int size = (int) (nextPlace - place);
+      int size = (int) (nextPosition - position);
       if (size + UVARINT_BYTES_MAX > scratch.length) {
         scratch = new byte[size * 2];
       }
-      written.read(place, scratch, 0, size);
+      written.read(position, scratch, 0, size);
       int prefix = 1;
       while (scratch[prefix - 1] < 0) {
         prefix++;

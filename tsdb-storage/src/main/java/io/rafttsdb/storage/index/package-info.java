@@ -1,4 +1,9 @@
-/** The label index in memory: from names and values of labels to the refs of series. */
+/**
+ * Inverted indexes from labels to series: {@link io.rafttsdb.storage.index.LabelIndex} in memory
+ * for the Head, and {@link io.rafttsdb.storage.index.IndexReader} and {@link
+ * io.rafttsdb.storage.index.IndexWriter} for a block's index file. {@link
+ * io.rafttsdb.storage.index.IndexQuery} evaluates matchers against both.
+ */
 @NullMarked
 package io.rafttsdb.storage.index;
 

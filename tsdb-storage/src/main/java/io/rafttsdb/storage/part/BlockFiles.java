@@ -23,8 +23,8 @@ import java.util.stream.Stream;
 
 /**
  * The files of a block that never change once it is built: meta.json, index and chunk segments.
- * Snapshots have second names for them, and nodes send them to each other. Tombstones are derived
- * from the manifest's deletes and are none of them.
+ * Snapshots hard-link them, and nodes send them to each other. Tombstones are derived from the
+ * manifest's deletes and are not among them.
  */
 public final class BlockFiles {
 
@@ -47,7 +47,7 @@ public final class BlockFiles {
     return files;
   }
 
-  /** What is in any directory, by name. */
+  /** The entries of any directory, sorted by name. */
   public static List<Path> list(Path directory) throws IOException {
     try (Stream<Path> listed = Files.list(directory)) {
       return listed.sorted().toList();
@@ -59,7 +59,7 @@ public final class BlockFiles {
     return files.stream().filter(BlockFile::isCounted).mapToLong(BlockFile::sizeBytes).sum();
   }
 
-  /** Makes a directory of hard links to a block's files, and forces all but its own name. */
+  /** Creates a directory of hard links to a block's files. Forces it, but not its parent. */
   public static void link(Disk disk, Path from, Path to) throws IOException {
     link(disk, from, to, disk::link);
   }
@@ -80,13 +80,13 @@ public final class BlockFiles {
   }
 
   /**
-   * Links a block into another directory of blocks, which has it not, and makes that last: so a
-   * backup costs no space and outlives the block. Its files are copied where that directory is on a
-   * volume of its own, or has no second names.
+   * Durably links a block into another directory of blocks that lacks it, so that a backup takes no
+   * space and outlives the block. Copies the files if that directory is on another volume or does
+   * not support hard links.
    *
-   * @param disk copies are written to it, so it bounds their rate
+   * @param disk used for copies, so it bounds their rate
    * @param lease held until this returns
-   * @param deletes carried out as tombstones of the linked block
+   * @param deletes written as tombstones of the exported block
    */
   public static void export(Disk disk, Lease lease, PartDeletes deletes, Path blocks)
       throws IOException {
@@ -113,7 +113,7 @@ public final class BlockFiles {
     disk.forceDirectory(blocks);
   }
 
-  /** No error tells on every system that two directories are on different ones: the copy does. */
+  /** Copies after any failure to link, since no error portably means "different file system". */
   public static void linkOrCopy(Disk disk, Path from, Path to) throws IOException {
     try {
       disk.link(from, to);
@@ -138,7 +138,7 @@ public final class BlockFiles {
     }
   }
 
-  /** Adds tombstones where they lack, without which no block is opened: nothing is deleted. */
+  /** Adds an empty tombstones file if there is none; a block can't be opened without one. */
   public static void complete(Disk disk, Path directory) throws IOException {
     Path tombstones = directory.resolve(Block.TOMBSTONES);
     if (!Files.exists(tombstones)) {
@@ -158,7 +158,7 @@ public final class BlockFiles {
         meta.stats().samples());
   }
 
-  /** The checksum of {@link BlockFacts} of a block as it is on disk, good or not. */
+  /** The {@link BlockFacts} checksum of a block as it is on disk, without verifying the block. */
   public static Digest checksum(Path directory, LongConsumer beforeRead) throws IOException {
     return Digest.of(BlockVerifier.checksum(directory, beforeRead));
   }

@@ -12,9 +12,9 @@ public interface Blocks {
 
   Blocks NONE = ulid -> Optional.empty();
 
-  /** The right to read a block; empty where it is not here. */
+  /** Acquires a lease on a block; empty if this node does not have it. */
   Optional<Lease> acquire(Ulid ulid);
 
-  /** Hears that a query could not read a block: who keeps the blocks looks after it. */
+  /** Reports that a query could not read a block, so that it can be replaced. */
   default void unreadable(Block block, IOException problem) {}
 }

@@ -29,8 +29,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The blocks of a manifest as one query reads them: leased until it is closed, with the deletes
- * that each bears. A block that this node has not built yet is answered by its parents, each from
+ * The blocks of a manifest as one query reads them: leased until it is closed, each with its
+ * pending deletes. A block that this node has not built yet is read from its parents, each from
  * memory or from its block.
  *
  * <p>For one thread at a time; what it hands out may be read on any thread until it is closed.
@@ -41,7 +41,7 @@ public final class BlocksView implements AutoCloseable {
   private record Member(
       ManifestPart part, Blocks store, Lease lease, PartDeletes deletes, int rank) {
 
-    /** What a query says that could not read it; the keeper of the blocks hears of it too. */
+    /** Reports the block as unreadable and returns the exception for the query to throw. */
     MissingBlock unreadable(IOException cause) {
       store.unreadable(lease.block(), cause);
       MissingBlock missing =
@@ -51,7 +51,7 @@ public final class BlocksView implements AutoCloseable {
     }
   }
 
-  /** By part and parent, which of two samples with one time is seen: that of the lower one. */
+  /** The precedence of each part and parent: on equal timestamps the lower rank wins. */
   private final Map<Ulid, Integer> ranks = new HashMap<>();
 
   private final List<Member> members = new ArrayList<>();
@@ -59,8 +59,8 @@ public final class BlocksView implements AutoCloseable {
   private BlocksView() {}
 
   /**
-   * The blocks that reach into the time range of a selection, but those of parts that are read from
-   * memory; {@link MissingBlock} where neither a block nor its stand-in is here.
+   * Leases the blocks that overlap a selection's time range, except for parts that are read from
+   * memory. Throws {@link MissingBlock} if neither a block nor its parents are here.
    */
   public static BlocksView of(
       Manifest manifest, Set<Ulid> inMemory, Blocks store, List<Selection> selections) {
@@ -89,7 +89,9 @@ public final class BlocksView implements AutoCloseable {
     return part.minMs() <= selection.maxMs() && selection.minMs() < part.endMs();
   }
 
-  /** Ranks a part among all; its block has all that a parent in memory has, and comes first. */
+  /**
+   * Ranks a part and its parents. A local block goes first: it has all that they have in memory.
+   */
   private void rank(ManifestPart part, boolean isHere) {
     if (isHere) {
       ranks.put(part.ulid(), ranks.size());
@@ -104,7 +106,7 @@ public final class BlocksView implements AutoCloseable {
   }
 
   private void addParents(
-      ManifestPart part, List<BlockDelete> borne, Set<Ulid> inMemory, Blocks store) {
+      ManifestPart part, List<BlockDelete> pending, Set<Ulid> inMemory, Blocks store) {
     if (part.parents().isEmpty()) {
       throw new MissingBlock(part.ulid(), "it is not in the data directory");
     }
@@ -115,7 +117,7 @@ public final class BlocksView implements AutoCloseable {
                 .acquire(parent.ulid())
                 .orElseThrow(() -> new MissingBlock(part.ulid(), "it is not built yet"));
         List<BlockDelete> deletes = new ArrayList<>(parent.carriedOut());
-        deletes.addAll(borne);
+        deletes.addAll(pending);
         add(part, store, lease, deletes, parent.ulid());
       }
     }
@@ -126,9 +128,9 @@ public final class BlocksView implements AutoCloseable {
   }
 
   /**
-   * The selected series of the Head and of the blocks as one, both sorted by labels. {@link
-   * MissingBlock} says that a block can't be read, {@link ReadCanceled} that this thread was
-   * interrupted, here and in all that follow.
+   * Merges the selected series of the Head and the blocks, sorted by labels. This and the methods
+   * below throw {@link MissingBlock} if a block can't be read and {@link ReadCanceled} on an
+   * interrupt.
    */
   public List<SeriesView> merge(Selection selection, List<HeadSeriesView> head, int seriesMax) {
     List<Member> asked = membersOf(selection);
@@ -164,7 +166,7 @@ public final class BlocksView implements AutoCloseable {
     return merged;
   }
 
-  /** What a part has of a series; of equal timestamps that of the lowest rank is seen. */
+  /** One part's samples of a series; on equal timestamps the lowest rank wins. */
   private record Ranked(MergedSeries.Part part, int rank) {
     Labels labels() {
       return part.labels();

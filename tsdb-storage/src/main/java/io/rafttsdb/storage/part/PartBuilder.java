@@ -28,16 +28,16 @@ import java.util.function.LongConsumer;
 
 /**
  * Builds the blocks that a manifest orders, on this node and into its {@link PartStore}. The inputs
- * are read as of the entry that ordered the block, so that all nodes write the same bytes: of a
- * compaction's sources the deletes are carried out that came before it, and no others.
+ * are read as of the entry that ordered the block, so that all nodes write the same bytes: a
+ * compaction carries out exactly the deletes that preceded it.
  *
- * <p>For any number of threads, one block each.
+ * <p>Thread-safe, as long as the threads build different blocks.
  *
- * @param beforeRead is told the bytes of each read of the check after a build, and may make it wait
+ * @param beforeRead gets the size of each read while a built block is verified, and may block
  */
 public record PartBuilder(PartStore store, Compactor compactor, LongConsumer beforeRead) {
 
-  /** The facts of a block without samples, of which there are no files. */
+  /** The facts of a block without samples, which has no files. */
   private static final BlockFacts EMPTY =
       new BlockFacts(Digest.of(new byte[Digest.BYTES]), 0, 0, 0, 0);
 
@@ -69,15 +69,15 @@ public record PartBuilder(PartStore store, Compactor compactor, LongConsumer bef
     return merge(ordered.result(), parents);
   }
 
-  /** Builds a block that a majority has, of the parents that stand in for it. */
+  /** Rebuilds a certified block from its parents. */
   public BlockFacts rebuild(ManifestPart part) throws IOException, InterruptedException {
     return merge(part.ulid(), part.parents());
   }
 
   /**
-   * Writes what is taken of a block of another storage anew as a block of this store, checks it,
-   * and opens it: the same range and samples, without what is deleted of it or lies outside of its
-   * range. Nothing is there, and the facts are empty, where no sample is left.
+   * Rewrites a part of a foreign block as a block of this store, then verifies and opens it. It
+   * keeps the time range, and leaves out deleted samples and those outside the range. If no sample
+   * is left, no block is written and the facts are empty.
    */
   public BlockFacts rewrite(Ulid name, BlockMeta foreign, BlockReader part)
       throws IOException, InterruptedException {
@@ -116,13 +116,13 @@ public record PartBuilder(PartStore store, Compactor compactor, LongConsumer bef
     return facts;
   }
 
-  /** Counts a block as damaged also where the disk does not give its bytes any more. */
+  /** Verifies a block and returns its facts. A read error also counts as corruption. */
   public BlockFacts factsOf(Ulid ulid) throws IOException {
     Path directory = store.directory().of(ulid);
     try {
       return BlockFiles.verify(directory, beforeRead);
     } catch (CorruptFile | ClosedByInterruptException | FileSystemException e) {
-      throw e; // the last one: a file was not opened, of which there may be too many
+      throw e; // the last means that a file was not opened, perhaps for lack of descriptors
     } catch (IOException e) {
       CorruptFile unreadable =
           new CorruptFile(directory, 0, "bytes that can be read", e.toString());

@@ -14,8 +14,8 @@ import java.util.Iterator;
 import java.util.List;
 
 /**
- * The deletes that a part bears, ascending, carried out when it is read: they are predicates, so
- * that applying one needs no block.
+ * The pending deletes of a part, ascending. They are predicates that are evaluated on read, so
+ * applying a delete command needs no block.
  */
 public record PartDeletes(List<BlockDelete> deletes) {
 
@@ -25,24 +25,24 @@ public record PartDeletes(List<BlockDelete> deletes) {
     deletes = List.copyOf(deletes);
   }
 
-  /** What they hide of a block, which remembers it: only the first query looks a delete up. */
+  /** What they hide in a block. Cached on the block, so only the first query looks a delete up. */
   Tombstones hiddenIn(Block block) throws IOException {
     if (deletes.isEmpty()) {
       return Tombstones.NONE;
     }
     List<Long> numbers = deletes.stream().map(BlockDelete::number).toList();
-    HiddenSamples known = block.borne();
+    HiddenSamples known = block.cachedHidden();
     if (known.numbers().equals(numbers)) {
       return known.hidden();
     }
     int knownCount = known.numbers().size();
-    boolean goOn =
+    boolean extendsCached =
         knownCount < numbers.size() && numbers.subList(0, knownCount).equals(known.numbers());
-    Tombstones hidden = goOn ? known.hidden() : Tombstones.NONE;
-    for (BlockDelete delete : deletes.subList(goOn ? knownCount : 0, deletes.size())) {
+    Tombstones hidden = extendsCached ? known.hidden() : Tombstones.NONE;
+    for (BlockDelete delete : deletes.subList(extendsCached ? knownCount : 0, deletes.size())) {
       hidden = hidden.with(block.hiddenBy(delete.matchers(), delete.minMs(), delete.maxMs()));
     }
-    block.remember(new HiddenSamples(numbers, hidden));
+    block.cacheHidden(new HiddenSamples(numbers, hidden));
     return hidden;
   }
 
@@ -62,7 +62,7 @@ public record PartDeletes(List<BlockDelete> deletes) {
             .toList());
   }
 
-  /** A series without what is deleted of it, also of what it says is deleted already. */
+  /** Adds these deletes to the series' own, and drops the chunks that are fully deleted. */
   private ChunkSeries over(ChunkSeries series) {
     Intervals deleted = series.deleted().with(of(series.labels()));
     return new ChunkSeries(
@@ -73,7 +73,7 @@ public record PartDeletes(List<BlockDelete> deletes) {
         deleted);
   }
 
-  /** A part as a block is built from it. Its symbols may name more than is left. */
+  /** A view of a part with these deletes applied. Its symbols may include unused ones. */
   public BlockReader over(BlockReader part) {
     if (deletes.isEmpty()) {
       return part;

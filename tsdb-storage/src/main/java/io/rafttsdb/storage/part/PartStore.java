@@ -22,11 +22,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The blocks that this node has, open, by name. Which of them count is the manifest's matter: there
- * may be more here, such as a block that is built and not yet certified, and less, such as one that
- * is damaged.
+ * This node's open blocks, by ULID. The manifest decides which of them count: the store may have
+ * extra ones, such as a block not yet certified, and lack others, such as a damaged one.
  *
- * <p>For any number of threads.
+ * <p>Thread-safe.
  */
 public final class PartStore implements Blocks, Closeable {
 
@@ -42,7 +41,7 @@ public final class PartStore implements Blocks, Closeable {
     this.unmapper = unmapper;
   }
 
-  /** Opens all blocks of a directory, as {@link Block#open} does; tells what can't be opened. */
+  /** Opens all blocks of a directory, as {@link Block#open} does; reports those that fail. */
   public static PartStore open(
       BlockDirectory directory, Executor unmapper, Consumer<Refused> refused) throws IOException {
     PartStore store = new PartStore(directory, unmapper);
@@ -80,7 +79,10 @@ public final class PartStore implements Blocks, Closeable {
     }
   }
 
-  /** Called on the thread of a query that could not read a block, perhaps replaced since. */
+  /**
+   * The listener runs on the thread of a query that could not read a block, which may have been
+   * replaced since.
+   */
   public void listenTo(BiConsumer<Block, IOException> listener) {
     reads = listener;
   }
@@ -97,7 +99,7 @@ public final class PartStore implements Blocks, Closeable {
     }
   }
 
-  /** Moves in a directory as {@link BlockFiles#complete} left it, for good, and opens it. */
+  /** Durably moves in a directory prepared by {@link BlockFiles#complete}, and opens the block. */
   public void adopt(Ulid ulid, Path complete) throws IOException {
     directory.adopt(ulid, complete);
     try {
@@ -108,7 +110,7 @@ public final class PartStore implements Blocks, Closeable {
     }
   }
 
-  /** Adds a block of a snapshot by hard links, for good, and opens it. */
+  /** Durably adds a block of a snapshot by hard links, and opens it. */
   public void link(Ulid ulid, Path block) throws IOException {
     Disk disk = directory.disk();
     Path temporary = directory.creation(ulid);
@@ -118,7 +120,9 @@ public final class PartStore implements Blocks, Closeable {
     adopt(ulid, temporary);
   }
 
-  /** Closes and deletes a block, if it is there; its files go with the last {@link Hold}. */
+  /**
+   * Closes and deletes a block if present. Its files stay until the last {@link Hold} is closed.
+   */
   public void remove(Ulid ulid) throws IOException {
     Block block = change(ulid, null);
     if (block != null) {
@@ -133,13 +137,13 @@ public final class PartStore implements Blocks, Closeable {
     directory.delete(ulid);
   }
 
-  /** Keeps the files of the blocks that are open now where they are, until it is closed. */
+  /** Keeps the files of the currently open blocks in place until the hold is closed. */
   public synchronized Hold hold() {
     holds++;
     return new Hold(blocks);
   }
 
-  /** The blocks at one moment, whose files stay. For one thread. */
+  /** The blocks that were open at one moment, whose files are kept. Not thread-safe. */
   public final class Hold implements Blocks, Closeable {
     private final Map<Ulid, Block> held;
     private boolean open = true;
@@ -148,7 +152,7 @@ public final class PartStore implements Blocks, Closeable {
       this.held = held;
     }
 
-    /** Of a block that is closed by now too; or of one that has come since. */
+    /** Also works for a block that was closed or added since the hold began. */
     @Override
     public Optional<Lease> acquire(Ulid ulid) {
       Block block = held.get(ulid);
@@ -164,9 +168,9 @@ public final class PartStore implements Blocks, Closeable {
 
     private Optional<Lease> reopened(Path files) {
       try (Block again = Block.open(files, unmapper)) {
-        return Optional.of(again.acquire()); // who leaves it last unmaps it
+        return Optional.of(again.acquire()); // the last lease unmaps it
       } catch (IOException e) {
-        return Optional.empty(); // set aside since
+        return Optional.empty(); // quarantined since
       }
     }
 
@@ -205,7 +209,7 @@ public final class PartStore implements Blocks, Closeable {
     }
   }
 
-  /** Moves a block aside for a person to look at. The reason is a word of small letters. */
+  /** Moves a block aside for inspection. The reason is a lower-case word. */
   public void quarantine(Ulid ulid, String reason) throws IOException {
     Block block = change(ulid, null);
     if (block != null) {
@@ -214,7 +218,7 @@ public final class PartStore implements Blocks, Closeable {
     }
   }
 
-  /** The same for this very block; false where it is not the one that is open here. */
+  /** Quarantines this very instance; false if it is no longer the one in the store. */
   public boolean quarantine(Block block, String reason) throws IOException {
     Ulid ulid = block.meta().ulid();
     if (!forget(ulid, block)) {

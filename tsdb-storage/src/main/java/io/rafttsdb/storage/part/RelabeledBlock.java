@@ -20,44 +20,44 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The series of a block under other labels than it has, in the order of these. Series that get the
- * same labels are one, of whose samples with equal timestamps the first series' stays.
+ * A view of a block with changed labels, sorted by the new labels. Series that end up with equal
+ * labels are merged; on equal timestamps the first series wins.
  *
- * <p>In memory are 24 bytes a series while this is made, then 4. For one thread, which holds a
- * lease of the block meanwhile.
+ * <p>Needs 24 bytes per series during construction, then 4. For one thread, which must hold a lease
+ * on the block.
  */
 public final class RelabeledBlock {
 
-  /** So many series of a block may become one: each is read beside the others. */
+  /** Limit on the series that merge into one, since they are all read side by side. */
   static final int SAME_MAX = 1000;
 
   private RelabeledBlock() {}
 
   /**
-   * Reads all labels, and puts the series in order. An {@link IOException} also where too many
-   * would be one. The strings are names and values that the change brings.
+   * Reads all labels and sorts the series. Also throws {@link IOException} if too many would merge
+   * into one. {@code strings} are the names and values that the change introduces.
    */
   public static BlockReader of(
       Block block, UnaryOperator<Labels> change, Collection<String> strings) throws IOException {
     List<BlockReader> parts = new ArrayList<>();
     parts.add(new Strings(block));
     List<String> added = strings.stream().distinct().sorted(Bytewise.ORDER).toList();
-    for (int[] places : new Order(block.table(), change).distinct()) {
-      parts.add(new Part(block, change, places, added));
+    for (int[] positions : new Order(block.table(), change).distinct()) {
+      parts.add(new Part(block, change, positions, added));
       added = List.of();
     }
     return new SeriesMerge(parts, block.meta().minMs(), block.meta().endMs());
   }
 
-  /** The places of a block's series in the order of their new labels. */
+  /** The positions of a block's series in the order of their new labels. */
   private static final class Order {
 
-    /** Sorting compares neighbours, mostly. */
+    /** A small cache suffices, since sorting mostly compares neighbours. */
     private static final int CACHE_SLOTS = 1 << 8;
 
     private final BlockTable table;
     private final UnaryOperator<Labels> change;
-    private final int[] cachedPlaces = new int[CACHE_SLOTS];
+    private final int[] cachedPositions = new int[CACHE_SLOTS];
     private final @Nullable Labels[] cached = new Labels[CACHE_SLOTS];
 
     Order(BlockTable table, UnaryOperator<Labels> change) {
@@ -65,22 +65,24 @@ public final class RelabeledBlock {
       this.change = change;
     }
 
-    private Labels labels(int place) {
-      int slot = place & (CACHE_SLOTS - 1);
+    private Labels labels(int position) {
+      int slot = position & (CACHE_SLOTS - 1);
       Labels labels = cached[slot];
-      if (labels == null || cachedPlaces[slot] != place) {
+      if (labels == null || cachedPositions[slot] != position) {
         try {
-          labels = change.apply(table.labels(place));
+          labels = change.apply(table.labels(position));
         } catch (IOException e) {
           throw new UncheckedIOException(e);
         }
         cached[slot] = labels;
-        cachedPlaces[slot] = place;
+        cachedPositions[slot] = position;
       }
       return labels;
     }
 
-    /** Each list has each label set once: the first the first series of all sets, and so on. */
+    /**
+     * Splits the series into lists without repeated labels: list n has each label set's nth series.
+     */
     List<int[]> distinct() throws IOException {
       try {
         int[] sorted =
@@ -92,8 +94,8 @@ public final class RelabeledBlock {
         List<IntStream.Builder> lists = new ArrayList<>();
         Labels previous = null;
         int same = 0;
-        for (int place : sorted) {
-          Labels labels = labels(place);
+        for (int position : sorted) {
+          Labels labels = labels(position);
           same = previous != null && previous.equals(labels) ? same + 1 : 0;
           previous = labels;
           if (same == SAME_MAX) {
@@ -103,7 +105,7 @@ public final class RelabeledBlock {
           if (same == lists.size()) {
             lists.add(IntStream.builder());
           }
-          lists.get(same).add(place);
+          lists.get(same).add(position);
         }
         return lists.stream().map(list -> list.build().toArray()).toList();
       } catch (UncheckedIOException e) {
@@ -112,7 +114,7 @@ public final class RelabeledBlock {
     }
   }
 
-  /** What the series' old labels consist of. */
+  /** Contributes only the symbols of the original labels. */
   private record Strings(Block block) implements BlockReader {
     @Override
     public Iterator<String> symbols() throws IOException {
@@ -125,9 +127,10 @@ public final class RelabeledBlock {
     }
   }
 
-  /** Some of the series, and the strings that no old labels have. */
+  /** Some of the series, and the symbols that relabeling adds. */
   @SuppressWarnings("ArrayRecordComponent") // never compared
-  private record Part(Block block, UnaryOperator<Labels> change, int[] places, List<String> strings)
+  private record Part(
+      Block block, UnaryOperator<Labels> change, int[] positions, List<String> strings)
       implements BlockReader {
 
     @Override
@@ -138,12 +141,12 @@ public final class RelabeledBlock {
     @Override
     public Iterator<ChunkSeries> series() throws IOException {
       BlockTable table = block.table();
-      return Arrays.stream(places).mapToObj(place -> relabeled(table, place)).iterator();
+      return Arrays.stream(positions).mapToObj(position -> relabeled(table, position)).iterator();
     }
 
-    private ChunkSeries relabeled(BlockTable table, int place) {
+    private ChunkSeries relabeled(BlockTable table, int position) {
       try {
-        ChunkSeries series = table.series(place);
+        ChunkSeries series = table.series(position);
         return new ChunkSeries(change.apply(series.labels()), series.chunks(), series.deleted());
       } catch (IOException e) {
         throw new UncheckedIOException(e);

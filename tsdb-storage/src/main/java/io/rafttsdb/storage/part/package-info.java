@@ -1,6 +1,8 @@
 /**
- * What one node has of the parts that the manifest lists: opened blocks, how they are built, and
- * what deletes hide of them. Nothing here is replicated state.
+ * One node's copy of the parts in the manifest: the open blocks ({@link
+ * io.rafttsdb.storage.part.PartStore}), how they are built ({@link
+ * io.rafttsdb.storage.part.PartBuilder}) and how queries read them ({@link
+ * io.rafttsdb.storage.part.BlocksView}). Nothing here is replicated state.
  */
 @NullMarked
 package io.rafttsdb.storage.part;
