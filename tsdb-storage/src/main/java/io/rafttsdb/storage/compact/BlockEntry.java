@@ -13,10 +13,10 @@ import java.util.function.ToLongFunction;
 /**
  * What the planners know of a block of the manifest, whose samples are in [minMs, endMs).
  *
- * @param level 1 for a block of the Head's, one more than its highest source otherwise
- * @param tombstones deleted intervals of its series that are not baked in yet
- * @param excluded whether no compaction may take it: one failed with it before, or it is still
- *     being built, or is a source of work that is under way
+ * @param level 1 for a block cut from the Head, one more than its highest source otherwise
+ * @param tombstones deleted intervals of its series that no compaction has removed yet
+ * @param excluded whether it must not be compacted: a compaction of it has failed, it is still
+ *     being built, or it is the source of a pending compaction
  */
 public record BlockEntry(
     Ulid ulid,
@@ -52,9 +52,9 @@ public record BlockEntry(
   }
 
   /**
-   * The parts of a manifest for the planner of compactions, in the manifest's order. Excluded are
-   * those that wait for their blocks, that are sources of ordered compactions, or that one failed
-   * with. Built parts are asked for their tombstones.
+   * The parts of a manifest as input for the compaction planner, in manifest order. Excludes parts
+   * that are not built yet, sources of pending compactions, and the {@code failed} ones. {@code
+   * tombstones} is only called for built parts.
    */
   public static List<BlockEntry> of(
       Manifest manifest, ToLongFunction<Ulid> tombstones, Set<Ulid> failed) {

@@ -13,30 +13,31 @@ import java.util.Set;
  * Prometheus (tsdb/compact.go, plan); the first that finds something decides:
  *
  * <ol>
- *   <li>{@linkplain Reason#OVERLAP overlaps}: the first run of blocks that have ranges in common,
- *       the newest block too
+ *   <li>{@linkplain Reason#OVERLAP overlaps}: the first run of overlapping blocks, including the
+ *       newest
  *   <li>{@linkplain Reason#RANGE ranges}, without the newest block: for each range of the ladder
  *       above the first, from short to long, the first aligned window with more than one block
  *       wholly within it, if the blocks span it from end to end, or end before the newest of the
- *       remaining begins, so that nothing more will come to it
+ *       remaining begins, so that the window can't gain more blocks
  *   <li>{@linkplain Reason#TOMBSTONES tombstones}, without the newest block, from new to old: a
- *       block with more than one tombstone for 20 series; of the blocks below the ladder's middle
+ *       block with more than one tombstone per 20 series; of the blocks below the ladder's middle
  *       range only the newest, and only where as many tombstones as series may have emptied it
  * </ol>
  *
- * <p>Where it differs from Prometheus, whose planner looks at what lies on the disk of one server:
+ * <p>Where it differs from Prometheus, whose planner looks at the disk of one server:
  *
  * <ul>
- *   <li>A block that is {@linkplain BlockEntry#excluded excluded} is no source in any step
- *       (Prometheus looks at this in the second alone, and would try a failing overlap for ever),
- *       nor are blocks that overlap such a one, directly or through others. So the blocks outside
- *       of a plan never overlap its sources, and the result may take the place of the first source
- *       in the manifest without another sample winning anywhere: a compaction changes no answer.
- *   <li>Blocks with equal starts are in the order of their ULIDs, not in any.
+ *   <li>A block that is {@linkplain BlockEntry#excluded excluded} is never a source (Prometheus
+ *       checks this only in the second step, and would retry a failing overlap forever), nor is a
+ *       block that overlaps one, directly or transitively. So the blocks outside of a plan never
+ *       overlap its sources, and the result may take the place of the first source in the manifest
+ *       without changing which duplicate sample wins: a compaction never changes a query result.
+ *   <li>Blocks with equal starts are ordered by ULID, not arbitrarily.
  *   <li>The ladder's factor is the caller's, and has no limit of ten ranges.
  * </ul>
  *
- * <p>One plan at a time: the blocks of a plan under way are excluded, or no other is asked for.
+ * <p>One plan at a time: the caller either excludes the blocks of a running plan or waits for it to
+ * finish.
  */
 public final class CompactionPlanner {
 
@@ -45,7 +46,7 @@ public final class CompactionPlanner {
 
   private CompactionPlanner() {}
 
-  /** The next compaction, of all blocks in the order in which they entered the manifest. */
+  /** The next compaction, given all blocks in manifest order. */
   public static Optional<CompactionPlan> plan(List<BlockEntry> manifest, BlockRanges ranges) {
     List<BlockEntry> byStart = manifest.stream().sorted(BlockEntry.BY_START).toList();
     List<List<BlockEntry>> runs = overlappingRuns(byStart);
@@ -69,7 +70,7 @@ public final class CompactionPlanner {
     return new CompactionPlan(reason, sources, blocks.getFirst().minMs(), endMsOf(blocks));
   }
 
-  /** Blocks grouped such that those of two groups have no time in common; all by start. */
+  /** Groups blocks, sorted by start, so that blocks of different groups don't overlap. */
   private static List<List<BlockEntry>> overlappingRuns(List<BlockEntry> byStart) {
     List<List<BlockEntry>> runs = new ArrayList<>();
     long endMs = Long.MIN_VALUE;
@@ -111,7 +112,7 @@ public final class CompactionPlanner {
     return Optional.empty();
   }
 
-  /** Blocks within one aligned window, for each that has any; others are left out. */
+  /** Groups blocks by aligned window, leaving out those that cross a window boundary. */
   private static List<List<BlockEntry>> windowsOf(List<BlockEntry> byStart, long rangeMs) {
     List<List<BlockEntry>> windows = new ArrayList<>();
     long present = 0;
@@ -156,8 +157,7 @@ public final class CompactionPlanner {
 
   /**
    * Blocks to be merged into one of [minMs, endMs), which takes the place of the first in the
-   * manifest. The sources are in the manifest's order: of samples with equal timestamps that of the
-   * first stays.
+   * manifest. The sources are in the manifest's order: on equal timestamps the earlier source wins.
    */
   public record CompactionPlan(Reason reason, List<Ulid> sources, long minMs, long endMs) {
 
@@ -179,15 +179,15 @@ public final class CompactionPlanner {
   }
 
   /**
-   * Lengths that blocks grow along, in milliseconds, each a multiple of the one before; the first
-   * is that of the Head's blocks, even above the cap.
+   * The ladder of block lengths in milliseconds, each a multiple of the previous one. The first is
+   * the Head's block range, even if that exceeds the cap.
    */
   public record BlockRanges(List<Long> rangesMs) {
 
     /** No compaction aims at a longer block: 31 days. */
     public static final long LONGEST_MS = 31L * 24 * 60 * 60 * 1000;
 
-    /** No block is longer than this part of the retention, which drops whole blocks only. */
+    /** A block spans at most the retention divided by this, since only whole blocks are dropped. */
     private static final int RETENTION_PARTS = 10;
 
     private static final int FACTOR_MAX = 16;
@@ -206,8 +206,8 @@ public final class CompactionPlanner {
     }
 
     /**
-     * For a shard that keeps its data for so long, {@link Long#MAX_VALUE} for ever; the longest
-     * range is a tenth of it. A factor of 3 gives Prometheus's ranges.
+     * The ranges for a retention ({@link Long#MAX_VALUE} for unlimited), up to a tenth of it. A
+     * factor of 3 gives Prometheus's ranges.
      */
     public static BlockRanges of(long blockRangeMs, int factor, long retentionMs) {
       if (retentionMs <= 0) {
@@ -230,7 +230,7 @@ public final class CompactionPlanner {
       return rangesMs.subList(1, rangesMs.size());
     }
 
-    /** The one in the middle: shorter blocks aren't rewritten for a few tombstones. */
+    /** The middle range: shorter blocks aren't rewritten for a few tombstones. */
     long middleMs() {
       return rangesMs.get(rangesMs.size() / 2);
     }

@@ -26,16 +26,15 @@ import java.util.Optional;
 import java.util.TreeSet;
 
 /**
- * Makes one block of one or more parts of the storage. Streaming: it holds the chunks of one series
- * at a time, besides what the {@link BlockWriter} needs for the index. The same parts give the same
- * bytes, on every machine.
+ * Builds one block from one or more parts of the storage. It streams, holding the chunks of one
+ * series at a time plus what {@link BlockWriter} needs for the index. The same input gives the same
+ * bytes on every machine.
  *
- * <p>It ends early where the {@link Pace} ends it or its thread is interrupted. Then, as after an
- * error, nothing of the block is left behind. Once the block has its name, it stays. Its sources
- * are the caller's to delete afterwards: the block names them as parents, so after a crash it is
- * known which ones it replaces.
+ * <p>The {@link Pace} or an interrupt can abort a build, which then leaves nothing behind, as after
+ * an error. A published block stays. The caller deletes the sources afterwards; the block names
+ * them as parents, so that after a crash it is clear which ones it replaces.
  *
- * <p>For any threads; each call works on its own.
+ * <p>Thread-safe; calls are independent.
  */
 public final class Compactor {
 
@@ -50,7 +49,7 @@ public final class Compactor {
   /** A block to be merged, on which the caller has a lease. */
   public record Source(BlockMeta meta, BlockReader chunks) {}
 
-  /** Writes a block of the first level of a part's samples in [minMs, endMs); none without any. */
+  /** Writes a level 1 block of a part's samples in [minMs, endMs); empty if there are none. */
   public Optional<BlockMeta> build(
       Ulid ulid, BlockReader part, long minMs, long endMs, List<String> hints)
       throws IOException, InterruptedException {
@@ -59,9 +58,9 @@ public final class Compactor {
   }
 
   /**
-   * Merges blocks into one that replaces them, with the range of all together; none where no sample
-   * is left. A single one is written anew without what is deleted of it. The sources are in the
-   * manifest's order: of samples with equal timestamps that of the first stays.
+   * Merges blocks into one that replaces them and spans all their ranges; empty if no sample is
+   * left. A single source is rewritten without its deleted samples. The sources are in manifest
+   * order: on equal timestamps the earlier source wins.
    */
   public Optional<BlockMeta> compact(Ulid ulid, List<Source> sources)
       throws IOException, InterruptedException {
@@ -78,7 +77,7 @@ public final class Compactor {
     return write(ulid, new SeriesMerge(parts, minMs, endMs), minMs, endMs, mergedFrom(metas));
   }
 
-  /** Prometheus's rules (tsdb/compact.go, CompactBlockMetas); hints that all have are kept. */
+  /** Prometheus's rules (tsdb/compact.go, CompactBlockMetas); hints common to all are kept. */
   private static Compaction mergedFrom(List<BlockMeta> blocks) {
     int level = 0;
     TreeSet<Ulid> sources = new TreeSet<>();

@@ -6,7 +6,7 @@ import java.util.OptionalLong;
 /**
  * Chooses where the Head is cut: a pure function. It is cut at the end of the aligned range that
  * its oldest sample is in, so that an immutable head becomes one block of the ladder's first range,
- * and only once nothing that would still be accepted lies before that end.
+ * and only once no sample before that end would still be accepted.
  */
 public final class CutPlanner {
 

@@ -8,17 +8,17 @@ import java.nio.channels.ClosedByInterruptException;
 import java.nio.file.Path;
 
 /**
- * A disk that is written to in small pieces, each when the {@link Pace} allows it, and forced every
- * few of them: what is written at once when a large file is forced is what the log has to wait for.
+ * A disk that writes in small pieces, each when the {@link Pace} allows it, and forces every few
+ * pieces: forcing a large file at once would stall the Raft log.
  *
- * <p>The end of the work, by the pace or by an interrupt of the thread, comes out of a write as an
- * {@link InterruptedIOException}; the thread is not interrupted any more then.
+ * <p>An abort by the pace or by an interrupt makes a write throw {@link InterruptedIOException},
+ * with the thread's interrupt flag cleared.
  */
 public record PacedDisk(Disk disk, Pace pace) implements Disk {
 
   static final int PIECE_BYTES_MAX = 1 << 18;
 
-  /** The most of a file that is written without being forced. */
+  /** Limit on the bytes written to a file between two forces. */
   static final int UNFORCED_BYTES_MAX = 4 << 20;
 
   @Override
@@ -46,7 +46,7 @@ public record PacedDisk(Disk disk, Pace pace) implements Disk {
     disk.delete(path);
   }
 
-  /** No interrupt ends it, which waits for the next write: what was renamed is to last. */
+  /** Defers an interrupt to the next write, since a completed rename must become durable. */
   @Override
   public void forceDirectory(Path directory) throws IOException {
     boolean wasInterrupted = false;
@@ -132,8 +132,8 @@ public record PacedDisk(Disk disk, Pace pace) implements Disk {
     Pace UNBOUNDED = sizeBytes -> {};
 
     /**
-     * Waits until so many bytes may be written. An exception ends the work, which leaves nothing
-     * behind.
+     * Blocks until this many bytes may be written. An exception aborts the work, which leaves
+     * nothing behind.
      */
     void beforeWrite(int sizeBytes) throws InterruptedException, IOException;
   }

@@ -7,15 +7,15 @@ import java.util.List;
 
 /**
  * Chooses the blocks of a shard that are too old or too many: a pure function of its manifest, its
- * limits and a time. Only whole blocks go, the oldest (by their ends) first. Both limits apply.
+ * limits and a time. Only whole blocks are dropped, oldest end first. Both limits apply.
  *
  * <ul>
- *   <li>By time, as Prometheus (tsdb/db.go, BeyondTimeRetention): a block goes when it ends so long
- *       before the end of the newest block as the retention or longer. The clock does not count: a
+ *   <li>By time, as Prometheus (tsdb/db.go, BeyondTimeRetention): a block is dropped when its end
+ *       is at least the retention before the end of the newest block. The clock plays no part: a
  *       shard that gets no more samples keeps what it has.
  *   <li>By size, as Prometheus (BeyondSizeRetention): sizes are added up from the newest block to
- *       the oldest; the block that takes the sum above the limit goes, and so do all older ones.
- *       The newest block is no exception.
+ *       the oldest; the block that takes the sum above the limit is dropped, and so are all older
+ *       ones. The newest block is no exception.
  * </ul>
  *
  * <p>Where it differs from Prometheus:
@@ -23,10 +23,10 @@ import java.util.List;
  * <ul>
  *   <li>Sizes are those of the manifest, which all replicas agree on. Head, log and snapshots
  *       differ from node to node and do not count.
- *   <li>Nothing goes while the newest block ends more than {@link #AHEAD_MAX_MS} after a trusted
- *       time: one imported block with a wrong time, or one wrong clock, would take all others
- *       along.
- *   <li>Blocks with equal ends go in the order of their ULIDs, not in any.
+ *   <li>Nothing is dropped while the newest block ends more than {@link #AHEAD_MAX_MS} after a
+ *       trusted time: one imported block with a wrong time, or one wrong clock, would otherwise
+ *       expire all other blocks.
+ *   <li>Blocks with equal ends are dropped in ULID order, not arbitrarily.
  * </ul>
  */
 public final class RetentionPlanner {
@@ -39,7 +39,7 @@ public final class RetentionPlanner {
 
   private RetentionPlanner() {}
 
-  /** How old blocks may be, and this shard's part of their size; {@link Long#MAX_VALUE}: any. */
+  /** The maximum age, and this shard's share of the size limit; {@link Long#MAX_VALUE} for none. */
   public record Limits(long timeMs, long sizeBytes) {
     public Limits {
       if (timeMs <= 0 || sizeBytes <= 0) {
@@ -49,7 +49,7 @@ public final class RetentionPlanner {
     }
   }
 
-  /** Of all blocks that are built, in any order, by a clock that other nodes agree with. */
+  /** Plans for all built blocks, in any order, using a time that other nodes agree with. */
   public static RetentionPlan plan(List<BlockEntry> manifest, Limits limits, long trustedNowMs) {
     if (manifest.isEmpty()) {
       return new RetentionPlan.Drop(List.of());
@@ -101,7 +101,7 @@ public final class RetentionPlanner {
       }
     }
 
-    /** Nothing is dropped: the newest block ends too far in the future. For a person to see. */
+    /** Nothing is dropped: the newest block ends too far in the future. Needs an operator. */
     record HeldBack(Ulid newest, long endMs) implements RetentionPlan {}
   }
 }

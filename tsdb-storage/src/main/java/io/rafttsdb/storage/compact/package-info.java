@@ -1,4 +1,7 @@
-/** What to cut, merge and drop, decided by pure planners; and the merging of blocks into one. */
+/**
+ * Pure planners that decide what to cut, compact and drop, and the {@link
+ * io.rafttsdb.storage.compact.Compactor}, which builds and merges blocks.
+ */
 @NullMarked
 package io.rafttsdb.storage.compact;
 

@@ -4,15 +4,15 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * What a majority found when it had built a block: the same on every sound node. The size is that
- * of index and chunks; the checksum also covers meta.json.
+ * Checksum and counts of a built block, the same on every healthy node; certified once a majority
+ * reports them. The size covers index and chunks, the checksum also meta.json.
  */
 public record BlockFacts(Digest checksum, long sizeBytes, long series, long chunks, long samples) {
 
   /**
-   * Version of the code that builds blocks, raised whenever the same parts would give other bytes
-   * than before. Entries that order a block bear it, and a program that knows another one stops
-   * there, lest the replicas differ.
+   * Version of the code that builds blocks; raise it whenever the same input would give different
+   * bytes. Entries that order a block carry it, and a node with another version stops at such an
+   * entry so that replicas don't diverge.
    */
   public static final int BUILDER_VERSION = 1;
 

@@ -16,12 +16,12 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * What lies below the Head of a shard, as all replicas agree. Immutable: a command gives another
- * one, or a refusal where it does not fit.
+ * The replicated list of a shard's data outside the Head. Immutable: a command yields a new
+ * manifest or a refusal.
  *
- * <p>The parts are in the order in which they came, but that one which was cut off the Head in
- * order comes before those that overlap it: of two samples with one timestamp that of the earlier
- * part counts. A part goes through these states:
+ * <p>Parts are in the order in which they were added, except that an in-order cut of the Head goes
+ * before any parts that overlap it. On equal timestamps the earlier part wins. A part goes through
+ * these states:
  *
  * <pre>
  *   cut: waiting --built--> built --dropped--> gone
@@ -29,9 +29,9 @@ import java.util.TreeSet;
  *                             +--source of an ordered compaction--built--> replaced by the result
  * </pre>
  *
- * @param parts what counts first
- * @param compactions ordered and not yet built, in the order in which they came
- * @param deletes that at least one part or ordered compaction bears, ascending
+ * @param parts in order of precedence
+ * @param compactions ordered and not yet built, oldest first
+ * @param deletes that still apply to at least one part or ordered compaction, ascending
  * @param lastDelete number of the newest delete ever, 0 before the first
  */
 public record Manifest(
@@ -42,10 +42,10 @@ public record Manifest(
 
   public static final Manifest EMPTY = new Manifest(List.of(), List.of(), List.of(), 0);
 
-  /** Parts that may wait for their blocks at the same time, those of out-of-order samples apart. */
+  /** Limit on parts waiting for their blocks, not counting out-of-order parts. */
   public static final int WAITING_MAX = 2;
 
-  /** Deletes that may be borne at the same time; each costs every query of a part that bears it. */
+  /** Limit on pending deletes; each slows every query of the parts that it applies to. */
   public static final int DELETES_MAX = 1000;
 
   public Manifest {
@@ -54,7 +54,7 @@ public record Manifest(
     deletes = List.copyOf(deletes);
   }
 
-  /** Names of the blocks that this waits for: of parts first, then of ordered compactions. */
+  /** The blocks still to be built: first those of parts, then those of ordered compactions. */
   public List<Ulid> pendingBlocks() {
     List<Ulid> pending = new ArrayList<>();
     parts.stream().filter(part -> !part.isBuilt()).map(ManifestPart::ulid).forEach(pending::add);
@@ -97,7 +97,7 @@ public record Manifest(
       return new Refused(WAITING_MAX + " immutable heads wait for their blocks");
     }
     List<ManifestPart> more = new ArrayList<>(parts);
-    // What is in order in the Head counts more than an imported block: a cut changes no answer.
+    // In-order Head samples win over an imported block, so a cut must not change that.
     boolean isFirst =
         origin == Origin.HEAD && parts.stream().anyMatch(part -> part.overlaps(minMs, endMs));
     more.add(
@@ -107,14 +107,14 @@ public record Manifest(
     return accepted(more, compactions, deletes, lastDelete);
   }
 
-  /** Whether something has this name, or what is there was made of it. */
+  /** Whether a part or compaction has this ULID, or a part was made from a block that had it. */
   public boolean isTaken(Ulid ulid) {
     return part(ulid).isPresent()
         || compaction(ulid).isPresent()
         || parts.stream().anyMatch(part -> part.sources().contains(ulid));
   }
 
-  /** A compaction is ordered; see {@link OrderedCompaction} for the sources' order. */
+  /** Orders a compaction; see {@link OrderedCompaction} for the sources' order. */
   public ManifestChange compact(Ulid result, List<Ulid> sources) {
     if (isTaken(result)) {
       return new Refused("the name " + result + " is taken");
@@ -148,7 +148,9 @@ public record Manifest(
     return accepted(parts, more, deletes, lastDelete);
   }
 
-  /** A part that came after the first source, is none, and would lose to or win over the result. */
+  /**
+   * A non-source part between the sources that overlaps one: merging would change its precedence.
+   */
   private Optional<ManifestPart> overlapBetween(List<Ulid> sources) {
     List<ManifestPart> members =
         parts.stream().filter(part -> sources.contains(part.ulid())).toList();
@@ -160,7 +162,7 @@ public record Manifest(
         .findFirst();
   }
 
-  /** A majority has the block of a waiting part, or of an ordered compaction's result. */
+  /** Records that a majority has built the block of a waiting part or of an ordered compaction. */
   public ManifestChange built(Ulid ulid, BlockFacts facts) {
     Optional<ManifestPart> part = part(ulid);
     if (part.isPresent()) {
@@ -201,7 +203,7 @@ public record Manifest(
         .toList();
   }
 
-  /** The result takes the place of the first source; nothing does where it is empty. */
+  /** The result replaces the first source, or is left out if it is empty. */
   private ManifestChange replaced(
       List<Ulid> sources, ManifestPart result, List<OrderedCompaction> others) {
     List<ManifestPart> changed = new ArrayList<>();
@@ -221,8 +223,8 @@ public record Manifest(
   }
 
   /**
-   * A block of another storage comes as the last one, so that where samples have equal times those
-   * that were here count. The same again changes nothing, also after it was merged into another.
+   * Adds an imported block last, so that existing samples win on equal timestamps. Idempotent, even
+   * after the block was merged into another.
    */
   public ManifestChange enter(Ulid ulid, long minMs, long endMs, BlockFacts facts) {
     Optional<ManifestPart> known = part(ulid);
@@ -254,7 +256,7 @@ public record Manifest(
     return accepted(more, compactions, deletes, lastDelete);
   }
 
-  /** Parts with blocks go for good; a compaction that one of them is a source of is called off. */
+  /** Drops built parts for good, and cancels the compactions that have one of them as a source. */
   public ManifestChange drop(List<Ulid> ulids) {
     for (Ulid ulid : ulids) {
       if (part(ulid).filter(ManifestPart::isBuilt).isEmpty()) {
@@ -269,7 +271,7 @@ public record Manifest(
     return accepted(kept, possible, deletes, lastDelete);
   }
 
-  /** Samples are deleted; the Head's are none of the manifest's concern. */
+  /** Records a delete. The Head's samples are deleted elsewhere. */
   public ManifestChange delete(List<Matcher> matchers, long minMs, long maxMs) {
     if (deletes.size() >= DELETES_MAX) {
       return new Refused(
@@ -285,23 +287,23 @@ public record Manifest(
       List<OrderedCompaction> compactions,
       List<BlockDelete> deletes,
       long lastDelete) {
-    List<BlockDelete> borne =
+    List<BlockDelete> pending =
         deletes.stream().filter(delete -> parts.stream().anyMatch(delete::concerns)).toList();
-    return new Accepted(new Manifest(parts, compactions, borne, lastDelete));
+    return new Accepted(new Manifest(parts, compactions, pending, lastDelete));
   }
 
-  /** What a command makes of a manifest: the same on every replica. */
+  /** The outcome of a command; the same on every replica. */
   public sealed interface ManifestChange {
 
     record Accepted(Manifest manifest) implements ManifestChange {}
 
-    /** Nothing changes: the plan of an old leader, or a repeat. */
+    /** Nothing changes, as for an old leader's plan or a repeated command. */
     record Refused(String reason) implements ManifestChange {}
   }
 
   /**
-   * A compaction whose result no majority has built yet. The sources, in the manifest's order, stay
-   * there meanwhile; deletes up to a number are carried out.
+   * A compaction whose result no majority has built yet. The sources, in manifest order, stay in
+   * the manifest until then. It carries out the deletes up to {@code bakedDelete}.
    */
   public record OrderedCompaction(Ulid result, List<Ulid> sources, long bakedDelete) {
     public OrderedCompaction {
@@ -312,7 +314,7 @@ public record Manifest(
     }
   }
 
-  /** A delete of samples in [minMs, maxMs] that parts bear; numbers begin at 1. */
+  /** A delete of samples in [minMs, maxMs] that is pending on some parts; numbered from 1. */
   public record BlockDelete(long number, List<Matcher> matchers, long minMs, long maxMs) {
     public BlockDelete {
       matchers = List.copyOf(matchers);

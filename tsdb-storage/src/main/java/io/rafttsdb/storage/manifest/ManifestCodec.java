@@ -19,7 +19,7 @@ import java.nio.charset.CharacterCodingException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A manifest as bytes (docs/format/manifest.md), equal for equal ones, for the state hash. */
+/** The binary form of a manifest (docs/format/manifest.md); canonical, as the state hash needs. */
 public final class ManifestCodec {
 
   public static final int VERSION = 1;
@@ -226,7 +226,9 @@ public final class ManifestCodec {
     return bytes;
   }
 
-  /** A count of things that each take at least so many bytes; never more than can be there. */
+  /**
+   * Reads a count of elements of at least {@code bytesEach} bytes, checked against what remains.
+   */
   private static int count(DataInputStream in, int bytesEach) throws IOException {
     int count = in.readInt();
     if (count < 0 || count > in.available() / bytesEach) {

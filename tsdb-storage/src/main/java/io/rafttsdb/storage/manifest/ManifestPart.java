@@ -7,8 +7,8 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A part of the samples below the Head, those in [minMs, endMs): cut off and waiting for its block,
- * or with one.
+ * A set of samples in [minMs, endMs) outside the Head: a block, or an immutable head that waits for
+ * its block.
  *
  * @param level 1 for an immutable head or an imported block, one more than the highest source
  *     otherwise
@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  *     names itself
  * @param bakedDelete deletes up to this number have no effect on it: they came before it, or were
  *     carried out when it was built
- * @param parents what a compaction made it of, in order; empty for all others. They stand in for it
- *     on a node that has not built it yet
+ * @param parents the direct sources of a compacted part, in order; otherwise empty. They stand in
+ *     for it on a node that has not built it yet
  * @param facts of its block, or null while no majority has built it
  */
 public record ManifestPart(
@@ -40,9 +40,7 @@ public record ManifestPart(
     IMPORT
   }
 
-  /**
-   * A part that went into another one, with the deletes that it bore and the result does not bear.
-   */
+  /** A part that was merged into another, and the deletes that the merge carried out on it. */
   public record Parent(Ulid ulid, List<BlockDelete> carriedOut) {
     public Parent {
       carriedOut = List.copyOf(carriedOut);

@@ -1,4 +1,7 @@
-/** The replicated list of what lies below the Head, and how commands change it. */
+/**
+ * The replicated list of a shard's blocks and deletes, as pure values. Begin with {@link
+ * io.rafttsdb.storage.manifest.Manifest}.
+ */
 @NullMarked
 package io.rafttsdb.storage.manifest;
 

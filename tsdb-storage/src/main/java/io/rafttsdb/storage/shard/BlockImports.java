@@ -15,10 +15,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Brings blocks of another storage onto this node's disk before the log names them: written anew
- * from a foreign directory, or pulled from the node that did so. The sweeper leaves such a block
- * alone while it is worked on, and for a while from then; where it was not entered by then, it
- * goes. Safe for any thread; a block is worked on by one at a time.
+ * Stages imported blocks on this node's disk before a log entry names them: rewritten from a
+ * foreign directory, or pulled from the node that rewrote them. The sweeper spares such a block
+ * during the work and for a while after, then removes it unless it has entered the manifest.
+ * Thread-safe, with one thread at a time per block.
  */
 public record BlockImports(
     Shard storage,
@@ -32,10 +32,10 @@ public record BlockImports(
   public static final Duration STAGED_MAX = Duration.ofMinutes(30);
 
   public sealed interface Rewritten {
-    /** It is on this node's disk, checked and forced, under its name. */
+    /** The block is on this node's disk under its final name, verified and forced. */
     record Staged(BackupBlock block) implements Rewritten {}
 
-    /** The shard has it, or what it was merged into. */
+    /** The shard already has the block, or one that it was merged into. */
     record Known() implements Rewritten {}
 
     record Empty() implements Rewritten {}
@@ -43,12 +43,12 @@ public record BlockImports(
     record Refused(String reason) implements Rewritten {}
   }
 
-  /** Whether the shard, one of so many, has its part of a foreign block, or what has that in it. */
+  /** Whether this shard already has its part of a foreign block, possibly merged into another. */
   public boolean isKnown(Ulid foreign, int shards) {
     return storage.manifest().isTaken(ForeignBlock.nameOf(foreign, shard, shards));
   }
 
-  /** Why a block is not to be written anew, if that can be told before. */
+  /** The outcome of {@link #rewrite}, if it is clear beforehand that nothing is to be written. */
   public Optional<Rewritten> judge(ForeignBlock foreign) {
     Manifest manifest = storage.manifest();
     Ulid name = foreign.nameIn(shard);
@@ -67,7 +67,7 @@ public record BlockImports(
     return new Rewritten.Refused("another block of the name " + ulid + " is there");
   }
 
-  /** Counts differ where something is deleted of it, or other shards have a part. */
+  /** Sample counts are comparable only if nothing is deleted, relabeled or split among shards. */
   private static boolean isOf(ForeignBlock foreign, ManifestPart part) {
     BlockFacts facts = part.facts();
     BlockMeta meta = foreign.meta();
@@ -80,9 +80,9 @@ public record BlockImports(
   }
 
   /**
-   * Writes this shard's part of a block of another storage anew on this node: the same range and
-   * samples, without what is deleted of it, every chunk checked; under the name that {@link
-   * ForeignBlock#nameIn} gives it. There it stays until {@link #leave} or {@link #release}.
+   * Rewrites this shard's part of a foreign block on this node, named by {@link
+   * ForeignBlock#nameIn}: the same range, without deleted samples, and with every chunk verified.
+   * The block is held until {@link #leave} or {@link #release}.
    */
   public Rewritten rewrite(ForeignBlock foreign) throws IOException, InterruptedException {
     Optional<Rewritten> judged = judge(foreign);
@@ -91,7 +91,7 @@ public record BlockImports(
     }
     Ulid name = foreign.nameIn(shard);
     sweeper.hold(name);
-    store.remove(name); // an earlier import that was given up
+    store.remove(name); // left by an abandoned import
     BlockMeta meta = foreign.meta();
     BlockFacts facts = builder.rewrite(name, meta, foreign.part(shard));
     return facts.isEmpty()
@@ -99,7 +99,9 @@ public record BlockImports(
         : new Rewritten.Staged(new BackupBlock(name, meta.minMs(), meta.endMs(), facts));
   }
 
-  /** Gets a block before it is entered. What came stays for the next try. */
+  /**
+   * Pulls a block before it enters the manifest. A partial download is kept for the next attempt.
+   */
   public void stage(Ulid ulid, BlockFacts facts, RemoteShard from)
       throws IOException, InterruptedException {
     Optional<ManifestPart> part = storage.manifest().part(ulid);
@@ -116,12 +118,12 @@ public record BlockImports(
     }
   }
 
-  /** Ends the work on a block, which stays for a while, since its entry may be under way. */
+  /** Ends the work on a block but keeps it for a while, since its log entry may be in flight. */
   public void leave(Ulid ulid) {
     sweeper.releaseAfter(ulid, STAGED_MAX);
   }
 
-  /** A block that was not entered may go, and with it what the log does not name. */
+  /** Ends the hold on a block, so that the sweeper removes it unless the manifest names it. */
   public void release(Ulid ulid) {
     sweeper.release(ulid);
   }

@@ -33,22 +33,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings this node's blocks to what the manifest names: builds what is ordered, checks it, lets the
- * immutable heads in memory go once their blocks are certified and here, fetches what can't be
- * built, and sets aside what differs from what the majority found. None of that changes an answer.
- * All nodes build at the same time, each at a bounded rate: only some at a time would spare
- * queries, but needs a schedule that survives changes of leader.
+ * Reconciles this node's blocks with the manifest: builds and verifies ordered blocks, releases
+ * immutable heads from memory once their blocks are certified and local, fetches what can't be
+ * built, and quarantines what differs from the majority's result. None of this changes a query
+ * result. All nodes build at the same time, each at a bounded rate; taking turns would spare
+ * queries, but needs a schedule that survives leader changes.
  *
- * <p>Stateless in the sense that counts: a node that starts again finds out by itself what is to be
- * done, and reads a block through before something relies on it; the scrubber reads the others. For
- * one thread, but where it is said.
+ * <p>Keeps no durable state: a restarted node works out what is left to do, and verifies a block
+ * before anything relies on it; the scrubber verifies the rest. Not thread-safe unless stated.
  */
 public final class BlockKeeper {
 
   private static final Logger LOG = LoggerFactory.getLogger(BlockKeeper.class);
 
-  /** Of a merge's size that stays free beside it: the Head grows, and snapshots are written. */
-  private static final int SPARE_PART = 8;
+  /** A merge needs its size divided by this as extra space, for the growing Head and snapshots. */
+  private static final int SPARE_DIVISOR = 8;
 
   static final Duration RETRY = Duration.ofSeconds(30);
 
@@ -60,12 +59,14 @@ public final class BlockKeeper {
   private final LongSupplier nanoTime;
   public final BlockCounts counts = new BlockCounts();
 
-  /** What this node found of the blocks that it built or checked, also of those without files. */
+  /**
+   * The facts of the blocks that this node built or verified, including empty ones without files.
+   */
   private final Map<Ulid, BlockFacts> known = new ConcurrentHashMap<>();
 
   /**
-   * Blocks to be fetched: built here they have other bytes than the majority's, or what they are
-   * built from is damaged.
+   * Blocks that must be fetched: a local build differs from the majority's, or its input is
+   * damaged.
    */
   private final Set<Ulid> unbuildable = ConcurrentHashMap.newKeySet();
 
@@ -74,8 +75,8 @@ public final class BlockKeeper {
   private final Set<Ulid> postponed = new HashSet<>();
 
   /**
-   * Immutable heads that were asked to leave the memory, and the entry that was published then.
-   * After a later one they are gone, unless a snapshot was installed that has them again.
+   * Immutable heads whose release was requested, with the index published at that time. They are
+   * gone after a later entry, unless an installed snapshot brought them back.
    */
   private final Map<Ulid, Long> forgottenAt = new HashMap<>();
 
@@ -94,23 +95,25 @@ public final class BlockKeeper {
     this.nanoTime = nanoTime;
   }
 
-  /** What this node found of the blocks that its manifest waits for. On any thread. */
+  /** This node's facts for the blocks that the manifest still waits for. Any thread. */
   public Map<Ulid, BlockFacts> pendingFacts() {
     Map<Ulid, BlockFacts> pending = new HashMap<>(known);
     pending.keySet().retainAll(shard.manifest().pendingBlocks());
     return Map.copyOf(pending);
   }
 
-  /** Does one thing, if there is one to be done. An interrupt leaves nothing half done behind. */
+  /**
+   * Does one unit of work and returns whether there was any. An interrupt leaves nothing half done.
+   */
   public boolean step() throws InterruptedException {
     Manifest manifest = shard.manifest();
     for (ManifestPart part : manifest.parts()) {
-      if (isDue(part.ulid()) && tend(part)) {
+      if (isDue(part.ulid()) && reconcile(part)) {
         return true;
       }
     }
     for (OrderedCompaction ordered : manifest.compactions()) {
-      if (isDue(ordered.result()) && tend(manifest, ordered)) {
+      if (isDue(ordered.result()) && reconcile(manifest, ordered)) {
         return true;
       }
     }
@@ -123,11 +126,11 @@ public final class BlockKeeper {
     return atNanos == null || nanoTime.getAsLong() - atNanos >= 0;
   }
 
-  private boolean tend(ManifestPart part) throws InterruptedException {
+  private boolean reconcile(ManifestPart part) throws InterruptedException {
     Ulid ulid = part.ulid();
     BlockFacts found = known.get(ulid);
     if (store.has(ulid) && found == null) {
-      return isWanted(part) && attempt(ulid, () -> check(ulid));
+      return needsVerification(part) && attempt(ulid, () -> check(ulid));
     }
     BlockFacts certified = part.facts();
     if (found == null || (certified != null && !store.has(ulid))) {
@@ -172,8 +175,8 @@ public final class BlockKeeper {
         .findFirst();
   }
 
-  /** Whether a block that was found here at the start is read as a whole before it is relied on. */
-  private boolean isWanted(ManifestPart part) {
+  /** Whether a block found on disk at startup must be verified before anything relies on it. */
+  private boolean needsVerification(ManifestPart part) {
     return !part.isBuilt()
         || immutableHead(part.ulid()).isPresent()
         || part.parents().stream()
@@ -203,7 +206,7 @@ public final class BlockKeeper {
         throw e;
       } catch (ClosedByInterruptException e) {
         throw e;
-      } catch (IOException e) { // what it is built from can't be read, perhaps
+      } catch (IOException e) { // its input may be unreadable
         if (!fetched(part)) {
           throw e;
         }
@@ -213,7 +216,7 @@ public final class BlockKeeper {
     }
     BlockFacts found = known.get(ulid);
     if (certified != null && found != null && !certified.equals(found) && !store.has(ulid)) {
-      unbuildable.add(ulid); // not a sample was left here of what the majority has
+      unbuildable.add(ulid); // the local build is empty, unlike the majority's
     }
   }
 
@@ -230,7 +233,7 @@ public final class BlockKeeper {
     return true;
   }
 
-  /** What bears the name of a block and could not be opened is in the way of the right one. */
+  /** Quarantines a block directory that could not be opened, to make way for a good copy. */
   private void setAsideUnopened(Ulid ulid) throws IOException {
     if (!store.has(ulid) && Files.exists(store.directory().of(ulid))) {
       Path aside = store.directory().quarantine(ulid, "unopened");
@@ -251,7 +254,9 @@ public final class BlockKeeper {
     }
   }
 
-  /** A parent in memory without a block, where the others are here or in memory too. */
+  /**
+   * A parent that is in memory but has no block, provided that all parents are here in some form.
+   */
   private Optional<ImmutableHead> parentToBuild(ManifestPart part) {
     List<Ulid> lacking =
         part.parents().stream().map(Parent::ulid).filter(each -> !store.has(each)).toList();
@@ -271,7 +276,7 @@ public final class BlockKeeper {
     LOG.info("built block {}: {}", ulid, facts);
   }
 
-  /** Sets aside a block that is not what the majority has, so that it is fetched. On any thread. */
+  /** Quarantines a block that differs from the majority's, so that it is fetched. Any thread. */
   void setAsideDiffering(Ulid ulid, BlockFacts found, BlockFacts certified) throws IOException {
     LOG.error(
         "block {} has other bytes here than on a majority of the nodes: {}, expected {}; it is set"
@@ -285,7 +290,8 @@ public final class BlockKeeper {
     store.quarantine(ulid, "differs");
   }
 
-  private boolean tend(Manifest manifest, OrderedCompaction ordered) throws InterruptedException {
+  private boolean reconcile(Manifest manifest, OrderedCompaction ordered)
+      throws InterruptedException {
     Ulid result = ordered.result();
     if (known.containsKey(result)) {
       return false;
@@ -311,12 +317,12 @@ public final class BlockKeeper {
         .sum();
   }
 
-  /** A merge may wait for ever: its sources answer as well. */
+  /** A merge can wait indefinitely, since queries can read its sources instead. */
   private boolean hasRoomForMerge(Ulid merged, long sizeBytes) {
-    return isWithin(room.bytes(), merged, sizeBytes + sizeBytes / SPARE_PART);
+    return isWithin(room.bytes(), merged, sizeBytes + sizeBytes / SPARE_DIVISOR);
   }
 
-  /** Other blocks may use the reserve: they give memory back, or a second copy to the cluster. */
+  /** Other blocks may use the reserve: they free memory, or restore the cluster's redundancy. */
   private boolean hasRoomFor(Ulid ulid, long sizeBytes) {
     return isWithin(room.urgentBytes(), ulid, sizeBytes);
   }
@@ -343,7 +349,7 @@ public final class BlockKeeper {
     forgottenAt.keySet().removeIf(ulid -> immutableHead(ulid).isEmpty());
   }
 
-  /** Something that may fail by the disk or the network, and is then tried again later. */
+  /** Work that may fail on disk or network errors, and is then retried later. */
   @FunctionalInterface
   private interface Work {
     void run() throws IOException, InterruptedException;
@@ -372,7 +378,7 @@ public final class BlockKeeper {
     LOG.error("block {}: tried again in {} s", ulid, RETRY.toSeconds(), problem);
   }
 
-  /** Sets damaged blocks aside, so that they come again from another node. On any thread. */
+  /** Quarantines the block with the damaged file, so that it is fetched again. Any thread. */
   void setAsideDamaged(CorruptFile problem) {
     try {
       for (Ulid ulid : store.directory().list()) {
@@ -392,7 +398,7 @@ public final class BlockKeeper {
     }
   }
 
-  /** Sets aside what a query could not read; false where that is gone already. On any thread. */
+  /** Quarantines a block that a query could not read; false if it is already gone. Any thread. */
   public boolean setAsideUnreadable(Block block, IOException problem) {
     Ulid ulid = block.meta().ulid();
     try {
@@ -412,17 +418,17 @@ public final class BlockKeeper {
   @FunctionalInterface
   public interface BlockFetcher {
 
-    /** Fetches and opens a block of these facts; false where no node has it now. */
+    /** Fetches and opens the block with these facts; false if no node can provide it now. */
     boolean fetch(Ulid ulid, BlockFacts facts) throws IOException, InterruptedException;
   }
 
-  /** What this node did about blocks since its start. For any thread. */
+  /** Counters of block work since this node started. Thread-safe. */
   public static final class BlockCounts {
     public final LongAdder built = new LongAdder();
     public final LongAdder builtBytes = new LongAdder();
     public final LongAdder fetched = new LongAdder();
-    public final LongAdder failed = new LongAdder(); // attempts, which are repeated
-    public final LongAdder differing = new LongAdder(); // other bytes here than on a majority
+    public final LongAdder failed = new LongAdder(); // attempts; they are retried
+    public final LongAdder differing = new LongAdder(); // from the majority's bytes
     public final LongAdder quarantined = new LongAdder();
   }
 }

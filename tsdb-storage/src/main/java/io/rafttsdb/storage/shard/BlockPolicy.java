@@ -3,8 +3,8 @@ package io.rafttsdb.storage.shard;
 import io.rafttsdb.storage.model.Settings;
 
 /**
- * How a node works on its blocks: the rate of reading, and of writing, in the background, and how
- * many shards share the size that all blocks may have.
+ * The rate limit for background reads and, separately, writes of blocks, and the number of shards
+ * that share the retention size.
  */
 public record BlockPolicy(long bytesPerSecond, int shards) {
 
@@ -23,7 +23,7 @@ public record BlockPolicy(long bytesPerSecond, int shards) {
         : Math.max(1, retentionBytes / shards);
   }
 
-  /** The same of one of some shards: whatever the node has for all is shared evenly. */
+  /** The policy for one of several shards, which share the node's rate evenly. */
   public BlockPolicy ofOne(int ofShards) {
     return new BlockPolicy(Math.max(1, bytesPerSecond / ofShards), ofShards);
   }

@@ -22,18 +22,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gets blocks from other nodes: whichever has one, first asked first. What was pulled of a block
- * stays for the next try, also over a restart and from another node, since all nodes have the same
- * bytes. A block counts only when all its bytes were checked against the checksum that a majority
- * agreed on; one of wrong bytes is deleted and asked of the next node, as nobody can tell which
- * byte is wrong.
+ * Downloads blocks from other nodes, trying them in order. A partial download is resumed, even
+ * after a restart or from another node, since all nodes have the same bytes. A block counts only
+ * when all its bytes were checked against the checksum that a majority agreed on; on a mismatch it
+ * is deleted and requested from the next node, since there is no telling which byte is wrong.
  *
  * <pre>
  *   incoming/&lt;ULID&gt;-&lt;checksum&gt;.partial/   being pulled
  *   incoming/&lt;ULID&gt;-&lt;checksum&gt;/           complete, checked and forced
  * </pre>
  *
- * <p>Safe for any thread; a block is pulled by one at a time.
+ * <p>Thread-safe; only one thread at a time can pull a given block.
  */
 public final class BlockPuller {
   private static final Logger LOG = LoggerFactory.getLogger(BlockPuller.class);
@@ -49,9 +48,9 @@ public final class BlockPuller {
   private final ConcurrentHashMap<Ulid, Thread> pulling = new ConcurrentHashMap<>();
 
   public final LongAdder pulled = new LongAdder();
-  public final LongAdder wrongBytes = new LongAdder(); // with another checksum than the majority's
+  public final LongAdder wrongBytes = new LongAdder(); // blocks that failed verification
 
-  /** Incoming blocks are on the store's file system; reading them again has a rate of its own. */
+  /** {@code incoming} must be on the store's file system. {@code beforeRead} paces verification. */
   public BlockPuller(
       Path incoming, PartStore store, FilePull files, LongConsumer beforeRead, Disk disk) {
     this.incoming = incoming;
@@ -62,9 +61,8 @@ public final class BlockPuller {
   }
 
   /**
-   * Gets a block into the store, where its queries find it. One of other bytes that is there is set
-   * aside first. Peers are asked in their order; where none of them gives it, what came stays for
-   * the next try.
+   * Downloads a block into the store, first quarantining any copy that is there. Peers are tried in
+   * order; if all fail, the partial download is kept for the next attempt.
    */
   public void pull(Ulid ulid, BlockFacts facts, List<RemoteShard> peers)
       throws IOException, InterruptedException {
@@ -79,14 +77,14 @@ public final class BlockPuller {
     store.adopt(ulid, complete);
   }
 
-  /** Gets a block, checked and forced, beside the store. The size is without meta.json. */
+  /** Downloads, verifies and forces a block outside the store. The size excludes meta.json. */
   public Path fetch(Ulid ulid, Digest checksum, long sizeBytes, List<RemoteShard> peers)
       throws IOException, InterruptedException {
     if (pulling.putIfAbsent(ulid, Thread.currentThread()) != null) {
       throw new IOException("block " + ulid + " is being pulled already");
     }
     try {
-      return fetchAlone(ulid, checksum, sizeBytes, peers);
+      return fetchExclusively(ulid, checksum, sizeBytes, peers);
     } finally {
       pulling.remove(ulid);
     }
@@ -96,7 +94,7 @@ public final class BlockPuller {
     return incoming.resolve(ulid + "-" + checksum);
   }
 
-  private Path fetchAlone(Ulid ulid, Digest checksum, long sizeBytes, List<RemoteShard> peers)
+  private Path fetchExclusively(Ulid ulid, Digest checksum, long sizeBytes, List<RemoteShard> peers)
       throws IOException, InterruptedException {
     Path complete = complete(ulid, checksum);
     if (Files.exists(complete)) {
@@ -128,7 +126,7 @@ public final class BlockPuller {
   private void fetchFrom(RemoteShard peer, Ulid ulid, long sizeBytes, Path partial)
       throws IOException, InterruptedException {
     List<BlockFile> listed = peer.blockFiles(ulid);
-    requireSound(peer, listed, sizeBytes);
+    requireValidListing(peer, listed, sizeBytes);
     for (BlockFile file : listed) {
       files.pull(
           partial.resolve(file.name()),
@@ -141,7 +139,7 @@ public final class BlockPuller {
     disk.forceDirectory(partial);
   }
 
-  private static void requireSound(RemoteShard peer, List<BlockFile> listed, long sizeBytes)
+  private static void requireValidListing(RemoteShard peer, List<BlockFile> listed, long sizeBytes)
       throws IOException {
     boolean eachOnce = listed.stream().map(BlockFile::name).distinct().count() == listed.size();
     boolean metaIsSmall =
@@ -155,7 +153,7 @@ public final class BlockPuller {
     }
   }
 
-  /** Deletes files that only an earlier node has listed. */
+  /** Deletes files that only a previously tried peer listed. */
   private void deleteOthers(Path partial, List<BlockFile> listed) throws IOException {
     TreeSet<Path> wanted = new TreeSet<>();
     listed.forEach(file -> wanted.add(partial.resolve(file.name())));
@@ -170,7 +168,7 @@ public final class BlockPuller {
     }
   }
 
-  /** Deletes a block of wrong bytes: nobody can tell which byte it is, or who sent it. */
+  /** Verifies a download and deletes it on failure: the bad byte and its sender are unknown. */
   private void check(RemoteShard peer, Digest checksum, Path partial)
       throws IOException, InterruptedException {
     IOException wrong;
@@ -198,7 +196,7 @@ public final class BlockPuller {
     throw wrong;
   }
 
-  /** Reads a block of this node at the rate at which pulled ones are checked. */
+  /** Computes a local block's checksum, at the rate used for verifying downloads. */
   public Digest checksumOf(Path directory) throws IOException {
     return BlockFiles.checksum(directory, beforeRead);
   }

@@ -18,9 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the certified blocks of this node again and again, and compares them with what the majority
- * found, so that what rots on a disk is known before it is asked for. A block that is not as it was
- * is set aside; the {@link BlockKeeper} gets it again. For one thread, but for the counts.
+ * Repeatedly verifies this node's certified blocks against the majority's facts, to find bit rot
+ * before a query does. A bad block is quarantined, and the {@link BlockKeeper} replaces it. Not
+ * thread-safe, except for the counters.
  */
 public final class BlockScrubber {
 
@@ -33,8 +33,8 @@ public final class BlockScrubber {
 
   private @Nullable Ulid last;
 
-  /** Which question the present round answers. */
-  private long answering;
+  /** The number of the request that the current round serves. */
+  private long roundRequest;
 
   private final AtomicLong asked = new AtomicLong();
   private volatile long done;
@@ -49,22 +49,27 @@ public final class BlockScrubber {
     this.keeper = keeper;
   }
 
-  /** Begins a new round, by whose number {@link ScrubReport#done} ends it. On any thread. */
+  /**
+   * Requests a new round, which is complete once {@link ScrubReport#done} reaches the returned
+   * number. Any thread.
+   */
   public long ask() {
     return asked.incrementAndGet();
   }
 
-  /** How far it is. On any thread. */
+  /** The current progress. Any thread. */
   public ScrubReport report() {
     long damaged = keeper.counts.differing.sum() + keeper.counts.quarantined.sum();
     return new ScrubReport(asked.get(), done, readInRound.get(), damaged);
   }
 
-  /** Reads the next block; false where all were read, and the next call begins anew. */
+  /**
+   * Verifies the next block; false at the end of a round, after which the next call starts over.
+   */
   public boolean step() throws InterruptedException {
     long present = asked.get();
-    if (present > answering) {
-      answering = present;
+    if (present > roundRequest) {
+      roundRequest = present;
       last = null;
     }
     if (last == null) {
@@ -78,7 +83,7 @@ public final class BlockScrubber {
     last = next.map(ManifestPart::ulid).orElse(null);
     BlockFacts certified = next.map(ManifestPart::facts).orElse(null);
     if (last == null || certified == null) {
-      done = answering;
+      done = roundRequest;
       return false;
     }
     scrub(last, certified);
@@ -107,13 +112,13 @@ public final class BlockScrubber {
   }
 
   /**
-   * How far reading all blocks is on a node.
+   * The progress of scrubbing on a node.
    *
-   * @param asked how often it was asked for
-   * @param done up to which of these it was done: all blocks were read after that was asked
-   * @param read blocks read in the present round, or in the last one
-   * @param damaged blocks found damaged, unreadable or with other bytes than a majority has, since
-   *     the node's start
+   * @param asked the number of rounds requested
+   * @param done the last completed request: all blocks were read after it was made
+   * @param read blocks read in the current or last round
+   * @param damaged blocks found damaged, unreadable or different from the majority's since the node
+   *     started
    */
   public record ScrubReport(long asked, long done, long read, long damaged) {}
 }

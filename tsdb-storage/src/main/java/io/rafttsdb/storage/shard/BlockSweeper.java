@@ -27,11 +27,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Removes the blocks that nothing needs any more, and what was pulled of such. What was on the disk
- * at a start is a candidate: the log may have an entry, not applied again yet, by which it counts.
- * So nothing is removed before all is applied that the log had then.
+ * Removes blocks that are no longer needed, and their partial downloads. A block found at startup
+ * may belong to a log entry that has not been replayed yet, so nothing is removed until the log as
+ * of startup has been applied.
  *
- * <p>{@link #sweep} is for one thread; all others are for any.
+ * <p>{@link #sweep} is for one thread; the other methods are thread-safe.
  */
 public final class BlockSweeper {
   private static final Logger LOG = LoggerFactory.getLogger(BlockSweeper.class);
@@ -46,21 +46,21 @@ public final class BlockSweeper {
   private volatile long afterIndex = Long.MAX_VALUE;
   private volatile Kept kept = new Kept(Set.of(), 0);
 
-  /** Blocks that stay until a time, by {@link #nanoTime}; put there under {@link #removing}. */
+  /** Held blocks and their {@link #nanoTime} deadlines; added under {@link #removing}. */
   private final Map<Ulid, Long> heldUntilNanos = new ConcurrentHashMap<>();
 
   private final ReentrantLock removing = new ReentrantLock();
 
   public final LongAdder swept = new LongAdder();
 
-  /** Blocks that stay until the shard has all entries before this one. */
+  /** Blocks that are kept until the shard has published this index. */
   private record Kept(Set<Ulid> ulids, long index) {}
 
   private record Seen(Manifest manifest, Set<Ulid> kept, List<Ulid> here) {}
 
   private @Nullable Seen done; // of the last sweep that found nothing to do
 
-  /** Does nothing before {@link #replayTo}. In {@code incoming} is what {@link BlockPuller} got. */
+  /** Idle until {@link #replayTo}. {@code incoming} holds the downloads of {@link BlockPuller}. */
   public BlockSweeper(PartStore store, Path incoming, Disk disk, LongSupplier nanoTime) {
     this.store = store;
     this.incoming = incoming;
@@ -68,14 +68,14 @@ public final class BlockSweeper {
     this.nanoTime = nanoTime;
   }
 
-  /** Says which entry was the log's last at this start. */
+  /** Sets the index of the log's last entry at startup. */
   public void replayTo(long lastIndex) {
     afterIndex = lastIndex;
   }
 
   /**
-   * Keeps the blocks of a snapshot of this index, in place of others, although no manifest names
-   * them: once such a state is here, it says itself what it needs.
+   * Keeps the blocks of a snapshot that is being installed, replacing any earlier such set. Once
+   * the shard reaches the snapshot's index, its own manifest protects them.
    */
   public void keep(Collection<Ulid> ulids, long index) {
     kept = new Kept(Set.copyOf(ulids), index);
@@ -125,15 +125,15 @@ public final class BlockSweeper {
   }
 
   public void sweep(Shard tsdb) throws IOException {
-    // In this order: a block is kept, or ordered, before it is here; and what was kept for a
-    // snapshot is let go of when that is installed.
+    // The order matters: a block is kept or ordered before it appears in the store, and a
+    // snapshot's blocks stop being kept when it is installed.
     List<Ulid> here = store.names();
     Kept present = kept;
     Set<Ulid> keptNow = heldNow();
     if (tsdb.publishedIndex() < present.index) {
       keptNow.addAll(present.ulids);
     }
-    // Without settings it is the empty shard of a node that may be about to install.
+    // A shard without settings is empty, and may be about to install a snapshot.
     if (tsdb.publishedIndex() < afterIndex || tsdb.settings() == null) {
       return;
     }
@@ -158,7 +158,7 @@ public final class BlockSweeper {
     }
   }
 
-  /** What is pulled belongs to a block of the manifest, or is kept. */
+  /** Deletes downloads that are neither needed by the manifest nor kept. */
   private void sweepIncoming(Set<Ulid> needed, Set<Ulid> keptNow) throws IOException {
     if (!Files.exists(incoming)) {
       return;
@@ -174,7 +174,9 @@ public final class BlockSweeper {
     }
   }
 
-  /** The parts, what is ordered, and what stands in for a merged block that is not here. */
+  /**
+   * The parts, the results of ordered compactions, and the parents of merged blocks missing here.
+   */
   private Set<Ulid> needed(Manifest manifest) {
     Set<Ulid> needed = new HashSet<>();
     manifest.compactions().stream().map(OrderedCompaction::result).forEach(needed::add);

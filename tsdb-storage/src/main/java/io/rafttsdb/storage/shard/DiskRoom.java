@@ -1,16 +1,18 @@
 package io.rafttsdb.storage.shard;
 
 /**
- * What may still be written to this node's disk beside the log, which can't wait: a log that failed
- * once is failed until the process starts anew. Asked on any thread, and measured a moment ago.
+ * The disk space available for anything but the Raft log, which has priority: after one failed
+ * write the log is unusable until a restart. Thread-safe; returns a recent measurement.
  */
 @FunctionalInterface
 public interface DiskRoom {
 
-  /** Bytes beyond the reserve, for work that can wait for ever, as merges can; perhaps negative. */
+  /**
+   * Bytes beyond the reserve, for work that can wait indefinitely, like merges. May be negative.
+   */
   long bytes();
 
-  /** For work that gives memory or room back: all but what the log needs for such commands. */
+  /** Bytes for work that frees memory or space: all but what the log needs for such commands. */
   default long urgentBytes() {
     return bytes();
   }

@@ -11,9 +11,8 @@ import java.nio.file.StandardOpenOption;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Pulls files from other nodes, each from where an earlier pull of it ended. Bytes are not checked
- * here, only counted: whoever puts the files together checks them. Safe for any thread, each with
- * files of its own.
+ * Downloads files from other nodes, resuming partial downloads. It checks only lengths; the caller
+ * verifies the content. Thread-safe as long as the threads work on different files.
  */
 public final class FilePull {
   private static final int PIECE_BYTES = 64 << 10;
@@ -22,7 +21,7 @@ public final class FilePull {
   private final DiskRoom room;
   public final LongAdder pulledBytes = new LongAdder();
 
-  /** A file that does not fit in beside the log is not begun. */
+  /** A download does not start if it would take space that the log needs. */
   public FilePull(RateLimiter rate, DiskRoom room) {
     this.rate = rate;
     this.room = room;
@@ -33,7 +32,7 @@ public final class FilePull {
     InputStream at(long offset) throws IOException, InterruptedException;
   }
 
-  /** Pulls what lacks of a file and forces it; after a failure the next call goes on there. */
+  /** Downloads the rest of a file and forces it; after a failure the next call resumes. */
   public void pull(Path target, long sizeBytes, Opening opening)
       throws IOException, InterruptedException {
     Path parent = target.toAbsolutePath().getParent();

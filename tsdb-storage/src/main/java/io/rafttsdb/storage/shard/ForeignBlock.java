@@ -34,10 +34,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** A block of another storage, and which series belong to which shard. For one thread. */
+/** A block to be imported from another system, split by shard. Not thread-safe. */
 public final class ForeignBlock implements AutoCloseable {
 
-  /** Bits that a part's symbols share: one more than is needed costs a few bytes of its block. */
+  /** Size of a shard's symbol filter. A false positive only costs a few bytes in its block. */
   private static final int SYMBOL_BITS = 1 << 23;
 
   private static final long TIME_MASK = ~0xffffL;
@@ -47,10 +47,10 @@ public final class ForeignBlock implements AutoCloseable {
   private final BlockLabels labels;
   private final int shards;
 
-  /** Its series as they are called here. */
+  /** The block's series after relabeling. */
   private BlockReader all;
 
-  /** Of each shard that has series: which symbols these have, by hashes. */
+  /** For each shard that has series, a filter of their symbols by hash. */
   private final SortedMap<Integer, BitSet> symbols = new TreeMap<>();
 
   private ForeignBlock(Block block, Lease lease, BlockLabels labels, int shards) {
@@ -124,14 +124,14 @@ public final class ForeignBlock implements AutoCloseable {
     return List.copyOf(symbols.keySet());
   }
 
-  /** Whether a shard's part has the series of the block, all of them and each apart. */
+  /** Whether the block is imported as it is, neither split among shards nor relabeled. */
   public boolean isWhole() {
     return shards == 1 && labels.isEmpty();
   }
 
   /**
-   * What a shard's part of the block is called: in a cluster of one shard as the block is, else by
-   * docs/format/routing.md, since in a backup the blocks of all shards lie side by side.
+   * The ULID of a shard's part of the block. With several shards it is derived as in
+   * docs/format/routing.md, since a backup keeps the blocks of all shards in one directory.
    */
   public Ulid nameIn(int shard) {
     return nameOf(labels.nameOf(ulid()), shard, shards);
@@ -145,7 +145,7 @@ public final class ForeignBlock implements AutoCloseable {
     return derived(block, new byte[] {(byte) shard});
   }
 
-  /** The name of what is made of a block, by what tells it from others that are. */
+  /** Derives a ULID with the same time from a block's ULID and some distinguishing bytes. */
   static Ulid derived(Ulid block, byte[] difference) {
     ByteBuffer bytes = ByteBuffer.allocate(2 * Long.BYTES + difference.length);
     bytes.putLong(block.high()).putLong(block.low()).put(difference);
@@ -188,9 +188,9 @@ public final class ForeignBlock implements AutoCloseable {
    * What Thanos, Cortex and Mimir add to a block's meta.json, under {@code thanos}.
    *
    * @param labels external labels of the Prometheus that wrote the block: no series has them, and
-   *     blocks of several servers lie side by side in one bucket. Without those that begin with two
-   *     underscores, by which such a storage keeps its tenants and shards apart
-   * @param resolution of a block whose samples were put together; zero for one as it was written
+   *     blocks of several servers share one bucket. Excludes names that begin with two underscores,
+   *     which these systems use for tenants and shards
+   * @param resolution of a downsampled block; zero for raw samples
    */
   public record ThanosMeta(SortedMap<String, String> labels, Duration resolution) {
 
@@ -205,7 +205,7 @@ public final class ForeignBlock implements AutoCloseable {
       return !resolution.isZero();
     }
 
-    /** What to say of a block that is downsampled, after its name. */
+    /** The error text for a downsampled block, to follow its name. */
     public String whyNotTaken() {
       return String.format(
           Locale.ROOT,
@@ -215,7 +215,7 @@ public final class ForeignBlock implements AutoCloseable {
           resolution.toMinutes());
     }
 
-    /** Reads it from a block's directory; empty where none of them had the block. */
+    /** Reads it from a block's directory; empty if meta.json has no such section. */
     public static ThanosMeta read(Path block) throws IOException {
       SortedMap<String, String> labels = new TreeMap<>();
       long resolutionMs = 0;
@@ -238,20 +238,19 @@ public final class ForeignBlock implements AutoCloseable {
   }
 
   /**
-   * Labels that the series of a foreign block get. They belong to its identity: a block that came
-   * without them comes again with them.
+   * Labels added to the series of a foreign block. They are part of its identity: importing the
+   * same block with other labels imports it again.
    *
-   * @param external those of the server that wrote it, which blocks name beside their series. A
-   *     series that has one of that name keeps its own, as when that server sends it by remote
-   *     write
-   * @param extra those that whoever imports it asks for, in place of what a series has under that
-   *     name; an empty value takes a label away
+   * @param external the external labels of the server that wrote it. A series keeps its own label
+   *     of the same name, as in remote write
+   * @param extra labels requested for this import, which override a series' own; an empty value
+   *     removes the label
    */
   public record BlockLabels(SortedMap<String, String> external, SortedMap<String, String> extra) {
 
     public static final BlockLabels NONE = new BlockLabels(new TreeMap<>(), new TreeMap<>());
 
-    /** Stands in no UTF-8. */
+    /** Never occurs in UTF-8. */
     private static final int SEPARATOR = 0xff;
 
     private static final int EXTERNAL = 0;
@@ -272,7 +271,7 @@ public final class ForeignBlock implements AutoCloseable {
       return external.isEmpty() && extra.isEmpty();
     }
 
-    /** What a series of the block is called here. */
+    /** Applies these labels to a series. */
     Labels on(Labels series) {
       Labels.Builder labels = series.toBuilder();
       external.forEach((name, value) -> {
@@ -290,7 +289,9 @@ public final class ForeignBlock implements AutoCloseable {
           .toList();
     }
 
-    /** The name here of a block with these labels (docs/format/routing.md); its own without any. */
+    /**
+     * The ULID of a block imported with these labels (docs/format/routing.md); unchanged if none.
+     */
     public Ulid nameOf(Ulid block) {
       if (isEmpty()) {
         return block;
@@ -309,7 +310,7 @@ public final class ForeignBlock implements AutoCloseable {
       bytes.write(SEPARATOR);
     }
 
-    /** As a selector has them: {@code {cluster="eu", replica="0"}}. */
+    /** In selector syntax: {@code {cluster="eu", replica="0"}}. */
     @Override
     public String toString() {
       Labels.Builder all = Labels.EMPTY.toBuilder();

@@ -16,16 +16,15 @@ import java.nio.file.Path;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A shard, and the log entry after which it stands: before the first of term 0 and index -1. */
+/** A shard and the last log entry that it includes; term 0 and index -1 for the empty state. */
 public record LoadedSnapshot(Shard shard, long term, long index) {
   private static final Logger LOG = LoggerFactory.getLogger(LoadedSnapshot.class);
 
   /**
-   * The state of the newest snapshot that can be loaded, or the empty state without any. A damaged
-   * one is set aside. Where this node can't load anything now, as on a full disk, every snapshot
-   * stays.
+   * Loads the newest usable snapshot, or the empty state if there is none. Damaged snapshots are
+   * set aside. Other failures, such as a full disk, are thrown and leave the snapshots in place.
    *
-   * @param store gets the blocks of that snapshot which it lacks
+   * @param store receives the snapshot's blocks that it lacks
    */
   public static LoadedSnapshot newest(
       SnapshotDirectory snapshots, PartStore store, ChunksHead chunks) throws IOException {
@@ -57,9 +56,9 @@ public record LoadedSnapshot(Shard shard, long term, long index) {
   }
 
   /**
-   * The snapshot's blocks rule over others of their names. A block that can't be opened is set
-   * aside by the store: applying needs none, queries say which one they miss, and another node has
-   * it.
+   * Links the snapshot's blocks into the store, replacing different ones with the same ULID. The
+   * store quarantines a block that can't be opened, which is not fatal: apply needs no blocks,
+   * queries report the missing one, and another node has it.
    */
   private static void linkBlocks(Path snapshot, SnapshotManifest manifest, PartStore store) {
     for (SnapshotBlock block : manifest.blocks()) {

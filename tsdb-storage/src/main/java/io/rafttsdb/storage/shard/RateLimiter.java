@@ -6,8 +6,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 
 /**
- * Limits bytes per second: of what is pulled from other nodes, read or written in the background.
- * Unused capacity is saved up for {@link #SAVED_NANOS} at the most. Safe for any thread.
+ * Limits the bytes per second of downloads or background I/O. Unused capacity accumulates for at
+ * most {@link #SAVED_NANOS}. Thread-safe.
  */
 public final class RateLimiter {
   private static final long SAVED_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -16,7 +16,7 @@ public final class RateLimiter {
   private final LongSupplier nanoTime;
   private long nextNanos; // when the bytes so far are paid for
 
-  /** The clock is one like System.nanoTime. */
+  /** The clock must be monotonic, like {@link System#nanoTime}. */
   public RateLimiter(long bytesPerSecond, LongSupplier nanoTime) {
     this.nanosPerByte = 1e9 / bytesPerSecond;
     this.nanoTime = nanoTime;
@@ -42,7 +42,7 @@ public final class RateLimiter {
     return waitNanos;
   }
 
-  /** Bounds background reading and writing, so that the log and the queries keep the disk. */
+  /** Bounds background reading and writing, so that the log and the queries get the disk first. */
   public static final class DiskRateLimiter implements Pace {
 
     private final RateLimiter writing;
@@ -58,12 +58,12 @@ public final class RateLimiter {
       writing.await(sizeBytes);
     }
 
-    /** Waits likewise before a read; an interrupt ends the waiting and stays set. */
+    /** Waits before a read. An interrupt ends the wait and stays set. */
     public void beforeRead(long sizeBytes) {
       try {
         reading.await(sizeBytes);
       } catch (InterruptedException e) {
-        Thread.currentThread().interrupt(); // the read itself ends by it
+        Thread.currentThread().interrupt(); // makes the read itself fail
       }
     }
   }

@@ -7,14 +7,14 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
 
-/** A shard on another node, which gives its {@link ServedFiles}. A call may be interrupted. */
+/** A shard on another node, as exposed by its {@link ServedFiles}. A call may be interrupted. */
 public interface RemoteShard {
 
   String name();
 
   /**
-   * Of the newest snapshot, which may be deleted at any time. An {@link IOException} says that the
-   * node does not answer or has none, here and in all that follow.
+   * The manifest of the newest snapshot, which may be deleted at any time. Here and below, an
+   * {@link IOException} means that the node does not answer or lacks what was requested.
    */
   byte[] snapshotManifest() throws IOException, InterruptedException;
 
@@ -27,7 +27,7 @@ public interface RemoteShard {
 
   List<BlockFile> blockFiles(Ulid ulid) throws IOException, InterruptedException;
 
-  /** The bytes of one of them, as {@link #openSnapshotFile} gives them. */
+  /** A file of a block from an offset on, like {@link #openSnapshotFile}. */
   InputStream openBlockFile(Ulid ulid, String name, long offset)
       throws IOException, InterruptedException;
 }

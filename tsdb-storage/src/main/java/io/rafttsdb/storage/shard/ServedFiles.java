@@ -23,9 +23,8 @@ import java.util.Optional;
 import java.util.function.LongSupplier;
 
 /**
- * The files that this node gives to others: those of its newest snapshot and of its blocks, and no
- * other. A name that is not on one of these lists is no file, whatever lies on the disk. An open
- * file goes on after its name has gone. Safe for any thread.
+ * The files that this node serves to others: those of its snapshots and blocks. No other file can
+ * be opened, whatever is on the disk. An open file stays readable after it is deleted. Thread-safe.
  */
 public final class ServedFiles {
   private final SnapshotDirectory snapshots;
@@ -33,7 +32,7 @@ public final class ServedFiles {
   private final PartStore store;
   private volatile boolean withheld;
 
-  /** The clock is one like System.nanoTime. */
+  /** The clock must be monotonic, like {@link System#nanoTime}. */
   public ServedFiles(SnapshotDirectory snapshots, PartStore store, LongSupplier nanos) {
     this.snapshots = snapshots;
     this.pins = new SnapshotPins(snapshots, nanos);
@@ -44,7 +43,7 @@ public final class ServedFiles {
     return pins;
   }
 
-  /** From now on no snapshot is given away, since those of this node are wrong; blocks are. */
+  /** Stops serving snapshots, because this node's state is wrong. Blocks are still served. */
   public void withholdSnapshots() {
     withheld = true;
   }
@@ -91,7 +90,7 @@ public final class ServedFiles {
     return directory.isEmpty() ? Optional.empty() : open(directory.get().resolve(name));
   }
 
-  /** One that is read here, or else one that a snapshot still has. */
+  /** The directory of an open block, or else of a snapshot's copy. */
   private Optional<Path> directoryOf(Ulid ulid) {
     Optional<Lease> lease = store.acquire(ulid);
     if (lease.isPresent()) {
@@ -121,7 +120,7 @@ public final class ServedFiles {
 
     public static final Duration DURATION = Duration.ofMinutes(10);
 
-    /** Pinned at one time; the one that was asked for longest ago goes before another. */
+    /** Limit on pins; the least recently requested one is evicted. */
     public static final int COUNT_MAX = 4;
 
     private record Pin(SnapshotLease lease, long untilNanos) {}
@@ -154,7 +153,7 @@ public final class ServedFiles {
       }
     }
 
-    /** Lets go of the pins that nobody has asked for in time. */
+    /** Releases the pins that were not renewed in time. */
     public synchronized void expire() {
       long now = nanos.getAsLong();
       pins.values()

@@ -29,8 +29,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Everything that a shard has on disk but Raft's log, open, and the work on it. The steps of that
- * work are called by whoever runs the shard, each kind on a thread of its own.
+ * Opens everything that a shard has on disk except the Raft log, and wires up its background tasks.
+ * The shard's owner runs each kind of task on its own thread.
  *
  * <pre>
  *   snapshots/&lt;term&gt;_&lt;index&gt;/
@@ -45,11 +45,11 @@ public final class ShardDirectory implements Closeable {
 
   private static final Logger LOG = LoggerFactory.getLogger(ShardDirectory.class);
 
-  /** Blocks that wait to be unmapped; whoever closes one more unmaps it. */
+  /** Limit on blocks queued for unmapping; beyond it the closing thread unmaps the block itself. */
   private static final int UNMAPPINGS_MAX = 1024;
 
-  /** Scrubbing reads at this part of the rate of other background work. */
-  private static final int SCRUB_PART = 8;
+  /** Scrubbing reads at the background rate divided by this. */
+  private static final int SCRUB_RATE_DIVISOR = 8;
 
   public final LoadedSnapshot loaded;
   private final Shard shard;
@@ -67,12 +67,12 @@ public final class ShardDirectory implements Closeable {
   public final TombstoneCounts tombstones;
 
   /**
-   * What a shard is given.
+   * What a shard needs from its owner.
    *
-   * @param path is there, and nobody else changes what is in it
+   * @param path an existing directory for this shard's exclusive use
    * @param number of the shard, from 0
-   * @param threadName what its threads are called, before what each does
-   * @param room what the disk has for anything beside the log
+   * @param threadName prefix of its threads' names
+   * @param room disk space available for anything but the log
    * @param peers the other nodes that have the shard, at the moment of the call
    * @param bytesPerSecond rate of reading and of writing in the background
    * @param snapshotWriter writes snapshots, one at a time
@@ -91,7 +91,7 @@ public final class ShardDirectory implements Closeable {
       Executor snapshotWriter,
       LongSupplier nanoTime) {}
 
-  /** Opens the blocks, and loads the newest usable snapshot. What is damaged stops nothing. */
+  /** Opens the blocks, and loads the newest usable snapshot. Damaged files are not fatal. */
   public static ShardDirectory open(Setup setup) throws IOException {
     SnapshotDirectory snapshots =
         SnapshotDirectory.open(setup.path.resolve("snapshots"), setup.id, DISK);
@@ -124,7 +124,9 @@ public final class ShardDirectory implements Closeable {
                 refused.reason()));
   }
 
-  /** Unmapping makes all threads stop for a moment: one at a time, on a thread that then ends. */
+  /**
+   * Unmapping briefly pauses all threads, so it is serialized on one thread that ends when idle.
+   */
   private static Executor unmapper(String threadName) {
     ThreadPoolExecutor unmapper =
         new ThreadPoolExecutor(
@@ -194,7 +196,7 @@ public final class ShardDirectory implements Closeable {
             room,
             nanoTime);
     DiskRateLimiter scrubRate =
-        new DiskRateLimiter(Math.max(1, setup.bytesPerSecond / SCRUB_PART), nanoTime);
+        new DiskRateLimiter(Math.max(1, setup.bytesPerSecond / SCRUB_RATE_DIVISOR), nanoTime);
     this.scrubber =
         new BlockScrubber(
             shard, store, new PartBuilder(store, compactor, scrubRate::beforeRead), keeper);
@@ -214,14 +216,14 @@ public final class ShardDirectory implements Closeable {
     return shard;
   }
 
-  /** Goes on from a snapshot of {@link #pull}, while nothing is applied. */
+  /** Installs a snapshot received by {@link #pull}. No entry may be applied meanwhile. */
   public void install(LoadedSnapshot received) throws IOException {
     taker.setStart(received.index());
     shard.install(received.shard());
     pull.replaced();
   }
 
-  /** Apply thread, between two entries. Opens, reads and writes no file. */
+  /** Apply thread, between two entries. Does no I/O. */
   public ShardSnapshot snapshot(long term, long index) {
     return ShardSnapshot.of(shard, store, term, index, List.of());
   }
@@ -230,7 +232,7 @@ public final class ShardDirectory implements Closeable {
     return store.has(ulid);
   }
 
-  /** Sets aside what queries could not read; they wake the {@link #keeper}, which gets it again. */
+  /** Quarantines blocks that queries can't read, and wakes the {@link #keeper} to replace them. */
   public void watchReads(Runnable wake) {
     store.listenTo((block, problem) -> {
       if (keeper.setAsideUnreadable(block, problem)) {

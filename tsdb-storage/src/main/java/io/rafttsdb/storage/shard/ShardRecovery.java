@@ -30,9 +30,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a shard's directory from what an old one holds, which is only read, while nobody runs on
- * either: the newest snapshot is loaded; whoever does this applies the log; then the blocks are
- * brought that the state names, and a snapshot of it is written.
+ * Builds a new shard directory from an old one, which is only read; neither may be in use. It loads
+ * the newest snapshot, the caller replays the log, and it then brings over the blocks that the
+ * state names and writes a snapshot.
  */
 public final class ShardRecovery implements Closeable {
 
@@ -44,21 +44,21 @@ public final class ShardRecovery implements Closeable {
   private final Shard shard;
   private final Consumer<String> progress;
 
-  /** Where the old directory has blocks: among its blocks, and in its snapshots. */
-  private final List<Path> places;
+  /** Where the old directory may have blocks: its blocks directory, and each snapshot's. */
+  private final List<Path> blockRoots;
 
   private final List<String> flaws = new ArrayList<>();
 
   private ShardRecovery(
-      Path to, PartStore store, Shard shard, List<Path> places, Consumer<String> progress) {
+      Path to, PartStore store, Shard shard, List<Path> blockRoots, Consumer<String> progress) {
     this.to = to;
     this.store = store;
     this.shard = shard;
-    this.places = places;
+    this.blockRoots = blockRoots;
     this.progress = progress;
   }
 
-  /** Begins a directory. The snapshots are sound, the newest first; lines tell of the progress. */
+  /** Starts a new directory from intact snapshots, newest first. Progress is reported as lines. */
   public static ShardRecovery begin(
       Path from, List<SoundSnapshots.Found> snapshots, Path to, Consumer<String> progress)
       throws IOException {
@@ -68,11 +68,12 @@ public final class ShardRecovery implements Closeable {
         PartStore.open(
             new BlockDirectory(to.resolve("blocks"), DISK), Runnable::run, refused -> {});
     try {
-      List<Path> places = new ArrayList<>();
-      places.add(from.resolve("blocks"));
-      snapshots.forEach(found -> places.add(found.directory().resolve(SnapshotBlock.DIRECTORY)));
+      List<Path> blockRoots = new ArrayList<>();
+      blockRoots.add(from.resolve("blocks"));
+      snapshots.forEach(
+          found -> blockRoots.add(found.directory().resolve(SnapshotBlock.DIRECTORY)));
       Shard shard = load(snapshots, to, store, progress);
-      return new ShardRecovery(to, store, shard, List.copyOf(places), progress);
+      return new ShardRecovery(to, store, shard, List.copyOf(blockRoots), progress);
     } catch (IOException | RuntimeException | Error e) {
       store.close();
       throw e;
@@ -99,15 +100,14 @@ public final class ShardRecovery implements Closeable {
     DISK.delete(to);
   }
 
-  /** In the state of the newest snapshot at first. */
+  /** The shard, initially in the state of the newest snapshot. */
   public Shard shard() {
     return shard;
   }
 
   /**
-   * Brings what is there of each part of the manifest, or what stands in for it. Each block is read
-   * through and compared with the checksum that a majority certified; of what could not be used a
-   * line each says what is wrong.
+   * Brings over the block of each part of the manifest, or else its parents. Each block is verified
+   * and compared with its certified checksum. Returns one line for each unusable copy.
    */
   public List<String> bringBlocks() throws IOException {
     Manifest manifest = shard.manifest();
@@ -129,8 +129,8 @@ public final class ShardRecovery implements Closeable {
     if (store.has(ulid)) {
       return true;
     }
-    for (Path place : places) {
-      Path block = place.resolve(ulid.toString());
+    for (Path blockRoot : blockRoots) {
+      Path block = blockRoot.resolve(ulid.toString());
       if (Files.isDirectory(block) && bring(ulid, block, expected)) {
         return true;
       }
@@ -169,7 +169,9 @@ public final class ShardRecovery implements Closeable {
     DISK.forceDirectory(staged);
   }
 
-  /** Throws the failure where the source is readable: the new disk failed, and no data is lost. */
+  /**
+   * Rethrows the failure if the source is readable: then the new disk failed, and no data is lost.
+   */
   private static void requireUnreadable(Path block, IOException failure) throws IOException {
     if (failure instanceof CorruptFile) {
       return;
@@ -193,7 +195,7 @@ public final class ShardRecovery implements Closeable {
     BlockFiles.linkOrCopy(DISK, file, made);
   }
 
-  /** Parts of the manifest of which neither the block nor what stands in for it is here. */
+  /** Parts of the manifest of which neither the block nor a stand-in is here. */
   public List<Ulid> uncovered(long term, long index) throws IOException {
     try (ShardSnapshot snapshot = ShardSnapshot.of(shard, store, term, index, List.of())) {
       return snapshot.cover().uncovered();
@@ -214,7 +216,7 @@ public final class ShardRecovery implements Closeable {
     }
   }
 
-  /** Deletes what was only needed for this, and forces the names of all that is here. */
+  /** Deletes the staging directory and forces the new directories. */
   public void finish() throws IOException {
     DISK.delete(to.resolve(STAGING));
     DISK.forceDirectory(to.resolve("blocks"));

@@ -4,7 +4,7 @@ import io.rafttsdb.storage.model.Labels;
 
 /**
  * Which shard a series belongs to: by a hash of its canonical label bytes, the same on all nodes
- * and for ever, since a cluster's series stay where they are. docs/format/routing.md describes it.
+ * and forever, since a cluster's series stay where they are. docs/format/routing.md describes it.
  */
 public final class ShardRouting {
   private static final long FNV_OFFSET = 0xcbf29ce484222325L;
@@ -24,7 +24,7 @@ public final class ShardRouting {
     return FNV_OFFSET;
   }
 
-  /** Goes on with the next canonical bytes of a series, in [from, to): FNV-1a. */
+  /** Feeds the next canonical bytes of a series, in [from, to), to the FNV-1a hash. */
   public static long add(long begun, byte[] bytes, int from, int to) {
     long hash = begun;
     for (int i = from; i < to; i++) {
@@ -37,7 +37,7 @@ public final class ShardRouting {
     return (int) Math.unsignedMultiplyHigh(finish(added), shards);
   }
 
-  /** FNV-1a's high bits alone say little; this is how MurmurHash3 finishes. */
+  /** MurmurHash3's finalizer, since FNV-1a's high bits alone are poorly distributed. */
   static long finish(long added) {
     long hash = (added ^ added >>> 33) * MIX_1;
     hash = (hash ^ hash >>> 33) * MIX_2;

@@ -54,10 +54,10 @@ public record ShardSnapshot(
     }
   }
 
-  /** Apply thread, between two entries. Opens, reads and writes no file. */
+  /** Apply thread, between two entries. Does no I/O. */
   public static ShardSnapshot of(
       Shard tsdb, PartStore store, long term, long index, List<String> members) {
-    // Blocks first: one that is removed in between has left the manifest before.
+    // Hold the blocks first: any block removed in between has already left the manifest.
     PartStore.Hold blocks = store.hold();
     return new ShardSnapshot(tsdb.snapshot(), blocks, term, index, members);
   }
@@ -69,7 +69,7 @@ public record ShardSnapshot(
    * @param directory may have blocks of other shards. On the file system of the shard's blocks
    *     these are linked, elsewhere copied
    * @param headName name of the block that the Head becomes; empty: the Head is left out
-   * @param beforeRead is told how many bytes will be read
+   * @param beforeRead gets the size of each read in advance
    */
   public ShardBackup writeBackup(
       Disk disk, Path directory, Optional<Ulid> headName, Pace pace, LongConsumer beforeRead)
@@ -120,9 +120,9 @@ public record ShardSnapshot(
   }
 
   /**
-   * The blocks by which a node has all parts of a manifest on its own disk: of each part its block,
-   * or else its stand-in, which is the immutable head in the image, or all parents, each as its
-   * block or in the image. Of what is uncovered it has neither.
+   * The local blocks that cover all parts of a manifest. A part is covered by its own block, by its
+   * immutable head in the image, or by all its parents, each as a block or in the image. Otherwise
+   * it is uncovered.
    */
   record BlockCover(List<Ulid> blocks, List<Ulid> uncovered) {
 
@@ -155,7 +155,7 @@ public record ShardSnapshot(
       return new BlockCover(List.copyOf(blocks), uncovered);
     }
 
-    /** A block of another size than the majority found is another block. */
+    /** A block whose size differs from the certified one does not count. */
     private static boolean isHere(ManifestPart part, Function<Ulid, OptionalLong> sizeBytes) {
       OptionalLong here = sizeBytes.apply(part.ulid());
       BlockFacts facts = part.facts();
@@ -164,9 +164,9 @@ public record ShardSnapshot(
   }
 
   /**
-   * Writes a {@link ShardSnapshot} to disk: second names for the files of its blocks and of its
-   * full chunks, and the image of the Head. Everything is forced, from the files up, before the
-   * snapshot gets its name.
+   * Writes a {@link ShardSnapshot} to disk: hard links to the files of its blocks and of its full
+   * chunks, and the image of the Head. Everything is forced, from the files up, before the snapshot
+   * gets its name.
    */
   public record SnapshotWriter(SnapshotDirectory snapshots, UUID clusterId, Disk disk) {
 
@@ -210,7 +210,7 @@ public record ShardSnapshot(
       return files;
     }
 
-    /** As an earlier snapshot has it, if that has the very same file, which nobody writes to. */
+    /** Reuses an earlier snapshot's checksum if that snapshot links the same immutable file. */
     private Optional<SnapshotFile> knownFile(Path file, String path) throws IOException {
       for (SnapshotManifest earlier : snapshots.list()) {
         for (SnapshotFile known : earlier.files()) {
@@ -245,13 +245,13 @@ public record ShardSnapshot(
       return linked;
     }
 
-    /** Read only where no majority has certified the block and no earlier snapshot has it. */
+    /** Reads the block only if it is neither certified nor in an earlier snapshot. */
     private Digest checksum(ShardSnapshot snapshot, Ulid ulid, Path block) throws IOException {
       Optional<Digest> known = snapshots.checksumOf(ulid, snapshot.tsdb().manifest());
       return known.isPresent() ? known.get() : BlockFiles.checksum(block, bytes -> {});
     }
 
-    /** This node's files lack a part and what stands in for it. The log before this state stays. */
+    /** This node has neither the block of a part nor a stand-in, so the log must be kept. */
     public static final class Uncovered extends IOException {
       private static final long serialVersionUID = 1;
 

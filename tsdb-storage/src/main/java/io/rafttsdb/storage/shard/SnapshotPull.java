@@ -27,17 +27,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes a leader's snapshot one of this node: of its blocks only those come over the network that
- * this node lacks, from any node that has them; its other files come from the leader. Two rounds,
- * so that the leader has to keep a snapshot for a short time only:
+ * Downloads the leader's snapshot. Only blocks that this node lacks are transferred, from any node
+ * that has them; the other files come from the leader. It takes two rounds, so that the leader has
+ * to pin a snapshot only briefly:
  *
  * <ol>
- *   <li>blocks by the leader's newest manifest, whatever becomes of that snapshot meanwhile;
- *   <li>the newest snapshot is pinned; its other files, and the few blocks that are new in it.
+ *   <li>fetch the blocks of the leader's newest snapshot, without pinning it;
+ *   <li>pin the newest snapshot, and fetch its other files and the few blocks that are new in it.
  * </ol>
  *
- * <p>Whatever came stays in {@code incoming/} until the snapshot is published, so that a pull that
- * breaks off, or a node that dies, goes on where it was. One at a time; others wait.
+ * <p>Downloads stay in {@code incoming/} until the snapshot is published, so that a pull resumes
+ * after a failure or a crash. One pull runs at a time; others wait.
  */
 public final class SnapshotPull {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotPull.class);
@@ -55,10 +55,10 @@ public final class SnapshotPull {
   private final Path incoming;
   private final Disk disk;
 
-  /** Of blocks that had to be read, so that no round reads them again. */
+  /** Checksums of the blocks that had to be read, so that later rounds don't read them again. */
   private final Map<Ulid, Digest> read = new HashMap<>();
 
-  private final ReentrantLock alone = new ReentrantLock();
+  private final ReentrantLock pullLock = new ReentrantLock();
   public final LongAdder skippedBytes = new LongAdder();
 
   public SnapshotPull(
@@ -88,17 +88,17 @@ public final class SnapshotPull {
    */
   public LoadedSnapshot pull(RemoteShard leader, List<RemoteShard> peers, long firstIndex)
       throws IOException, InterruptedException {
-    alone.lockInterruptibly();
+    pullLock.lockInterruptibly();
     try {
-      return pullAlone(leader, peers, firstIndex);
+      return pullLocked(leader, peers, firstIndex);
     } finally {
-      alone.unlock();
+      pullLock.unlock();
     }
   }
 
-  private LoadedSnapshot pullAlone(RemoteShard leader, List<RemoteShard> peers, long firstIndex)
+  private LoadedSnapshot pullLocked(RemoteShard leader, List<RemoteShard> peers, long firstIndex)
       throws IOException, InterruptedException {
-    pullAhead(leader, peers);
+    prefetchBlocks(leader, peers);
     SnapshotManifest manifest = SnapshotManifest.decode(leader.pinSnapshot());
     snapshots.requireOwn(manifest);
     if (manifest.index() + 1 < firstIndex) {
@@ -106,36 +106,36 @@ public final class SnapshotPull {
           "snapshot " + manifest.name() + " ends before the leader's log begins at " + firstIndex);
     }
     sweeper.keep(manifest.blocks().stream().map(SnapshotBlock::ulid).toList(), manifest.index());
-    // Files before blocks: they alone are nowhere else, should the pin not last.
+    // Files before blocks: should the pin expire, only they are available nowhere else.
     Path pulled = pullFiles(leader, manifest);
-    List<SnapshotBlock> lacking = lacking(manifest);
-    for (SnapshotBlock block : lacking) {
+    List<SnapshotBlock> missing = missing(manifest);
+    for (SnapshotBlock block : missing) {
       Path _ = blocks.fetch(block.ulid(), block.checksum(), block.sizeBytes(), peers);
     }
     skippedBytes.add(
         manifest.blocks().stream()
-            .filter(block -> !lacking.contains(block))
+            .filter(block -> !missing.contains(block))
             .mapToLong(SnapshotBlock::sizeBytes)
             .sum());
-    LoadedSnapshot state = publish(manifest, pulled, lacking);
+    LoadedSnapshot state = publish(manifest, pulled, missing);
     deleteFilesBut(Optional.empty());
     read.clear();
     LOG.info(
         "received snapshot {} from {}: {} of {} blocks came over the network",
         manifest.name(),
         leader.name(),
-        lacking.size(),
+        missing.size(),
         manifest.blocks().size());
     return state;
   }
 
-  /** The first round: what can't be had now is the second one's matter. */
-  private void pullAhead(RemoteShard leader, List<RemoteShard> peers)
+  /** The first round. Blocks that fail now are left to the second. */
+  private void prefetchBlocks(RemoteShard leader, List<RemoteShard> peers)
       throws IOException, InterruptedException {
     SnapshotManifest manifest = SnapshotManifest.decode(leader.snapshotManifest());
     snapshots.requireOwn(manifest);
     sweeper.keep(manifest.blocks().stream().map(SnapshotBlock::ulid).toList(), manifest.index());
-    for (SnapshotBlock block : lacking(manifest)) {
+    for (SnapshotBlock block : missing(manifest)) {
       try {
         Path _ = blocks.fetch(block.ulid(), block.checksum(), block.sizeBytes(), peers);
       } catch (IOException e) {
@@ -144,7 +144,7 @@ public final class SnapshotPull {
     }
   }
 
-  private List<SnapshotBlock> lacking(SnapshotManifest manifest) {
+  private List<SnapshotBlock> missing(SnapshotManifest manifest) {
     return manifest.blocks().stream().filter(block -> !isHere(block)).toList();
   }
 
@@ -160,7 +160,7 @@ public final class SnapshotPull {
     }
   }
 
-  /** By what is known of a block that was checked before, or else by reading it. */
+  /** A local block's checksum: the recorded one if the size matches, otherwise computed. */
   private Digest checksumHere(SnapshotBlock block) throws IOException {
     Path directory = store.directory().of(block.ulid());
     if (BlockFiles.countedBytes(BlockFiles.of(directory)) == block.sizeBytes()) {
@@ -177,7 +177,7 @@ public final class SnapshotPull {
     return known;
   }
 
-  /** Pulls the files that belong to no block; those of an older snapshot go. */
+  /** Pulls the files that belong to no block; deletes those of an older snapshot. */
   private Path pullFiles(RemoteShard leader, SnapshotManifest manifest)
       throws IOException, InterruptedException {
     Path target = incoming.resolve(FILES_PREFIX + manifest.name());
@@ -212,8 +212,8 @@ public final class SnapshotPull {
   }
 
   private LoadedSnapshot publish(
-      SnapshotManifest manifest, Path pulled, List<SnapshotBlock> lacking) throws IOException {
-    for (SnapshotBlock block : lacking) {
+      SnapshotManifest manifest, Path pulled, List<SnapshotBlock> missing) throws IOException {
+    for (SnapshotBlock block : missing) {
       blocks.adopt(block.ulid(), blocks.complete(block.ulid(), block.checksum()));
       read.put(block.ulid(), block.checksum());
     }
@@ -254,7 +254,7 @@ public final class SnapshotPull {
       }
       disk.link(pulled.resolve(file.path()), temporary.resolve(file.path()));
     }
-    // Lower directories first.
+    // Children before their parents.
     List<Path> directories;
     try (Stream<Path> tree = Files.walk(temporary)) {
       directories = tree.filter(Files::isDirectory).toList();
@@ -290,7 +290,7 @@ public final class SnapshotPull {
     }
   }
 
-  /** The state of the pulled snapshot is the node's: its manifest alone says what is needed. */
+  /** Called once the pulled snapshot is installed; its manifest now protects its blocks. */
   public void replaced() {
     sweeper.keep(List.of(), 0);
   }

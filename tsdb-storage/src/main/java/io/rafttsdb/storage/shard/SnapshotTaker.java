@@ -23,17 +23,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes snapshots of this node, each on its own: when so much log was applied since the last one,
- * or so much time went by. The apply thread only freezes the state; the image is written and the
- * blocks are linked behind. The log may go as far as the <em>older</em> of the two snapshots kept,
- * so that it goes on from either; where room was short, as far as the only one. A state that this
- * node could not rebuild from its own files is refused: no snapshot, no purge, and another try
- * later.
+ * Takes this node's snapshots, independently of other nodes, after a certain amount of log or time.
+ * The apply thread only captures the state; the image is written and the blocks are linked in the
+ * background. The log may be purged up to the <em>older</em> of the two retained snapshots, so that
+ * either can be replayed from, or up to the only one if space is short. If this node could not
+ * rebuild the state from its own files, it takes no snapshot, purges nothing and retries later.
  */
 public final class SnapshotTaker {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotTaker.class);
 
-  /** An image that is as small gives no room worth a new one. */
+  /** An image this small is not worth replacing to free space. */
   private static final long SMALL_IMAGE_BYTES = 4 << 20;
 
   public static final long KEEP_LOG = -1;
@@ -44,7 +43,7 @@ public final class SnapshotTaker {
   private final PartStore store;
   private final DiskRoom room;
   private final Schedule schedule;
-  private final Executor behind;
+  private final Executor executor;
   private final LongSupplier nanoTime;
 
   private final AtomicLong logBytes = new AtomicLong(); // applied since the last freeze
@@ -60,18 +59,18 @@ public final class SnapshotTaker {
 
   public final LongAdder taken = new LongAdder();
   public final LongAdder failed = new LongAdder();
-  public final LongAdder uncovered = new LongAdder(); // for want of parts
+  public final LongAdder uncovered = new LongAdder(); // because a part was missing
   private volatile double freezeSeconds;
   private volatile double writeSeconds;
 
   /**
    * When snapshots are due.
    *
-   * @param logBytes after so much log was applied; at least as much as the last one had
-   * @param interval after so long, if anything was applied
+   * @param logBytes after this much log was applied, but at least the size of the last image
+   * @param interval after this long, if anything was applied
    * @param retry how long to wait after one that failed
-   * @param stretch of the first two, 1 or a little more: nodes that apply the same log at the same
-   *     pace would all write at the same moment
+   * @param stretch a factor of 1 or slightly more on the first two, so that nodes applying the same
+   *     log don't all write at the same moment
    */
   public record Schedule(long logBytes, Duration interval, Duration retry, double stretch) {}
 
@@ -83,14 +82,14 @@ public final class SnapshotTaker {
       DiskRoom room,
       Schedule schedule,
       List<String> members,
-      Executor behind,
+      Executor executor,
       LongSupplier nanoTime) {
     this.shard = shard;
     this.snapshots = snapshots;
     this.writer = writer;
     this.store = store;
     this.room = room;
-    this.behind = behind;
+    this.executor = executor;
     this.schedule = schedule;
     this.nanoTime = nanoTime;
     this.members = List.copyOf(members);
@@ -104,7 +103,7 @@ public final class SnapshotTaker {
     return snapshots.newest().map(SnapshotManifest::index).orElse(Shard.NOTHING_PUBLISHED);
   }
 
-  /** The snapshot that was loaded: Ratis fails when it is told to purge less than up to it. */
+  /** Sets the index of the loaded snapshot: Ratis fails if told to purge to an earlier point. */
   public void setStart(long snapshotIndex) {
     reportedPurge = Math.max(snapshotIndex - 1, KEEP_LOG);
     logBytes.set(0);
@@ -115,7 +114,7 @@ public final class SnapshotTaker {
     members = List.copyOf(current);
   }
 
-  /** Apply thread: an entry of so many bytes was applied. */
+  /** Apply thread: an entry of this size was applied. */
   public void applied(int entryBytes) {
     logBytes.addAndGet(entryBytes);
   }
@@ -141,7 +140,9 @@ public final class SnapshotTaker {
     return wanted;
   }
 
-  /** Any thread: the state is wrong, so nothing more is taken or purged. Waits for the last one. */
+  /**
+   * Any thread: stops snapshots and purges because the state is wrong. Waits for a running write.
+   */
   public void end() {
     ended = true;
     CompletableFuture<Void> before = writing;
@@ -151,8 +152,8 @@ public final class SnapshotTaker {
   }
 
   /**
-   * Apply thread, between two entries: starts a snapshot if one is due. Gives the index up to which
-   * the log may go now, or {@link #KEEP_LOG}.
+   * Apply thread, between two entries: starts a snapshot if one is due. Returns the index up to
+   * which the log may be purged, or {@link #KEEP_LOG}.
    */
   public long take(long term, long index) {
     if (ended) {
@@ -168,9 +169,9 @@ public final class SnapshotTaker {
       ShardSnapshot snapshot = snapshot(term, index);
       CompletableFuture<Void> done = new CompletableFuture<>();
       writing = done;
-      behind.execute(() -> {
+      executor.execute(() -> {
         try {
-          writeBehind(snapshot, bytes);
+          writeAndClose(snapshot, bytes);
         } finally {
           done.complete(null);
         }
@@ -179,7 +180,9 @@ public final class SnapshotTaker {
     return newPurgeIndex();
   }
 
-  /** Apply thread, at a clean stop: finished when this returns. What fails is in the log still. */
+  /**
+   * Apply thread, at a clean stop: writes synchronously. If that fails, the log still has the data.
+   */
   public long takeLast(long term, long index) {
     CompletableFuture<Void> before = writing;
     if (before != null) {
@@ -190,12 +193,12 @@ public final class SnapshotTaker {
     }
     if (index > newestIndex() && hasRoom()) {
       long bytes = logBytes.get();
-      writeBehind(snapshot(term, index), bytes);
+      writeAndClose(snapshot(term, index), bytes);
     }
     return newPurgeIndex();
   }
 
-  /** One that fails half way leaves no room for the log, and no chunks can be written after it. */
+  /** A snapshot that fills the disk would leave no space for the log or for head chunks. */
   private boolean hasRoom() {
     long needed = shard.stats().bytes();
     boolean isEnough = room.urgentBytes() >= needed;
@@ -206,10 +209,10 @@ public final class SnapshotTaker {
   }
 
   /**
-   * Any thread but the apply thread, on a disk that has little room: snapshots hold blocks that
-   * were dropped or merged since, and images of a Head that was larger. So a new one is taken where
-   * it gives room, and the older one goes, with the log behind it: both only serve where the newer
-   * one gets damaged.
+   * Frees space on a nearly full disk; any thread but the apply thread. Snapshots retain blocks
+   * that were since dropped or merged, and images of a Head that was larger. So this requests a new
+   * snapshot if that would free space, and deletes the older one and with it the log in between;
+   * both only matter if the newer one gets damaged.
    */
   public void giveRoom() throws IOException {
     if (ended || isWriting()) {
@@ -242,7 +245,7 @@ public final class SnapshotTaker {
     return snapshot;
   }
 
-  private void writeBehind(ShardSnapshot snapshot, long bytes) {
+  private void writeAndClose(ShardSnapshot snapshot, long bytes) {
     try (snapshot) {
       write(snapshot);
     } catch (Uncovered e) {

@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How many deleted intervals the series of a block have, by which compactions are planned. Counted
- * once for each further delete, since the whole block is looked through. For one thread.
+ * Counts the deleted intervals of each block for the compaction planner. Counting scans the whole
+ * block, so the result is cached until the next delete. Not thread-safe.
  */
 public final class TombstoneCounts {
 

@@ -6,7 +6,7 @@ import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 
-/** Draws names for blocks: the clock's milliseconds and 80 random bits. For any thread. */
+/** Generates block ULIDs from the clock's milliseconds and 80 random bits. Thread-safe. */
 public final class UlidSource {
 
   private static final int RANDOM_BITS_HIGH = 16;
@@ -15,7 +15,7 @@ public final class UlidSource {
   private final RandomGenerator random;
   private final BooleanSupplier isTrusted;
 
-  /** The last one says whether anything may be decided by what the clock shows now. */
+  /** {@code isTrusted} says whether decisions may currently be based on the clock. */
   public UlidSource(InstantSource clock, RandomGenerator random, BooleanSupplier isTrusted) {
     this.clock = clock;
     this.random = random;

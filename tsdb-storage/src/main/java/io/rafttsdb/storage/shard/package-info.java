@@ -1,6 +1,7 @@
 /**
- * What a shard has on disk but Raft's log, and the work on it behind its appends. Begin with {@link
- * io.rafttsdb.storage.shard.ShardDirectory}. No Raft, no network, no clock: they come in.
+ * Everything that a shard has on disk except the Raft log, and the background work on it. Begin
+ * with {@link io.rafttsdb.storage.shard.ShardDirectory}. Independent of Raft; network and clock are
+ * injected.
  */
 @NullMarked
 package io.rafttsdb.storage.shard;

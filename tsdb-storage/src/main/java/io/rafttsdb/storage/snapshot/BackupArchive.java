@@ -21,9 +21,9 @@ import java.util.regex.Pattern;
 
 /**
  * A directory that backups are copied into: on another volume, a network mount or another machine.
- * Several nodes may write to it, and know of each other only what is there. Whoever copies one has
- * the turn: a directory {@code CLUSTER.N.turn.tmp} of the highest N, which is made atomically, gets
- * the blocks, and becomes the backup by its last name.
+ * Several nodes may write to it, and coordinate only through its content. The node that copies a
+ * backup holds the <em>turn</em>: the directory {@code CLUSTER.N.turn.tmp} with the highest N,
+ * which is created atomically, receives the blocks, and is finally renamed to the backup's name.
  */
 public record BackupArchive(Path root, LongConsumer beforeRead, Disk disk) {
 
@@ -37,26 +37,25 @@ public record BackupArchive(Path root, LongConsumer beforeRead, Disk disk) {
   private static final String TURN = ".turn.tmp";
   private static final String LEFT = ".left.tmp";
 
-  /** Of a backup that is being deleted: half of one must not look whole. */
+  /** Suffix of a backup that is being deleted, so that a partial one doesn't look complete. */
   private static final String DELETED = ".deleted.tmp";
 
   /**
-   * The root must be there: one made where a volume is not mounted would fill the disk below. Is
-   * told the bytes of each read before it happens, and may make it wait; what is written was read
-   * before.
+   * The root must exist: creating it where a volume is not mounted would fill the underlying disk.
+   * {@code beforeRead} gets the size of each read and may block, which also paces the writes.
    */
   public BackupArchive(Path root, LongConsumer beforeRead) {
     this(root, beforeRead, new LocalDisk());
   }
 
-  /** Those that have their name, of any cluster, the newest first. */
+  /** The published backups of all clusters, newest first. */
   public List<Path> backups() throws IOException {
     return list(path -> BACKUP.matcher(nameOf(path)).matches()).stream()
         .sorted(BY_TIME.reversed())
         .toList();
   }
 
-  /** For backups of one second, whose names say no order. */
+  /** Breaks ties between backups of the same second. */
   private static long publishedMs(Path backup) {
     try {
       return Files.getLastModifiedTime(backup.resolve(BackupDirectory.DESCRIPTION)).toMillis();
@@ -65,40 +64,40 @@ public record BackupArchive(Path root, LongConsumer beforeRead, Disk disk) {
     }
   }
 
-  /** Whether all files of a backup's blocks are there in their length. Reads none of them. */
+  /** Whether all files of a backup's blocks exist with the right size. Reads none of them. */
   public static boolean hasAll(Path backup, List<BackupBlock> blocks) {
     return blocks.stream().allMatch(block -> BackupTurn.isComplete(backup, block));
   }
 
-  /** Directories of those who have a cluster's turn, or had it when they ended. */
+  /** The turn directories of a cluster, whether active or left by a node that died. */
   public List<Path> turns(String cluster) throws IOException {
-    return works(cluster).stream().filter(BackupArchive::isTurn).toList();
+    return workDirectories(cluster).stream().filter(BackupArchive::isTurn).toList();
   }
 
-  /** Takes the turn, with the blocks that earlier ones left; empty where another one has it. */
+  /** Takes the turn and inherits the blocks of earlier attempts; empty if another node has it. */
   public Optional<BackupTurn> claim(String cluster, Set<Path> abandoned) throws IOException {
     if (!CLUSTER.matcher(cluster).matches()) {
       throw new IllegalArgumentException("cluster \"" + cluster + "\"");
     }
-    List<Path> works = works(cluster);
-    if (works.stream().anyMatch(work -> isTurn(work) && !abandoned.contains(work))) {
+    List<Path> workDirectories = workDirectories(cluster);
+    if (workDirectories.stream().anyMatch(work -> isTurn(work) && !abandoned.contains(work))) {
       return Optional.empty();
     }
-    long number = 1 + works.stream().mapToLong(BackupArchive::numberOf).max().orElse(0);
+    long number = 1 + workDirectories.stream().mapToLong(BackupArchive::numberOf).max().orElse(0);
     Path turn = root.resolve(cluster + "." + number + TURN);
     try {
       disk.createDirectory(turn);
     } catch (FileAlreadyExistsException e) {
       return Optional.empty();
     }
-    for (Path work : works) {
+    for (Path work : workDirectories) {
       inherit(work, turn);
     }
     return Optional.of(
         new BackupTurn(turn, root.resolve(cluster + "." + number + LEFT), root, disk, beforeRead));
   }
 
-  /** The directory changes its name first: whoever still writes there can't finish it any more. */
+  /** Renames the directory first, so that a node still writing there can't publish it. */
   private void inherit(Path work, Path turn) throws IOException {
     Path left = work;
     if (isTurn(work)) {
@@ -117,7 +116,7 @@ public record BackupArchive(Path root, LongConsumer beforeRead, Disk disk) {
     disk.delete(left);
   }
 
-  /** Deletes a backup, and what was left of others that were being deleted. */
+  /** Deletes a backup, and the leftovers of interrupted deletes. */
   public void delete(Path backup) throws IOException {
     disk.rename(backup, backup.resolveSibling(nameOf(backup) + DELETED));
     disk.forceDirectory(root);
@@ -126,7 +125,7 @@ public record BackupArchive(Path root, LongConsumer beforeRead, Disk disk) {
     }
   }
 
-  private List<Path> works(String cluster) throws IOException {
+  private List<Path> workDirectories(String cluster) throws IOException {
     return list(path -> {
       Matcher work = WORK.matcher(nameOf(path));
       return work.matches() && work.group(1).equals(cluster);

@@ -11,7 +11,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** A node's backups: directories, named when all in them is on disk. For one thread at a time. */
+/**
+ * A node's local backups: directories that get their final names once they are complete and
+ * durable. For one thread at a time.
+ */
 public record BackupDirectory(Path root, Disk disk) {
 
   public static final String DESCRIPTION = "raft-tsdb.json";
@@ -19,12 +22,14 @@ public record BackupDirectory(Path root, Disk disk) {
   private static final String TEMPORARY = ".tmp";
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9-]{1,100}");
 
-  /** Made with the first backup. On the file system of the blocks backups cost no space. */
+  /**
+   * The root is created with the first backup. On the blocks' file system backups take no space.
+   */
   public BackupDirectory(Path root) {
     this(root, new LocalDisk());
   }
 
-  /** Removes what a crash left unfinished; while none is made. */
+  /** Removes what a crash left unfinished. Must not run while a backup is being made. */
   public void sweep() throws IOException {
     if (!Files.exists(root)) {
       return;
@@ -56,7 +61,7 @@ public record BackupDirectory(Path root, Disk disk) {
     return root.resolve(name + TEMPORARY);
   }
 
-  /** Adds the description to forced blocks, and gives the backup its name, for good. */
+  /** Adds the description to the already forced blocks, and durably publishes the backup. */
   public Path publish(String name, byte[] description) throws IOException {
     return publish(disk, temporary(name), description, root, name);
   }

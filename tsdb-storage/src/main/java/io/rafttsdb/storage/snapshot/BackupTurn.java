@@ -31,16 +31,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The turn to copy a backup into a {@link BackupArchive}. Index and chunks of a block never change:
- * they are linked where an earlier backup has them, and stay where an earlier try has copied them.
- * Every block is read back and compared, linked ones too, as links share the damage of their file.
- * For one thread, but for {@link #beat} and {@link #copiedBytes}.
+ * The exclusive right to copy a backup into a {@link BackupArchive}. A block's index and chunks
+ * never change, so they are hard-linked from an earlier backup or kept from an earlier attempt
+ * where possible. Every block is read back and verified, including linked ones, since a link shares
+ * its file's damage. Not thread-safe, except for {@link #beat} and {@link #copiedBytes}.
  */
 public final class BackupTurn {
 
   private static final Logger log = LoggerFactory.getLogger(BackupTurn.class);
 
-  /** What a block consists of; nothing else is written, whatever the source has. */
+  /** The files of a block; nothing else is written, whatever the source lists. */
   private static final Pattern FILE =
       Pattern.compile("index|meta\\.json|tombstones|chunks/[0-9]{6}");
 
@@ -54,7 +54,7 @@ public final class BackupTurn {
   private final AtomicLong copiedBytes = new AtomicLong();
   private boolean hasLinks = true;
 
-  /** {@code left} is the name that the work's directory gets where the turn breaks off. */
+  /** {@code left} is what the work directory is renamed to if the turn is given up. */
   BackupTurn(Path work, Path left, Path root, Disk disk, LongConsumer beforeRead) {
     this.work = work;
     this.left = left;
@@ -63,7 +63,7 @@ public final class BackupTurn {
     this.beforeRead = beforeRead;
   }
 
-  /** Shows that this one is at work by the directory's time: clocks of nodes may differ. */
+  /** A heartbeat: sets the directory's modification time. The clocks of nodes may differ. */
   public void beat(Instant now) throws IOException {
     Files.setLastModifiedTime(work, FileTime.from(now));
   }
@@ -72,7 +72,7 @@ public final class BackupTurn {
     return copiedBytes.get();
   }
 
-  /** Adds a block, forced and compared, perhaps by links to an earlier backup in the archive. */
+  /** Adds a block, forced and verified, linking to an earlier backup in the archive if possible. */
   public void add(BackupBlock block, BackupSource source, Optional<Path> earlier)
       throws IOException {
     Path target = work.resolve(block.ulid().toString());
@@ -106,7 +106,7 @@ public final class BackupTurn {
     }
   }
 
-  /** Puts a block's files into a directory; whether some were there, or in the earlier backup. */
+  /** Fills a block's directory; returns whether any file was reused or linked instead of copied. */
   private boolean fill(
       Path target, Ulid block, BackupSource source, Map<String, Long> files, Optional<Path> earlier)
       throws IOException {
@@ -172,13 +172,13 @@ public final class BackupTurn {
       }
       out.force();
     }
-    // They are no part of a block's checksum.
+    // The block's checksum does not cover the tombstones.
     if (name.equals(Block.TOMBSTONES) && (int) written.getValue() != SnapshotFile.checksum(to)) {
       throw new IOException(to + " was copied and read back, and has other bytes");
     }
   }
 
-  /** What is wrong with a block that was copied; empty: nothing. */
+  /** What is wrong with a copied block; empty if nothing is. */
   private String compare(Path directory, BackupBlock block) throws ClosedByInterruptException {
     try {
       Digest found = BlockFiles.checksum(directory, beforeRead);
@@ -187,7 +187,7 @@ public final class BackupTurn {
           ? ""
           : "its bytes have the SHA-256 " + found + ", expected " + expected;
     } catch (ClosedByInterruptException e) {
-      throw e; // says nothing of the block
+      throw e; // says nothing about the block
     } catch (IOException e) {
       return e.toString();
     }
@@ -203,7 +203,7 @@ public final class BackupTurn {
     }
   }
 
-  /** Gives the backup its name, for good, without blocks of an earlier try that are not in it. */
+  /** Durably publishes the backup, after deleting unneeded blocks of earlier attempts. */
   public Path publish(String name, byte[] description, List<BackupBlock> blocks)
       throws IOException {
     Set<String> wanted =
@@ -216,7 +216,7 @@ public final class BackupTurn {
     return BackupDirectory.publish(disk, work, description, root, name);
   }
 
-  /** Gives the turn back. What was copied stays for the next one. */
+  /** Gives up the turn. What was copied is kept for the next attempt. */
   public void breakOff() throws IOException {
     try {
       if (BlockFiles.list(work).isEmpty()) {
@@ -232,7 +232,7 @@ public final class BackupTurn {
   /** The blocks of a backup that is being copied, wherever it is. */
   public interface BackupSource {
 
-    /** Bytes of each file of a block, tombstones too, by its name in the block's directory. */
+    /** The size of each file of a block, including tombstones, by name in the block's directory. */
     Map<String, Long> files(Ulid block) throws IOException;
 
     InputStream open(Ulid block, String file) throws IOException;

@@ -9,9 +9,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * What a backup has of one shard: its state after one entry.
  *
- * @param settings null before the first
- * @param upToMs every sample of the blocks is before; {@link Long#MIN_VALUE} without any
- * @param newestMs newest sample, before that; {@link Long#MIN_VALUE} without any
+ * @param settings null if the shard has none yet
+ * @param upToMs exclusive upper bound of the blocks' samples; {@link Long#MIN_VALUE} without any
+ * @param newestMs time of the newest sample, before {@code upToMs}; {@link Long#MIN_VALUE} without
+ *     any
  * @param blocks oldest first
  */
 public record ShardBackup(

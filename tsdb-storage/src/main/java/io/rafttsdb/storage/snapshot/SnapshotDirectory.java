@@ -31,12 +31,14 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The snapshots of a replica: {@code snapshots/<term>_<index>/}, each published by rename when its
- * files and directories are forced. A published one is never written again, since its files may
- * have other names elsewhere. Safe for any thread.
+ * files and directories are forced. A published one is never written again, since its files may be
+ * hard-linked elsewhere. Thread-safe.
  */
 public final class SnapshotDirectory {
 
-  /** Snapshots kept: with the older one the log goes on too, should the newer one be damaged. */
+  /**
+   * Snapshots retained: if the newer one is damaged, the log can be replayed from the older one.
+   */
   public static final int KEPT = 2;
 
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotDirectory.class);
@@ -60,9 +62,9 @@ public final class SnapshotDirectory {
   }
 
   /**
-   * Opens a replica's snapshots in a directory whose parent is there: deletes unfinished ones, and
-   * sets aside those that are damaged or of another cluster. What is there then is there for good:
-   * a process that died may have published one without having forced its name.
+   * Opens a replica's snapshots in a directory whose parent exists: deletes unfinished ones, and
+   * sets aside those that are damaged or of another cluster. Then forces the directory, since a
+   * process may have died between publishing a snapshot and forcing its name.
    */
   public static SnapshotDirectory open(Path root, UUID clusterId, Disk disk) throws IOException {
     if (!Files.exists(root)) {
@@ -99,7 +101,7 @@ public final class SnapshotDirectory {
       }
     } catch (IOException e) {
       if (OpenFiles.isWant(e)) {
-        throw e; // nothing is known against the snapshot
+        throw e; // the snapshot itself may be fine
       }
       LOG.error("snapshot {} is damaged and set aside", directory, e);
     }
@@ -155,7 +157,7 @@ public final class SnapshotDirectory {
     return directory;
   }
 
-  /** Adds the manifest to a directory that has all else, forced already, and publishes it. */
+  /** Adds the manifest to an otherwise complete and forced directory, and publishes it. */
   public void publish(Path temporary, SnapshotManifest manifest) throws IOException {
     byte[] bytes = manifest.encode();
     try (DiskFile file = disk.create(temporary.resolve(SnapshotManifest.FILE_NAME))) {
@@ -198,7 +200,9 @@ public final class SnapshotDirectory {
     boolean _ = deleteOld(KEPT);
   }
 
-  /** The same with another number of the newest ones that stay. Says whether one was deleted. */
+  /**
+   * Like {@link #deleteOld()}, keeping the newest {@code keptMax}. Returns whether any was deleted.
+   */
   public synchronized boolean deleteOld(int keptMax) throws IOException {
     int before = valid.size();
     deleteUnless(each -> valid.indexOf(each) < keptMax || leases.containsKey(each.name()));
@@ -217,7 +221,7 @@ public final class SnapshotDirectory {
     }
   }
 
-  /** Deletes all but one, whoever reads them: they have turned out to be wrong. */
+  /** Deletes all snapshots but one, even leased ones, because they have turned out to be wrong. */
   public synchronized void deleteOthers(long term, long index) throws IOException {
     deleteUnless(each -> each.term() == term && each.index() == index);
   }
@@ -250,7 +254,7 @@ public final class SnapshotDirectory {
     leases.computeIfPresent(name, (key, count) -> count == 1 ? null : count - 1);
   }
 
-  /** A snapshot that is not deleted while somebody reads it. Closing it twice does nothing more. */
+  /** Keeps a snapshot from being deleted while it is read. Closing is idempotent. */
   public record SnapshotLease(SnapshotManifest manifest, Runnable release, AtomicBoolean open)
       implements AutoCloseable {
 
@@ -263,8 +267,8 @@ public final class SnapshotDirectory {
   }
 
   /**
-   * Of a directory that is only read: the snapshots whose own files are sound, the newest first,
-   * and what is wrong with each of the others. Blocks are not checked.
+   * The result of a read-only scan: the snapshots whose own files are intact, newest first, and
+   * what is wrong with each of the others. Blocks are not checked.
    */
   public record SoundSnapshots(List<Found> list, List<String> damaged) {
 
@@ -275,7 +279,7 @@ public final class SnapshotDirectory {
       damaged = List.copyOf(damaged);
     }
 
-    /** Looks through a directory of snapshots; none where it does not exist. */
+    /** Scans a directory of snapshots, which need not exist. */
     public static SoundSnapshots of(Path root, UUID clusterId) throws IOException {
       List<Found> found = new ArrayList<>();
       List<String> damaged = new ArrayList<>();

@@ -79,7 +79,7 @@ public record SnapshotManifest(
     return term + "_" + index;
   }
 
-  /** Bytes of the image: what was written for this snapshot, while other files are links. */
+  /** Size of the image, the only file written for this snapshot; the others are links. */
   public long writtenBytes() {
     return file(IMAGE_NAME).map(SnapshotFile::sizeBytes).orElse(0L);
   }
@@ -135,7 +135,7 @@ public record SnapshotManifest(
     }
   }
 
-  /** An {@link IOException} says that the bytes are none of this version, or damaged. */
+  /** Throws {@link IOException} if the bytes are damaged or of another version. */
   public static SnapshotManifest decode(byte[] bytes) throws IOException {
     if (bytes.length < BYTES_MIN) {
       throw new IOException("a snapshot manifest of only " + bytes.length + " bytes");
@@ -196,7 +196,7 @@ public record SnapshotManifest(
     return new SnapshotBlock(ulid, Digest.of(checksum), files);
   }
 
-  /** A count of elements, each of which takes some bytes of what is left. */
+  /** Reads an element count, which can't exceed the remaining bytes. */
   private static int count(DataInputStream in) throws IOException {
     int count = in.readInt();
     if (count < 0 || count > in.available()) {
@@ -282,7 +282,7 @@ public record SnapshotManifest(
       }
     }
 
-    /** Whether a text is such a path: never one that leads out of a directory. */
+    /** Whether a text is a valid path; a valid one can't escape the snapshot's directory. */
     static boolean isPath(String text) {
       return PATH.matcher(text).matches()
           && !text.equals(SnapshotManifest.FILE_NAME)

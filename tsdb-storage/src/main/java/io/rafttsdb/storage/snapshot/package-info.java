@@ -1,6 +1,7 @@
 /**
- * Directories that hold a whole state: snapshots, from which a node starts or another one installs
- * it, and backups.
+ * Directories that hold a whole state: snapshots ({@link
+ * io.rafttsdb.storage.snapshot.SnapshotDirectory}), for restarts and for installing on other nodes,
+ * and backups ({@link io.rafttsdb.storage.snapshot.BackupDirectory}).
  */
 @NullMarked
 package io.rafttsdb.storage.snapshot;
