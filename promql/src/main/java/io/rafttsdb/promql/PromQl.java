@@ -30,12 +30,13 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * The query engine. Holds limits only: queries may run on any number of threads at once, each on
- * the thread that calls, with {@link QueryHelpers}; interrupting it cancels the query.
+ * The query engine. It holds only configuration, so any number of queries may run at once. Each
+ * runs on the calling thread, assisted by {@link QueryHelpers}; interrupting that thread cancels
+ * it.
  */
 public final class PromQl {
 
-  /** Farthest time from 1970 of a query, so that no sum of times overflows. */
+  /** Maximum distance of a query's times from 1970, so that time arithmetic can't overflow. */
   private static final long TIME_MAX_MS = 1L << 60;
 
   private final QueryLimits limits;
@@ -69,7 +70,7 @@ public final class PromQl {
     return instant(expr, timeMs, source, limits, QueryMemory.UNBOUNDED);
   }
 
-  /** The same, within other limits and with memory that is shared. */
+  /** An instant query with its own limits and a shared memory pool. */
   public QueryResult instant(
       Expr expr, long timeMs, SeriesSource source, QueryLimits within, QueryMemory memory) {
     checkTime(timeMs);
@@ -124,14 +125,19 @@ public final class PromQl {
         evaluator -> evaluator.range(constant, grid));
   }
 
-  /** Whether parts of the range, of two steps or more, give the same result to the last bit. */
+  /**
+   * Whether evaluating the range in parts, of at least two steps each, gives a bit-identical
+   * result.
+   */
   public boolean isDivisible(Expr expr, long stepMs) {
     return !features.contains(Feature.DELAYED_NAME_REMOVAL)
         && !features.contains(Feature.TYPE_AND_UNIT_LABELS)
         && RangeParts.areIndependent(expr, stepMs);
   }
 
-  /** Samples after this time count for nothing at a step of a divisible range, or before it. */
+  /**
+   * For a divisible query: samples after the returned time can't affect steps up to {@code timeMs}.
+   */
   public long newestSampleMs(Expr expr, long timeMs, long stepMs, QueryLimits within) {
     Expr constant = new QueryConstants(timeMs, timeMs, stepMs).in(expr);
     return new Plan(constant, Grid.at(timeMs), timeMs, within.lookback().toMillis())
@@ -144,7 +150,7 @@ public final class PromQl {
     }
   }
 
-  /** The query's time begins here. */
+  /** Starts the query's timeout. */
   private static Budget budget(QueryLimits within, QueryMemory memory) {
     return new Budget(within.samplesMax(), System.nanoTime() + within.timeout().toNanos(), memory);
   }
@@ -169,7 +175,10 @@ public final class PromQl {
 
   public interface SeriesSource {
 
-    /** A list for each selection, sorted by labels, all of the same state. Called once a query. */
+    /**
+     * Returns one list per selection, sorted by labels, all from one consistent state. Called once
+     * per query.
+     */
     List<List<SeriesView>> select(List<Selection> selections);
   }
 }

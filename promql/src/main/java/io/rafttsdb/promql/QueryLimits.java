@@ -3,10 +3,10 @@ package io.rafttsdb.promql;
 import java.time.Duration;
 
 /**
- * What a query may use, and the lookback.
+ * A query's resource limits and lookback delta.
  *
  * @param samplesMax how many values a query may hold in memory at once
- * @param lookback how old a sample an instant selector takes at most
+ * @param lookback maximum age of the sample that an instant selector returns
  */
 public record QueryLimits(long samplesMax, Duration timeout, Duration lookback) {
 

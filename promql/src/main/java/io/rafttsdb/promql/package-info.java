@@ -1,4 +1,7 @@
-/** The door of the query language: parse a query, evaluate it against a source of series. */
+/**
+ * Parses PromQL queries and evaluates them against a source of series. Begin at {@link
+ * io.rafttsdb.promql.PromQl}.
+ */
 @NullMarked
 package io.rafttsdb.promql;
 

@@ -43,7 +43,7 @@ public enum AggregateOp {
     return parameterType;
   }
 
-  /** Whether results keep the labels of the series that they were chosen from. */
+  /** Whether it selects input series, which keep their labels. */
   public boolean choosesSeries() {
     return switch (this) {
       case TOPK, BOTTOMK, LIMITK, LIMIT_RATIO -> true;

@@ -2,7 +2,7 @@ package io.rafttsdb.promql.ast;
 
 import org.jspecify.annotations.Nullable;
 
-/** A binary operator with its place in the order of precedence: a higher level binds tighter. */
+/** A binary operator and its precedence: a higher level binds tighter. */
 public enum BinaryOp {
   OR("or", 1, Kind.SET),
   AND("and", 2, Kind.SET),
@@ -13,9 +13,9 @@ public enum BinaryOp {
   LESS("<", 3, Kind.COMPARISON),
   GREATER_OR_EQUAL(">=", 3, Kind.COMPARISON),
   LESS_OR_EQUAL("<=", 3, Kind.COMPARISON),
-  /** What a histogram has up to a value. */
+  /** Keeps a histogram's observations up to a value. */
   TRIM_ABOVE("</", 3, Kind.TRIM),
-  /** What a histogram has from a value on. */
+  /** Keeps a histogram's observations from a value upwards. */
   TRIM_BELOW(">/", 3, Kind.TRIM),
   ADD("+", 4, Kind.ARITHMETIC),
   SUBTRACT("-", 4, Kind.ARITHMETIC),

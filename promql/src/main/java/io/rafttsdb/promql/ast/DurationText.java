@@ -1,6 +1,6 @@
 package io.rafttsdb.promql.ast;
 
-/** Durations as PromQL writes them: {@code 1h30m}, units falling, each at most once. */
+/** PromQL's duration syntax: {@code 1h30m}, with units in descending order, each at most once. */
 public final class DurationText {
 
   /** Longest duration, 2^63 nanoseconds (about 292 years), as in Prometheus. */
@@ -13,7 +13,7 @@ public final class DurationText {
 
   private DurationText() {}
 
-  /** Milliseconds of a text; an IllegalArgumentException has Prometheus's words. */
+  /** Throws IllegalArgumentException with Prometheus's message if the text is invalid. */
   public static long parseMs(String text) {
     if (text.equals("0")) {
       return 0;
@@ -73,7 +73,7 @@ public final class DurationText {
     return c >= '0' && c <= '9';
   }
 
-  /** The shortest text, of a duration from 0 on; years and weeks only where they are whole. */
+  /** Formats a non-negative duration; years and weeks are used only if they divide it evenly. */
   public static String format(long durationMs) {
     if (durationMs == 0) {
       return "0s";

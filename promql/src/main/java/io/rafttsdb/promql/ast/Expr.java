@@ -6,19 +6,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node of a query's tree. Immutable.
+ * A node of a query's syntax tree. Immutable.
  *
- * <p>Two nodes are never compared by {@code equals} in the engine, which would walk both trees;
- * passes that keep something about a node do so by its identity.
+ * <p>The engine never compares nodes with {@code equals}, which would walk both trees; passes key
+ * their per-node state by identity.
  */
 public sealed interface Expr {
 
   Span span();
 
-  /** A number, or a duration in seconds; one that was written as such ({@code 5m}) prints so. */
+  /**
+   * A number, or a duration in seconds; one written as a duration ({@code 5m}) is printed as one.
+   */
   record NumberLiteral(double value, boolean duration, Span span) implements Expr {}
 
-  /** A text; where it is not {@code unicode} it had other bytes, which are replaced. */
+  /** If not {@code unicode}, the literal had invalid UTF-8 bytes, which were replaced. */
   record StringLiteral(String value, boolean unicode, Span span) implements Expr {}
 
   /** The newest sample of each series at a time; the metric's name is among the matchers. */
@@ -27,7 +29,7 @@ public sealed interface Expr {
       matchers = List.copyOf(matchers);
     }
 
-    /** The one name that all its series bear, or null where there may be several. */
+    /** The metric name of all its series, or null if they may have several. */
     public @Nullable String metricName() {
       for (Matcher matcher : matchers) {
         if (matcher.name().equals(Labels.METRIC_NAME)
@@ -41,9 +43,10 @@ public sealed interface Expr {
   }
 
   /**
-   * All samples of a time range; the modifiers are the selector's.
+   * All samples in a time range; the modifiers are on the selector.
    *
-   * @param rangeExpr the range where it is calculated, and {@code rangeMs} 0; else null
+   * @param rangeExpr the range if it is a duration expression ({@code rangeMs} is then 0), else
+   *     null
    */
   record MatrixSelector(
       VectorSelector selector, long rangeMs, @Nullable DurationExpr rangeExpr, Span span)
@@ -63,9 +66,10 @@ public sealed interface Expr {
   /**
    * An expression evaluated at every multiple of a step within a time range.
    *
-   * @param rangeExpr the range where it is calculated, and {@code rangeMs} 0; else null
+   * @param rangeExpr the range if it is a duration expression ({@code rangeMs} is then 0), else
+   *     null
    * @param stepMs 0: the engine's default
-   * @param stepExpr the step where it is calculated, and {@code stepMs} 0; else null
+   * @param stepExpr the step if it is a duration expression ({@code stepMs} is then 0), else null
    */
   record Subquery(
       Expr operand,
@@ -97,10 +101,10 @@ public sealed interface Expr {
   }
 
   /**
-   * One value from the series of a group, for each group.
+   * Aggregates the series of each group.
    *
-   * @param parameter what stands before the vector: k, a quantile or a label name
-   * @param without whether {@code grouping} are the labels to leave out, or those to keep
+   * @param parameter the argument before the vector: k, a quantile or a label name
+   * @param without whether {@code grouping} lists the labels to drop rather than those to keep
    */
   record Aggregation(
       AggregateOp op,
@@ -115,7 +119,7 @@ public sealed interface Expr {
     }
   }
 
-  /** The matching is without meaning where an operand is a scalar. */
+  /** {@code matching} is ignored if an operand is a scalar. */
   record Binary(
       BinaryOp op, Expr left, Expr right, boolean returnBool, VectorMatching matching, Span span)
       implements Expr {}
@@ -155,17 +159,17 @@ public sealed interface Expr {
     return inner;
   }
 
-  /** A duration that is calculated, in seconds; its value is known when the query's steps are. */
+  /** A duration expression, in seconds. Its value is known once the query's range and step are. */
   public sealed interface DurationExpr {
 
-    /** A number, or a duration in seconds that was written as one. */
+    /** A number of seconds; {@code duration} if it was written with a unit. */
     record Literal(double seconds, boolean duration) implements DurationExpr {}
 
     /**
-     * An operation.
+     * An operator or function.
      *
-     * @param left null where a sign stands before the other one alone, or where there is no operand
-     * @param wrapped whether it stands in parentheses
+     * @param left null for a unary sign, and for functions without arguments
+     * @param wrapped whether it is in parentheses
      */
     record Operation(
         Op op,
@@ -207,11 +211,11 @@ public sealed interface Expr {
   }
 
   /**
-   * How the series of two vectors find each other.
+   * How the series of two vectors are matched.
    *
-   * @param on whether {@code labels} are those to compare, or those to leave out
-   * @param include labels that the "many" side takes over from the "one" side
-   * @param fillLeft value in the place of one that is missing on the left; null: it stays missing
+   * @param on whether {@code labels} are those to compare rather than those to ignore
+   * @param include labels copied from the "one" side to the result
+   * @param fillLeft replaces a missing value on the left; null: no filling
    * @param fillRight likewise on the right
    */
   public record VectorMatching(

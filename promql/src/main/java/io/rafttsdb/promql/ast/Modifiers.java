@@ -5,11 +5,12 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What moves a selector or subquery in time, or changes the ends of its range.
+ * The offset, {@code @} and range-end modifiers of a selector or subquery.
  *
- * @param offsetMs how far back it looks; negative: ahead
- * @param offsetExpr the offset where it is calculated, and {@code offsetMs} 0; else null
- * @param at the fixed time that it looks from, or null for the time of each step
+ * @param offsetMs how far it looks back; negative: ahead
+ * @param offsetExpr the offset if it is a duration expression ({@code offsetMs} is then 0), else
+ *     null
+ * @param at the fixed evaluation time, or null for the time of each step
  */
 public record Modifiers(
     long offsetMs, @Nullable DurationExpr offsetExpr, @Nullable At at, RangeEnds ends) {
@@ -40,13 +41,13 @@ public record Modifiers(
     record End() implements At {}
   }
 
-  /** Which values a selector has at the ends of its range, where there need be no sample. */
+  /** How a selector gets values at the boundaries of its range, where there may be no sample. */
   public enum RangeEnds {
-    /** Those of the samples within. */
+    /** Only the samples inside the range count. */
     PLAIN,
-    /** At the start that of the newest sample before it. */
+    /** The start has the value of the newest sample before it. */
     ANCHORED,
-    /** Those of lines between the samples on both sides. */
+    /** Both boundaries are interpolated linearly between their neighbouring samples. */
     SMOOTHED;
 
     public String word() {

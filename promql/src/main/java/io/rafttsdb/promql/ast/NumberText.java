@@ -4,7 +4,9 @@ import java.math.BigDecimal;
 import java.math.MathContext;
 import java.math.RoundingMode;
 
-/** Numbers as text: the fewest digits that read back as the same number, without an exponent. */
+/**
+ * Formats floats as Go does, by default with the fewest digits that read back as the same number.
+ */
 public final class NumberText {
 
   private static final int EXPONENT_MIN = -4;
@@ -12,7 +14,7 @@ public final class NumberText {
 
   private NumberText() {}
 
-  /** Plain decimal; {@code NaN}, {@code +Inf}, {@code -Inf} for what has none. */
+  /** Decimal without an exponent, or {@code NaN}, {@code +Inf}, {@code -Inf}. */
   public static String plain(double value) {
     if (Double.isNaN(value)) {
       return "NaN";
@@ -34,7 +36,7 @@ public final class NumberText {
     return withExponent(shortest(value), EXPONENT_MAX);
   }
 
-  /** As Go's %g with a number of digits. */
+  /** As Go's %g with a given number of significant digits. */
   public static String rounded(double value, int digits) {
     if (Double.isNaN(value) || Double.isInfinite(value) || value == 0) {
       return plain(value);

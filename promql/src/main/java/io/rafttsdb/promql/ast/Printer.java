@@ -97,7 +97,7 @@ public final class Printer {
       separator = ",";
     }
     for (Matcher matcher : selector.matchers()) {
-      // Where a name was found, no other matcher is on the name.
+      // If there is a name, it was the only matcher on __name__.
       if (name == null || !matcher.name().equals(Labels.METRIC_NAME)) {
         out.append(separator).append(Quoting.labelName(matcher.name()));
         out.append(matcher.type().symbol()).append(Quoting.quote(matcher.value()));
@@ -137,7 +137,7 @@ public final class Printer {
     if (modifiers.hasOffset()) {
       out.append(" offset ");
       DurationExpr expr = modifiers.offsetExpr();
-      // What is calculated after an offset begins in parentheses, here with its end.
+      // A binary expression after offset needs parentheses.
       boolean open = expr instanceof Operation sum && sum.left() != null && !isCall(sum);
       duration(
           modifiers.offsetMs(), open && expr instanceof Operation sum ? sum.inParentheses() : expr);

@@ -7,7 +7,7 @@ import java.util.regex.Pattern;
 /** Strings and names as PromQL text. */
 public final class Quoting {
 
-  /** Words of the syntax beside the names of operators and aggregations, in lower case. */
+  /** Keywords other than operators and aggregations, in lower case. */
   public static final Set<String> KEYWORDS =
       Set.of("by", "without", "on", "ignoring", "group_left", "group_right", "bool", "offset");
 
@@ -18,7 +18,7 @@ public final class Quoting {
 
   private Quoting() {}
 
-  /** Whether a name is a word with a meaning of its own; a metric of such a name prints quoted. */
+  /** Whether a name is a reserved word; a metric with such a name is printed in quotes. */
   static boolean isWord(String name) {
     String word = name.toLowerCase(Locale.ROOT);
     return KEYWORDS.contains(word)

@@ -3,9 +3,9 @@ package io.rafttsdb.promql.ast;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 /**
- * Where a node stands in the query's text.
+ * A node's position in the query text.
  *
- * @param start first character, counted in UTF-16 units from 0
+ * @param start first character, in UTF-16 units from 0
  * @param end one past the last character
  */
 public record Span(int start, int end) {
@@ -19,7 +19,7 @@ public record Span(int start, int end) {
     return new Span(start, last.end);
   }
 
-  /** The start as Prometheus tells it, {@code line:column} from 1, columns in bytes of UTF-8. */
+  /** The start in Prometheus's format: {@code line:column}, from 1, with columns in UTF-8 bytes. */
   public String place(String query) {
     String before = query.substring(0, Math.min(start, query.length()));
     int lineFrom = before.lastIndexOf('\n') + 1;

@@ -1,4 +1,4 @@
-/** PromQL as a tree: sealed records with their places in the text, and the printer. */
+/** PromQL's syntax tree and its printer. Begin at {@link io.rafttsdb.promql.ast.Expr}. */
 @NullMarked
 package io.rafttsdb.promql.ast;
 

@@ -5,7 +5,7 @@ import io.rafttsdb.promql.eval.Budget.Kept;
 import io.rafttsdb.promql.function.KahanSum;
 import io.rafttsdb.promql.function.KahanSum.Mean;
 import io.rafttsdb.promql.function.OverTime;
-import io.rafttsdb.promql.value.Annotations.Remarks;
+import io.rafttsdb.promql.value.Annotations.HistogramAnnotations;
 import io.rafttsdb.promql.value.Column;
 import io.rafttsdb.promql.value.Histogram;
 import io.rafttsdb.promql.value.Histogram.Fit;
@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Folds the columns of one group into one, step by step; takes them over. */
+/** Folds the columns of one group into one, step by step. It takes ownership of the columns. */
 interface Accumulator {
 
   void add(double[] column);
@@ -71,7 +71,7 @@ interface Accumulator {
 
   final class Average implements Accumulator {
 
-    /** A mean that is being made, its place, and the value that comes of it. */
+    /** Memory per step: a Mean, the reference to it, and the result. */
     static final long STEP_BYTES = 64;
 
     private final @Nullable Mean[] means;
@@ -112,7 +112,7 @@ interface Accumulator {
     }
   }
 
-  /** The least or greatest value; NaN where there is nothing else. */
+  /** The minimum or maximum; NaN only if all values are NaN. */
   final class Extreme implements Accumulator {
     private final double[] extremes;
     private final boolean greatest;
@@ -143,7 +143,7 @@ interface Accumulator {
     }
   }
 
-  /** How many values there are, or 1 where there is any. */
+  /** {@code count}, or with {@code oneOnly} {@code group}. */
   final class Count implements Accumulator {
     private final double[] counts;
     private final boolean oneOnly;
@@ -213,7 +213,7 @@ interface Accumulator {
 
   /** A quantile, which needs all values at once. */
   final class Quantiles implements Accumulator {
-    private final double[] quantiles; // the one asked for at each step
+    private final double[] quantiles; // the requested quantile at each step
     private final List<double[]> columns = new ArrayList<>();
 
     Quantiles(double[] quantiles) {
@@ -245,14 +245,14 @@ interface Accumulator {
   }
 
   /**
-   * Adds up the native histograms of a group, or takes their mean. Floats beside them at the same
-   * step, or histograms that can't be added, leave the step without a value.
+   * Sums or averages the native histograms of a group. A step that mixes them with floats, or has
+   * incompatible histograms, gets no value.
    */
   static final class HistogramSums {
 
     private final Evaluator evaluator;
     private final Span span;
-    private final Supplier<String> metric; // of the series that is being added
+    private final Supplier<String> metric; // name of the series being added
     private final boolean mean;
     private final int steps;
     private final Kept kept;
@@ -273,16 +273,19 @@ interface Accumulator {
       this.steps = steps;
     }
 
-    /** A sum's place and state; the table has the histogram. */
+    /** Memory of a Step and its reference; the table accounts for the histogram. */
     private static final long STEP_BYTES = 40;
 
     private static final class Step {
-      double slot = Column.absent(); // absent: they can't be added
+      double slot = Column.absent(); // absent if the histograms are incompatible
       int count;
-      boolean withFloats; // there were floats before they turned out to be incompatible
+      boolean withFloats; // floats were seen before the histograms turned out to be incompatible
     }
 
-    /** Adds a histogram, whose slot stays with its column, to floats or not. */
+    /**
+     * Adds a histogram; its column keeps the slot. {@code afterFloats}: the step already has
+     * floats.
+     */
     void add(int at, double slot, boolean afterFloats) {
       @Nullable Step[] all = sums;
       if (all == null) {
@@ -301,14 +304,14 @@ interface Accumulator {
       } else if (!Column.isAbsent(step.slot)) {
         Histogram sum = table.take(step.slot);
         step.slot = Column.absent();
-        Remarks remarks = new Remarks(evaluator.annotations, metric.get(), span);
+        HistogramAnnotations annotations = new HistogramAnnotations(evaluator.annotations, metric.get(), span);
         if (sum.fit(histogram) != Fit.CUSTOM_AND_EXPONENTIAL) {
-          remarks.added(sum, histogram, "aggregation");
+          annotations.added(sum, histogram, "aggregation");
           step.slot =
               table.add(mean ? sum.meanWith(histogram, step.count + 1) : sum.plus(histogram));
         } else {
           step.withFloats = afterFloats;
-          remarks.unfit();
+          annotations.incompatibleSchemas();
         }
       }
       step.count++;
@@ -328,7 +331,7 @@ interface Accumulator {
           }
           floats[i] = Column.absent();
           if (!Column.isAbsent(step.slot)) {
-            evaluator.histograms.take(step.slot); // nobody else gives it back
+            evaluator.histograms.take(step.slot); // no column owns this slot
           }
         } else {
           floats[i] = step.slot;

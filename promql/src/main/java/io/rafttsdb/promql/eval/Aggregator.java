@@ -31,7 +31,7 @@ final class Aggregator {
   private final Aggregation aggregation;
   private final Grid grid;
   private final Grouping grouping;
-  private Labels added = Labels.EMPTY; // of the series that is being added to its group
+  private Labels added = Labels.EMPTY; // labels of the series being added
 
   Aggregator(Evaluator evaluator, Aggregation aggregation, Grid grid) {
     this.evaluator = evaluator;
@@ -49,18 +49,18 @@ final class Aggregator {
       case TOPK, BOTTOMK -> {
         boolean greatest = aggregation.op() == AggregateOp.TOPK;
         new TopK(evaluator, grouping, TopK.counts(scalarParameter()), greatest, grid)
-            .evaluate(operand, () -> ignoredRemark(aggregation.span()), sink);
+            .evaluate(operand, () -> annotateIgnoredHistogram(aggregation.span()), sink);
       }
       case LIMITK -> new LimitK(evaluator, operand, scalarParameter(), grid).first(grouping, sink);
       case LIMIT_RATIO -> {
         double[] ratios = scalarParameter();
-        ratioRemarks(ratios);
+        annotateInvalidRatios(ratios);
         new LimitK(evaluator, operand, ratios, grid).ratio(sink);
       }
       case COUNT_VALUES -> new CountValues(labelParameter()).evaluate(sink);
       case QUANTILE -> {
         double[] quantiles = scalarParameter();
-        quantileRemarks(quantiles);
+        annotateInvalidQuantiles(quantiles);
         fold(quantiles, true, sink);
       }
       case SUM, AVG, MIN, MAX, COUNT, GROUP, STDDEV, STDVAR -> fold(new double[0], false, sink);
@@ -76,7 +76,7 @@ final class Aggregator {
         grid,
         (labels, column) -> {
           if (takesFloatsOnly() && evaluator.dropHistograms(column)) {
-            ignoredRemark(aggregation.operand().span());
+            annotateIgnoredHistogram(aggregation.operand().span());
           }
           Labels key = grouping.key(labels);
           Group group = groups.get(key);
@@ -102,7 +102,7 @@ final class Aggregator {
           budget.work(column.length);
         });
     budget.release(held[0]);
-    // By labels, so that the order does not depend on which steps are evaluated together.
+    // Sorted by labels, so that the order does not depend on which steps are evaluated together.
     TreeMap<Labels, Group> sorted = new TreeMap<>(groups);
     groups.clear();
     while (!sorted.isEmpty()) {
@@ -117,7 +117,7 @@ final class Aggregator {
   private static final class Group {
     final Accumulator accumulator;
     final Kept kept;
-    boolean isMarked; // a series lost its name: so does the group
+    boolean isMarked; // a member's name is marked for removal, so the group's is too
 
     Group(Accumulator accumulator, Kept kept) {
       this.accumulator = accumulator;
@@ -141,7 +141,7 @@ final class Aggregator {
     };
   }
 
-  private void ignoredRemark(Span place) {
+  private void annotateIgnoredHistogram(Span place) {
     String message = "ignored histogram in " + aggregation.op().word() + " aggregation";
     evaluator.annotations.info(message, place);
   }
@@ -195,7 +195,7 @@ final class Aggregator {
     return parameter;
   }
 
-  private void quantileRemarks(double[] quantiles) {
+  private void annotateInvalidQuantiles(double[] quantiles) {
     Annotations annotations = evaluator.annotations;
     Span span = Expr.unwrap(parameter()).span();
     DoubleSummaryStatistics numbers = numbers(quantiles);
@@ -210,17 +210,17 @@ final class Aggregator {
     }
   }
 
-  private void ratioRemarks(double[] ratios) {
+  private void annotateInvalidRatios(double[] ratios) {
     DoubleSummaryStatistics numbers = numbers(ratios);
     if (numbers.getMax() > 1) {
-      ratioRemark(numbers.getMax(), 1);
+      annotateInvalidRatio(numbers.getMax(), 1);
     }
     if (numbers.getMin() < -1) {
-      ratioRemark(numbers.getMin(), -1);
+      annotateInvalidRatio(numbers.getMin(), -1);
     }
   }
 
-  private void ratioRemark(double ratio, int taken) {
+  private void annotateInvalidRatio(double ratio, int taken) {
     evaluator.annotations.warning(
         String.format(
             Locale.ROOT,

@@ -10,29 +10,29 @@ import java.util.Comparator;
 import java.util.function.BooleanSupplier;
 
 /**
- * What one query may use: values held at once, the memory that all queries share, and time. The
- * thread's interruption cancels the query. For one thread.
+ * Enforces one query's limits: values held at once, shared memory and time. Interrupting the thread
+ * cancels the query. Not thread-safe.
  */
 public final class Budget {
 
-  /** Work between two looks at the clock, in samples or values computed. */
+  /** Work between two deadline checks, in samples read or values computed. */
   private static final int WORK_BETWEEN_CHECKS = 1 << 16;
 
-  /** Memory is asked for in pieces of so many bytes, so rarely that it costs nothing. */
+  /** Memory is reserved in units of this size, which makes reservations rare and cheap. */
   private static final long MEMORY_STEP_BYTES = 1 << 20;
 
   private final long samplesMax;
   private final long deadlineNanos;
   private final QueryMemory memory;
   private final BooleanSupplier isStopped;
-  private long done; // until the last check
+  private long done; // work up to the last check
   private long held;
   private long peak;
   private int work;
   private long keptBytes;
   private long reservedBytes;
 
-  /** The deadline is one of {@link System#nanoTime}. */
+  /** The deadline is on the scale of {@link System#nanoTime}. */
   public Budget(long samplesMax, long deadlineNanos, QueryMemory memory) {
     this(samplesMax, deadlineNanos, memory, () -> false);
   }
@@ -45,12 +45,15 @@ public final class Budget {
     this.isStopped = isStopped;
   }
 
-  /** For another thread of the same query, until it is stopped; to be ended by {@link #dropAll}. */
+  /**
+   * A budget for another thread of this query, cancelled by {@code isStopped}. The caller must end
+   * it with {@link #dropAll}.
+   */
   Budget ofPart(long samplesMax, BooleanSupplier isStopped) {
     return new Budget(samplesMax, deadlineNanos, memory, isStopped);
   }
 
-  /** Bytes that the query keeps until they are dropped; to be told before they are taken. */
+  /** Accounts for memory until it is dropped. Call it before allocating. */
   void keep(long bytes) {
     keptBytes += bytes;
     if (keptBytes > reservedBytes) {
@@ -70,7 +73,7 @@ public final class Budget {
     keptBytes = 0;
   }
 
-  /** Bytes that the query keeps: at its end those of the result. */
+  /** Bytes currently accounted for; at the end of the query, those of the result. */
   public long keptBytes() {
     return keptBytes;
   }
@@ -93,7 +96,7 @@ public final class Budget {
     }
   }
 
-  /** The same order; each comparison is work, so that a long sort ends with its query. */
+  /** Counts each comparison as work, so that a long sort can time out or be cancelled. */
   <T> Comparator<T> counting(Comparator<T> order) {
     return (a, b) -> {
       work(1);
@@ -105,7 +108,7 @@ public final class Budget {
     return done + work;
   }
 
-  /** Values that may be held beside those that are. */
+  /** How many more values may be held. */
   long left() {
     return samplesMax - held;
   }
@@ -123,7 +126,7 @@ public final class Budget {
     held -= values;
   }
 
-  /** Whether so many values more may be held for a moment. */
+  /** Throws if holding {@code more} additional values, even briefly, would exceed the limit. */
   void ensure(long more) {
     peak = Math.max(peak, held + more);
     if (held + more > samplesMax) {
@@ -133,15 +136,15 @@ public final class Budget {
   }
 
   /**
-   * The memory that one operator keeps: counted as it is taken, given back at the end or as it is
-   * handed on. Sizes are those of a 64-bit Java machine with compressed references, rounded up.
+   * The memory that one operator retains: counted on allocation, released at the end or when the
+   * data is passed on. Sizes assume a 64-bit JVM with compressed references, rounded up.
    */
   static final class Kept {
 
-    /** Of an object with some fields, its places in lists and maps, the heads of its arrays. */
+    /** Overhead of a small object, its list and map entries, and its array headers. */
     static final int ENTRY_BYTES = 96;
 
-    /** Of a label set beside its text. */
+    /** Overhead of a label set beyond its bytes. */
     private static final long LABELS_BYTES = 48;
 
     private final Budget budget;
@@ -174,12 +177,15 @@ public final class Budget {
     }
   }
 
-  /** Counts the samples that selectors find at each step, as Prometheus does. For one thread. */
+  /** Counts the samples that selectors find at each step, as Prometheus does. Not thread-safe. */
   static final class SampleCounts {
 
     private final long[] perStep;
 
-    /** How many subqueries are around what is evaluated: of those the results are counted. */
+    /**
+     * Depth of enclosing subqueries. Inside one nothing is counted; its results are counted
+     * instead.
+     */
     private int subqueries;
 
     SampleCounts(int steps) {
@@ -214,7 +220,7 @@ public final class Budget {
       return perStep.length == 0 ? 0 : perStep[0];
     }
 
-    /** What was evaluated at the first step counts at all others too. */
+    /** Counts the samples of a step-invariant expression at all steps after the first. */
     void repeat(long samples) {
       for (int step = 1; step < perStep.length && subqueries == 0; step++) {
         perStep[step] += samples;

@@ -26,7 +26,7 @@ import java.util.function.Consumer;
 import java.util.function.DoubleBinaryOperator;
 import java.util.function.ToDoubleFunction;
 
-/** Evaluates a call of a function, but for those over a range: {@link RangeCall}. */
+/** Evaluates function calls, except those over a range, which {@link RangeCall} handles. */
 record Calls(Evaluator evaluator, Call call, Grid grid) {
 
   double[] scalar() {
@@ -103,7 +103,7 @@ record Calls(Evaluator evaluator, Call call, Grid grid) {
 
   private void perPoint(PointFunction compute, SeriesSink sink) {
     List<Expr> arguments = call.arguments();
-    if (arguments.isEmpty()) { // a part of the step's date
+    if (arguments.isEmpty()) { // a date function applied to the step's time
       double[] dates = new double[grid.count()];
       double[] none = {};
       Arrays.setAll(
@@ -131,7 +131,7 @@ record Calls(Evaluator evaluator, Call call, Grid grid) {
     evaluator.changed(arguments.getFirst(), grid, change, sink);
   }
 
-  /** A number of each native histogram; floats are left out. */
+  /** Maps each native histogram to a number; floats are dropped. */
   private void ofHistograms(Expr operand, ToDoubleFunction<Histogram> number, SeriesSink sink) {
     Consumer<double[]> change =
         column -> {
@@ -163,7 +163,7 @@ record Calls(Evaluator evaluator, Call call, Grid grid) {
     evaluator.changed(operand, grid, change, sink);
   }
 
-  /** 1 at steps without a series, with the labels that one equality and nothing else asks for. */
+  /** 1 at steps without a series, labelled with the selector's unambiguous equality matchers. */
   private void absent(Expr operand, Consumer<SeriesSink> producer, SeriesSink sink) {
     double[] result = new double[grid.count()];
     Arrays.fill(result, 1);
@@ -204,7 +204,7 @@ record Calls(Evaluator evaluator, Call call, Grid grid) {
     return a < b ? -1 : a > b ? 1 : 0;
   }
 
-  /** By the labels in turn; those that have them all alike by all labels. */
+  /** Orders by the given labels in turn; ties by the full label set. */
   private Comparator<Series> byLabels() {
     Comparator<Series> order = (_, _) -> 0;
     for (Expr argument : call.arguments().subList(1, call.arguments().size())) {
@@ -214,10 +214,10 @@ record Calls(Evaluator evaluator, Call call, Grid grid) {
     return order.thenComparing(series -> series.labels);
   }
 
-  /** Over several steps there is no order, and none is made, which is told. */
+  /** A range query is not sorted, and gets a warning instead. */
   private void sort(Comparator<Series> order, boolean ofFloats, SeriesSink sink) {
     Expr operand = call.arguments().getFirst();
-    SeriesSink taker =
+    SeriesSink consumer =
         (labels, column) -> {
           if (ofFloats) {
             evaluator.dropHistograms(column);
@@ -228,16 +228,16 @@ record Calls(Evaluator evaluator, Call call, Grid grid) {
       evaluator.annotations.warning(
           "sort is ineffective for range queries since results are always ordered by labels",
           call.span());
-      evaluator.vector(operand, grid, taker);
+      evaluator.vector(operand, grid, consumer);
       return;
     }
     List<Series> series = Series.collect(evaluator, operand, grid);
     series.sort(evaluator.budget.counting(order));
     Series.release(evaluator, series, grid);
-    Series.giveAll(evaluator.budget, series, taker);
+    Series.emitAll(evaluator.budget, series, consumer);
   }
 
-  /** Numbers in the texts count as numbers: {@code a9} is before {@code a10}. */
+  /** Natural order: {@code a9} comes before {@code a10}. */
   private static int compareNaturally(String a, String b) {
     int atA = 0;
     int atB = 0;
@@ -264,7 +264,7 @@ record Calls(Evaluator evaluator, Call call, Grid grid) {
     return a.length() == b.length() ? a.compareTo(b) : Integer.compare(a.length(), b.length());
   }
 
-  /** End of the digits, or of what is none, that begin there. */
+  /** The end of the run of digits, or of non-digits, that starts at {@code from}. */
   private static int endOfPart(String text, int from) {
     int end = from;
     while (end < text.length() && isDigit(text.charAt(end)) == isDigit(text.charAt(from))) {

@@ -36,18 +36,19 @@ import java.util.function.Consumer;
 import java.util.function.DoubleBinaryOperator;
 
 /**
- * Evaluates one query: a vector's series are computed one after another over all steps and given to
- * a sink, a scalar is a column. Only what has to see several series at once (groups, both sides of
- * an operator) is kept. For one query and one thread; {@link SeriesColumns} has helpers.
+ * Evaluates one query. A vector's series are computed one at a time over all steps and streamed to
+ * a sink; a scalar is one column. Only operators that need several series at once (groups, both
+ * sides of a binary operator) buffer them. Confined to the query's thread; {@link SeriesColumns}
+ * brings in helper threads.
  */
 public final class Evaluator {
 
   private static final long HISTOGRAM_SAMPLE_BYTES = 25;
 
-  /** Operators in a row that are evaluated from within one another. */
-  private static final int ROW_MAX = 64;
+  /** Longest chain of binary operators that is evaluated recursively. */
+  private static final int CHAIN_MAX = 64;
 
-  /** A column under way, and what is made beside it. */
+  /** Memory per step for the column in flight and one derived from it. */
   private static final long STEP_BYTES = 2 * Double.BYTES;
 
   final Plan plan;
@@ -59,13 +60,13 @@ public final class Evaluator {
   final SampleCounts samples;
   private final List<List<SeriesView>> series;
 
-  /** Series of expressions that were evaluated ahead; see {@link #prepareRow}. */
+  /** Series of expressions that were evaluated in advance; see {@link #prepareChain}. */
   private final IdentityHashMap<Expr, List<Series>> ready = new IdentityHashMap<>();
 
-  /** Memory of the scalars that the calls under way have; see {@link #vector}. */
+  /** Memory of the scalar arguments of the calls in progress; released by {@link #vector}. */
   private long scalarBytes;
 
-  /** The series are what the storage answered to the plan's selections. */
+  /** {@code series} is the storage's answer to the plan's selections. */
   public Evaluator(
       Plan plan,
       List<List<SeriesView>> series,
@@ -83,7 +84,7 @@ public final class Evaluator {
     this.samples = new SampleCounts(plan.query.count());
   }
 
-  /** By its weight in samples, of which each stands for a bucket and what is around it. */
+  /** {@code weight} is in samples; each stands for a bucket and its overhead. */
   private void holdHistogram(long weight) {
     budget.hold(weight);
     budget.keep(weight * HISTOGRAM_SAMPLE_BYTES);
@@ -94,8 +95,8 @@ public final class Evaluator {
   }
 
   /**
-   * Where remarks on an argument point: as in Prometheus into its parentheses, or at them where it
-   * is the same at every step and the call is not.
+   * The position for an annotation on an argument. As in Prometheus, it is inside any parentheses,
+   * unless the argument is step-invariant and the call is not.
    */
   Span place(Call call, int argument) {
     Expr expr = call.arguments().get(argument);
@@ -110,7 +111,7 @@ public final class Evaluator {
     column[step] = Column.absent();
   }
 
-  /** Takes the native histograms out of a column; whether there was any. */
+  /** Removes the native histograms from a column; returns whether there were any. */
   boolean dropHistograms(double[] column) {
     boolean any = false;
     for (int i = 0; i < column.length; i++) {
@@ -164,7 +165,7 @@ public final class Evaluator {
     List<Series> prepared = ready.remove(expr);
     if (prepared != null) {
       Series.release(this, prepared, grid);
-      Series.giveAll(budget, prepared, sink);
+      Series.emitAll(budget, prepared, sink);
       return;
     }
     if (grid.count() > 1 && plan.isInvariant(expr)) {
@@ -236,12 +237,12 @@ public final class Evaluator {
     Arrays.fill(column, value);
     budget.work(steps);
     for (int i = 1; i < steps && HistogramTable.isHistogram(value); i++) {
-      column[i] = histograms.add(histograms.get(value)); // each slot is of one step alone
+      column[i] = histograms.add(histograms.get(value)); // each step needs its own slot
     }
     return column;
   }
 
-  /** Without names; series that may differ by them only are brought together first. */
+  /** Drops metric names, merging series that may differ only by name. */
   void withoutNames(Expr operand, SeriesSink sink, Consumer<SeriesSink> producer) {
     if (MetricNames.areDroppable(operand)) {
       producer.accept((labels, column) -> sink.accept(names.without(labels), column));
@@ -252,7 +253,7 @@ public final class Evaluator {
     }
   }
 
-  /** Gives an operand's series without names, after each column was changed in place. */
+  /** Applies {@code change} to each column of an operand in place, and drops the metric names. */
   void changed(Expr operand, Grid grid, Consumer<double[]> change, SeriesSink sink) {
     withoutNames(
         operand,
@@ -280,7 +281,7 @@ public final class Evaluator {
   }
 
   private void binary(Binary binary, Grid grid, SeriesSink sink) {
-    prepareRow(SetOperation.unions(this, binary).element(), grid);
+    prepareChain(SetOperation.unions(this, binary).element(), grid);
     boolean scalarLeft = Types.isScalar(binary.left());
     if (scalarLeft || Types.isScalar(binary.right())) {
       withScalar(binary, scalarLeft, grid, sink);
@@ -295,8 +296,8 @@ public final class Evaluator {
     return ready.containsKey(expr);
   }
 
-  /** Evaluates the first operators of a long row ahead, so that the stack does not grow with it. */
-  private void prepareRow(Binary last, Grid grid) {
+  /** Evaluates prefixes of a long operator chain in advance, to bound the stack depth. */
+  private void prepareChain(Binary last, Grid grid) {
     Deque<Binary> parts = new ArrayDeque<>();
     int length = 0;
     Expr expr = last.left();
@@ -304,7 +305,7 @@ public final class Evaluator {
         && !ready.containsKey(each)
         && !Types.isScalar(each)
         && (grid.count() == 1 || !plan.isInvariant(each))) {
-      if (++length % ROW_MAX == 0) {
+      if (++length % CHAIN_MAX == 0) {
         parts.push(each);
       }
       expr = each.left();
@@ -321,7 +322,7 @@ public final class Evaluator {
     BinaryOp op = binary.op();
     Operators operators = new Operators(binary, this);
     DoubleBinaryOperator operator = operators.ofFloats();
-    // A filter keeps the vector's value, on whichever side it stands.
+    // A filter keeps the vector's value, whichever side it is on.
     boolean filter = op.isComparison() && !binary.returnBool();
     Consumer<SeriesSink> producer =
         target ->

@@ -6,8 +6,8 @@ import io.rafttsdb.promql.ast.Modifiers.At;
 /**
  * The steps of an evaluation: {@code startMs}, {@code startMs + stepMs}, and so on.
  *
- * @param stepMs more than 0, also where there is one step only
- * @param count how many; 0: there is nothing to evaluate
+ * @param stepMs positive, even if there is only one step
+ * @param count number of steps; may be 0
  */
 public record Grid(long startMs, long stepMs, int count) {
 
@@ -30,16 +30,14 @@ public record Grid(long startMs, long stepMs, int count) {
   }
 
   /**
-   * The times that a selector or subquery looks back from, one a step: the step's own, or that of
-   * its {@code @}, less its offset.
+   * The reference time of a selector or subquery at each step: the step's time or its {@code @}
+   * time, minus its offset.
    *
-   * @param stepMs 0 where all steps look from the same time
+   * @param stepMs 0 if all steps have the same reference time
    */
   record Lookback(long firstMs, long stepMs, int count) {
 
-    /**
-     * No chunk of samples that come each five seconds, or more rarely, fits into so small a gap.
-     */
+    /** Shorter than a whole chunk at scrape intervals of five seconds or more. */
     private static final long GAP_MS_MAX = 10 * 60_000;
 
     /** {@code startMs} and {@code endMs} are what {@code start()} and {@code end()} mean. */
@@ -66,8 +64,8 @@ public record Grid(long startMs, long stepMs, int count) {
     }
 
     /**
-     * Up to when samples are read in one go: to pass over those between the ranges of two steps
-     * spares nothing, unless they are whole chunks.
+     * How far samples may be read ahead. Seeking over the gap between two steps' ranges pays off
+     * only if it skips whole chunks.
      */
     long readAheadMs(long rangeMs) {
       return stepMs - rangeMs <= GAP_MS_MAX ? lastMs() : Long.MIN_VALUE;

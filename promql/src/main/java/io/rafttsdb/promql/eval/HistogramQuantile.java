@@ -26,8 +26,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Evaluates histogram_quantile and histogram_fraction of a vector's histograms, native ones and
- * classic ones: of those the series that differ by {@code le} only are the buckets of one.
+ * Evaluates histogram_quantile and histogram_fraction over native and classic histograms. Series
+ * that differ only in {@code le} are the buckets of one classic histogram.
  */
 final class HistogramQuantile {
 
@@ -43,7 +43,7 @@ final class HistogramQuantile {
   private final Span place;
   private final Grid grid;
 
-  /** The argument {@code vector} has the histograms. */
+  /** {@code vector} is the index of the argument that holds the histograms. */
   HistogramQuantile(Evaluator evaluator, Call call, int vector, Grid grid) {
     this.evaluator = evaluator;
     this.call = call;
@@ -56,7 +56,7 @@ final class HistogramQuantile {
     quantile(0, evaluator.scalar(call.arguments().getFirst(), grid), sink);
   }
 
-  /** Several quantiles of each histogram, which a label tells apart. */
+  /** histogram_quantiles: several quantiles of each histogram, distinguished by a label. */
   void quantiles(SeriesSink sink) {
     String label = Relabeling.text(call.arguments().get(1));
     SeriesMerge merge = new SeriesMerge(evaluator.budget);
@@ -73,7 +73,7 @@ final class HistogramQuantile {
     merge.flush(sink);
   }
 
-  /** The values at the steps of each quantile, by its text; mostly it is one. */
+  /** Splits a column by the quantile's label value, which is usually the same at all steps. */
   private static Map<String, double[]> byQuantile(double[] column, double[] quantiles) {
     Map<String, double[]> columns = new LinkedHashMap<>();
     for (int i = 0; i < column.length; i++) {
@@ -103,7 +103,7 @@ final class HistogramQuantile {
         && q <= 1
         && HistogramMath.hasNanObservations(histogram)
         && !HistogramMath.isOfOpenBucket(quantile, histogram)) {
-      nanRemark(Double.isNaN(quantile) ? "result is NaN" : "result is skewed higher");
+      annotateNan(Double.isNaN(quantile) ? "result is NaN" : "result is skewed higher");
     }
     return quantile;
   }
@@ -114,7 +114,7 @@ final class HistogramQuantile {
     evaluate(
         (histogram, step) -> {
           if (from[step] < to[step] && HistogramMath.hasNanObservations(histogram)) {
-            nanRemark("which are excluded from all fractions");
+            annotateNan("which are excluded from all fractions");
           }
           return HistogramMath.fraction(from[step], to[step], histogram);
         },
@@ -122,13 +122,13 @@ final class HistogramQuantile {
         sink);
   }
 
-  private void nanRemark(String effect) {
+  private void annotateNan(String effect) {
     evaluator.annotations.info(
         "input to " + call.function() + " has NaN observations, " + effect,
         evaluator.place(call, 0));
   }
 
-  /** The number of a histogram at a step; a classic one has at least one bucket. */
+  /** Computes a number from a histogram at a step; a classic histogram has at least one bucket. */
   @FunctionalInterface
   private interface Figure<T> {
     double of(T histogram, int step);
@@ -170,7 +170,8 @@ final class HistogramQuantile {
     SeriesMerge merge = new SeriesMerge(evaluator.budget);
     Map<Labels, double[]> classic = new LinkedHashMap<>();
     histograms.forEach((labels, buckets) -> {
-      double[] column = column(buckets, ofClassic); // the buckets' memory is enough for it
+      // Covered by the memory accounted for the buckets.
+      double[] column = column(buckets, ofClassic);
       classic.put(labels, column);
       buckets.clear();
     });
@@ -189,7 +190,9 @@ final class HistogramQuantile {
     merge.flush(sink);
   }
 
-  /** The numbers of the native histograms in a column, which are taken out; null: of none. */
+  /**
+   * Removes the native histograms from a column and returns their results; null if there are none.
+   */
   private double @Nullable [] natives(double[] column, Figure<Histogram> ofNative) {
     double[] result = null;
     for (int i = 0; i < column.length; i++) {
@@ -207,7 +210,7 @@ final class HistogramQuantile {
       if (!Column.isAbsent(classic[i]) && !Column.isAbsent(natives.column[i])) {
         evaluator.annotations.warning(
             "vector contains a mix of classic and native histograms"
-                + evaluator.names.inRemark(natives.labels),
+                + evaluator.names.annotationSuffix(natives.labels),
             place);
         classic[i] = Column.absent();
         natives.column[i] = Column.absent();
@@ -215,7 +218,7 @@ final class HistogramQuantile {
     }
   }
 
-  /** Upper bound of the bucket that a series counts, NaN where its label is none. */
+  /** The bucket's upper bound, or NaN if its {@code le} label is missing or malformed. */
   private double bound(Labels labels) {
     String text = labels.get(BOUND_LABEL);
     if (NUMBER.matcher(text).matches()) {
@@ -229,7 +232,7 @@ final class HistogramQuantile {
             Locale.ROOT,
             "bucket label \"le\" is missing or has a malformed value of %s%s",
             Quoting.quote(text),
-            evaluator.names.inRemark(labels)),
+            evaluator.names.annotationSuffix(labels)),
         place);
     return Double.NaN;
   }
@@ -238,7 +241,7 @@ final class HistogramQuantile {
     buckets.sort(Comparator.comparingDouble(bucket -> bucket.bound));
     double[] column = new double[grid.count()];
     Buckets present = new Buckets(buckets.size());
-    boolean isOfQuery = grid.equals(evaluator.plan.query); // not of a subquery
+    boolean isOfQuery = grid.equals(evaluator.plan.query); // false inside a subquery
     for (int i = 0; i < column.length; i++) {
       present.clear();
       for (Bucket bucket : buckets) {

@@ -19,15 +19,15 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Evaluates info: gives series the labels of the info series, as target_info, that have the same
- * job and instance. At each step the newest info series of a name counts.
+ * Evaluates info: adds the labels of info series, such as target_info, with the same job and
+ * instance. At each step the newest info series of each metric wins.
  */
 final class InfoLabels {
 
-  /** The metric whose labels are given where the call names none. */
+  /** The info metric used if the call names none. */
   static final String DEFAULT_METRIC = "target_info";
 
-  /** The metrics that are meant where the call only says which are not. */
+  /** The info metrics used if the call has only negative name matchers. */
   static final String ANY_METRIC = ".+_info";
 
   private static final List<String> IDENTIFYING = List.of("instance", "job");
@@ -46,7 +46,7 @@ final class InfoLabels {
     this.grid = grid;
     this.selector = evaluator.plan.infoSelector(call);
     this.ofInfos = new Kept(evaluator.budget);
-    // Where the call has conditions, but none on the name, no series of its own is an info series.
+    // If the call has matchers but none on the name, no input series counts as an info series.
     boolean isNamed =
         call.arguments().size() == 1
             || ((VectorSelector) call.arguments().get(1))
@@ -110,7 +110,7 @@ final class InfoLabels {
     return ids;
   }
 
-  /** The info series of one name and one identity: at each step the labels of the newest one. */
+  /** The info series of one metric and identity: at each step, the labels of the newest. */
   private static final class InfoSeries {
     final String metric;
     final Labels[] labels;

@@ -37,7 +37,7 @@ final class InstantSelector {
     each(false, sink);
   }
 
-  /** The samples' times in seconds in place of their values. */
+  /** Emits the samples' timestamps, in seconds, instead of their values. */
   void timestamps(SeriesSink sink) {
     each(true, sink);
   }
@@ -57,7 +57,7 @@ final class InstantSelector {
             });
   }
 
-  /** Makes columns on one thread, the query's or a helper's. */
+  /** Builds columns on one thread, the query's or a helper's. */
   private final class Columns implements ColumnMaker {
 
     private static final int RUN_MAX = 128;
@@ -67,7 +67,10 @@ final class InstantSelector {
     private final @Nullable ToDoubleFunction<Histogram> slots;
     private final FloatRun run = new FloatRun(RUN_MAX);
 
-    /** A histogram is kept by {@code slots}, which gives its slot; without them none is taken. */
+    /**
+     * {@code slots} stores a histogram and returns its slot; if null, series with histograms are
+     * declined.
+     */
     Columns(boolean areTimes, Budget budget, @Nullable ToDoubleFunction<Histogram> slots) {
       this.areTimes = areTimes;
       this.budget = budget;
@@ -101,24 +104,24 @@ final class InstantSelector {
     }
   }
 
-  /** The newest sample of one series in a time range that moves forward. For one thread. */
+  /** Tracks the newest sample of one series in a time range that moves forward. Not thread-safe. */
   private static final class NewestSample {
 
     private final SampleCursor cursor;
     private final FloatRun run;
     private final long aheadMs;
     private int taken; // samples of the run that are not after the range's end
-    private boolean pending; // the cursor stands on a sample that was not read yet
+    private boolean pending; // the cursor is on a sample that has not been read yet
     private boolean ended;
     private int read;
 
     private boolean isFound;
     private long timestampMs;
-    private long valueBits; // of a histogram, its sum's
+    private long valueBits; // for a histogram, the bits of its sum
     private @Nullable NativeHistogram stored;
     private @Nullable Histogram histogram;
 
-    /** Reuses the run. Up to {@code aheadMs} samples may be read before their turn. */
+    /** Reuses the run. Samples up to {@code aheadMs} may be read ahead. */
     NewestSample(SampleCursor cursor, FloatRun run, long aheadMs) {
       this.cursor = cursor;
       this.run = run;
@@ -126,7 +129,9 @@ final class InstantSelector {
       run.clear();
     }
 
-    /** Moves on to (startMs, endMs]; whether the newest sample there is not stale. */
+    /**
+     * Advances to (startMs, endMs]; returns whether it has a sample and the newest is not stale.
+     */
     boolean find(long startMs, long endMs) {
       takeRead(endMs);
       while (taken == run.count() && isNextInside(startMs, endMs)) {

@@ -24,7 +24,7 @@ record LimitK(Evaluator evaluator, Expr operand, double[] parameters, Grid grid)
 
   private static final double TWO_64 = 0x1p64;
 
-  /** Longest text whose length Prometheus writes in one byte. */
+  /** Longest string whose length Prometheus encodes in one byte. */
   private static final int SHORT_MAX = 254;
 
   private static final int LONG_MARK = 255;
@@ -37,7 +37,7 @@ record LimitK(Evaluator evaluator, Expr operand, double[] parameters, Grid grid)
     Series.release(evaluator, all, grid);
     Kept kept = new Kept(evaluator.budget);
     Map<Labels, long[]> taken = new HashMap<>();
-    Series.giveAll(
+    Series.emitAll(
         evaluator.budget,
         all,
         (labels, column) -> {
@@ -53,12 +53,15 @@ record LimitK(Evaluator evaluator, Expr operand, double[] parameters, Grid grid)
               evaluator.drop(column, i);
             }
           }
-          give(labels, column, sink);
+          emit(labels, column, sink);
         });
     kept.dropAll();
   }
 
-  /** Those whose hash, Prometheus's, lies below the ratio; of a negative one the others. */
+  /**
+   * Keeps the series whose Prometheus label hash is below the ratio; a negative ratio selects from
+   * the other end.
+   */
   void ratio(SeriesSink sink) {
     if (Arrays.stream(parameters).anyMatch(Double::isNaN)) {
       throw new EvaluationError("Ratio value is NaN");
@@ -75,24 +78,26 @@ record LimitK(Evaluator evaluator, Expr operand, double[] parameters, Grid grid)
               evaluator.drop(column, i);
             }
           }
-          give(labels, column, sink);
+          emit(labels, column, sink);
         });
   }
 
-  private static void give(Labels labels, double[] column, SeriesSink sink) {
+  private static void emit(Labels labels, double[] column, SeriesSink sink) {
     if (!Column.isEmpty(column)) {
       sink.accept(labels, column);
     }
   }
 
-  /** Where a label set's hash lies between 0 and 1. */
+  /** A label set's hash, scaled to the range from 0 to 1. */
   private static double place(Labels labels) {
     long hash = XxHash64.of(prometheusBytes(labels));
     double unsigned = hash >= 0 ? hash : ((hash >>> 1) | (hash & 1)) * 2.0;
     return unsigned / TWO_64;
   }
 
-  /** As {@link Labels#canonical}, but the length of a text is one byte, or 255 and three more. */
+  /**
+   * Like {@link Labels#canonical}, but a string's length is one byte, or 255 and three more bytes.
+   */
   private static byte[] prometheusBytes(Labels labels) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     labels.forEach((name, value) -> {

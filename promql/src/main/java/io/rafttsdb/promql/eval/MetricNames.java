@@ -22,12 +22,12 @@ import io.rafttsdb.storage.model.Labels;
 import java.util.Set;
 
 /**
- * What becomes of a metric's name where a query makes another metric of it: it goes at once, or is
- * marked, so that it can still be used, and goes at the end.
+ * Drops the metric name where an operation changes a metric's meaning: at once or, with delayed
+ * name removal, by marking it and dropping it at the end of the query.
  */
 public final class MetricNames {
 
-  /** The label that marks a name; nobody else has one of that name. */
+  /** The label that marks a name for removal; no real label has this name. */
   private static final String MARK = Labels.METRIC_NAME + "\0";
 
   private static final String TYPE = "__type__";
@@ -37,7 +37,10 @@ public final class MetricNames {
   private final boolean withType;
   final Set<String> removed;
 
-  /** Type and unit labels may go with a name, which goes at the end of a query or at once. */
+  /**
+   * {@code atEnd}: delayed name removal. {@code withType}: type and unit labels are dropped with
+   * the name.
+   */
   public MetricNames(boolean atEnd, boolean withType) {
     this.atEnd = atEnd;
     this.withType = withType;
@@ -47,7 +50,7 @@ public final class MetricNames {
             : atEnd ? Set.of(Labels.METRIC_NAME, MARK) : Set.of(Labels.METRIC_NAME);
   }
 
-  /** The labels of another metric that was made of one. */
+  /** Drops the name, or marks it for removal. */
   Labels without(Labels labels) {
     if (!atEnd) {
       return withType ? labels.drop(removed) : labels.without(Labels.METRIC_NAME);
@@ -63,7 +66,7 @@ public final class MetricNames {
     return labels.has(MARK);
   }
 
-  /** With a name that a query has given, and that stays. */
+  /** Unmarks a name that the query has set explicitly. */
   static Labels renamed(Labels labels) {
     return isMarked(labels) ? labels.without(MARK) : labels;
   }
@@ -72,14 +75,14 @@ public final class MetricNames {
     return isMarked(labels) ? labels.drop(removed) : labels;
   }
 
-  /** What remarks add on a series whose name is not lost yet. */
-  String inRemark(Labels labels) {
+  /** The suffix of an annotation that names the metric, with delayed name removal. */
+  String annotationSuffix(Labels labels) {
     String name = labels.metricName();
     return atEnd && !name.isEmpty() ? " for metric name " + Quoting.quote(name) : "";
   }
 
-  /** Remarks on a series that a counter's function is asked of, though it seems to be none. */
-  void remarkOnCounter(Labels labels, Annotations annotations, Span span) {
+  /** Annotates a counter function's input that does not look like a counter. */
+  void annotateNonCounter(Labels labels, Annotations annotations, Span span) {
     String name = labels.metricName();
     String type = labels.get(TYPE);
     if (name.isEmpty()) {
@@ -103,7 +106,7 @@ public final class MetricNames {
     }
   }
 
-  /** Whether series stay different without their names; false where it can't be told. */
+  /** Whether the series certainly stay distinct without their names. */
   static boolean areDroppable(Expr expr) {
     return switch (expr) {
       case NumberLiteral _, StringLiteral _ -> true;

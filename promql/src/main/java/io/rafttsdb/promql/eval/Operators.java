@@ -5,7 +5,7 @@ import io.rafttsdb.promql.ast.Expr.Binary;
 import io.rafttsdb.promql.ast.Quoting;
 import io.rafttsdb.promql.function.Elementary;
 import io.rafttsdb.promql.value.Annotations;
-import io.rafttsdb.promql.value.Annotations.Remarks;
+import io.rafttsdb.promql.value.Annotations.HistogramAnnotations;
 import io.rafttsdb.promql.value.Column;
 import io.rafttsdb.promql.value.Histogram;
 import io.rafttsdb.promql.value.Histogram.Fit;
@@ -14,14 +14,14 @@ import io.rafttsdb.promql.value.QueryException.EvaluationError;
 import io.rafttsdb.storage.model.CounterResetHint;
 import java.util.function.DoubleBinaryOperator;
 
-/** What a binary operator does with two values: floats, or slots of native histograms. */
+/** Applies a binary operator to two values: floats, or slots of native histograms. */
 record Operators(Binary binary, HistogramTable table, Annotations annotations) {
 
   Operators(Binary binary, Evaluator evaluator) {
     this(binary, evaluator.histograms, evaluator.annotations);
   }
 
-  /** A comparison gives its left value, or nothing; with {@code bool} 1 or 0. */
+  /** A comparison yields its left value or absent; with {@code bool}, 1 or 0. */
   static DoubleBinaryOperator of(BinaryOp op, boolean returnBool) {
     return switch (op) {
       case ADD -> (l, r) -> l + r;
@@ -54,20 +54,20 @@ record Operators(Binary binary, HistogramTable table, Annotations annotations) {
         : (l, r) -> comparison.holds(l, r) ? l : Column.absent();
   }
 
-  /** What the operator does with two floats, which can't be trimmed. */
+  /** The operator on two floats; trimming a float yields no value. */
   DoubleBinaryOperator ofFloats() {
     return binary.op().isTrim()
         ? (_, _) -> incompatible("float", "float")
         : of(binary.op(), binary.returnBool());
   }
 
-  /** Takes the histogram over. */
+  /** Releases the histogram's slot. */
   double withScalar(double slot, double scalar, boolean scalarLeft) {
     Histogram histogram = table.take(slot);
     return scalarLeft ? floatFirst(scalar, histogram) : floatSecond(histogram, scalar);
   }
 
-  /** At least one is a histogram, whose slot stays with its column. */
+  /** At least one operand is a histogram; its column keeps the slot. */
   double apply(double left, double right) {
     if (!HistogramTable.isHistogram(left)) {
       return floatFirst(left, table.get(right));
@@ -118,7 +118,7 @@ record Operators(Binary binary, HistogramTable table, Annotations annotations) {
   private boolean fits(Histogram left, Histogram right) {
     if (left.fit(right) != Fit.CUSTOM_AND_EXPONENTIAL) {
       String operation = binary.op() == BinaryOp.ADD ? "addition" : "subtraction";
-      new Remarks(annotations, "", binary.span()).added(left, right, operation);
+      new HistogramAnnotations(annotations, "", binary.span()).added(left, right, operation);
       return true;
     }
     annotations.warning(

@@ -28,12 +28,12 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What is known of a query before any sample is read: which samples each selector needs, exactly,
- * and which parts have the same value at every step. Nodes are told apart by identity.
+ * What is known about a query before any sample is read: exactly which samples each selector needs,
+ * and which subtrees are step-invariant. Nodes are keyed by identity.
  */
 public final class Plan {
 
-  /** Step of a subquery that names none, and its steps lie on multiples of it. */
+  /** The step of a subquery that gives none; its steps are aligned to multiples of it. */
   static final long SUBQUERY_STEP_DEFAULT_MS = 60_000;
 
   final Grid query;
@@ -44,7 +44,7 @@ public final class Plan {
   private final IdentityHashMap<Call, VectorSelector> infoSelectors = new IdentityHashMap<>();
   private final Set<Expr> invariant = Collections.newSetFromMap(new IdentityHashMap<>());
 
-  /** The end is that of the query, which may be after its last step. */
+  /** {@code endMs} is the query's end, which may be after its last step. */
   public Plan(Expr expr, Grid query, long endMs, long lookbackMs) {
     this.query = query;
     this.endMs = endMs;
@@ -52,7 +52,7 @@ public final class Plan {
     visit(expr, query);
   }
 
-  /** From which times a selector or subquery looks back, over a grid that is not empty. */
+  /** The reference times of a selector or subquery; the grid must not be empty. */
   Lookback lookback(Modifiers modifiers, Grid grid) {
     return Lookback.of(modifiers, grid, query.startMs(), endMs);
   }
@@ -73,7 +73,7 @@ public final class Plan {
     return invariant.contains(expr);
   }
 
-  /** Whether the node's value is the same at every step; notes what its selectors need. */
+  /** Records what the node's selectors need; returns whether it is step-invariant. */
   private boolean visit(Expr expr, Grid grid) {
     boolean same =
         switch (expr) {
@@ -89,7 +89,7 @@ public final class Plan {
             yield selector.modifiers().at() != null;
           }
           case Subquery subquery -> {
-            // Even with a constant operand: how many of its steps are in the range differs.
+            // A constant operand is not enough: the number of inner steps in the range varies.
             visit(subquery.operand(), steps(subquery, grid));
             yield subquery.modifiers().at() != null;
           }
@@ -126,13 +126,13 @@ public final class Plan {
   private static boolean usesTime(Call call) {
     return switch (call.function()) {
       case "time", "timestamp", "predict_linear" -> true;
-      // A part of the step's date.
+      // Date functions without an argument use the step's time.
       default ->
           call.arguments().isEmpty() && Functions.of(call.function()) instanceof Function.PerPoint;
     };
   }
 
-  /** How far the samples that a range needs reach beyond it. */
+  /** How far beyond its range a selector needs samples. */
   EndValues ends(VectorSelector selector) {
     return switch (selector.modifiers().ends()) {
       case PLAIN -> EndValues.NONE;
@@ -147,14 +147,14 @@ public final class Plan {
     }
     Lookback times = lookback(selector.modifiers(), grid);
     places.put(selector, selections.size());
-    long fromMs = times.firstMs() - rangeMs + 1; // of a range of 0 it is after the end
+    long fromMs = times.firstMs() - rangeMs + 1; // after toMs if the range is 0
     long toMs = times.lastMs() + afterMs;
     selections.add(new Selection(selector.matchers(), Math.min(fromMs, toMs), toMs));
   }
 
   /**
-   * The selector of a call's info series. They are looked for at the step's time, but, as in
-   * Prometheus, only among the samples at which the first selector of the call looks.
+   * The selector for a call's info series. They are looked up at the step's time but, as in
+   * Prometheus, only within the time range of the call's first selector.
    */
   VectorSelector infoSelector(Call call) {
     VectorSelector selector = infoSelectors.get(call);

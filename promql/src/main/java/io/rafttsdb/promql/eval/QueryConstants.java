@@ -21,8 +21,8 @@ import io.rafttsdb.promql.value.QueryException.InvalidQuery;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts numbers in the place of what is the same all over a query: calculated durations, and {@code
- * start()}, {@code end()}, {@code step()} and {@code range()}.
+ * Replaces what is constant for a whole query with numbers: duration expressions, {@code start()},
+ * {@code end()}, {@code step()} and {@code range()}.
  */
 public final class QueryConstants {
 
@@ -30,14 +30,14 @@ public final class QueryConstants {
   private final double endSeconds;
   private final double stepSeconds;
 
-  /** Those of one query, whose step is 0 at one time. */
+  /** {@code stepMs} is 0 for an instant query. */
   public QueryConstants(long startMs, long endMs, long stepMs) {
     this.startSeconds = startMs / 1000.0;
     this.endSeconds = endMs / 1000.0;
     this.stepSeconds = stepMs / 1000.0;
   }
 
-  /** The same expression with numbers; an {@link InvalidQuery} where one can't be. */
+  /** Returns the rewritten expression; throws {@link InvalidQuery} for an invalid duration. */
   public Expr in(Expr expr) {
     return switch (expr) {
       case NumberLiteral _, StringLiteral _ -> expr;
@@ -90,7 +90,7 @@ public final class QueryConstants {
         : modifiers;
   }
 
-  /** The duration, where it is calculated more than 0. */
+  /** The duration; if it comes from an expression, it must be positive. */
   private long positive(long durationMs, @Nullable DurationExpr expr) {
     if (!(expr instanceof Operation operation)) {
       return durationMs;

@@ -5,9 +5,9 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Threads that make a part of the series of large queries, beside the thread that each query runs
- * on. Nobody waits for one: where all are busy, a query goes on by itself. There are half as many
- * as processors, so that the apply threads find one too. For any number of threads.
+ * Threads that compute some of the series of large queries, alongside each query's own thread. A
+ * query never waits for a free helper: if all are busy, it continues alone. The node has half as
+ * many as processors, to leave room for the apply threads. Thread-safe.
  */
 public final class QueryHelpers {
 
@@ -19,7 +19,7 @@ public final class QueryHelpers {
   private final Semaphore free;
   private final LongAdder started = new LongAdder();
 
-  /** At most {@code count} run at a time; {@code threads} takes that many tasks at any time. */
+  /** At most {@code count} run at a time; {@code threads} must always accept that many tasks. */
   public QueryHelpers(int count, Executor threads) {
     this.count = count;
     this.threads = threads;
@@ -34,12 +34,12 @@ public final class QueryHelpers {
     return count - free.availablePermits();
   }
 
-  /** How often one was given a part of a query. */
+  /** How often a helper was given a task. */
   public long started() {
     return started.sum();
   }
 
-  /** Has a task run by all that are free, perhaps by none; by each once. */
+  /** Runs the task once on each free helper, possibly on none. */
   public void start(Runnable task) {
     while (free.tryAcquire()) {
       started.increment();

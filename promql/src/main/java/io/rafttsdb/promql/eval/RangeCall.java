@@ -26,7 +26,7 @@ import io.rafttsdb.promql.function.Functions.Types;
 import io.rafttsdb.promql.function.HistogramRanges;
 import io.rafttsdb.promql.function.Window;
 import io.rafttsdb.promql.function.Window.HeldHistograms;
-import io.rafttsdb.promql.value.Annotations.Remarks;
+import io.rafttsdb.promql.value.Annotations.HistogramAnnotations;
 import io.rafttsdb.promql.value.Column;
 import io.rafttsdb.promql.value.Histogram;
 import io.rafttsdb.promql.value.HistogramTable;
@@ -41,21 +41,21 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Evaluates a function over a range or subquery in one pass, with a window that slides along. */
+/** Evaluates a function over a range selector or subquery in one pass, with a sliding window. */
 final class RangeCall {
 
   private final Evaluator evaluator;
   private final Grid grid;
   private final Expr range;
   private final long rangeMs;
-  private final Lookback times; // from which the steps look back
+  private final Lookback times; // the reference time of each step
   private final EndValues ends;
   private final WindowFunction compute;
   private final @Nullable HistogramWindowFunction ofHistograms;
   private final List<double[]> parameters = new ArrayList<>(); // a column for each scalar argument
   private final Columns own;
-  private Span place; // where remarks say that the range stands
-  private Labels reading = Labels.EMPTY; // of the series that is being read
+  private Span place; // the position that annotations point at
+  private Labels reading = Labels.EMPTY; // labels of the series being read
 
   /** {@code ends} says how far the samples reach beyond the range. */
   private RangeCall(
@@ -109,7 +109,7 @@ final class RangeCall {
             grid);
     boolean isQuantile = name.equals("quantile_over_time");
     if (isQuantile) {
-      rangeCall.place = evaluator.place(call, 0); // as in Prometheus, that of the first argument
+      rangeCall.place = evaluator.place(call, 0); // the first argument, as in Prometheus
     }
     boolean keepsName = function.traits() == Traits.KEEPS_NAME;
     @Nullable Set<Labels> seen =
@@ -117,10 +117,10 @@ final class RangeCall {
     Kept ofSeen = new Kept(evaluator.budget);
     rangeCall.each((labels, column) -> {
       if (function.traits() == Traits.FOR_COUNTERS && hasFloat(column)) {
-        evaluator.names.remarkOnCounter(labels, evaluator.annotations, rangeCall.range.span());
+        evaluator.names.annotateNonCounter(labels, evaluator.annotations, rangeCall.range.span());
       }
       if (isQuantile) {
-        rangeCall.quantileRemarks(column);
+        rangeCall.annotateInvalidQuantiles(column);
       }
       Labels result = keepsName ? labels : evaluator.names.without(labels);
       if (seen != null) {
@@ -141,7 +141,10 @@ final class RangeCall {
         .orElseThrow();
   }
 
-  /** How far the samples of a range reach beyond it, for a function that can be asked of it. */
+  /**
+   * How far beyond its range a selector needs samples; throws if the function does not support its
+   * modifier.
+   */
   private static EndValues ends(Evaluator evaluator, Expr range, String function) {
     if (Expr.unwrap(range) instanceof MatrixSelector matrix) {
       EndValues ends = evaluator.plan.ends(matrix.selector());
@@ -158,7 +161,7 @@ final class RangeCall {
     new RangeCall(evaluator, range, List.of(), ends, (_, _) -> 1, (_, _, _) -> 1, grid).each(sink);
   }
 
-  /** At each step the value on the line between the samples around it. */
+  /** A smoothed instant selector: interpolates linearly between the samples around each step. */
   static void smoothed(Evaluator evaluator, VectorSelector selector, Grid grid, SeriesSink sink) {
     long lookbackMs = evaluator.plan.lookbackMs;
     EndValues ends = new EndValues(RangeEnds.SMOOTHED, 0, lookbackMs);
@@ -168,7 +171,7 @@ final class RangeCall {
         .each(sink);
   }
 
-  private void quantileRemarks(double[] column) {
+  private void annotateInvalidQuantiles(double[] column) {
     double[] quantiles = parameters.getFirst();
     for (int i = 0; i < column.length; i++) {
       if (!Column.isAbsent(column[i]) && !(quantiles[i] >= 0 && quantiles[i] <= 1)) {
@@ -177,7 +180,7 @@ final class RangeCall {
     }
   }
 
-  /** Gives each series with a value at any step, with the labels that it was read with. */
+  /** Emits each series that has a value at some step, with its original labels. */
   private void each(SeriesSink sink) {
     switch (range) {
       case MatrixSelector matrix ->
@@ -186,7 +189,7 @@ final class RangeCall {
                   evaluator.series(matrix.selector()),
                   view -> make(view.labels(), view.samples()),
                   budget -> new Columns(budget, null),
-                  (view, made) -> give(view.labels(), made, sink));
+                  (view, made) -> emit(view.labels(), made, sink));
       case Subquery subquery -> {
         Grid inner = evaluator.plan.steps(subquery, grid);
         SampleCounts samples = evaluator.samples;
@@ -198,8 +201,8 @@ final class RangeCall {
               samples.leaveSubquery();
               ColumnCursor values = new ColumnCursor(inner, column, evaluator.histograms);
               ColumnMaker.Made made = make(labels, values);
-              evaluator.dropHistograms(column); // those that lie in no range
-              give(labels, made, sink);
+              evaluator.dropHistograms(column); // those outside every window
+              emit(labels, made, sink);
               samples.enterSubquery();
             });
         samples.leaveSubquery();
@@ -214,7 +217,7 @@ final class RangeCall {
     return requireNonNull(own.make(samples));
   }
 
-  private void give(Labels labels, ColumnMaker.Made made, SeriesSink sink) {
+  private void emit(Labels labels, ColumnMaker.Made made, SeriesSink sink) {
     int[] found = made.found();
     int most = 0;
     for (int step = 0; step < found.length; step++) {
@@ -228,10 +231,10 @@ final class RangeCall {
   }
 
   private double ofHistograms(Window window, double[] atStep) {
-    Remarks remarks = new Remarks(evaluator.annotations, reading.metricName(), place);
+    HistogramAnnotations annotations = new HistogramAnnotations(evaluator.annotations, reading.metricName(), place);
     return ofHistograms == null
-        ? HistogramRanges.ofFloats(compute, window, atStep, remarks)
-        : ofHistograms.apply(window, evaluator.histograms, remarks);
+        ? HistogramRanges.ofFloats(compute, window, atStep, annotations)
+        : ofHistograms.apply(window, evaluator.histograms, annotations);
   }
 
   private static boolean hasFloat(double[] column) {
@@ -243,7 +246,7 @@ final class RangeCall {
     return false;
   }
 
-  /** Makes columns on one thread, the query's or a helper's. */
+  /** Builds columns on one thread, the query's or a helper's. */
   private final class Columns implements ColumnMaker {
 
     private final Budget budget;
@@ -253,7 +256,7 @@ final class RangeCall {
     private final Kept kept;
     private long windowBytes;
 
-    /** Without {@code ofHistograms} this maker takes no native histograms. */
+    /** If {@code ofHistograms} is null, series with native histograms are declined. */
     Columns(Budget budget, @Nullable WindowFunction ofHistograms) {
       this.budget = budget;
       this.ofHistograms = ofHistograms;
@@ -296,7 +299,7 @@ final class RangeCall {
     }
   }
 
-  /** Walks the values of a column as samples at the grid's times; takes histograms out of it. */
+  /** Reads a column as samples at the grid's times; removes histograms from it as they are read. */
   private static final class ColumnCursor implements SampleCursor, HeldHistograms {
 
     private final Grid grid;
@@ -345,7 +348,7 @@ final class RangeCall {
     public Histogram held() {
       Histogram histogram = histograms.take(column[step]);
       column[step] = Column.absent();
-      // The sample before it in the storage need not be among the steps.
+      // The hint refers to the previous stored sample, which the steps may have skipped.
       return histogram.isGauge() ? histogram : histogram.with(CounterResetHint.UNKNOWN);
     }
 

@@ -24,16 +24,16 @@ import io.rafttsdb.promql.function.Functions.Types;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells which queries come to the same result, to the last bit, where parts of their range are
- * evaluated apart from one another.
+ * Decides whether a query gives a bit-identical result when parts of its range are evaluated
+ * separately.
  *
- * <p>Those that don't: they name the range itself; or they fail where two series become equal at
- * whatever steps; or they add floats up in the order of series that depends on which of them have a
- * value at any step.
+ * <p>It does not if it refers to the range itself, if it fails when two series get the same labels
+ * at any steps, or if it sums floats in a series order that depends on which series have a value at
+ * some step.
  */
 public final class RangeParts {
 
-  /** Remarks name times in seconds: those of two steps have to differ. */
+  /** Annotations give times in seconds, and those of two steps must differ. */
   private static final long STEP_MIN_MS = 1_000;
 
   private final long stepMs;
@@ -42,7 +42,10 @@ public final class RangeParts {
     this.stepMs = stepMs;
   }
 
-  /** For metric names that go at once, and alone. Parts are of two steps or more. */
+  /**
+   * Assumes that names are dropped at once, without type and unit labels, and that parts have at
+   * least two steps.
+   */
   public static boolean areIndependent(Expr expr, long stepMs) {
     return stepMs >= STEP_MIN_MS && new RangeParts(stepMs).areIndependent(expr);
   }
@@ -52,11 +55,11 @@ public final class RangeParts {
       case NumberLiteral _, StringLiteral _ -> true;
       case VectorSelector selector -> areOfStep(selector.modifiers());
       case MatrixSelector matrix ->
-          areOfStep(matrix.selector().modifiers()) && !isCalculated(matrix.rangeExpr());
+          areOfStep(matrix.selector().modifiers()) && !isExpression(matrix.rangeExpr());
       case Subquery subquery ->
           areOfStep(subquery.modifiers())
-              && !isCalculated(subquery.rangeExpr())
-              && !isCalculated(subquery.stepExpr())
+              && !isExpression(subquery.rangeExpr())
+              && !isExpression(subquery.stepExpr())
               && isContinuous(subquery)
               && areIndependent(subquery.operand());
       case Unary unary -> areIndependent(unary.operand());
@@ -67,7 +70,9 @@ public final class RangeParts {
     };
   }
 
-  /** Else it is evaluated between the ranges of two steps, too, or nowhere within one. */
+  /**
+   * Otherwise the operand is also evaluated between two steps' ranges, or not at all within one.
+   */
   private boolean isContinuous(Subquery subquery) {
     long ownStepMs = subquery.stepMs() > 0 ? subquery.stepMs() : Plan.SUBQUERY_STEP_DEFAULT_MS;
     return ownStepMs >= STEP_MIN_MS && subquery.rangeMs() >= Math.max(stepMs, ownStepMs);
@@ -76,10 +81,10 @@ public final class RangeParts {
   private static boolean areOfStep(Modifiers modifiers) {
     return !(modifiers.at() instanceof At.Start)
         && !(modifiers.at() instanceof At.End)
-        && !isCalculated(modifiers.offsetExpr());
+        && !isExpression(modifiers.offsetExpr());
   }
 
-  private static boolean isCalculated(@Nullable DurationExpr duration) {
+  private static boolean isExpression(@Nullable DurationExpr duration) {
     return duration instanceof Operation;
   }
 
@@ -110,12 +115,12 @@ public final class RangeParts {
 
   private static boolean dependsOnOrder(AggregateOp op) {
     return switch (op) {
-      case SUM, AVG, STDDEV, STDVAR, MIN, MAX -> true; // the last two: of 0 and -0 the first
+      case SUM, AVG, STDDEV, STDVAR, MIN, MAX -> true; // min and max: the first of 0 and -0 wins
       case COUNT, GROUP, TOPK, BOTTOMK, LIMITK, LIMIT_RATIO, QUANTILE, COUNT_VALUES -> false;
     };
   }
 
-  /** Whether series come in an order that is the same whichever of them have a value. */
+  /** Whether the order of the series is independent of which of them have values. */
   private static boolean isOrdered(Expr expr) {
     return switch (expr) {
       case NumberLiteral _, StringLiteral _, VectorSelector _, MatrixSelector _ -> true;
@@ -133,7 +138,7 @@ public final class RangeParts {
     };
   }
 
-  /** What is matched, or may become equal, is given by labels. */
+  /** Series that are matched or merged are emitted in label order. */
   private static boolean isOrdered(Binary binary) {
     if (binary.op() == BinaryOp.AND || binary.op() == BinaryOp.UNLESS) {
       return isOrdered(binary.left());

@@ -100,7 +100,7 @@ final class Relabeling {
           return renames && !changed.equals(labels) ? MetricNames.renamed(changed) : changed;
         };
     Expr operand = call.arguments().getFirst();
-    if (stayDifferent(evaluator, operand, relabeled)) {
+    if (stayDistinct(evaluator, operand, relabeled)) {
       evaluator.vector(
           operand, grid, (labels, column) -> sink.accept(relabeled.apply(labels), column));
       return;
@@ -121,8 +121,11 @@ final class Relabeling {
     return text(call.arguments().get(argument));
   }
 
-  /** Whether no two series become equal, as known before any sample is read: none is held then. */
-  private static boolean stayDifferent(
+  /**
+   * Whether the series are known to stay distinct before any sample is read, so that none has to be
+   * buffered.
+   */
+  private static boolean stayDistinct(
       Evaluator evaluator, Expr operand, UnaryOperator<Labels> change) {
     OneSelector source = OneSelector.of(operand);
     if (source == null) {
@@ -148,10 +151,12 @@ final class Relabeling {
     throw new IllegalStateException("no string: " + expr);
   }
 
-  /** The selector of whose series an expression computes one each, perhaps without its name. */
+  /**
+   * The single selector whose series an expression maps one to one, perhaps dropping their names.
+   */
   record OneSelector(VectorSelector selector, boolean keepsNames) {
 
-    /** Null where series come from several, or it is not plain to see. */
+    /** Null if there are several selectors or the mapping is not obvious. */
     static @Nullable OneSelector of(Expr expr) {
       return switch (expr) {
         case VectorSelector selector -> new OneSelector(selector, true);

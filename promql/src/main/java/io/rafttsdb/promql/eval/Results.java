@@ -22,7 +22,7 @@ import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Turns what the evaluator gives into the answer of a query. */
+/** Turns the evaluator's output into a query result. */
 public final class Results {
 
   private Results() {}
@@ -95,7 +95,7 @@ public final class Results {
     return MatrixMaker.sorted(series, evaluator.budget);
   }
 
-  /** The samples of a window; in a range that has a value at each end, its floats with these. */
+  /** A window's samples; for an anchored or smoothed range, its floats plus the boundary values. */
   private static @Nullable Points points(Labels labels, Window window, EndValues ends) {
     if (ends.ends() != RangeEnds.PLAIN) {
       return ends.points(labels, window);
@@ -115,8 +115,8 @@ public final class Results {
   }
 
   /**
-   * Makes the result of a query out of the columns of its series. A column without a gap becomes a
-   * part of it as it is, and all such series have their times in common.
+   * Builds a matrix from columns. A column without gaps is used without copying, and all such
+   * series share one array of timestamps.
    */
   static final class MatrixMaker implements SeriesSink {
 
@@ -124,7 +124,7 @@ public final class Results {
     private final Budget budget;
     private final Grid grid;
     private final List<Points> series = new ArrayList<>();
-    private long @Nullable [] allTimesMs; // once there is a column without a gap
+    private long @Nullable [] allTimesMs; // allocated for the first column without gaps
 
     MatrixMaker(Evaluator evaluator, Grid grid) {
       this.evaluator = evaluator;

@@ -11,10 +11,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** A series with its column, for what has to see several at once. */
+/** A buffered series, for operators that need several at once. */
 final class Series {
 
-  /** Stands in the place of a series that was given away. */
+  /** Replaces a series that was passed on, so that it can be garbage collected. */
   private static final Series GONE = new Series(Labels.EMPTY, new double[0]);
 
   final Labels labels;
@@ -56,13 +56,16 @@ final class Series {
     return any;
   }
 
-  /** The values are held no longer; the memory is, until the series are given away or dropped. */
+  /**
+   * Releases the sample count; the memory stays accounted until the series are passed on or
+   * dropped.
+   */
   static void release(Evaluator evaluator, List<Series> collected, Grid grid) {
     evaluator.budget.release((long) collected.size() * grid.count());
   }
 
-  /** Gives all away, one after the other: whoever keeps one pays for it. */
-  static void giveAll(Budget budget, List<Series> collected, SeriesSink sink) {
+  /** Passes all series to the sink, which accounts for those that it keeps. */
+  static void emitAll(Budget budget, List<Series> collected, SeriesSink sink) {
     for (int i = 0; i < collected.size(); i++) {
       Series series = collected.set(i, GONE);
       budget.drop(series.bytes());
@@ -77,7 +80,7 @@ final class Series {
     collected.clear();
   }
 
-  /** Makes one of series whose labels have become equal; a step that both have is an error. */
+  /** Merges series whose labels have become equal; two values at the same step are an error. */
   static final class SeriesMerge implements SeriesSink {
 
     static final String SAME_LABELS = "vector cannot contain metrics with the same labelset";
@@ -103,7 +106,7 @@ final class Series {
       }
     }
 
-    /** Copies the values over; false where both have one at the same step. */
+    /** Copies the values into {@code target}; returns false if both have one at the same step. */
     static boolean addTo(double[] target, double[] column) {
       for (int i = 0; i < column.length; i++) {
         if (!Column.isAbsent(column[i])) {
@@ -117,9 +120,9 @@ final class Series {
     }
 
     /**
-     * Gives all that was collected: at one step in order of first appearance, as Prometheus does.
-     * Over several by labels, so that the order does not depend on which of them are evaluated
-     * together.
+     * Emits all series. For a single step they come in order of first appearance, as in Prometheus.
+     * For several they are sorted by labels, so that the order does not depend on which steps are
+     * evaluated together.
      */
     void flush(SeriesSink sink) {
       budget.release(held);
@@ -130,15 +133,15 @@ final class Series {
       if (!all.isEmpty() && all.getFirst().column.length > 1) {
         all.sort(Comparator.comparing(series -> series.labels));
       }
-      giveAll(budget, all, sink);
+      emitAll(budget, all, sink);
     }
   }
 
   /**
-   * Takes the series of a vector one by one, in the vector's order.
+   * Receives the series of a vector one by one, in the vector's order.
    *
-   * <p>No label set comes twice. The column belongs to the sink from then on: it may change it, and
-   * the giver neither reads nor reuses it.
+   * <p>No label set comes twice. The sink owns the column: it may change it, and the producer
+   * neither reads nor reuses it.
    */
   @FunctionalInterface
   public interface SeriesSink {

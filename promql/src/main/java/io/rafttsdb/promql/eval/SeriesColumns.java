@@ -12,20 +12,20 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives the columns of a selector's series in their order. Once the query has done much work,
- * helpers make columns ahead, in batches. Whatever but numbers comes of a series (histograms,
- * remarks, counts, limits, errors) comes of it on the query's own thread and in its turn: so the
- * result and all that is told with it are the same, whoever made the columns.
+ * Emits the columns of a selector's series in order. Once a query has done enough work, helper
+ * threads compute columns ahead, in batches. Everything but floats (histograms, annotations,
+ * counts, limits, errors) is handled on the query's own thread in series order, so the result and
+ * its annotations don't depend on which thread computed a column.
  */
 final class SeriesColumns {
 
-  /** Work after which a query is large: a third of a millisecond or more. */
+  /** Work after which helpers are used: a third of a millisecond or more. */
   private static final long LARGE_WORK = 1 << 15;
 
   private static final int BATCH_SERIES_MAX = 1024;
   private static final int BATCH_VALUES_MAX = 1 << 18;
 
-  /** A value, and how many samples it is of. */
+  /** Memory for a value and its sample count. */
   private static final long VALUE_BYTES = Double.BYTES + Integer.BYTES;
 
   private final Budget budget;
@@ -39,18 +39,18 @@ final class SeriesColumns {
     this.steps = steps;
   }
 
-  /** {@code own} makes any column on this thread, {@code makers} are for {@link SeriesBatch}. */
+  /** {@code own} computes any column on this thread; {@code makers} are for {@link SeriesBatch}. */
   void each(
       List<SeriesView> series,
       Function<SeriesView, Made> own,
       Function<Budget, ColumnMaker> makers,
-      BiConsumer<SeriesView, Made> taker) {
+      BiConsumer<SeriesView, Made> consumer) {
     int next = 0;
     while (next < series.size()) {
       int size = batchSize(series.size() - next);
       if (size < 2) {
         SeriesView view = series.get(next++);
-        taker.accept(view, own.apply(view));
+        consumer.accept(view, own.apply(view));
         continue;
       }
       List<SeriesView> batch = series.subList(next, next + size);
@@ -60,16 +60,16 @@ final class SeriesColumns {
       for (int i = 0; i < size; i++) {
         SeriesView view = batch.get(i);
         Made column = made[i];
-        made[i] = null; // the taker may hold it or not
+        made[i] = null; // the consumer decides whether to keep it
         isAlone |= column == null;
-        taker.accept(view, column == null ? own.apply(view) : column);
+        consumer.accept(view, column == null ? own.apply(view) : column);
       }
       budget.drop(batchBytes);
       next += size;
     }
   }
 
-  /** How many series are taken together; none or one: the next is this thread's. */
+  /** The size of the next batch; below 2, this thread computes the next series alone. */
   private int batchSize(int left) {
     if (isAlone || helpers.count() == 0 || budget.done() < LARGE_WORK) {
       return 0;
@@ -78,27 +78,29 @@ final class SeriesColumns {
     return windowMax() > BATCH_VALUES_MAX ? size : 0;
   }
 
-  /** What each thread may hold at a time, so that all together stay within the query's limit. */
+  /**
+   * Samples that each thread may hold at once, so that together they stay within the query's limit.
+   */
   private long windowMax() {
     return budget.left() / (helpers.count() + 2);
   }
 
-  /** Makes the columns of a selector's series, one after the other. For one thread. */
+  /** Computes the columns of a selector's series, one at a time. Not thread-safe. */
   interface ColumnMaker {
 
-    /** Null where the series has native histograms and this maker does not take them. */
+    /** Null if the series has native histograms and this maker declines them. */
     @Nullable Made make(SampleCursor samples);
 
-    /** {@code found}: samples in the range of each step; empty where that is one a value. */
+    /** {@code found}: the number of samples in each step's range; empty if it is one per value. */
     @SuppressWarnings("ArrayRecordComponent") // handed over, never compared
     record Made(double[] column, int[] found) {}
   }
 
   /**
-   * Series whose columns the query's thread makes together with helpers: each takes the next one
-   * that nobody has. What a helper could not finish is left to the query's thread. No helper is in
-   * it any more once {@link #make} has ended, so that what the series are read from can be let go;
-   * where other programs take all processors, that may wait for a helper that has none.
+   * A batch of series that the query's thread and the helpers compute together, each claiming the
+   * next series. What a helper can't finish is left to the query's thread. All helpers have left
+   * when {@link #make} returns, so the storage can then be released; on an overloaded machine that
+   * may mean waiting for a descheduled helper.
    */
   static final class SeriesBatch {
 
@@ -109,13 +111,16 @@ final class SeriesColumns {
     private final @Nullable Made[] made;
     private final AtomicInteger next = new AtomicInteger();
 
-    /** Set at the first column that can't be made: then the rest is left, too. */
+    /** Set when a column can't be computed; the rest is then left to the query's thread too. */
     private volatile boolean isStopped;
 
-    /** The query's thread until it is done, and the helpers; without any of them it is closed. */
+    /**
+     * Its parties are the query's thread and the active helpers; it terminates when the last one
+     * leaves.
+     */
     private final Phaser inside = new Phaser(1);
 
-    /** A maker has a budget of its own for so many samples at a time, and takes no histograms. */
+    /** Each maker gets its own budget of {@code windowMax} samples, and declines histograms. */
     SeriesBatch(
         List<SeriesView> series,
         Budget budget,
@@ -171,11 +176,11 @@ final class SeriesColumns {
       try {
         return maker.make(view.samples());
       } catch (RuntimeException e) {
-        return null; // met again by the query's thread, when it is this series' turn
+        return null; // the query's thread hits it again when it reaches this series
       }
     }
 
-    /** Waits for the helpers inside: for one series each, or less once the query is cancelled. */
+    /** Waits for the active helpers: at most one series each, less if the query is cancelled. */
     private void awaitHelpers() {
       int phase = inside.arriveAndDeregister();
       try {

@@ -49,7 +49,7 @@ final class SetOperation {
             evaluator.dropHistograms(column);
           });
     } catch (EvaluationError e) {
-      // What is wrong on the left comes first.
+      // An error on the left takes precedence.
       evaluator.vector(binary.left(), grid, (_, column) -> evaluator.dropHistograms(column));
       throw e;
     }
@@ -84,21 +84,24 @@ final class SetOperation {
     }
   }
 
-  /** The row of unions that an operation ends; those that match alike are evaluated as one. */
+  /**
+   * The chain of {@code or} that ends in {@code last} and has the same matching; it is evaluated as
+   * one union.
+   */
   static Deque<Binary> unions(Evaluator evaluator, Binary last) {
-    Deque<Binary> row = new ArrayDeque<>();
-    row.push(last);
+    Deque<Binary> chain = new ArrayDeque<>();
+    chain.push(last);
     while (last.op() == BinaryOp.OR
-        && row.element().left() instanceof Binary before
+        && chain.element().left() instanceof Binary before
         && before.op() == BinaryOp.OR
         && before.matching().equals(last.matching())
         && !evaluator.isPrepared(before)) {
-      row.push(before);
+      chain.push(before);
     }
-    return row;
+    return chain;
   }
 
-  /** Each operand gives the series whose groups none before it has, step by step. */
+  /** At each step, an operand contributes the series whose match group no earlier operand has. */
   private void union(SeriesSink sink) {
     Deque<Binary> unions = unions(evaluator, binary);
     Deque<Expr> operands = new ArrayDeque<>();
@@ -110,7 +113,7 @@ final class SetOperation {
       List<Series> series = Series.collect(evaluator, operands.pop(), grid);
       series.forEach(each -> dropPresent(present, each.labels, each.column));
       Series.release(evaluator, series, grid);
-      Series.giveAll(
+      Series.emitAll(
           evaluator.budget,
           series,
           (labels, column) -> {

@@ -15,15 +15,15 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Evaluates topk and bottomk: at each step the k best series of each group. NaN is worse than any
- * number; of equal ones the series whose labels come first is better.
+ * Evaluates topk and bottomk: at each step the k best series of each group. NaN ranks below any
+ * number; ties go to the series whose labels sort first.
  */
-@SuppressWarnings("ArrayRecordComponent") // k is that of each step
+@SuppressWarnings("ArrayRecordComponent") // k has one entry per step
 record TopK(Evaluator evaluator, Grouping grouping, long[] k, boolean greatest, Grid grid) {
 
   private static final double TWO_63 = 0x1p63;
 
-  /** Tells {@code ignoredHistograms} where some were left out at a step with a choice. */
+  /** Runs {@code ignoredHistograms} if a histogram is dropped at a step with k above 0. */
   void evaluate(Expr operand, Runnable ignoredHistograms, SeriesSink sink) {
     List<Series> all = Series.collect(evaluator, operand, grid);
     for (Series series : all) {
@@ -54,11 +54,11 @@ record TopK(Evaluator evaluator, Grouping grouping, long[] k, boolean greatest, 
       all.clear();
       groups.values().forEach(all::addAll);
       groups.clear();
-      Series.giveAll(evaluator.budget, all, sink);
+      Series.emitAll(evaluator.budget, all, sink);
     }
   }
 
-  /** How many series a parameter allows at each step; a wrong one at any is an error. */
+  /** Converts the parameter to a count at each step; an invalid value at any step is an error. */
   static long[] counts(double[] parameters) {
     if (Arrays.stream(parameters).anyMatch(Double::isNaN)) {
       throw new EvaluationError("Parameter value is NaN");
@@ -85,7 +85,7 @@ record TopK(Evaluator evaluator, Grouping grouping, long[] k, boolean greatest, 
     }
   }
 
-  /** Takes out of the group's columns what was not chosen. */
+  /** Removes the values that were not chosen from the group's columns. */
   private void range(List<Series> group) {
     Heap heap = new Heap(group.size());
     for (int step = 0; step < grid.count(); step++) {
@@ -115,7 +115,7 @@ record TopK(Evaluator evaluator, Grouping grouping, long[] k, boolean greatest, 
     }
   }
 
-  /** The best places seen; the worst of them on top, to be pushed out. */
+  /** The indexes of the best series so far, with the worst on top for eviction. */
   private final class Heap {
     private final int[] places;
     private final double[] values;

@@ -36,8 +36,8 @@ final class VectorMatch {
   private final Operators operators;
   private final DoubleBinaryOperator ofFloats;
   private final boolean manyOnTheRight;
-  private final Kept standIns;
-  private @Nullable String problem; // that of the first step that has one
+  private final Kept fillers;
+  private @Nullable String problem; // the error at the earliest step
   private int problemStep;
   private boolean @Nullable [] manyPresent; // at which steps the "many" side has any series
 
@@ -51,7 +51,7 @@ final class VectorMatch {
     this.matchingLabels = Set.copyOf(matching.labels());
     this.operators = new Operators(binary, evaluator);
     this.ofFloats = operators.ofFloats();
-    this.standIns = new Kept(evaluator.budget);
+    this.fillers = new Kept(evaluator.budget);
     this.manyOnTheRight = matching.cardinality() == Cardinality.ONE_TO_MANY;
   }
 
@@ -82,7 +82,7 @@ final class VectorMatch {
       checkOnes(group, many);
     }
     for (Group group : groups.values()) {
-      if (problemStep > 0) { // else nothing that is found can come before it
+      if (problemStep > 0) { // otherwise no earlier error is possible
         fill(group);
         match(group, merge);
       }
@@ -95,13 +95,16 @@ final class VectorMatch {
     Series.release(evaluator, many, grid);
     Series.release(evaluator, one, grid);
     groups.clear();
-    standIns.dropAll();
+    fillers.dropAll();
     Series.drop(evaluator, many);
     Series.drop(evaluator, one);
     merge.flush(sink);
   }
 
-  /** Two of the "one" side in a group at a step are an error if the other side has any. */
+  /**
+   * Duplicates on the "one" side of a group are an error at steps where the other side has any
+   * series.
+   */
   private void checkOnes(Group group, List<Series> many) {
     if (group.ones.size() < 2) {
       return;
@@ -149,12 +152,12 @@ final class VectorMatch {
     return present;
   }
 
-  /** Puts the values that stand for missing ones into a group, as one series on either side. */
+  /** Adds the fill values to a group, as one extra series on each side. */
   private void fill(Group group) {
     Double ofMany = manyOnTheRight ? matching.fillRight() : matching.fillLeft();
     Double ofOne = manyOnTheRight ? matching.fillLeft() : matching.fillRight();
-    Series many = ofMany == null ? null : standIn(group.key, ofMany, group.manys, group.ones);
-    Series one = ofOne == null ? null : standIn(group.key, ofOne, group.ones, group.manys);
+    Series many = ofMany == null ? null : filler(group.key, ofMany, group.manys, group.ones);
+    Series one = ofOne == null ? null : filler(group.key, ofOne, group.ones, group.manys);
     if (many != null) {
       group.manys.add(many);
     }
@@ -164,9 +167,9 @@ final class VectorMatch {
   }
 
   /** A series with a value at each step at which only the other side has any. */
-  private Series standIn(Labels key, double value, List<Series> missing, List<Series> present) {
+  private Series filler(Labels key, double value, List<Series> missing, List<Series> present) {
     double[] column = Column.empty(grid.count());
-    standIns.add(Kept.of(key, column));
+    fillers.add(Kept.of(key, column));
     for (int i = 0; i < column.length; i++) {
       int step = i;
       if (present.stream().anyMatch(series -> !Column.isAbsent(series.column[step]))
@@ -186,7 +189,7 @@ final class VectorMatch {
         evaluator.budget.work(grid.count());
         double[] column = compute(many.column, one.column);
         if (matched != null) {
-          // Of a comparison two that match are an error even where it leaves one of them out.
+          // For a comparison, two matches are an error even if it filters one of them out.
           boolean isComparison = binary.op().isComparison();
           checkOneToOne(matched, isComparison ? many.column : column, one.column);
         }
@@ -240,7 +243,7 @@ final class VectorMatch {
     }
   }
 
-  /** The first step at which both have a value; beyond the last one where there is none. */
+  /** The first step at which both have a value; the column's length if there is none. */
   private static int overlap(double[] a, double[] b) {
     int step = 0;
     while (step < a.length && (Column.isAbsent(a[step]) || Column.isAbsent(b[step]))) {
@@ -249,7 +252,7 @@ final class VectorMatch {
     return step;
   }
 
-  /** Of all that is wrong that of the first step is told, there what was found first. */
+  /** Keeps the error of the earliest step; within a step, the first one found. */
   private void problemAt(int step, String message) {
     if (step < problemStep) {
       problemStep = step;

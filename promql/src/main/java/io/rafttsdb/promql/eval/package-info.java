@@ -1,4 +1,7 @@
-/** The engine: evaluates a checked tree series by series over all steps of a query. */
+/**
+ * Evaluates a checked syntax tree, series by series over all steps of a query. Begin at {@link
+ * io.rafttsdb.promql.eval.Evaluator}.
+ */
 @NullMarked
 package io.rafttsdb.promql.eval;
 

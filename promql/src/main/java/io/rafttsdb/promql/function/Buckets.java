@@ -4,18 +4,18 @@ import io.rafttsdb.promql.value.Annotations.RaisedBuckets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The buckets of a classic histogram at one time: cumulative counts by upper bound. Filled in order
- * of rising bounds, asked once, then cleared; for one thread.
+ * The buckets of a classic histogram at one time: cumulative counts by upper bound. Fill it in
+ * ascending order, query it once, then clear it. Not thread-safe.
  */
 public final class Buckets {
 
-  /** Counts that differ by no more than this part of their sum are taken as equal. */
+  /** Relative difference below which two counts are treated as equal. */
   private static final double TOLERANCE = 1e-12;
 
   private final double[] bounds;
   private final double[] counts;
   private int size;
-  private double lowest; // of the buckets whose counts were raised
+  private double lowest; // bound of the first bucket whose count was raised
   private double highest;
   private double difference;
 
@@ -44,14 +44,14 @@ public final class Buckets {
     }
   }
 
-  /** Where counts fell from a bucket to the next, or null; known after the quantile. */
+  /** The monotonicity fixes that {@link #quantile} made, or null. */
   public @Nullable RaisedBuckets raised(long timeMs) {
     return difference == 0
         ? null
         : new RaisedBuckets(lowest, highest, difference, 1, timeMs, timeMs);
   }
 
-  /** Linear within the bucket that has the rank; NaN where the histogram can't tell. */
+  /** Interpolates linearly within the bucket that holds the rank; NaN if undefined. */
   public double quantile(double q) {
     if (!(q >= 0 && q <= 1)) {
       return Elementary.quantileBeyond(q);
@@ -80,9 +80,9 @@ public final class Buckets {
   }
 
   /**
-   * Part of the observations in ({@code from}, {@code to}], linear within a bucket; NaN where the
-   * histogram can't tell. The first bucket begins at 0, or is one as a whole if it ends there or
-   * before.
+   * The fraction of observations in ({@code from}, {@code to}], interpolated linearly within a
+   * bucket; NaN if undefined. The first bucket starts at 0, or counts as a whole if its bound is
+   * not positive.
    */
   public double fraction(double from, double to) {
     double all = counts[size - 1];

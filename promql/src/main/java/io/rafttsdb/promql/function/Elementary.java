@@ -19,13 +19,13 @@ public final class Elementary {
 
   private Elementary() {}
 
-  /** What a quantile is for a rank that is not between 0 and 1. */
+  /** The result for a quantile outside [0, 1]. */
   static double quantileBeyond(double q) {
     return Double.isNaN(q) ? q : q < 0 ? Double.NEGATIVE_INFINITY : Double.POSITIVE_INFINITY;
   }
 
   static double round(double value, double[] parameters) {
-    // Times the inverse, not divided by it: fewer surprises with 0.1 and its like.
+    // Multiplying by the inverse gives fewer rounding surprises with 0.1 and the like.
     double inverse = 1.0 / (parameters.length == 0 ? 1 : parameters[0]);
     return Math.floor(value * inverse + 0.5) / inverse;
   }
@@ -120,7 +120,7 @@ public final class Elementary {
     return Math.pow(base, exponent);
   }
 
-  /** A part of the date in UTC, of seconds since 1970. */
+  /** Applies a date function to Unix seconds, in UTC. */
   static PointFunction dated(ToIntFunction<LocalDate> part) {
     return (value, _) -> hasDate(value) ? part.applyAsInt(date((long) value)) : Double.NaN;
   }

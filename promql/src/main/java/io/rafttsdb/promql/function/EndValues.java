@@ -3,7 +3,7 @@ package io.rafttsdb.promql.function;
 import io.rafttsdb.promql.ast.Modifiers.RangeEnds;
 import io.rafttsdb.promql.function.Function.HistogramWindowFunction;
 import io.rafttsdb.promql.function.Function.WindowFunction;
-import io.rafttsdb.promql.value.Annotations.Remarks;
+import io.rafttsdb.promql.value.Annotations.HistogramAnnotations;
 import io.rafttsdb.promql.value.Column;
 import io.rafttsdb.promql.value.Histogram;
 import io.rafttsdb.promql.value.HistogramTable;
@@ -19,15 +19,15 @@ import java.util.function.BinaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Functions over a range that is anchored or smoothed: there is a value at each of its ends, from
- * samples around it, so that nothing is extrapolated. Their window reaches beyond the range.
+ * Functions over an anchored or smoothed range. The values at its boundaries come from the
+ * surrounding samples, so nothing is extrapolated, and the window extends beyond the range.
  *
  * @param beforeMs how much earlier than the range the window starts
  * @param afterMs how much later it ends
  */
 public record EndValues(RangeEnds ends, long beforeMs, long afterMs) {
 
-  /** Of a range that has the samples within it and nothing else. */
+  /** For a plain range, which uses only the samples inside it. */
   public static final EndValues NONE = new EndValues(RangeEnds.PLAIN, 0, 0);
 
   private static final List<String> ANCHORED =
@@ -70,7 +70,7 @@ public record EndValues(RangeEnds ends, long beforeMs, long afterMs) {
   }
 
   public HistogramWindowFunction ofHistograms(String function) {
-    return (window, table, remarks) -> {
+    return (window, table, annotations) -> {
       int first = first(window);
       if (first < 0) {
         return Column.absent();
@@ -79,9 +79,9 @@ public record EndValues(RangeEnds ends, long beforeMs, long afterMs) {
         HistogramWindowFunction counting = HistogramRanges.of(function);
         return counting == null
             ? Column.absent()
-            : counting.apply(window.from(first), table, remarks);
+            : counting.apply(window.from(first), table, annotations);
       }
-      if (!isAlike(window, remarks)) {
+      if (!isAlike(window, annotations)) {
         return Column.absent();
       }
       Histogram change = change(window, histograms(!function.equals("delta")));
@@ -91,13 +91,13 @@ public record EndValues(RangeEnds ends, long beforeMs, long afterMs) {
     };
   }
 
-  /** The value at the end of the range alone, of a line between the floats around it. */
+  /** The value at the end of the range, interpolated between the surrounding floats. */
   public double atEnd(Window window) {
     return window.firstMs() > endMs(window) ? Column.absent() : atEnd(window, floats(false));
   }
 
-  public double atEnd(Window window, HistogramTable table, Remarks remarks) {
-    if (window.firstMs() > endMs(window) || !isAlike(window, remarks)) {
+  public double atEnd(Window window, HistogramTable table, HistogramAnnotations annotations) {
+    if (window.firstMs() > endMs(window) || !isAlike(window, annotations)) {
       return Column.absent();
     }
     boolean gauges = true;
@@ -107,7 +107,7 @@ public record EndValues(RangeEnds ends, long beforeMs, long afterMs) {
     return table.add(atEnd(window, histograms(!gauges)));
   }
 
-  /** The floats of a range with those at its ends; null where there are none. */
+  /** The floats in a range plus its boundary values; null if there are none. */
   public @Nullable Points points(Labels labels, Window window) {
     if (window.histogramCount() > 0) {
       throw new EvaluationError(ends.word() + " modifier is not supported with histograms");
@@ -139,7 +139,7 @@ public record EndValues(RangeEnds ends, long beforeMs, long afterMs) {
     return new Points(labels, timesMs, values);
   }
 
-  /** What is done with the samples of a kind. */
+  /** Arithmetic on one kind of sample: floats or histograms. */
   private record Numbers<T>(
       BiFunction<Window, Integer, T> sample,
       BinaryOperator<T> plus,
@@ -151,7 +151,7 @@ public record EndValues(RangeEnds ends, long beforeMs, long afterMs) {
       return this.sample.apply(window, sample);
     }
 
-    /** A value on the line between two samples; {@code part} is between 0 and 1. */
+    /** Interpolates between two samples; {@code part} is between 0 and 1. */
     T between(T before, T after, double part) {
       return isDrop.test(before, after)
           ? times.apply(after, part)
@@ -178,15 +178,15 @@ public record EndValues(RangeEnds ends, long beforeMs, long afterMs) {
   }
 
   /** Whether all samples are histograms that can be added. */
-  private static boolean isAlike(Window window, Remarks remarks) {
+  private static boolean isAlike(Window window, HistogramAnnotations annotations) {
     if (window.histogramCount() < window.size()) {
-      remarks.mixed();
+      annotations.mixed();
       return false;
     }
     for (int i = 1; i < window.size(); i++) {
       Histogram first = HistogramRanges.histogram(window, 0);
       if (HistogramRanges.histogram(window, i).isCustom() != first.isCustom()) {
-        remarks.unfit();
+        annotations.incompatibleSchemas();
         return false;
       }
     }
@@ -205,7 +205,9 @@ public record EndValues(RangeEnds ends, long beforeMs, long afterMs) {
     return function.equals("rate") ? (endMs(window) - startMs(window)) / 1000.0 : 1;
   }
 
-  /** The newest sample up to the range's start, else the first; -1 where there is no result. */
+  /**
+   * Index of the newest sample at or before the range's start, else 0; -1 if there is no result.
+   */
   private int first(Window window) {
     boolean isBehind = window.lastMs() <= startMs(window);
     if (isBehind || window.firstMs() > endMs(window)) {
@@ -244,7 +246,7 @@ public record EndValues(RangeEnds ends, long beforeMs, long afterMs) {
         (timeMs - window.timeMs(sample)) / length);
   }
 
-  /** From one end to the other; a counter's drops on the way are made good. */
+  /** The change from start to end, corrected for counter resets. */
   private <T> @Nullable T change(Window window, Numbers<T> numbers) {
     T start = atStart(window, numbers);
     T end = atEnd(window, numbers);

@@ -1,7 +1,7 @@
 package io.rafttsdb.promql.function;
 
 import io.rafttsdb.promql.ast.Expr.ValueType;
-import io.rafttsdb.promql.value.Annotations.Remarks;
+import io.rafttsdb.promql.value.Annotations.HistogramAnnotations;
 import io.rafttsdb.promql.value.HistogramTable;
 import java.util.List;
 
@@ -17,15 +17,15 @@ public sealed interface Function {
   /** One value from one value. */
   record PerPoint(Signature signature, PointFunction compute) implements Function {}
 
-  /** Works on whole vectors, labels or times: the engine knows how. */
+  /** Works on whole vectors, labels or times; implemented in the evaluator. */
   record Special(Signature signature) implements Function {}
 
   enum Traits {
-    /** The result is another metric: its name goes. */
+    /** Drops the metric name. */
     PLAIN,
-    /** The result is a sample of the series: its name stays. */
+    /** Returns one of the series' samples, and keeps the metric name. */
     KEEPS_NAME,
-    /** As plain, and senseless on what is no counter: a remark is made on other names. */
+    /** Like PLAIN, but annotates input that does not look like a counter. */
     FOR_COUNTERS
   }
 
@@ -33,7 +33,7 @@ public sealed interface Function {
   @FunctionalInterface
   public interface WindowFunction {
 
-    /** May be Column.absent(); the parameters are those of the step. */
+    /** May return Column.absent(); {@code parameters} are the scalar arguments at this step. */
     double apply(Window window, double[] parameters);
   }
 
@@ -41,8 +41,8 @@ public sealed interface Function {
   @FunctionalInterface
   public interface HistogramWindowFunction {
 
-    /** The same; the table keeps the histogram that the value is. */
-    double apply(Window window, HistogramTable table, Remarks remarks);
+    /** May return Column.absent(), a float, or the slot of a histogram added to the table. */
+    double apply(Window window, HistogramTable table, HistogramAnnotations annotations);
   }
 
   @FunctionalInterface
@@ -52,10 +52,10 @@ public sealed interface Function {
   }
 
   /**
-   * What a function takes and gives.
+   * A function's argument and result types.
    *
-   * @param optional how many of the last arguments may be left out; {@link #ANY}: the last one may
-   *     stand any number of times, or not at all
+   * @param optional how many trailing arguments may be omitted; {@link #ANY}: the last one may
+   *     occur any number of times, including zero
    */
   public record Signature(List<ValueType> arguments, int optional, ValueType result) {
 
@@ -72,7 +72,7 @@ public sealed interface Function {
       return arguments.size() - (optional == ANY ? 1 : optional);
     }
 
-    /** Most arguments that it takes; without a bound {@link Integer#MAX_VALUE}. */
+    /** {@link Integer#MAX_VALUE} if variadic. */
     public int argumentsMax() {
       return optional == ANY ? Integer.MAX_VALUE : arguments.size();
     }

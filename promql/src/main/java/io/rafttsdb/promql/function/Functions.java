@@ -75,7 +75,7 @@ public final class Functions {
     return EXPERIMENTAL.contains(name);
   }
 
-  /** The function of a name in a tree that the parser has checked. */
+  /** Looks up a function that the parser has already checked. */
   public static Function of(String name) {
     Function function = BY_NAME.get(name);
     if (function == null) {
@@ -173,7 +173,7 @@ public final class Functions {
   }
 
   private static void specials(Map<String, Function> map) {
-    // Known of the whole query: a number is in the place of the last four before it is evaluated.
+    // QueryConstants replaces the last four with numbers before evaluation.
     for (String name : List.of("time", "pi", "start", "end", "step", "range")) {
       map.put(name, special(SCALAR));
     }
@@ -240,7 +240,7 @@ public final class Functions {
         signature(INSTANT_VECTOR, INSTANT_VECTOR), (value, _) -> compute.applyAsDouble(value));
   }
 
-  /** Of the evaluation's time where it has no argument. */
+  /** Without an argument it applies to the evaluation time. */
   private static Function date(PointFunction compute) {
     return new PerPoint(new Signature(List.of(INSTANT_VECTOR), 1, INSTANT_VECTOR), compute);
   }

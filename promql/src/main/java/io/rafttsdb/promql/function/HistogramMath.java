@@ -4,7 +4,7 @@ import io.rafttsdb.promql.value.Histogram;
 import io.rafttsdb.promql.value.Histogram.Bucket;
 import java.util.List;
 
-/** Numbers that a native histogram tells of its observations. */
+/** Statistics of the observations in a native histogram. */
 public final class HistogramMath {
 
   private static final double HALF = 0.5;
@@ -15,7 +15,7 @@ public final class HistogramMath {
     return histogram.sum() / histogram.count();
   }
 
-  /** As if all observations of a bucket lay in its (geometric) middle. */
+  /** Assumes that all observations of a bucket are at its (geometric) midpoint. */
   public static double variance(Histogram histogram) {
     double mean = average(histogram);
     KahanSum squares = new KahanSum();
@@ -37,7 +37,7 @@ public final class HistogramMath {
     return bucket.upper() < 0 ? -middle : middle;
   }
 
-  /** Whether some are NaN, and in no bucket: told by the sum alone, which may be NaN otherwise. */
+  /** Whether some observations are NaN and thus in no bucket. A NaN sum alone does not prove it. */
   public static boolean hasNanObservations(Histogram histogram) {
     if (!Double.isNaN(histogram.sum())) {
       return false;
@@ -49,7 +49,7 @@ public final class HistogramMath {
     return inBuckets < histogram.count();
   }
 
-  /** Whether a quantile is no observation's, but the end of the buckets with given bounds. */
+  /** Whether a quantile was clamped to the first or last custom bound. */
   public static boolean isOfOpenBucket(double quantile, Histogram histogram) {
     double[] bounds = histogram.customBounds();
     return bounds.length > 0
@@ -68,7 +68,7 @@ public final class HistogramMath {
     if (buckets.isEmpty()) {
       return Double.NaN;
     }
-    // From the nearer end; observations of NaN count as beyond all buckets.
+    // Search from the nearer end; NaN observations count as beyond all buckets.
     boolean forward = Double.isNaN(histogram.sum()) || q < HALF;
     double rank = (forward ? q : 1 - q) * histogram.count();
     double count = 0;
@@ -105,7 +105,7 @@ public final class HistogramMath {
         : -Math.pow(2, logUpper + (logLower - logUpper) * (1 - part));
   }
 
-  /** Part of the observations in [{@code from}, {@code to}], as if they lay as for quantiles. */
+  /** The fraction of observations in [{@code from}, {@code to}], interpolated as for quantiles. */
   public static double fraction(double from, double to, Histogram histogram) {
     if (histogram.count() == 0 || Double.isNaN(from) || Double.isNaN(to)) {
       return Double.NaN;
@@ -128,7 +128,7 @@ public final class HistogramMath {
       if (upper > value) {
         double part;
         if (lower == Double.NEGATIVE_INFINITY) {
-          part = 1; // it can't be told where in it they lie
+          part = 1; // an unbounded bucket can't be interpolated
         } else if (isLinear(histogram, bucket)) {
           part = (value - lower) / (upper - lower);
         } else {
@@ -151,7 +151,10 @@ public final class HistogramMath {
     return histogram.isCustom() || (bucket.lower() <= 0 && bucket.upper() >= 0);
   }
 
-  /** Of a zero bucket, 0 where there are positive observations only; likewise of custom bounds. */
+  /**
+   * The lower bound for interpolation: 0 for the zero bucket of a positive-only histogram, and for
+   * a first custom bucket that ends above 0.
+   */
   private static double lower(Histogram histogram, Bucket bucket) {
     if (histogram.isCustom()) {
       boolean first = bucket.lower() == Double.NEGATIVE_INFINITY && bucket.upper() > 0;

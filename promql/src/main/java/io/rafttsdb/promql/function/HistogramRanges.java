@@ -2,7 +2,7 @@ package io.rafttsdb.promql.function;
 
 import io.rafttsdb.promql.function.Function.HistogramWindowFunction;
 import io.rafttsdb.promql.function.Function.WindowFunction;
-import io.rafttsdb.promql.value.Annotations.Remarks;
+import io.rafttsdb.promql.value.Annotations.HistogramAnnotations;
 import io.rafttsdb.promql.value.Column;
 import io.rafttsdb.promql.value.Histogram;
 import io.rafttsdb.promql.value.Histogram.Fit;
@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
-/** What the functions over a range make of native histograms. */
+/** The range functions, for windows that contain native histograms. */
 public final class HistogramRanges {
 
   private static final Map<String, HistogramWindowFunction> BY_NAME =
@@ -35,18 +35,18 @@ public final class HistogramRanges {
 
   private HistogramRanges() {}
 
-  /** What a function makes of a window with histograms; null: it leaves them out. */
+  /** Null if the function ignores histograms. */
   public static @Nullable HistogramWindowFunction of(String function) {
     return BY_NAME.get(function);
   }
 
-  /** The value of a function that leaves histograms out. */
+  /** Evaluates a function that ignores histograms on the window's floats. */
   public static double ofFloats(
-      WindowFunction compute, Window window, double[] parameters, Remarks remarks) {
+      WindowFunction compute, Window window, double[] parameters, HistogramAnnotations annotations) {
     if (window.histogramCount() == window.size()) {
       return Column.absent();
     }
-    remarks.ignoredHistograms();
+    annotations.ignoredHistograms();
     return compute.apply(window.floats(), parameters);
   }
 
@@ -65,20 +65,20 @@ public final class HistogramRanges {
   }
 
   private static double fold(
-      Window window, HistogramTable table, Remarks remarks, Folding folding) {
+      Window window, HistogramTable table, HistogramAnnotations annotations, Folding folding) {
     if (window.histogramCount() < window.size()) {
-      remarks.mixed();
+      annotations.mixed();
       return Column.absent();
     }
     Histogram folded = null;
     for (int i = 0; i < window.size(); i++) {
       Histogram next = histogram(window, i);
       if (folded != null && folded.fit(next) == Fit.CUSTOM_AND_EXPONENTIAL) {
-        remarks.unfit();
+        annotations.incompatibleSchemas();
         return Column.absent();
       }
       if (folded != null) {
-        remarks.added(folded, next, "aggregation");
+        annotations.added(folded, next, "aggregation");
       }
       folded = folded == null ? next : folding.apply(folded, next, i + 1);
     }
@@ -93,7 +93,9 @@ public final class HistogramRanges {
     return histogram;
   }
 
-  /** How many samples differ from the one before; a float and a histogram always do. */
+  /**
+   * Counts the adjacent pairs that satisfy a predicate; a float next to a histogram always counts.
+   */
   private static double count(
       Window window, BiPredicate<Histogram, Histogram> histograms, DoublesPredicate floats) {
     int count = 0;
@@ -136,16 +138,16 @@ public final class HistogramRanges {
   }
 
   static @Nullable Histogram extrapolated(
-      Window window, Remarks remarks, boolean counter, boolean perSecond) {
+      Window window, HistogramAnnotations annotations, boolean counter, boolean perSecond) {
     if (window.size() < 2) {
       return null;
     }
-    Histogram[] all = all(window, remarks);
-    Histogram change = all == null ? null : change(all, remarks, counter);
+    Histogram[] all = all(window, annotations);
+    Histogram change = all == null ? null : change(all, annotations, counter);
     if (change == null) {
       return null;
     }
-    // A counter of histograms goes back to where it had no observations at most.
+    // A counter is not extrapolated back beyond zero observations.
     double factor = Rates.stretch(window, counter, firstCount(window), change.count());
     if (perSecond) {
       factor /= (window.endMs() - window.startMs()) / 1000.0;
@@ -154,12 +156,12 @@ public final class HistogramRanges {
   }
 
   /** All samples, or null where there are floats among them. */
-  private static Histogram @Nullable [] all(Window window, Remarks remarks) {
+  private static Histogram @Nullable [] all(Window window, HistogramAnnotations annotations) {
     Histogram[] all = new Histogram[window.size()];
     for (int i = 0; i < all.length; i++) {
       Histogram histogram = window.histogram(i);
       if (histogram == null) {
-        remarks.mixed();
+        annotations.mixed();
         return null;
       }
       all[i] = histogram;
@@ -167,34 +169,34 @@ public final class HistogramRanges {
     return all;
   }
 
-  private static @Nullable Histogram change(Histogram[] all, Remarks remarks, boolean counter) {
+  private static @Nullable Histogram change(Histogram[] all, HistogramAnnotations annotations, boolean counter) {
     Histogram first = all[0];
     Histogram last = all[all.length - 1];
     if (counter) {
       for (Histogram histogram : all) {
         if (histogram.isGauge()) {
-          remarks.notCounter();
+          annotations.notCounter();
           break;
         }
       }
     }
-    // With a reset right after the first one, that says nothing of the others.
+    // After a reset at the second sample, the first one's bucket layout is irrelevant.
     if (counter && all[1].isResetSince(first)) {
       first = all[1].zero();
     }
     for (int i = counter ? 1 : all.length - 1; i < all.length; i++) {
       if (all[i].isCustom() != first.isCustom()) {
-        remarks.unfit();
+        annotations.incompatibleSchemas();
         return null;
       }
     }
-    Histogram change = difference(last, first, remarks);
+    Histogram change = difference(last, first, annotations);
     if (change == null) {
       return null;
     }
     if (!counter) {
       if (!all[0].isGauge() || !last.isGauge()) {
-        remarks.notGauge();
+        annotations.notGauge();
       }
       return change;
     }
@@ -202,7 +204,7 @@ public final class HistogramRanges {
     for (int i = 1; i < all.length; i++) {
       if (all[i].isResetSince(before)) {
         if (change.fit(before) == Fit.OTHER_BOUNDS) {
-          remarks.added(change, before.with(change.hint()), "addition");
+          annotations.added(change, before.with(change.hint()), "addition");
         }
         change = change.plus(before);
       }
@@ -211,19 +213,19 @@ public final class HistogramRanges {
     return change;
   }
 
-  /** Null where the two don't fit. */
-  private static @Nullable Histogram difference(Histogram last, Histogram before, Remarks remarks) {
+  /** Null if the two are incompatible. */
+  private static @Nullable Histogram difference(Histogram last, Histogram before, HistogramAnnotations annotations) {
     if (last.fit(before) == Fit.CUSTOM_AND_EXPONENTIAL) {
-      remarks.unfit();
+      annotations.incompatibleSchemas();
       return null;
     }
     if (last.fit(before) == Fit.OTHER_BOUNDS) {
-      remarks.added(last, before.with(last.hint()), "subtraction");
+      annotations.added(last, before.with(last.hint()), "subtraction");
     }
     return last.minus(before);
   }
 
-  static double ofLastTwo(Window window, HistogramTable table, Remarks remarks, boolean rate) {
+  static double ofLastTwo(Window window, HistogramTable table, HistogramAnnotations annotations, boolean rate) {
     int size = window.size();
     if (size < 2) {
       return Column.absent();
@@ -236,17 +238,17 @@ public final class HistogramRanges {
         double[] none = {};
         return rate ? Rates.irate(window, none) : Rates.idelta(window, none);
       }
-      remarks.mixed();
+      annotations.mixed();
       return Column.absent();
     }
     if (rate && (last.isGauge() || before.isGauge())) {
-      remarks.notCounter();
+      annotations.notCounter();
     }
     if (!rate && !(last.isGauge() && before.isGauge())) {
-      remarks.notGauge();
+      annotations.notGauge();
     }
     boolean isReset = rate && last.isResetSince(before);
-    Histogram change = isReset ? last : difference(last, before, remarks);
+    Histogram change = isReset ? last : difference(last, before, annotations);
     return change == null
         ? Column.absent()
         : table.add((rate ? change.by(seconds) : change).with(CounterResetHint.GAUGE));

@@ -29,7 +29,10 @@ public final class KahanSum {
     return sum + compensation;
   }
 
-  /** From a compensated sum, and incremental once that would overflow; Prometheus's to the bit. */
+  /**
+   * A mean from a compensated sum that turns incremental when the sum would overflow. Bit-identical
+   * to Prometheus's.
+   */
   public static final class Mean {
 
     private double count;

@@ -6,7 +6,7 @@ import io.rafttsdb.promql.value.QueryException.EvaluationError;
 import java.util.Arrays;
 import java.util.Locale;
 
-/** What functions compute from the samples in a range; {@link Rates} are apart. */
+/** The range functions on floats, except for the {@link Rates}. */
 public final class OverTime {
 
   private static final double MEDIAN = 0.5;
@@ -93,7 +93,7 @@ public final class OverTime {
     return quantile(MEDIAN, values);
   }
 
-  /** Of the last one where several are the least (sign -1) or the greatest (sign 1). */
+  /** The time in seconds of the last minimum (sign -1) or maximum (sign 1). */
   static double timeOfExtreme(Window window, int sign) {
     double extreme = window.first();
     long timeMs = window.firstMs();
@@ -189,7 +189,10 @@ public final class OverTime {
     }
   }
 
-  /** Linear around rank q * (n - 1); NaN is less than any number. Sorts the values. */
+  /**
+   * Interpolates linearly at rank q * (n - 1), with NaN below any number. Sorts {@code values} in
+   * place.
+   */
   public static double quantile(double q, double[] values) {
     if (values.length == 0) {
       return Double.NaN;

@@ -5,7 +5,7 @@ import io.rafttsdb.promql.value.Column;
 /** Changes of a series over a range: rate, increase, delta and their relatives. */
 final class Rates {
 
-  /** A gap up to this many average sample distances is filled to the range's boundary. */
+  /** Gaps of up to this many average sample intervals are extrapolated to the range's boundary. */
   private static final double GAP_FACTOR = 1.1;
 
   private Rates() {}
@@ -51,9 +51,9 @@ final class Rates {
   }
 
   /**
-   * The change between first and last sample, stretched to the whole range. Where the gap to a
-   * boundary is too wide for the series to go on up to it, by half an average distance only; and a
-   * counter not beyond where it would have been zero.
+   * The change between the first and last sample, extrapolated to the whole range. If the gap to a
+   * boundary is too wide, it extrapolates by only half an average interval; a counter is never
+   * extrapolated below zero.
    */
   static double extrapolated(Window window, boolean counter, boolean perSecond) {
     int intervals = window.size() - 1;
@@ -72,8 +72,8 @@ final class Rates {
   }
 
   /**
-   * How much longer than its samples the series is taken to last; {@code fromZero}: not to before
-   * it was zero.
+   * The extrapolation factor; with {@code fromZero}, it stops where the series would have been
+   * zero.
    */
   static double stretch(Window window, boolean fromZero, double first, double change) {
     int intervals = window.size() - 1;

@@ -11,9 +11,8 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The samples of one series in a time range that slides forward: older ones leave, newer ones are
- * read from the cursor, floats many at a time, and stale markers are left out. Reused for many
- * series; for one thread.
+ * The samples of one series in a time range that slides forward. New samples are read from a
+ * cursor, floats in bulk; stale markers are skipped. Reused for many series; not thread-safe.
  */
 public final class Window {
 
@@ -23,32 +22,32 @@ public final class Window {
   /** The lowest bit of a double's exponent. */
   private static final long EXPONENT_ONE = 1L << 52;
 
-  /** A time, a value, and the copy of it that some functions sort. */
+  /** A timestamp, a value, and the copy of the value that some functions sort. */
   private static final long SAMPLE_BYTES = Long.BYTES + 2 * Double.BYTES;
 
   private final FloatRun run;
 
-  // The window is [from, to); what was read ahead lies between there and loaded.
+  // The window is [from, to); samples read ahead are in [to, loaded).
   private long[] timesMs;
   private double[] values;
   private int from;
   private int to;
   private int loaded;
 
-  /** Samples that left with the last step: as many leave and come with most others. */
+  /** Samples that left at the last step; a good guess for the next one. */
   private int stride;
 
-  // Beside the values, null until there is a histogram; a value that is one is NaN.
+  // Parallel to values, which has NaN for a histogram. Null until there is one.
   private @Nullable Histogram @Nullable [] histograms;
   private int histogramCount;
   private long histogramBytes;
-  // Array place of the newest sample that is less than the one before it, of those before compared.
+  // Index of the newest sample that is less than its predecessor, among those before compared.
   private int lastDrop = -1;
   private int compared;
 
   private SampleCursor cursor = NO_SAMPLES;
   private long aheadMs;
-  private boolean pending; // the cursor stands on a sample that is not loaded yet
+  private boolean pending; // the cursor is on a sample that is not loaded yet
   private boolean ended;
 
   private long startMs;
@@ -65,7 +64,7 @@ public final class Window {
     values = new double[capacity];
   }
 
-  /** Begins with another series. Up to {@code aheadMs} samples may be read before their turn. */
+  /** Starts a new series. Samples up to {@code aheadMs} may be read ahead. */
   public void reset(SampleCursor samples, long aheadMs) {
     cursor = samples;
     this.aheadMs = aheadMs;
@@ -84,8 +83,9 @@ public final class Window {
   }
 
   /**
-   * Moves to the range ({@code startMs}, {@code endMs}], neither end before where it was; how many
-   * samples were read. With an offset the step's time is not the range's end.
+   * Moves to the range ({@code startMs}, {@code endMs}] and returns how many samples were read.
+   * Neither end may move backwards. {@code evaluationMs} is the step's time, which differs from the
+   * range's end if there is an offset.
    */
   public int slide(long startMs, long endMs, long evaluationMs) {
     if (startMs < this.startMs || endMs < this.endMs) {
@@ -120,7 +120,9 @@ public final class Window {
     to = firstAfter(endMs, to);
   }
 
-  /** The first place from one on whose sample is after a time, or the end of what is loaded. */
+  /**
+   * The first index from {@code start} on whose sample is after {@code timeMs}, or {@code loaded}.
+   */
   private int firstAfter(long timeMs, int start) {
     int guess = Math.min(start + stride, loaded);
     int place = guess > start && timesMs[guess - 1] <= timeMs ? guess : start;
@@ -159,13 +161,13 @@ public final class Window {
     return read;
   }
 
-  /** Copies it as a whole, and looks at single samples only where some are no finite numbers. */
+  /** Copies the run in bulk, and checks single samples only if some are not finite. */
   private void appendRun() {
     long[] bits = run.valueBits();
     double[] target = values;
     int count = run.count();
     int start = loaded;
-    long overflow = 0; // the highest exponent, and no other, runs over into the sign
+    long overflow = 0; // only an all-ones exponent carries into the sign bit
     for (int i = 0; i < count; i++) {
       target[start + i] = Double.longBitsToDouble(bits[i]);
       overflow |= (bits[i] & Long.MAX_VALUE) + EXPONENT_ONE;
@@ -203,7 +205,7 @@ public final class Window {
     keepHistogram(histogram);
   }
 
-  /** The sample appended last is one. */
+  /** Attaches a histogram to the sample appended last. */
   private void keepHistogram(Histogram histogram) {
     @Nullable Histogram[] all = histograms;
     if (all == null) {
@@ -225,7 +227,7 @@ public final class Window {
     }
   }
 
-  /** Makes room behind what is loaded; what has left the window goes. */
+  /** Makes room for {@code count} more samples, discarding those that have left the window. */
   private void makeRoom(int count) {
     if (loaded + count <= values.length) {
       return;
@@ -254,7 +256,7 @@ public final class Window {
     from = 0;
   }
 
-  /** Memory that it takes beyond what a window of few samples does. */
+  /** Memory used beyond the initial capacity. */
   public long memoryBytes() {
     return SAMPLE_BYTES * (values.length - CAPACITY_FIRST) + histogramBytes;
   }
@@ -328,7 +330,8 @@ public final class Window {
   }
 
   /**
-   * Whether a sample is less than the one before it. Only counters ask: gauges drop all the time.
+   * Whether any sample is less than its predecessor. Computed lazily, for counters only: gauges
+   * drop all the time.
    */
   public boolean hasDrop() {
     for (int next = Math.max(compared, from + 1); next < to; next++) {
@@ -380,7 +383,7 @@ public final class Window {
   /** A cursor over samples that a query has computed. */
   public interface HeldHistograms {
 
-    /** The histogram that it stands on; only where the sample is none of floats. */
+    /** The current sample, which must be a histogram. */
     Histogram held();
   }
 }

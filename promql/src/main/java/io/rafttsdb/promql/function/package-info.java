@@ -1,4 +1,7 @@
-/** PromQL's functions: their signatures and what they compute, one file a family. */
+/**
+ * PromQL's functions: their signatures and their math, one file per family. Begin at {@link
+ * io.rafttsdb.promql.function.Functions}, which lists them all.
+ */
 @NullMarked
 package io.rafttsdb.promql.function;
 

@@ -24,7 +24,10 @@ import io.rafttsdb.promql.parse.Parser.ParseError;
 import io.rafttsdb.storage.model.Matcher;
 import java.util.Locale;
 
-/** Checks a tree's types, in Prometheus's order and words. What passes can be evaluated. */
+/**
+ * Type-checks a syntax tree, in Prometheus's order and with its messages. A tree that passes can be
+ * evaluated.
+ */
 record Analyzer(String query) {
 
   ValueType check(Expr expr) {
@@ -100,7 +103,7 @@ record Analyzer(String query) {
     return signature.result();
   }
 
-  /** A selector that may match everything, but is not a metric's. */
+  /** The second argument of info: a selector without a metric name, which may match everything. */
   private void labelSelector(Expr expr) {
     if (!(expr instanceof VectorSelector selector)) {
       throw error(expr, "expected label selectors only, got " + check(expr).words() + " instead");

@@ -13,7 +13,7 @@ import io.rafttsdb.promql.parse.Tokens.Token.Kind;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the durations of ranges, steps and offsets: numbers, or calculations with them. */
+/** Parses the durations of ranges, steps and offsets: literals or duration expressions. */
 final class Durations {
 
   private static final String EXPECTED = "number or duration";
@@ -22,14 +22,14 @@ final class Durations {
   private final Selectors selectors;
   private String context = "";
   private String expected = EXPECTED;
-  private int parts; // of the duration that is being read
+  private int parts; // terms in the current duration
 
   Durations(Tokens tokens, Selectors selectors) {
     this.tokens = tokens;
     this.selectors = selectors;
   }
 
-  /** A duration; 0 where an expression says how it is calculated. */
+  /** {@code ms} is 0 if the duration is an expression. */
   record Duration(long ms, @Nullable DurationExpr expr) {}
 
   /** A range or step, which ends before a bracket or colon. */
@@ -43,7 +43,10 @@ final class Durations {
     return duration;
   }
 
-  /** What follows {@code offset}: a single term, or a calculation that begins in parentheses. */
+  /**
+   * The duration after {@code offset}: a single term, or an expression that starts with a
+   * parenthesis.
+   */
   Duration offset() {
     begin("offset", EXPECTED);
     Token first = tokens.peek();
@@ -94,7 +97,7 @@ final class Durations {
     };
   }
 
-  /** A term with any signs before it, which may be those of a power, too. */
+  /** A term with optional signs; with {@code powers}, a sign applies to a whole power. */
   private DurationExpr signed(boolean powers) {
     if (++parts > Parser.DEPTH_MAX) {
       throw Parser.tooDeep(tokens);

@@ -6,19 +6,19 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Parts of the language that are refused until they are asked for, named as Prometheus does. */
+/** Language features that must be enabled explicitly, under Prometheus's names. */
 public enum Feature {
   /** Functions and aggregations that Prometheus may still change. */
   EXPERIMENTAL_FUNCTIONS("promql-experimental-functions"),
-  /** Calculated durations, which need not be asked for any more. */
+  /** Duration expressions; they are now always enabled. */
   DURATION_EXPRESSIONS("promql-duration-expr"),
   /** {@code fill} between two vectors. */
   FILL_MODIFIERS("promql-binop-fill-modifiers"),
   /** {@code anchored} and {@code smoothed}. */
   RANGE_ENDS("promql-extended-range-selectors"),
-  /** Names of metrics that are gone from a result can be used until then. */
+  /** Metric names are dropped only at the end of the query, and can be used until then. */
   DELAYED_NAME_REMOVAL("promql-delayed-name-removal"),
-  /** The labels that tell a metric's type and unit belong to its name. */
+  /** The type and unit labels are treated as part of the metric name. */
   TYPE_AND_UNIT_LABELS("type-and-unit-labels");
 
   private final String word;
@@ -27,7 +27,7 @@ public enum Feature {
     this.word = word;
   }
 
-  /** As it stands in {@code --enable-feature}. */
+  /** The name in {@code --enable-feature}. */
   public String word() {
     return word;
   }

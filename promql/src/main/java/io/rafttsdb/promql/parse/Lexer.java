@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** Cuts a query into tokens; the brackets around a colon or a word tell what it means. */
+/** Splits a query into tokens. What a colon or word means depends on the enclosing brackets. */
 final class Lexer {
 
   private static final Pattern DURATION_WORDS =
@@ -20,14 +20,14 @@ final class Lexer {
   private boolean inBraces;
   private boolean inBrackets;
   private boolean colonInBrackets;
-  private boolean afterNumber; // the last token is one
+  private boolean afterNumber; // the last token is a number or duration
   private int parens;
 
   Lexer(String text) {
     this.text = text;
   }
 
-  /** The token at a place; {@link Kind#END} at all after the last. Nothing later is looked at. */
+  /** The token at an index, or {@link Kind#END} past the last. Lexes no further than needed. */
   Token token(int place) {
     while (tokens.size() <= place && (tokens.isEmpty() || tokens.getLast().kind() != Kind.END)) {
       next();
@@ -58,7 +58,7 @@ final class Lexer {
     }
   }
 
-  /** Where a range is given there are durations and signs. */
+  /** Square brackets contain duration expressions. */
   private void insideBrackets(char c) {
     if (isDigit(c) || (c == '.' && isDigit(peek(1)))) {
       number();
@@ -239,13 +239,13 @@ final class Lexer {
         return;
       }
     } else if (durationEnd > end && isUnit(text.charAt(durationEnd - 1))) {
-      durationEnd++; // what is shown has the character that is too much
+      durationEnd++; // include the offending character in the message
     }
     String word = text.substring(at, durationEnd);
     throw error(at, "bad number or duration syntax: " + Quoting.quote(word));
   }
 
-  /** Digits, points and exponents in any order: the parser says whether it is a number. */
+  /** Accepts digits, points and exponents in any order; the parser validates the number. */
   private int numberEnd() {
     int end = at;
     if (text.charAt(at) == '0' && (peek(1) == 'x' || peek(1) == 'X')) {
@@ -271,7 +271,7 @@ final class Lexer {
     return end;
   }
 
-  /** End of a unit and of what more digits and units follow; whether they are right is not said. */
+  /** The end of a unit and any further digits and units, which are not validated here. */
   private int durationEnd(int from) {
     int end = from;
     boolean more = true;
@@ -299,7 +299,7 @@ final class Lexer {
     afterNumber = kind == Kind.NUMBER || kind == Kind.DURATION;
   }
 
-  /** The character some places ahead, or 0 where the text ends before it. */
+  /** The character {@code ahead} positions on, or 0 past the end. */
   private char peek(int ahead) {
     return at + ahead < text.length() ? text.charAt(at + ahead) : 0;
   }

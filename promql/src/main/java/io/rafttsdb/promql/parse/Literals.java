@@ -13,13 +13,13 @@ import java.util.regex.Pattern;
 public final class Literals {
 
   private static final BigInteger LONG_MAX = BigInteger.valueOf(Long.MAX_VALUE);
-  // Underscores stand between digits only, or between a base's prefix and a digit.
+  // Underscores are allowed only between digits, or between a base prefix and a digit.
   private static final Pattern UNDERSCORES =
       Pattern.compile("(0[xX]_?)?[0-9a-fA-F.+-]+(_[0-9a-fA-F.+-]+)*");
 
   private Literals() {}
 
-  /** An IllegalArgumentException says in words what is wrong. */
+  /** Throws IllegalArgumentException with a message for the user. */
   static double number(String text) {
     String lower = text.toLowerCase(Locale.ROOT);
     if (!UNDERSCORES.matcher(lower).matches()) {
@@ -60,17 +60,14 @@ public final class Literals {
             problem));
   }
 
-  /**
-   * What a string stands for, given with its quotes, as Go reads it; bytes that are no UTF-8 become
-   * the replacement character.
-   */
+  /** Unquotes a string by Go's rules; invalid UTF-8 becomes the replacement character. */
   public static String string(String quoted) {
     return isPlain(quoted)
         ? quoted.substring(1, quoted.length() - 1)
         : new String(bytes(quoted), UTF_8);
   }
 
-  /** Whether a string that can be read has no bytes but those of characters. */
+  /** Whether a well-formed string literal is valid UTF-8 after unquoting. */
   static boolean isUnicode(String quoted) {
     return isPlain(quoted) || Arrays.equals(string(quoted).getBytes(UTF_8), bytes(quoted));
   }
@@ -95,7 +92,7 @@ public final class Literals {
     return bytes.toByteArray();
   }
 
-  /** Reads what follows a backslash; the end of it. */
+  /** Decodes the escape after a backslash; returns the index after it. */
   private static int escape(String quoted, String inner, int at, ByteArrayOutputStream bytes) {
     char c = inner.charAt(at);
     if (c == quoted.charAt(0)) {

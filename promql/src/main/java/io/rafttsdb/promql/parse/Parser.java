@@ -31,13 +31,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Parser {
 
-  /** How many nodes may lie above one another; every pass over a tree recurses that deep. */
+  /** Maximum depth of the syntax tree; every pass recurses that deep. */
   public static final int DEPTH_MAX = 256;
 
-  /** Height of a level. */
+  /** The height that one level of nesting adds. */
   private static final int LEVEL = 2;
 
-  /** Height of one more operator in a row, which passes go over with a small step. */
+  /** The height that one more operator in a chain adds; passes need less stack for it. */
   private static final int LINK = 1;
 
   /** Longest query, in UTF-16 units. */
@@ -47,8 +47,8 @@ public final class Parser {
   private final Set<Feature> features;
   private final Selectors selectors;
   private int nesting;
-  private int aggregations; // whose brackets are open
-  private int height; // of the tree returned last, in parts of a level
+  private int aggregations; // enclosing aggregations
+  private int height; // of the last tree returned, in the units of LEVEL and LINK
 
   private Parser(Tokens tokens, Set<Feature> features) {
     this.tokens = tokens;
@@ -148,7 +148,10 @@ public final class Parser {
     return new VectorMatching(cardinality, on, labels, include, left, right);
   }
 
-  /** A value behind a word, which is a name where no parenthesis follows it. */
+  /**
+   * Parses {@code word(value)}; null if it is not there. Without a parenthesis the word is a metric
+   * name.
+   */
   private @Nullable Double fill(String word) {
     if (tokens.peekSecond().kind() != Kind.LEFT_PAREN || !tokens.takeWord(word)) {
       return null;
@@ -348,7 +351,7 @@ public final class Parser {
       this.offset = offset;
     }
 
-    /** Where in the text, counted in UTF-16 units from 0. */
+    /** The position in the query, in UTF-16 units from 0. */
     public int offset() {
       return offset;
     }

@@ -33,16 +33,16 @@ final class Selectors {
 
   static final String LABEL_MATCHING = "label matching";
 
-  /** Farthest time from 1970 that an {@code @} may name, so that no sum of times overflows. */
+  /** Maximum distance of an {@code @} time from 1970, so that time arithmetic can't overflow. */
   static final double AT_SECONDS_MAX = 1e15;
 
   private final Tokens tokens;
   private final Durations durations;
-  private final boolean knowsEnds; // anchored and smoothed were asked for
+  private final boolean allowsRangeEnds; // anchored and smoothed are enabled
 
-  Selectors(Tokens tokens, boolean knowsEnds) {
+  Selectors(Tokens tokens, boolean allowsRangeEnds) {
     this.tokens = tokens;
-    this.knowsEnds = knowsEnds;
+    this.allowsRangeEnds = allowsRangeEnds;
     this.durations = new Durations(tokens, this);
   }
 
@@ -113,7 +113,7 @@ final class Selectors {
     return read(label, () -> new Matcher(type, name, text));
   }
 
-  /** A regular expression has to be right by itself, not only with what is put around it. */
+  /** A regular expression must be valid on its own, not only once it is anchored. */
   private void checkRegex(String text, Token label) {
     try {
       if (RegexLimits.checkAlternatives(text)) {
@@ -135,7 +135,7 @@ final class Selectors {
     return read(token, () -> Literals.string(token.text()));
   }
 
-  /** What is wrong with a value stands at its token. */
+  /** Reports an invalid value at its token. */
   private <T> T read(Token token, Supplier<T> value) {
     try {
       return value.get();
@@ -160,7 +160,10 @@ final class Selectors {
     return new NumberLiteral(value, isDuration, token.span());
   }
 
-  /** Whatever ranges and modifiers follow; a range adds a level, which {@code grow} is told. */
+  /**
+   * Parses any ranges and modifiers that follow; a range adds a level, which is reported to {@code
+   * grow}.
+   */
   Expr suffixes(Expr first, IntConsumer grow, IntSupplier height) {
     Expr expr = first;
     while (true) {
@@ -186,7 +189,7 @@ final class Selectors {
 
   private Expr withEnds(Expr expr, RangeEnds ends) {
     int start = expr.span().start();
-    if (!knowsEnds) {
+    if (!allowsRangeEnds) {
       throw tokens.error(start, ends.word() + " modifier is experimental and not enabled");
     }
     tokens.take();
@@ -249,7 +252,7 @@ final class Selectors {
     return new At.Time(Math.round(seconds * 1000));
   }
 
-  /** A number or duration with or without a sign; the other two are for the message. */
+  /** An optionally signed number or duration; the arguments are for the error message. */
   double signedNumber(String context, String expected) {
     boolean minus = tokens.peek().isOperator("-");
     if (minus || tokens.peek().isOperator("+")) {

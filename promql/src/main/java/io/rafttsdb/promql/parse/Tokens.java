@@ -8,7 +8,7 @@ import io.rafttsdb.promql.parse.Parser.ParseError;
 import io.rafttsdb.promql.parse.Tokens.Token.Kind;
 import java.util.Locale;
 
-/** The tokens of a query, cut as the parser reaches them. */
+/** The tokens of a query, lexed on demand. */
 final class Tokens {
 
   private final String query;
@@ -40,7 +40,7 @@ final class Tokens {
     return token;
   }
 
-  /** Takes a token that must be of a kind; the other two are for the message. */
+  /** Consumes a token of the given kind; the other arguments are for the error message. */
   Token take(Kind kind, String context, String expected) {
     if (peek().kind() != kind) {
       throw unexpected(context, expected);
@@ -79,12 +79,12 @@ final class Tokens {
     return new ParseError(query, offset, problem);
   }
 
-  /** A word of the query as written; strings have their quotes. */
+  /** A token as written; strings include their quotes. */
   record Token(Kind kind, String text, int start) {
 
     enum Kind {
       END,
-      /** A name without a colon; keywords too, which only their place tells from names. */
+      /** A name without a colon, or a keyword: only the position distinguishes them. */
       WORD,
       /** A name with a colon, which only a metric can have. */
       METRIC_WORD,
@@ -128,7 +128,7 @@ final class Tokens {
           };
     }
 
-    /** Whether it stands between a label's name and its value. */
+    /** Whether it is a label matching operator. */
     boolean isMatching() {
       return switch (kind) {
         case ASSIGN, REGEX, NOT_REGEX -> true;
@@ -177,7 +177,7 @@ final class Tokens {
       };
     }
 
-    /** Where it can be nothing but a name. */
+    /** Describes it as a name, even if it is spelled like a keyword. */
     String describeName() {
       String kindOfName = kind == Kind.METRIC_WORD ? "metric identifier " : "identifier ";
       return kindOfName + Quoting.quote(text);

@@ -1,4 +1,6 @@
-/** From PromQL text to a checked tree: lexer, parser, type checker, and their error. */
+/**
+ * From PromQL text to a type-checked syntax tree. Begin at {@link io.rafttsdb.promql.parse.Parser}.
+ */
 @NullMarked
 package io.rafttsdb.promql.parse;
 

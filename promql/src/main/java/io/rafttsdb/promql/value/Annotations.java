@@ -17,13 +17,13 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Collects the remarks of one query, each once. For one thread. */
+/** Collects the warnings and infos of one query, without duplicates. Not thread-safe. */
 public final class Annotations {
 
-  /** How many of a kind are kept. */
+  /** Maximum number of warnings, and of infos. */
   public static final int KEPT_MAX = 1000;
 
-  /** Stands for steps that are not told apart. */
+  /** Stands for steps that are not tracked individually. */
   public static final long ANY_STEP = Long.MIN_VALUE;
 
   private static final String INFO = "PromQL info: ";
@@ -31,7 +31,10 @@ public final class Annotations {
   private final Set<Annotation> warnings = new LinkedHashSet<>();
   private final Set<Annotation> infos = new LinkedHashSet<>();
 
-  /** Of each place by step, up to {@link #KEPT_MAX} in all; further ones together. */
+  /**
+   * By position and step, up to {@link #KEPT_MAX} steps in total; further ones go under {@link
+   * #ANY_STEP}.
+   */
   private final Map<Span, SortedMap<Long, RaisedBuckets>> monotonicity = new LinkedHashMap<>();
 
   private int raisedSteps;
@@ -41,7 +44,7 @@ public final class Annotations {
   }
 
   /**
-   * Counts fell from one bucket to the next: one remark tells all of a place.
+   * Records a fix of non-monotonic bucket counts. All fixes at one position become one annotation.
    *
    * @param stepMs the step of the query's range, or {@link #ANY_STEP}
    */
@@ -53,12 +56,12 @@ public final class Annotations {
     steps.merge(isKept ? stepMs : ANY_STEP, raised, RaisedBuckets::and);
   }
 
-  /** What makes the result doubtful. */
+  /** For something that makes the result doubtful. */
   public void warning(String message, Span span) {
     add(warnings, "PromQL warning: " + message, span);
   }
 
-  /** What may not have been meant. */
+  /** For something that may be unintended. */
   public void info(String message, Span span) {
     add(infos, INFO + message, span);
   }
@@ -76,29 +79,29 @@ public final class Annotations {
   public List<Annotation> infos() {
     List<Annotation> all = new ArrayList<>(infos);
     monotonicity.forEach((span, steps) -> {
-      Annotation remark = Annotation.of(List.copyOf(steps.values()), span);
-      all.add(steps.containsKey(ANY_STEP) ? remark.ofAnyStep() : remark);
+      Annotation annotation = Annotation.of(List.copyOf(steps.values()), span);
+      all.add(steps.containsKey(ANY_STEP) ? annotation.ofAnyStep() : annotation);
     });
     return sorted(all);
   }
 
   /**
-   * The remarks on a range, from those on two results for parts of it: an earlier one, which counts
-   * from the range's start up to that of the later one. Null where they don't tell: one on the
-   * earlier result may be on steps that don't count.
+   * Combines the annotations of two partial results into those of the whole range. The earlier
+   * result counts from {@code startMs} up to {@code laterStartMs}. Returns null if that can't be
+   * done, because an earlier annotation may stem from steps that don't count.
    */
   public static @Nullable List<Annotation> join(
       List<Annotation> earlier, long startMs, List<Annotation> later, long laterStartMs) {
     List<Annotation> joined = new ArrayList<>(later);
-    for (Annotation remark : earlier) {
-      List<RaisedBuckets> steps = new ArrayList<>(remark.steps);
+    for (Annotation annotation : earlier) {
+      List<RaisedBuckets> steps = new ArrayList<>(annotation.steps);
       steps.removeIf(step -> step.firstMs < startMs || step.firstMs >= laterStartMs);
-      if (remark.steps.isEmpty() && !later.contains(remark)) {
+      if (annotation.steps.isEmpty() && !later.contains(annotation)) {
         return null;
       }
       if (!steps.isEmpty()) {
         for (Annotation other : later) {
-          if (other.isOnRaised() && other.span.equals(remark.span)) {
+          if (other.isOnRaised() && other.span.equals(annotation.span)) {
             if (other.steps.isEmpty()) {
               return null;
             }
@@ -106,26 +109,26 @@ public final class Annotations {
             steps.addAll(other.steps);
           }
         }
-        joined.add(Annotation.of(steps, remark.span));
+        joined.add(Annotation.of(steps, annotation.span));
       }
     }
     return sorted(joined);
   }
 
-  /** By place, so that the order does not depend on which steps are evaluated together. */
-  private static List<Annotation> sorted(List<Annotation> remarks) {
-    remarks.sort(
-        Comparator.comparingInt((Annotation remark) -> remark.span().start())
-            .thenComparingInt(remark -> remark.span().end())
+  /** Sorts by position, so that the order does not depend on which steps are evaluated together. */
+  private static List<Annotation> sorted(List<Annotation> annotations) {
+    annotations.sort(
+        Comparator.comparingInt((Annotation annotation) -> annotation.span().start())
+            .thenComparingInt(annotation -> annotation.span().end())
             .thenComparing(Annotation::message));
-    return List.copyOf(remarks);
+    return List.copyOf(annotations);
   }
 
   /**
-   * A remark on a query that does not keep it from a result.
+   * A warning or info that accompanies a result.
    *
-   * @param steps what it sums up, of each step of the query's range; empty where it does not, or
-   *     where they are not told apart
+   * @param steps the per-step fixes that it summarizes; empty for other annotations, or if steps
+   *     were not tracked individually
    */
   public record Annotation(String message, Span span, List<RaisedBuckets> steps) {
 
@@ -157,15 +160,15 @@ public final class Annotations {
       return BYTES + message.length() + STEP_BYTES * steps.size();
     }
 
-    /** The remark with its place in the query's text, as Prometheus writes it. */
+    /** The message with its position in the query, as Prometheus writes it. */
     public String in(String query) {
       return message + " (" + span.place(query) + ")";
     }
   }
 
   /**
-   * Counts of classic histograms that fell from one bucket to the next and were raised: the bounds
-   * of the first and the last such bucket, by how much at most, and in how many histograms.
+   * Counts of classic histogram buckets that were raised to make them monotonic: the bounds of the
+   * first and last such bucket, the largest correction, and the number of histograms affected.
    */
   public record RaisedBuckets(
       double lowest, double highest, double difference, long samples, long firstMs, long lastMs) {
@@ -185,7 +188,7 @@ public final class Annotations {
           Math.max(lastMs, other.lastMs));
     }
 
-    /** In Prometheus's words. */
+    /** Prometheus's message. */
     String words() {
       return String.format(
           Locale.ROOT,
@@ -207,8 +210,8 @@ public final class Annotations {
     }
   }
 
-  /** Remarks on the native histograms of one series. */
-  public record Remarks(Annotations annotations, String metric, Span span) {
+  /** Adds annotations about the native histograms of one series. */
+  public record HistogramAnnotations(Annotations annotations, String metric, Span span) {
 
     public void mixed() {
       warn("encountered a mix of histograms and floats for metric name ");
@@ -229,13 +232,13 @@ public final class Annotations {
       warn("this native histogram metric is not a gauge: ");
     }
 
-    public void unfit() {
+    public void incompatibleSchemas() {
       warn(
           "vector contains a mix of histograms with exponential and custom buckets schemas for"
               + " metric name ");
     }
 
-    /** What is to be said of adding two histograms, or of another operation with this name. */
+    /** Annotates mismatched bounds or conflicting reset hints in an operation on two histograms. */
     public void added(Histogram one, Histogram other, String operation) {
       if (one.fit(other) == Fit.OTHER_BOUNDS) {
         annotations.info("mismatched custom buckets were reconciled during " + operation, span);

@@ -4,11 +4,11 @@ import io.rafttsdb.storage.model.Samples;
 import java.util.Arrays;
 
 /**
- * One series' values over the steps of an evaluation: a {@code double} a step.
+ * One series' values over the steps of an evaluation: one {@code double} per step.
  *
- * <p>A step without a value holds the stale marker's bits. No result has them: samples that are
- * stale markers never become values, and arithmetic makes other NaNs. Whoever computes with a value
- * asks {@link #isAbsent} first.
+ * <p>A step without a value holds the stale marker's bits. No result can have them: stale markers
+ * never become values, and arithmetic produces other NaNs. Check {@link #isAbsent} before computing
+ * with a value.
  */
 public final class Column {
 

@@ -1,6 +1,6 @@
 package io.rafttsdb.promql.value;
 
-/** Where the buckets of exponential histograms end: at powers of 2^(2^-schema). */
+/** The bucket bounds of exponential histograms: powers of 2^(2^-schema). */
 final class ExponentialBounds {
 
   private static final int EXPONENT_BEYOND = 1024;
@@ -8,7 +8,7 @@ final class ExponentialBounds {
   /** The finest schema, whose bounds within an octave are those of all others, too. */
   private static final int SCHEMA_MAX = 8;
 
-  /** The bounds of the finest schema in [1, 2), to the last bit as in Prometheus's table. */
+  /** The bounds of the finest schema in [1, 2), bit-identical to Prometheus's table. */
   private static final double[] FRACTIONS = fractions();
 
   private ExponentialBounds() {}
@@ -29,7 +29,7 @@ final class ExponentialBounds {
     return fractions;
   }
 
-  /** Upper bound of a bucket on the positive side; the last one ends at the greatest float. */
+  /** Upper bound of a positive bucket; the last finite one ends at the largest double. */
   static double bound(int schema, int index) {
     if (schema <= 0) {
       long exponent = (long) index << -schema;

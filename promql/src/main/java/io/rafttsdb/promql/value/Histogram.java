@@ -13,13 +13,13 @@ import java.util.List;
 import java.util.function.DoubleUnaryOperator;
 
 /**
- * A native histogram as queries compute with it: all counts are floats, the buckets of a side lie
- * in one {@link SparseCounts}. Immutable.
+ * A native histogram in the form that queries compute with: all counts are floats, and each sign's
+ * buckets are one {@link SparseCounts}. Immutable.
  *
  * @param schema as in {@link BucketLayout}
- * @param zeroThreshold greatest absolute value in the zero bucket
- * @param customBounds upper bounds where the schema is {@link BucketLayout#SCHEMA_CUSTOM}; never
- *     changed
+ * @param zeroThreshold largest absolute value in the zero bucket
+ * @param customBounds upper bounds if the schema is {@link BucketLayout#SCHEMA_CUSTOM}; never
+ *     modified
  */
 @SuppressWarnings("ArrayRecordComponent") // compared by sameAs
 public record Histogram(
@@ -33,11 +33,11 @@ public record Histogram(
     SparseCounts negative,
     double[] customBounds) {
 
-  /** Its bounds are between -Inf and Inf. */
+  /** Bounds may be infinite. */
   public record Bucket(
       double lower, double upper, boolean lowerInclusive, boolean upperInclusive, double count) {}
 
-  /** Memory of one without a bucket: its fields, and the heads of its arrays. */
+  /** Memory of a histogram without buckets: its fields and array headers. */
   private static final int MEMORY_BYTES_MIN = 208;
 
   private static final double TWO_63 = 0x1p63;
@@ -49,7 +49,7 @@ public record Histogram(
         + (long) Double.BYTES * customBounds.length;
   }
 
-  /** Of a stored histogram that is no stale marker. */
+  /** {@code stored} must not be a stale marker. */
   public static Histogram of(NativeHistogram stored) {
     BucketLayout layout = stored.layout();
     double[] bounds = doubles(layout.customBounds());
@@ -83,7 +83,6 @@ public record Histogram(
     };
   }
 
-  /** As a storage takes it: with float counts. */
   public FloatHistogram toStored() {
     return new FloatHistogram(
         new BucketLayout(
@@ -116,7 +115,7 @@ public record Histogram(
     return value >= 0 ? value : (double) (value & Long.MAX_VALUE) + TWO_63;
   }
 
-  /** A histogram without observations that fits beside another. */
+  /** An empty histogram that is compatible with this one. */
   public Histogram zero() {
     return with(0, 0, 0, 0, SparseCounts.NONE, SparseCounts.NONE).with(CounterResetHint.UNKNOWN);
   }
@@ -153,11 +152,11 @@ public record Histogram(
     FITS,
     /** They can't be added. */
     CUSTOM_AND_EXPONENTIAL,
-    /** Of both what they have in common is left in a sum. */
+    /** Different custom bounds: a sum keeps only those that both have. */
     OTHER_BOUNDS
   }
 
-  /** Whether one is known to begin anew, and the other to go on. */
+  /** Whether one hint says counter reset and the other says no reset. */
   public boolean contradicts(Histogram other) {
     return (hint == CounterResetHint.RESET && other.hint == CounterResetHint.NOT_RESET)
         || (hint == CounterResetHint.NOT_RESET && other.hint == CounterResetHint.RESET);
@@ -171,7 +170,7 @@ public record Histogram(
     return plus(other, -1);
   }
 
-  /** The mean with one more, then of {@code count}; as in Prometheus, without overflow. */
+  /** Updates a mean with its {@code count}th histogram; avoids overflow, as Prometheus does. */
   public Histogram meanWith(Histogram other, int count) {
     return plus(other.by(count).minus(by(count)));
   }
@@ -217,7 +216,7 @@ public record Histogram(
         .toArray();
   }
 
-  /** The same with some of its custom bounds: what lay between them comes together. */
+  /** Reduces the custom bounds to a subset, merging the buckets in between. */
   private Histogram withBounds(double[] some) {
     int[] indexes = new int[positive.size()];
     double[] counts = new double[indexes.length];
@@ -242,7 +241,7 @@ public record Histogram(
         some);
   }
 
-  /** A gauge where one is. */
+  /** The result is a gauge if either operand is. */
   private CounterResetHint commonHint(Histogram other) {
     if (hint == other.hint) {
       return hint;
@@ -250,13 +249,13 @@ public record Histogram(
     return isGauge() || other.isGauge() ? CounterResetHint.GAUGE : CounterResetHint.UNKNOWN;
   }
 
-  /** All numbers times a factor; less than nothing is a gauge. */
+  /** Multiplies all counts and the sum; a negative factor gives a gauge. */
   public Histogram times(double factor) {
     Histogram product = map(v -> v * factor);
     return factor < 0 ? product.with(CounterResetHint.GAUGE) : product;
   }
 
-  /** All numbers by a divisor; a histogram divided by 0 has no buckets. */
+  /** Divides all counts and the sum; division by 0 removes the buckets. */
   public Histogram by(double divisor) {
     Histogram quotient = map(v -> v / divisor);
     if (divisor < 0) {
@@ -305,8 +304,8 @@ public record Histogram(
   }
 
   /**
-   * The same with a zero bucket of at least this threshold: a populated bucket that the threshold
-   * would cut goes into the zero bucket as a whole, which then ends where that bucket ends.
+   * Widens the zero bucket to at least this threshold. A populated bucket that the threshold would
+   * cut is absorbed whole, and the threshold rises to its upper bound.
    */
   private Histogram withZeroUpTo(double least) {
     double threshold = least;
@@ -341,7 +340,7 @@ public record Histogram(
     return at;
   }
 
-  /** Whether a counter with this value began anew since an earlier value. */
+  /** Whether there was a counter reset between {@code before} and this histogram. */
   public boolean isResetSince(Histogram before) {
     if (hint == CounterResetHint.RESET || hint == CounterResetHint.NOT_RESET) {
       return hint == CounterResetHint.RESET;
@@ -366,7 +365,7 @@ public record Histogram(
     return positive.isLessAnywhere(earlier.positive) || negative.isLessAnywhere(earlier.negative);
   }
 
-  /** Whether both say the same; empty buckets and hints do not matter. */
+  /** Equality that ignores empty buckets and reset hints. */
   public boolean sameAs(Histogram other) {
     return schema == other.schema
         && same(count, other.count)
@@ -382,7 +381,7 @@ public record Histogram(
     return Double.doubleToRawLongBits(a) == Double.doubleToRawLongBits(b);
   }
 
-  /** The buckets that are not empty, from the least values to the greatest. */
+  /** The non-empty buckets in ascending order. */
   public List<Bucket> buckets() {
     return buckets(zeroCount > 0);
   }
@@ -403,7 +402,7 @@ public record Histogram(
     return buckets;
   }
 
-  /** As Prometheus writes it where a text is wanted. */
+  /** Prometheus's text form. */
   @Override
   public String toString() {
     StringBuilder text = new StringBuilder("{count:").append(NumberText.general(count));

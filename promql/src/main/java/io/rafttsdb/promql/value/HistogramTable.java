@@ -7,26 +7,26 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The native histograms that a query holds. A slot of a column is a {@code double}: where the value
- * is a histogram the slot has bits that no float of a query has, and in them its place here. So
- * floats pay next to nothing for histograms. Each slot that stands in a column is of one column
- * alone, and is given back when the column is used up. For one thread.
+ * The native histograms that a query holds. A column's slot is a {@code double}; for a histogram it
+ * holds a bit pattern that no float in a query has, which includes an index into this table. So
+ * floats pay next to nothing for histogram support. Each slot belongs to exactly one column, and is
+ * released when that column is consumed. Not thread-safe.
  *
- * <p>The bits are those of a signalling NaN: arithmetic with a slot by mistake gives another NaN,
- * never another slot. Samples with such bits become plain NaNs as they are read ({@link #clean}).
+ * <p>The pattern is a signalling NaN: accidental arithmetic on a slot gives another NaN, never
+ * another slot. Samples with such bits become plain NaNs when they are read ({@link #clean}).
  */
 public final class HistogramTable {
 
   private static final int MARK = 0x7ff4_0000;
   private static final int PLACE_BITS = 32;
-  private static final int BESIDE_BUCKETS = 8; // samples that a histogram without buckets weighs
+  private static final int BESIDE_BUCKETS = 8; // weight in samples of a histogram without buckets
 
   private final LongConsumer held;
   private final List<@Nullable Histogram> histograms = new ArrayList<>();
   private int[] free = new int[16];
   private int freeCount;
 
-  /** {@code held} is told how many samples more are held, fewer where negative; it may throw. */
+  /** {@code held} receives each change in the number of samples held; it may throw. */
   public HistogramTable(LongConsumer held) {
     this.held = held;
   }
@@ -35,7 +35,7 @@ public final class HistogramTable {
     return (int) (Double.doubleToRawLongBits(slot) >>> PLACE_BITS) == MARK;
   }
 
-  /** A stored float as it may stand in a column. */
+  /** Converts a stored float, making sure that it does not look like a histogram slot. */
   public static double clean(long bits) {
     return (int) (bits >>> PLACE_BITS) == MARK ? Double.NaN : Double.longBitsToDouble(bits);
   }
@@ -44,7 +44,7 @@ public final class HistogramTable {
     return BESIDE_BUCKETS + histogram.positive().size() + histogram.negative().size();
   }
 
-  /** Keeps a histogram; its slot. */
+  /** Stores a histogram and returns its slot. */
   public double add(Histogram histogram) {
     held.accept(weight(histogram));
     int place;
@@ -66,7 +66,7 @@ public final class HistogramTable {
     return histogram;
   }
 
-  /** The histogram of a slot that is given back. */
+  /** Releases a slot and returns its histogram. */
   public Histogram take(double slot) {
     Histogram histogram = get(slot);
     if (freeCount == free.length) {

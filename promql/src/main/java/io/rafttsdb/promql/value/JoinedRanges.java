@@ -7,19 +7,21 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** Joins the floats of two ranges that follow one another. For one thread. */
+/** Concatenates the float results of two consecutive ranges. */
 public final class JoinedRanges {
 
   private static final long[] NONE = {};
 
-  // Series without a gap have their times in common, joined ones as well.
+  // Series without gaps share one array of timestamps, and still do after joining.
   private long[] earlierMs = NONE;
   private long[] laterMs = NONE;
   private long[] joinedMs = NONE;
 
   private JoinedRanges() {}
 
-  /** The points from {@code startMs} on of one result before those of another that begins later. */
+  /**
+   * The points of {@code earlier} in [startMs, laterStartMs), followed by those of {@code later}.
+   */
   public static Matrix join(Matrix earlier, long startMs, Matrix later, long laterStartMs) {
     return new JoinedRanges().joined(earlier.series(), startMs, later.series(), laterStartMs);
   }
@@ -44,7 +46,7 @@ public final class JoinedRanges {
     return new Matrix(joined);
   }
 
-  /** Of the first point at a time or after it. */
+  /** Index of the first point at or after a time. */
   private static int place(long[] timesMs, long timeMs) {
     int found = Arrays.binarySearch(timesMs, timeMs);
     return found < 0 ? -found - 1 : found;

@@ -2,7 +2,7 @@ package io.rafttsdb.promql.value;
 
 import org.jspecify.annotations.Nullable;
 
-/** Why a query has no result. The message is for the user; the type tells the kind of answer. */
+/** A failed query. The message is for the user; the subclass determines the kind of response. */
 @SuppressWarnings("serial") // never serialized
 public abstract sealed class QueryException extends RuntimeException {
 

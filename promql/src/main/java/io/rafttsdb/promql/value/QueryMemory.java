@@ -1,13 +1,13 @@
 package io.rafttsdb.promql.value;
 
 /**
- * Where a query gets its memory. It asks before it takes any, for at least a megabyte at a time, on
- * its own thread and those of its helpers. What is asked for at the end is what the result holds;
- * whoever has given it takes it back.
+ * The memory pool of queries. A query reserves before it allocates, at least a megabyte at a time,
+ * from its own thread and its helpers. What is still reserved at the end is held by the result, and
+ * the pool's owner releases it.
  */
 public interface QueryMemory {
 
-  /** As much as is asked for; for tests, and where nothing else needs memory. */
+  /** No limit; for tests, and where nothing else competes for memory. */
   QueryMemory UNBOUNDED =
       new QueryMemory() {
         @Override
@@ -18,8 +18,8 @@ public interface QueryMemory {
       };
 
   /**
-   * Sets memory apart without waiting, since a query could wait for one that waits for it. Where
-   * there is none it throws; that ends the query and reaches its caller.
+   * Reserves memory without waiting, since queries could deadlock on each other. Throws if there is
+   * not enough; the exception ends the query and reaches its caller.
    */
   void reserve(long bytes);
 

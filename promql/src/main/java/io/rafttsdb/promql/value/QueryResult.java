@@ -3,7 +3,7 @@ package io.rafttsdb.promql.value;
 import io.rafttsdb.promql.value.Annotations.Annotation;
 import java.util.List;
 
-/** A query's answer with the remarks made on the way, and what it cost. */
+/** A query's value, annotations and statistics. */
 public record QueryResult(
     Value value, List<Annotation> warnings, List<Annotation> infos, QueryStats stats) {
   public QueryResult {
@@ -12,13 +12,12 @@ public record QueryResult(
   }
 
   /**
-   * What an evaluation cost.
+   * The cost of an evaluation.
    *
-   * @param samplesPerStep at each step, how many samples selectors found in the storage; a sample
-   *     that several steps or selectors need counts each time, those below a subquery where its
-   *     results are looked at
-   * @param preparationNanos selecting the series
-   * @param evaluationNanos the rest
+   * @param samplesPerStep samples that selectors found at each step; a sample counts once for every
+   *     step and selector that needs it, and for a subquery its results count instead
+   * @param preparationNanos time to select the series
+   * @param evaluationNanos the remaining time
    */
   @SuppressWarnings("ArrayRecordComponent") // handed through once, never compared
   public record QueryStats(

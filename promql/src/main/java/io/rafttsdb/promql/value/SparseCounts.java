@@ -3,7 +3,7 @@ package io.rafttsdb.promql.value;
 import java.util.Arrays;
 import java.util.function.DoubleUnaryOperator;
 
-/** Counts by the index of their bucket, indexes rising. Immutable. */
+/** Bucket counts by ascending bucket index. Immutable. */
 public final class SparseCounts {
 
   public static final SparseCounts NONE = new SparseCounts(new int[0], new double[0]);
@@ -16,7 +16,7 @@ public final class SparseCounts {
     this.counts = counts;
   }
 
-  /** Takes the arrays over, the indexes rising; empty buckets are left out. */
+  /** Takes ownership of the arrays; indexes must ascend. Empty buckets are dropped. */
   public static SparseCounts of(int[] indexes, double[] counts) {
     int kept = 0;
     for (int i = 0; i < indexes.length; i++) {
@@ -86,7 +86,7 @@ public final class SparseCounts {
     return of(indexes.clone(), Arrays.stream(counts).map(change).toArray());
   }
 
-  /** Each 2^{@code levels} neighbours in one. */
+  /** Merges each 2^{@code levels} adjacent buckets into one. */
   SparseCounts merged(int levels) {
     int[] wide = new int[size()];
     double[] sums = new double[size()];

@@ -1,9 +1,9 @@
 package io.rafttsdb.promql.value;
 
 /**
- * What a histogram has on one side of a value. A bucket that the value cuts keeps its share: by the
- * logarithm in exponential buckets, by length in custom ones and the zero bucket. Of what is left
- * the sum is an estimate, from the middles of the buckets.
+ * Trims a histogram to one side of a value. A bucket that the value cuts keeps its share:
+ * logarithmic in exponential buckets, linear in custom ones and the zero bucket. The new sum is
+ * estimated from the buckets' midpoints.
  */
 final class TrimmedHistogram {
 
@@ -60,11 +60,11 @@ final class TrimmedHistogram {
     return histogram.zeroCount() == 0 ? 0 : left(lower, upper, histogram.zeroCount());
   }
 
-  /** What is left of a bucket, which is added up. */
+  /** Returns the count that remains of a bucket, and adds it to the totals. */
   private double left(double bucketLower, double upper, double observations) {
     double lower = bucketLower;
     if (lower == Double.NEGATIVE_INFINITY) {
-      // As in Prometheus: it begins at 0, but is dropped as a whole for what lies before that.
+      // As in Prometheus: the bucket starts at 0, and a cut below that keeps or drops it whole.
       boolean isDropped = side == Side.ABOVE && cut < upper && (upper <= 0 || cut < 0);
       if (isDropped || (upper <= 0 && cut < upper)) {
         return add(bucketLower, upper, isDropped ? 0 : observations, observations);
@@ -87,7 +87,7 @@ final class TrimmedHistogram {
         : add(cut, upper, observations * (1 - part), observations);
   }
 
-  /** Part of a bucket that lies below the cut. */
+  /** The fraction of a bucket that is below the cut. */
   private double share(double lower, double upper) {
     if (isLinear(lower, upper)) {
       return (cut - lower) / (upper - lower);

@@ -5,7 +5,7 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What a query answers with. Times are milliseconds since 1970. */
+/** The value of a query. Times are milliseconds since 1970. */
 public sealed interface Value {
 
   record Scalar(long timeMs, double value) implements Value {}
@@ -35,7 +35,7 @@ public sealed interface Value {
       series = List.copyOf(series);
     }
 
-    /** Without histograms; of times that neighbours have in common, once. */
+    /** Excludes histograms; a timestamp array that adjacent series share counts once. */
     @SuppressWarnings("ReferenceEquality")
     public long memoryBytes() {
       long bytes = 0;
@@ -58,12 +58,12 @@ public sealed interface Value {
     private final double[] values;
     private final @Nullable Histogram @Nullable [] histograms;
 
-    /** Takes the arrays over; the times rise. */
+    /** Takes ownership of the arrays; timestamps must ascend. */
     public Points(Labels labels, long[] timesMs, double[] values) {
       this(labels, timesMs, values, null);
     }
 
-    /** The same, where a point may be a native histogram; null: a float. */
+    /** {@code histograms} has null where a point is a float, or is null if all are. */
     public Points(
         Labels labels,
         long[] timesMs,

@@ -1,4 +1,7 @@
-/** What evaluation works on and answers: columns, results, annotations, and how a query fails. */
+/**
+ * The data of an evaluation: columns, histograms, results, annotations and errors. Begin at {@link
+ * io.rafttsdb.promql.value.Column} and {@link io.rafttsdb.promql.value.Value}.
+ */
 @NullMarked
 package io.rafttsdb.promql.value;
 
