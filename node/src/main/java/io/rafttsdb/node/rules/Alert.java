@@ -13,13 +13,13 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An alert as the log has it, so that nothing has to be restored. Times are those of slots, in
- * milliseconds; 0: it has not come to that.
+ * An alert as stored in the Raft log, so that no state has to be restored after a failover. Times
+ * are slot times in milliseconds; 0 if the event has not happened.
  *
- * @param rule which of its group's rules it is of, by {@link #ruleOf}
- * @param labels all of them, its name included
- * @param keptMs since when it fires though its condition has ended
- * @param sentMs when Alertmanagers were told last
+ * @param rule identifies the rule within its group, see {@link #ruleOf}
+ * @param labels all labels, including the alert name
+ * @param keptMs since when it keeps firing although its condition has ended
+ * @param sentMs when it was last sent to the Alertmanagers
  */
 record Alert(
     String rule,
@@ -38,14 +38,14 @@ record Alert(
   private static final String SERIES = "ALERTS";
   private static final String STATE_LABEL = "alertstate";
 
-  /** Series of this metric have the Unix time since when an alert is active. */
+  /** The value of this metric is the Unix time at which the alert became active. */
   static final String SINCE_SERIES = "ALERTS_FOR_STATE";
 
-  /** So long a resolved one is told again, should an Alertmanager have missed it. */
+  /** How long a resolved alert is resent, in case an Alertmanager missed it. */
   private static final long RESOLVED_MS = 15 * 60_000;
 
-  /** Alertmanagers hear of an alert at least so often. */
-  static final long SEND_AGAIN_MS = 60_000;
+  /** Resend interval of an unchanged alert. */
+  static final long RESEND_MS = 60_000;
 
   enum State {
     /** Its condition holds, but not yet for long enough. */
@@ -64,7 +64,7 @@ record Alert(
     annotations = Collections.unmodifiableSortedMap(new TreeMap<>(annotations));
   }
 
-  /** One whose condition holds; {@code rule} as {@link #ruleOf} gives it. */
+  /** A new pending alert; {@code rule} comes from {@link #ruleOf}. */
   static Alert pending(
       String rule,
       SortedMap<String, String> labels,
@@ -75,8 +75,8 @@ record Alert(
   }
 
   /**
-   * Names a rule of a group by its name and labels: changed in any other way it keeps its alerts.
-   * Of several that have both in common, by their order.
+   * Identifies a rule within its group by name and labels, so that it keeps its alerts across any
+   * other change. Rules that share both are numbered in order.
    */
   static String ruleOf(RuleGroup group, int place) {
     Rule rule = group.rules().get(place);
@@ -91,7 +91,10 @@ record Alert(
     return state != State.INACTIVE;
   }
 
-  /** Its condition holds at a slot, where it has this value. */
+  /**
+   * The next state if the condition holds at the slot, with the value and annotations of {@code
+   * found}.
+   */
   Alert holds(Alert found, long slotMs, long forMs) {
     boolean fires = state == State.PENDING && slotMs - activeMs >= forMs;
     return new Alert(
@@ -107,7 +110,9 @@ record Alert(
         sentMs);
   }
 
-  /** Its condition does not hold at a slot; null: nobody needs to know of it any more. */
+  /**
+   * The next state if the condition does not hold at the slot; null if the alert can be dropped.
+   */
   @Nullable Alert ends(long slotMs, long keepFiringForMs) {
     return switch (state) {
       case PENDING -> null;
@@ -140,21 +145,21 @@ record Alert(
   }
 
   /**
-   * Whether Alertmanagers are to be told at a slot.
+   * Whether the alert must be sent to the Alertmanagers at this slot.
    *
-   * @param isUnsure whether whoever evaluated the one before may not have come to tell them
+   * @param forceResend the node that evaluated the previous slot may have failed before sending
    */
-  boolean isToBeSent(long slotMs, boolean isUnsure) {
+  boolean isToBeSent(long slotMs, boolean forceResend) {
     return switch (state) {
       case PENDING -> false;
-      case FIRING -> isUnsure || slotMs - sentMs >= SEND_AGAIN_MS;
-      // One that nobody has heard of need not be resolved.
+      case FIRING -> forceResend || slotMs - sentMs >= RESEND_MS;
+      // An alert that was never sent needs no resolution.
       case INACTIVE ->
-          sentMs > 0 && (isUnsure || resolvedMs > sentMs || slotMs - sentMs >= SEND_AGAIN_MS);
+          sentMs > 0 && (forceResend || resolvedMs > sentMs || slotMs - sentMs >= RESEND_MS);
     };
   }
 
-  /** What it is in the storage as long as it is active. */
+  /** The ALERTS and ALERTS_FOR_STATE series of an active alert. */
   List<Labels> series() {
     if (!isActive()) {
       return List.of();

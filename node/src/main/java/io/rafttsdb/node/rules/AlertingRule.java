@@ -16,7 +16,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 
-/** The alerts of one rule from a slot to the next, as in Prometheus. */
+/** Advances the alerts of one rule from one slot to the next, as Prometheus does. */
 final class AlertingRule {
 
   private final RuleGroup group;
@@ -26,7 +26,7 @@ final class AlertingRule {
   private final Queries queries;
   private final long slotMs;
 
-  /** {@code place}: that of the rule in its group, from 0. */
+  /** {@code place} is the rule's index in its group. */
   AlertingRule(RuleGroup group, int place, RuleSettings settings, Queries queries, long slotMs) {
     this.group = group;
     this.rule = group.rules().get(place);
@@ -37,11 +37,11 @@ final class AlertingRule {
   }
 
   /**
-   * Its alerts at the slot.
+   * The rule's alerts at this slot.
    *
-   * @param before those that it had
-   * @param found what its expression gives
-   * @param since since when one is active that was not there, by its labels
+   * @param before its alerts at the previous slot
+   * @param found the result of its expression
+   * @param since gives the activation time of a new alert, by its labels
    */
   List<Alert> next(
       List<Alert> before, List<Element> found, ToLongFunction<SortedMap<String, String>> since)

@@ -19,20 +19,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One Alertmanager and what it has still to be told, on a thread of its own: one that hangs delays
- * no other. Of each alert it gets the newest state. For any number of threads.
+ * One Alertmanager and its send queue, which holds only the newest state of each alert. Each has
+ * its own thread, so that one that hangs delays no other. Thread-safe.
  */
 final class Alertmanager implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Alertmanager.class);
 
   static final String PATH = "/api/v2/alerts";
 
-  /** Beyond it the oldest are dropped. */
+  /** Queue capacity; beyond it the oldest alerts are dropped. */
   private static final int ALERTS_MAX = 10_000;
 
-  private static final int ALERTS_A_REQUEST = 256;
+  private static final int ALERTS_PER_REQUEST = 256;
   private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
-  private static final int GOOD = 2; // hundred
+  private static final int SUCCESS_CLASS = 2; // HTTP 2xx
 
   private final URI address;
   private final InstantSource clock;
@@ -40,7 +40,7 @@ final class Alertmanager implements AutoCloseable {
   private final Thread thread;
 
   // Guarded by this.
-  private final Map<SortedMap<String, String>, Notice> waiting = new LinkedHashMap<>();
+  private final Map<SortedMap<String, String>, Notification> waiting = new LinkedHashMap<>();
   private boolean isClosed;
 
   private final LongAdder sent = new LongAdder();
@@ -50,10 +50,10 @@ final class Alertmanager implements AutoCloseable {
   /**
    * An alert as it is sent.
    *
-   * @param labels by which an Alertmanager knows it
-   * @param outdatedMs after this time it is of no use
+   * @param labels identify the alert to an Alertmanager
+   * @param outdatedMs a failed send is not retried after this time
    */
-  record Notice(SortedMap<String, String> labels, String json, long outdatedMs) {}
+  record Notification(SortedMap<String, String> labels, String json, long outdatedMs) {}
 
   Alertmanager(URI address, AlertmanagerAccess access, InstantSource clock) {
     this.address = URI.create(address + PATH);
@@ -63,12 +63,12 @@ final class Alertmanager implements AutoCloseable {
     thread.start();
   }
 
-  synchronized void tell(List<Notice> notices) {
-    for (Notice each : notices) {
-      var _ = waiting.remove(each.labels); // the newest ones stand at the end
+  synchronized void enqueue(List<Notification> notifications) {
+    for (Notification each : notifications) {
+      var _ = waiting.remove(each.labels); // moves it to the end of the queue
       waiting.put(each.labels, each);
     }
-    Iterator<Notice> oldest = waiting.values().iterator();
+    Iterator<Notification> oldest = waiting.values().iterator();
     while (waiting.size() > ALERTS_MAX) {
       var _ = oldest.next();
       oldest.remove();
@@ -79,7 +79,7 @@ final class Alertmanager implements AutoCloseable {
 
   private void run() {
     try {
-      for (List<Notice> next = take(); !next.isEmpty(); next = take()) {
+      for (List<Notification> next = take(); !next.isEmpty(); next = take()) {
         if (send(next)) {
           sent.add(next.size());
         } else {
@@ -93,38 +93,38 @@ final class Alertmanager implements AutoCloseable {
     }
   }
 
-  /** Waits for some; none: it is closed. */
-  private synchronized List<Notice> take() throws InterruptedException {
+  /** Waits for the next batch; empty once closed. */
+  private synchronized List<Notification> take() throws InterruptedException {
     while (waiting.isEmpty() && !isClosed) {
       wait();
     }
-    List<Notice> taken = new ArrayList<>();
-    Iterator<Notice> all = waiting.values().iterator();
-    while (!isClosed && all.hasNext() && taken.size() < ALERTS_A_REQUEST) {
+    List<Notification> taken = new ArrayList<>();
+    Iterator<Notification> all = waiting.values().iterator();
+    while (!isClosed && all.hasNext() && taken.size() < ALERTS_PER_REQUEST) {
       taken.add(all.next());
       all.remove();
     }
     return taken;
   }
 
-  private boolean send(List<Notice> notices) throws InterruptedException {
-    String body = notices.stream().map(Notice::json).collect(Collectors.joining(",", "[", "]"));
+  private boolean send(List<Notification> notifications) throws InterruptedException {
+    String body = notifications.stream().map(Notification::json).collect(Collectors.joining(",", "[", "]"));
     try {
       int status = client.post(body);
-      if (status / 100 != GOOD) {
-        log.warn("{} refuses {} alerts with status {}", address, notices.size(), status);
+      if (status / 100 != SUCCESS_CLASS) {
+        log.warn("{} refuses {} alerts with status {}", address, notifications.size(), status);
       }
-      return status / 100 == GOOD;
-    } catch (IOException | RuntimeException e) { // the thread goes on, whatever it was
-      log.warn("{} can't be told of {} alerts: {}", address, notices.size(), e.toString());
+      return status / 100 == SUCCESS_CLASS;
+    } catch (IOException | RuntimeException e) { // no failure may end the thread
+      log.warn("{} can't be told of {} alerts: {}", address, notifications.size(), e.toString());
       return false;
     }
   }
 
-  /** What has changed meanwhile, or is outdated, is not told again. */
-  private synchronized void putBack(List<Notice> notices) {
+  /** Requeues a failed batch, except for alerts that are superseded or outdated. */
+  private synchronized void putBack(List<Notification> notifications) {
     long nowMs = clock.millis();
-    for (Notice each : notices) {
+    for (Notification each : notifications) {
       if (each.outdatedMs > nowMs) {
         var _ = waiting.putIfAbsent(each.labels, each);
       } else {

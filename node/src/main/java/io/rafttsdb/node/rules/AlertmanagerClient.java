@@ -20,12 +20,12 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Posts to one Alertmanager with what it wants to see. Files that have changed count from the next
- * request on, authorities from the first one that fails. For any number of threads.
+ * Posts to one Alertmanager, with its credentials and CA certificates. The secret file is read for
+ * each request, the CA file again after a TLS failure. Thread-safe.
  */
 final class AlertmanagerClient implements AutoCloseable {
 
-  private static final Duration ANSWER_MAX = Duration.ofSeconds(10);
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   private final URI address;
   private final AlertmanagerAccess access;
@@ -36,11 +36,11 @@ final class AlertmanagerClient implements AutoCloseable {
     this.access = access;
   }
 
-  /** Gives the status of the answer. */
+  /** Returns the HTTP status. */
   int post(String json) throws IOException, InterruptedException {
     HttpRequest.Builder request =
         HttpRequest.newBuilder(address)
-            .timeout(ANSWER_MAX)
+            .timeout(TIMEOUT)
             .header("Content-Type", "application/json")
             .POST(BodyPublishers.ofString(json));
     Path secretFile = access.secretFile();
@@ -50,7 +50,7 @@ final class AlertmanagerClient implements AutoCloseable {
     try {
       return http().send(request.build(), BodyHandlers.discarding()).statusCode();
     } catch (SSLException e) {
-      close(); // perhaps its certificate has another authority by now, which the file has, too
+      close(); // the CA may have been rotated: read the file again for the next request
       throw e;
     }
   }
@@ -77,7 +77,7 @@ final class AlertmanagerClient implements AutoCloseable {
           HttpClient.newBuilder()
               .version(HttpClient.Version.HTTP_1_1)
               .proxy(HttpClient.Builder.NO_PROXY)
-              .connectTimeout(ANSWER_MAX);
+              .connectTimeout(TIMEOUT);
       Path authorities = access.authorities();
       http =
           (authorities == null ? builder : builder.sslContext(Authorities.client(authorities)))

@@ -30,20 +30,22 @@ import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** Evaluates the rules of a group at one slot, one after the other. For one thread. */
+/** Evaluates the rules of a group at one slot, in order. Not thread-safe. */
 final class GroupEvaluation {
 
-  /** Characters of the labels and annotations of a group's alerts, which the log has to hold. */
+  /**
+   * Limit on the characters in the labels and annotations of a group's alerts: they go into the
+   * Raft log.
+   */
   private static final long ALERTS_LENGTH_MAX = 1 << 20;
 
   /**
-   * A slot to be evaluated.
+   * A slot to evaluate.
    *
-   * @param slotMs its time, by which alerts go on
-   * @param sampleMs the time of what is read and recorded
-   * @param watched sees what is read of the storage
-   * @param mayWait whether the group is tried again where the storage can't answer now; else that
-   *     is an error of the rule
+   * @param slotMs the time that drives alert states
+   * @param sampleMs the time at which rules query and record
+   * @param watched wraps the storage to observe what is read
+   * @param mayWait whether an unavailable storage makes the group retry; otherwise the rule fails
    */
   record Slot(long slotMs, long sampleMs, UnaryOperator<SeriesSource> watched, boolean mayWait) {}
 
@@ -57,7 +59,7 @@ final class GroupEvaluation {
   private final List<Alert> alerts = new ArrayList<>();
   private long alertsLength;
 
-  /** Metrics of recording rules that failed: their series have not ended. */
+  /** Metrics of recording rules that failed; their series get no stale markers. */
   private final Set<String> failed = new HashSet<>();
 
   private final Set<Labels> present = new HashSet<>();
@@ -78,7 +80,7 @@ final class GroupEvaluation {
     this.recorded = new Recorded(slot.sampleMs);
   }
 
-  /** Metrics that the group records. */
+  /** The metric names that the group records, sorted. */
   static List<String> records(RuleGroup group) {
     Set<String> names = new TreeSet<>();
     for (Rule rule : group.rules()) {
@@ -89,22 +91,23 @@ final class GroupEvaluation {
     return List.copyOf(names);
   }
 
-  /** What there is to be stored, once {@link #evaluate} has returned. */
+  /** The samples to store, once {@link #evaluate} has returned. */
   Recorded recorded() {
     return recorded;
   }
 
-  /** Likewise the alerts. */
+  /** The group's alerts, once {@link #evaluate} has returned. */
   List<Alert> alerts() {
     return alerts;
   }
 
   /**
-   * Evaluates all rules; what went wrong with one is in its status.
+   * Evaluates all rules; a rule's error goes into its status.
    *
-   * @param earlier the slot before; null: the group is new
-   * @param before the alerts that it had then
-   * @param own metrics whose series of that time are the group's: those that are gone are ended
+   * @param earlier the status at the previous slot; null for a new group
+   * @param before the alerts at the previous slot
+   * @param own metrics whose series at the previous slot belong to this group; those that have
+   *     disappeared get stale markers
    */
   List<RuleStatus> evaluate(@Nullable GroupStatus earlier, List<Alert> before, Set<String> own)
       throws ApiError, InterruptedException {
@@ -149,13 +152,13 @@ final class GroupEvaluation {
       error = fail(rule, before, String.valueOf(e.getMessage()));
     } catch (RuleFailure e) {
       error = fail(rule, before, String.valueOf(e.getMessage()));
-    } catch (RuntimeException e) { // a defect in one rule is no reason to leave the others out
+    } catch (RuntimeException e) { // a bug in one rule must not stop the others
       error = fail(rule, before, e.toString());
     }
     return new RuleStatus(error, atMs, System.nanoTime() - beginNanos, count, read);
   }
 
-  /** Counts what the selectors of an expression find; -1 where it has none. */
+  /** Counts the series that an expression's selectors match; -1 if it has no selector. */
   private static final class FoundSeries {
     private int count = -1;
 
@@ -170,7 +173,7 @@ final class GroupEvaluation {
     }
   }
 
-  /** Alerts of a rule that fails stay as they are, and so do the series of both kinds. */
+  /** A failed rule keeps its alerts, and its series get no stale markers. */
   private String fail(Rule rule, List<Alert> before, String reason) {
     if (rule.isAlert()) {
       keep(before);
@@ -208,7 +211,7 @@ final class GroupEvaluation {
       throws ApiError, RuleFailure, InterruptedException {
     Rule rule = group.rules().get(place);
     Map<SortedMap<String, String>, Long> since =
-        isNew && rule.forMs() > 0 && !elements.isEmpty() ? activeElsewhere(rule) : Map.of();
+        isNew && rule.forMs() > 0 && !elements.isEmpty() ? restoredActiveTimes(rule) : Map.of();
     List<Alert> next =
         new AlertingRule(group, place, settings, this::samples, slot.slotMs)
             .next(before, elements, labels -> since.getOrDefault(labels, slot.slotMs));
@@ -238,8 +241,11 @@ final class GroupEvaluation {
     return length;
   }
 
-  /** So that no alert begins anew when its group moves here from a Prometheus. */
-  private Map<SortedMap<String, String>, Long> activeElsewhere(Rule rule)
+  /**
+   * Restores activation times from ALERTS_FOR_STATE, so that alerts don't start over when their
+   * group moves here from Prometheus.
+   */
+  private Map<SortedMap<String, String>, Long> restoredActiveTimes(Rule rule)
       throws ApiError, RuleFailure, InterruptedException {
     Map<SortedMap<String, String>, Long> since = new HashMap<>();
     String selector = "{" + Alert.NAME + "=" + Quoting.quote(rule.name()) + "}";
@@ -258,7 +264,7 @@ final class GroupEvaluation {
     return texts;
   }
 
-  /** For templates. */
+  /** Implements {@code query} in templates. */
   private List<Sample> samples(String expr) {
     try {
       return value(expr).stream()
@@ -272,7 +278,7 @@ final class GroupEvaluation {
     }
   }
 
-  /** All results of a rule count, or none. */
+  /** Records all results of a rule, or none. */
   private int record(Rule rule, List<Element> elements) throws RuleFailure {
     if (group.limit() > 0 && elements.size() > group.limit()) {
       throw new RuleFailure(

@@ -28,19 +28,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Evaluates slots of groups: one read index and one entry of the log each, which is taken once
- * whoever made it. For any number of threads, of which each has groups of its own.
+ * Evaluates the slots of rule groups. A slot costs one read index and one log entry, which is
+ * applied at most once, whichever node submits it. Thread-safe as long as a group is evaluated by
+ * one thread at a time.
  */
 final class GroupEvaluator implements MetricSource {
   private static final Logger log = LoggerFactory.getLogger(GroupEvaluator.class);
 
-  /** So long a slot waits for the storage to answer; then its rules fail. */
+  /** How long a slot is retried while the storage is unavailable; then its rules fail. */
   private static final Duration STORAGE_WAIT = Duration.ofMinutes(1);
 
-  /** So long a group that catches up waits for samples that senders have kept. */
+  /** How long a group that is catching up waits for samples that senders have buffered. */
   private static final Duration INPUTS_WAIT = Duration.ofMinutes(10);
 
-  /** What is so late is made up for after an outage; less takes a change of members. */
+  /** A slot that is this late is catching up after an outage; a failover takes less. */
   private static final Duration OUTAGE = Duration.ofMinutes(1);
 
   private final RuleStore store;
@@ -48,13 +49,16 @@ final class GroupEvaluator implements MetricSource {
   private final InstantSource clock;
   private final Notifier notifier;
 
-  /** Of each group the slot that comes next here, and since when it is tried. */
+  /** For each group, the next slot on this node and when it was first tried. */
   private final Map<GroupKey, Attempt> attempts = new ConcurrentHashMap<>();
 
-  /** Times of the slots after which this node was the last to tell Alertmanagers. */
-  private final Map<GroupKey, Long> told = new ConcurrentHashMap<>();
+  /** For each group, the last slot for which this node notified the Alertmanagers. */
+  private final Map<GroupKey, Long> lastNotifiedMs = new ConcurrentHashMap<>();
 
-  /** {@code sinceNanos}: by System.nanoTime; that of the first slot of those made up for. */
+  /**
+   * {@code sinceNanos} is from System.nanoTime; when catching up, it is that of the first late
+   * slot.
+   */
   private record Attempt(long slotMs, long sinceNanos) {}
 
   private final LongAdder evaluations = new LongAdder();
@@ -71,36 +75,37 @@ final class GroupEvaluator implements MetricSource {
   }
 
   /**
-   * Whose turn it is.
+   * The schedule under which a group is evaluated.
    *
-   * @param nowMs by which slots are due
-   * @param next name of the member that goes on
+   * @param nowMs slots up to this time are due
+   * @param next name of the member that is to evaluate the following slot
    */
-  record Turn(SlotPlan plan, long nowMs, String next) {}
+  record Assignment(SlotPlan plan, long nowMs, String next) {}
 
-  /** Evaluates the slot after the last one, if it is due; whether there was one, and it counts. */
-  boolean evaluateNext(StoredGroup group, Turn turn) throws ApiError, InterruptedException {
+  /** Evaluates the next slot if it is due; returns whether its result was committed. */
+  boolean evaluateNext(StoredGroup group, Assignment assignment) throws ApiError, InterruptedException {
     return queries.evaluate(storage -> {
-      Slot before = store.slots().get(group.key()); // as new as the storage, or newer
-      Next due = turn.plan.next(before == null ? null : before.status().slotMs(), turn.nowMs);
-      return due.slotMs() <= turn.nowMs && evaluate(storage, group, before, due, turn);
+      Slot before = store.slots().get(group.key()); // at least as new as the storage view
+      Next due = assignment.plan.next(before == null ? null : before.status().slotMs(), assignment.nowMs);
+      return due.slotMs() <= assignment.nowMs && evaluate(storage, group, before, due, assignment);
     });
   }
 
   private boolean evaluate(
-      View storage, StoredGroup group, @Nullable Slot before, Next due, Turn turn)
+      View storage, StoredGroup group, @Nullable Slot before, Next due, Assignment assignment)
       throws ApiError, InterruptedException {
     GroupStatus earlier = before == null ? null : before.status();
     RuleSettings settings = store.settings();
-    // After the slot: should they be newer, that is too, and what comes of it is not taken.
+    // Read after the slot: if the alerts are newer, so is the stored slot, and the commit is
+    // rejected.
     List<Alert> alertsBefore = store.alerts(group.key());
     boolean _ =
         unavailable(() -> {
           store.deliverLast(group.key());
           return true;
         });
-    long sampleMs = turn.plan.sampleMs(due.slotMs());
-    boolean isLate = turn.nowMs - due.slotMs() >= OUTAGE.toMillis() + turn.plan.intervalMs();
+    long sampleMs = assignment.plan.sampleMs(due.slotMs());
+    boolean isLate = assignment.nowMs - due.slotMs() >= OUTAGE.toMillis() + assignment.plan.intervalMs();
     long beginNanos = System.nanoTime();
     Attempt attempt =
         attempts.compute(
@@ -111,7 +116,7 @@ final class GroupEvaluator implements MetricSource {
                     : new Attempt(due.slotMs(), beginNanos));
     long waitedNanos = beginNanos - attempt.sinceNanos;
     List<String> records = GroupEvaluation.records(group.group());
-    LateInputs inputs = new LateInputs(Set.copyOf(records), turn.nowMs);
+    LateInputs inputs = new LateInputs(Set.copyOf(records), assignment.nowMs);
     GroupEvaluation evaluation =
         new GroupEvaluation(
             queries,
@@ -136,31 +141,32 @@ final class GroupEvaluator implements MetricSource {
         new GroupStatus(
             due.slotMs(),
             sampleMs,
-            turn.next,
-            turn.nowMs,
+            assignment.next,
+            assignment.nowMs,
             System.nanoTime() - beginNanos,
             due.missed() + (earlier == null ? 0 : earlier.missed()),
             records,
             rules);
-    // Of slots that are made up for, only what comes of them is of interest.
-    boolean isUnsure = earlier != null && !Objects.equals(told.get(group.key()), earlier.slotMs());
+    // If another node evaluated the previous slot, it may have failed before sending. Slots that
+    // catch up send nothing: only the final state matters.
+    boolean forceResend = earlier != null && !Objects.equals(lastNotifiedMs.get(group.key()), earlier.slotMs());
     Notifier.Marked alerts =
         isLate
             ? new Notifier.Marked(evaluation.alerts(), List.of())
-            : Notifier.mark(evaluation.alerts(), due.slotMs(), isUnsure);
+            : Notifier.mark(evaluation.alerts(), due.slotMs(), forceResend);
     RuleStore.Evaluated evaluated =
         new RuleStore.Evaluated(status, alertsBefore, alerts.all(), evaluation.recorded().batch());
     Committed committed = unavailable(() -> store.commit(group, before, evaluated));
     if (!committed.isTaken()) {
       return false;
     }
-    if (committed.refusedSamples() > 0) { // as those of senders, where a limit is reached
+    if (committed.refusedSamples() > 0) { // limits apply to rules as they do to other writes
       log.warn("{}: {} results were refused", group.key(), committed.refusedSamples());
     }
-    notifier.send(group.group(), alerts.toSend(), settings, turn.plan.intervalMs());
-    told.put(group.key(), due.slotMs());
+    notifier.send(group.group(), alerts.toSend(), settings, assignment.plan.intervalMs());
+    lastNotifiedMs.put(group.key(), due.slotMs());
     if (isLate) {
-      long nextMs = turn.plan.next(due.slotMs(), turn.nowMs).slotMs();
+      long nextMs = assignment.plan.next(due.slotMs(), assignment.nowMs).slotMs();
       attempts.put(group.key(), new Attempt(nextMs, attempt.sinceNanos));
     } else {
       attempts.remove(group.key());
@@ -174,8 +180,9 @@ final class GroupEvaluator implements MetricSource {
   }
 
   /**
-   * Of what a group recorded, the metrics of which no other group recorded series at the same time.
-   * The storage does not say whose they are, and who ended another's would lose it its next sample.
+   * The metrics that a group recorded and no other group records at the same timestamp. The storage
+   * does not know which group owns a series, and a stale marker on another group's series would
+   * displace its next sample.
    */
   private Set<String> ownMetrics(GroupKey key, GroupStatus status, RuleSettings settings) {
     Set<String> own = new HashSet<>(status.records());
@@ -189,20 +196,20 @@ final class GroupEvaluator implements MetricSource {
   }
 
   @FunctionalInterface
-  private interface Ask<T> {
-    T ask() throws StoreUnavailable, InterruptedException;
+  private interface StoreCall<T> {
+    T call() throws StoreUnavailable, InterruptedException;
   }
 
-  /** The slot is tried again. */
-  private static <T> T unavailable(Ask<T> store) throws ApiError, InterruptedException {
+  /** Maps an unavailable store to the error that makes the slot be retried. */
+  private static <T> T unavailable(StoreCall<T> store) throws ApiError, InterruptedException {
     try {
-      return store.ask();
+      return store.call();
     } catch (StoreUnavailable e) {
       throw new ApiError(ApiError.Type.UNAVAILABLE, e.getMessage());
     }
   }
 
-  /** Of a group that was deleted: what it recorded goes on no more. */
+  /** Writes stale markers for the series of a deleted group. */
   void end(GroupKey key, Slot last) throws ApiError, StoreUnavailable, InterruptedException {
     GroupStatus status = last.status();
     Recorded ends = new Recorded(status.sampleMs() + 1);
@@ -216,10 +223,10 @@ final class GroupEvaluator implements MetricSource {
     store.end(key, last, ends.batch());
   }
 
-  /** Forgets what it knows of others. */
+  /** Drops the state of all other groups. */
   void retain(Collection<GroupKey> groups) {
     attempts.keySet().retainAll(groups);
-    told.keySet().retainAll(groups);
+    lastNotifiedMs.keySet().retainAll(groups);
   }
 
   @Override

@@ -5,15 +5,15 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * How far a group is evaluated, as the log has it: any node gives the same answer.
+ * The evaluation progress of a group. It is replicated, so every node gives the same answer.
  *
- * @param slotMs time of the last slot that was evaluated
- * @param sampleMs time of what it recorded
- * @param next name of the member that evaluates the next one
- * @param evaluatedMs when the last one was evaluated
+ * @param slotMs time of the last evaluated slot
+ * @param sampleMs timestamp of the samples that it recorded
+ * @param next name of the member that evaluates the next slot
+ * @param evaluatedMs when the last slot was evaluated
  * @param nanos how long that took
- * @param missed slots that nobody evaluated, since the group is there
- * @param records metrics that it recorded
+ * @param missed slots skipped since the group was created
+ * @param records metric names that it recorded
  */
 public record GroupStatus(
     long slotMs,
@@ -33,9 +33,9 @@ public record GroupStatus(
   /**
    * The last evaluation of a rule.
    *
-   * @param error empty where it went well
-   * @param results series or alerts that came of it
-   * @param read series that its selectors found; -1: it has none, or its evaluation failed
+   * @param error empty on success
+   * @param results number of series or alerts produced
+   * @param read number of series that its selectors matched; -1 if it has none or the query failed
    */
   public record RuleStatus(String error, long evaluatedMs, long nanos, int results, int read) {
 
@@ -43,7 +43,7 @@ public record GroupStatus(
       return error.isEmpty();
     }
 
-    /** Perhaps a metric's name is wrong: such a rule records nothing, and never fires. */
+    /** Hints at a misspelled metric name: such a rule records nothing and never fires. */
     boolean findsNothing() {
       return read == 0;
     }
@@ -63,7 +63,7 @@ public record GroupStatus(
           json.number("evaluatedMs"),
           json.number("nanos"),
           (int) json.number("series"),
-          json.has("read") ? (int) json.number("read") : -1); // earlier ones have not
+          json.has("read") ? (int) json.number("read") : -1); // absent in older entries
     }
   }
 

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Tells of a slot that is evaluated late whether all that its rules read has come: after an outage
- * senders first deliver what they have kept, in order. For one thread.
+ * Detects whether the inputs of a late slot have arrived: after an outage, senders first deliver
+ * their backlog, in order. Not thread-safe.
  */
 final class LateInputs {
 
@@ -25,12 +25,12 @@ final class LateInputs {
     this.nowMs = nowMs;
   }
 
-  /** Whether something that was read had samples before its time, and none after it. */
+  /** Whether a selector matched samples in its range, but none after it. */
   boolean areMissing() {
     return areMissing;
   }
 
-  /** The same storage; it is looked at what is read, and at what comes later. */
+  /** Wraps the storage, so that each selection also looks for later samples. */
   SeriesSource over(SeriesSource storage) {
     return selections -> {
       List<Selection> all = new ArrayList<>(selections);

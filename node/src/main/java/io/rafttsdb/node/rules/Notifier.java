@@ -6,7 +6,7 @@ import io.rafttsdb.node.config.NodeConfig.AlertmanagerAccess;
 import io.rafttsdb.node.config.RuleSettings;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSource;
-import io.rafttsdb.node.rules.Alertmanager.Notice;
+import io.rafttsdb.node.rules.Alertmanager.Notification;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.model.Labels;
 import java.net.URI;
@@ -22,12 +22,12 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Tells every Alertmanager of alerts: they agree among themselves on who notifies people. For any
- * number of threads.
+ * Sends each alert to all Alertmanagers, which deduplicate notifications among themselves.
+ * Thread-safe.
  */
 final class Notifier implements MetricSource, AutoCloseable {
 
-  /** A firing alert that nobody tells of any more is resolved after so many intervals. */
+  /** An Alertmanager resolves a firing alert that has not been resent for this many intervals. */
   private static final int INTERVALS_VALID = 4;
 
   private final InstantSource clock;
@@ -36,7 +36,7 @@ final class Notifier implements MetricSource, AutoCloseable {
   private final Map<URI, Alertmanager> alertmanagers = new HashMap<>(); // guarded by this
   private boolean isClosed; // guarded by this
 
-  /** {@code ownUrl}: where users find this node, if the cluster has no address for them. */
+  /** {@code ownUrl} is this node's URL, used in links if the cluster has no external URL. */
   Notifier(InstantSource clock, String ownUrl, AlertmanagerAccess access) {
     this.clock = clock;
     this.ownUrl = ownUrl;
@@ -44,18 +44,18 @@ final class Notifier implements MetricSource, AutoCloseable {
   }
 
   /**
-   * Alerts with the time at which Alertmanagers are told.
+   * Alerts with their send times updated.
    *
-   * @param toSend those of them that are to be told now
+   * @param toSend those to send now
    */
   record Marked(List<Alert> all, List<Alert> toSend) {}
 
-  /** Who is told stands in the log before it is, so that whoever goes on knows. */
-  static Marked mark(List<Alert> alerts, long slotMs, boolean isUnsure) {
+  /** The send time is committed before sending, so that the next evaluator knows it. */
+  static Marked mark(List<Alert> alerts, long slotMs, boolean forceResend) {
     List<Alert> all = new ArrayList<>();
     List<Alert> toSend = new ArrayList<>();
     for (Alert each : alerts) {
-      if (each.isToBeSent(slotMs, isUnsure)) {
+      if (each.isToBeSent(slotMs, forceResend)) {
         Alert sent = each.sent(slotMs);
         all.add(sent);
         toSend.add(sent);
@@ -70,16 +70,16 @@ final class Notifier implements MetricSource, AutoCloseable {
     if (alerts.isEmpty()) {
       return;
     }
-    long validMs = clock.millis() + INTERVALS_VALID * Math.max(intervalMs, Alert.SEND_AGAIN_MS);
+    long validMs = clock.millis() + INTERVALS_VALID * Math.max(intervalMs, Alert.RESEND_MS);
     Map<String, String> links = new HashMap<>();
     for (int place = 0; place < group.rules().size(); place++) {
       links.put(Alert.ruleOf(group, place), link(settings, group.rules().get(place)));
     }
-    List<Notice> notices = new ArrayList<>();
+    List<Notification> notifications = new ArrayList<>();
     for (Alert each : alerts) {
       SortedMap<String, String> labels = labels(each, settings);
       if (labels.isEmpty()) {
-        continue; // Alertmanagers are not to know of it
+        continue; // dropped by alert relabeling
       }
       long endMs = each.isActive() ? validMs : each.resolvedMs();
       JsonObject json =
@@ -89,14 +89,14 @@ final class Notifier implements MetricSource, AutoCloseable {
               .with("startsAt", Instant.ofEpochMilli(each.firedMs()))
               .with("endsAt", Instant.ofEpochMilli(endMs))
               .with("generatorURL", links.getOrDefault(each.rule(), ""));
-      notices.add(new Notice(labels, json.toLine(), validMs));
+      notifications.add(new Notification(labels, json.toLine(), validMs));
     }
     for (Alertmanager each : present(settings.alertmanagers())) {
-      each.tell(notices);
+      each.enqueue(notifications);
     }
   }
 
-  /** By which Alertmanagers know an alert; none: it is not for them. */
+  /** The alert's labels after external labels and relabeling; empty if it is dropped. */
   private static SortedMap<String, String> labels(Alert alert, RuleSettings settings) {
     NavigableMap<String, String> labels = new TreeMap<>(settings.externalLabels());
     labels.putAll(alert.labels());
@@ -118,7 +118,7 @@ final class Notifier implements MetricSource, AutoCloseable {
     return base + "/graph?g0.expr=" + URLEncoder.encode(rule.expr(), UTF_8) + "&g0.tab=1";
   }
 
-  /** Those of the settings, each with what it has still to be told. */
+  /** Reconciles the Alertmanagers with the settings; those that remain keep their queues. */
   private synchronized List<Alertmanager> present(List<URI> addresses) {
     if (isClosed) {
       return List.of();

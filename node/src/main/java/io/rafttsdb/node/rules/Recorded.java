@@ -20,8 +20,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the rules of a group have recorded so far at one time, which the storage gets only with the
- * whole group. For one thread.
+ * The samples that a group's rules have recorded so far at one timestamp. Later rules see them, but
+ * they are stored only when the whole group commits. Not thread-safe.
  */
 final class Recorded {
 
@@ -35,12 +35,12 @@ final class Recorded {
     this.timeMs = timeMs;
   }
 
-  /** Whether the series was not there yet; the first rule that records one counts. */
+  /** Returns whether the series is new; the first rule to record a series wins. */
   boolean add(Labels labels, Result result) {
     return results.putIfAbsent(labels, result) == null;
   }
 
-  /** Ends series that are not recorded any more. */
+  /** Adds stale markers for series that are no longer recorded. */
   void end(Collection<Labels> gone) {
     gone.forEach(labels -> add(labels, new Result(Samples.STALE, null)));
   }
@@ -62,7 +62,7 @@ final class Recorded {
     return batch.build();
   }
 
-  /** The series of a storage with these results in their places. */
+  /** A view of the storage that includes these results. */
   SeriesSource over(SeriesSource storage) {
     return selections -> {
       List<List<SeriesView>> below = storage.select(selections);
@@ -80,7 +80,7 @@ final class Recorded {
     }
     SortedMap<Labels, Result> added = new TreeMap<>();
     results.forEach((labels, result) -> {
-      if (selection.matchers().stream().allMatch(each -> fulfils(labels, each))) {
+      if (selection.matchers().stream().allMatch(each -> matches(labels, each))) {
         added.put(labels, result);
       }
     });
@@ -97,12 +97,12 @@ final class Recorded {
     return all;
   }
 
-  private static boolean fulfils(Labels labels, Matcher matcher) {
+  private static boolean matches(Labels labels, Matcher matcher) {
     String value = labels.get(matcher.name());
     return matcher.matches(value == null ? "" : value);
   }
 
-  /** A series of the storage, if it is there, and one sample more. */
+  /** A stored series, if there is one, plus the recorded sample. */
   private record Extended(Labels labels, @Nullable SeriesView stored, long timeMs, Result result)
       implements SeriesView {
     @Override

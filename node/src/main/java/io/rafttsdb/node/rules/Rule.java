@@ -5,14 +5,14 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * A rule of a group, as its file has it.
+ * A recording or alerting rule, as written in its file.
  *
- * @param name what it records, or the name of its alerts
- * @param expr PromQL, as it was written
- * @param forMs how long an alert is pending before it fires; 0: not at all
- * @param keepFiringForMs how long it goes on firing after its condition has ended
+ * @param name the recorded metric, or the alert name
+ * @param expr PromQL, as written
+ * @param forMs how long an alert is pending before it fires; 0: it fires at once
+ * @param keepFiringForMs how long it keeps firing after its condition has ended
  * @param labels values are templates in alerts only
- * @param annotations templates; of alerts only, as are both durations
+ * @param annotations templates; like both durations, for alerts only
  */
 public record Rule(
     boolean isAlert,

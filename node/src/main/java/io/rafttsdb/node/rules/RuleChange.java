@@ -7,9 +7,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a group differs from what is wanted.
+ * The difference between a group and its desired state.
  *
- * @param rules those that are new, different or gone, each name once; none where only the order or
+ * @param rules names of added, changed or deleted rules, each once; empty if only their order or
  *     the group's own fields differ
  */
 public record RuleChange(Kind kind, String namespace, String group, List<String> rules) {
@@ -24,7 +24,9 @@ public record RuleChange(Kind kind, String namespace, String group, List<String>
     rules = List.copyOf(rules);
   }
 
-  /** What makes the first ones equal to the others, by namespace and then in their order. */
+  /**
+   * The changes that turn {@code present} into {@code wanted}, by namespace, then in group order.
+   */
   public static List<RuleChange> between(
       SortedMap<String, List<RuleGroup>> present, SortedMap<String, List<RuleGroup>> wanted) {
     List<RuleChange> changes = new ArrayList<>();

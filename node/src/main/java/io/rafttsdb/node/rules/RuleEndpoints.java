@@ -19,9 +19,9 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Rules are read and changed by Mimir's API, which mimirtool, Alloy and Grafana speak: {@code
- * /config/v1/rules}, and {@code /rules} for older versions of Grafana. Its words are Mimir's, too:
- * Grafana knows by them that rules can be changed here.
+ * Mimir's ruler API, which mimirtool, Alloy and Grafana use to read and change rules: {@code
+ * /config/v1/rules}, and {@code /rules} for older versions of Grafana. The messages are Mimir's
+ * too: Grafana detects from them that rules are editable.
  */
 final class RuleEndpoints {
 
@@ -36,7 +36,7 @@ final class RuleEndpoints {
   private final RuleListing listing;
 
   /**
-   * @param engine reads selectors and expressions
+   * @param engine parses selectors and expressions
    */
   RuleEndpoints(RuleStore store, PromQl engine) {
     this.store = store;
@@ -64,7 +64,7 @@ final class RuleEndpoints {
     HttpReply answer(HttpRequest request) throws StoreUnavailable, InterruptedException;
   }
 
-  /** What is wrong with a text, or with a limit, is said as it is. */
+  /** Syntax and limit errors are passed on verbatim. */
   private static Router.Handler handler(Endpoint endpoint) {
     return request -> {
       try {
@@ -99,9 +99,9 @@ final class RuleEndpoints {
   }
 
   /**
-   * A namespace; or, where a group may be meant, the last one of several names is that of the group
-   * and those before it are its namespace, which has slashes then: Alloy makes such names, and
-   * Grafana does not encode them.
+   * The path's segments. Where a group may be meant and there are several, the last is the group
+   * and the others form a namespace with slashes: Alloy creates such names, and Grafana does not
+   * encode them.
    */
   private static List<String> names(HttpRequest request) {
     String path = request.path();
@@ -129,7 +129,7 @@ final class RuleEndpoints {
     return HttpReply.text(404, "group does not exist");
   }
 
-  /** One group, new or in place of that of its name. */
+  /** Adds a group, or replaces the one with the same name. */
   private HttpReply put(HttpRequest request) throws StoreUnavailable, InterruptedException {
     RuleGroup group = RuleFile.parseGroup(new String(request.body(), UTF_8));
     store.change(List.of(new Change.Put(namespace(names(request)), group)));
@@ -137,8 +137,8 @@ final class RuleEndpoints {
   }
 
   /**
-   * A whole file: its groups are those of the namespace from now on. What stays as it is is not
-   * touched, nor are its alerts.
+   * Replaces all groups of a namespace with those of a file. Unchanged groups and their alerts are
+   * left alone.
    */
   private HttpReply replace(HttpRequest request) throws StoreUnavailable, InterruptedException {
     String namespace = namespace(names(request));

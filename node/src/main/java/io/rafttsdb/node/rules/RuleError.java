@@ -3,7 +3,7 @@ package io.rafttsdb.node.rules;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Why rules can't be taken: each fault of their text, in its order. */
+/** Invalid rules, with every fault in text order. */
 @SuppressWarnings("serial") // never serialized
 public final class RuleError extends IllegalArgumentException {
 
@@ -19,14 +19,14 @@ public final class RuleError extends IllegalArgumentException {
   }
 
   /**
-   * Something wrong in one place.
+   * An error at one position.
    *
    * @param line from 1
    * @param column from 1, in characters
-   * @param group its name; empty where the fault is in none, or in one without a name
-   * @param rule likewise
-   * @param expected for the user, to be read behind "expected"
-   * @param got likewise, behind "got"
+   * @param group the group's name; empty outside a group or if it has none
+   * @param rule the rule's name, likewise
+   * @param expected follows "expected" in the message
+   * @param got follows "got" in the message
    */
   public record Fault(
       int line, int column, String group, String rule, String expected, String got) {

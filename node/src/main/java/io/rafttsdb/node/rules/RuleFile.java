@@ -18,15 +18,15 @@ import org.yaml.snakeyaml.reader.StreamReader;
 import org.yaml.snakeyaml.representer.Represent;
 import org.yaml.snakeyaml.representer.Representer;
 
-/** Rules as Prometheus writes them, in YAML. */
+/** Reads and writes Prometheus's YAML rule format. */
 public final class RuleFile {
 
-  /** Characters of a file. */
+  /** Maximum file length, in characters. */
   public static final int LENGTH_MAX = 1 << 20;
 
   public static final int GROUPS_MAX = 1000;
 
-  /** Rules of a file, in all of its groups. */
+  /** Maximum number of rules in a file, across all groups. */
   public static final int RULES_MAX = 10_000;
 
   private RuleFile() {}
@@ -40,13 +40,13 @@ public final class RuleFile {
     return parse(yaml, Feature.none());
   }
 
-  /** The same, where expressions may use more of PromQL. */
+  /** Like {@link #parse(String)}, with optional PromQL features enabled. */
   public static List<RuleGroup> parse(String yaml, Set<Feature> features) {
     return check(yaml, features).groups();
   }
 
   /**
-   * Reads one group, as the API gets it.
+   * Reads one group, as posted to the API.
    *
    * @throws RuleError with every fault found
    */
@@ -60,7 +60,7 @@ public final class RuleFile {
   }
 
   /**
-   * Reads a whole file, and tells what can't be meant, though Prometheus takes it.
+   * Reads a whole file, and warns of likely mistakes that Prometheus accepts.
    *
    * @throws RuleError with every fault found
    */
@@ -76,8 +76,8 @@ public final class RuleFile {
   public record Checked(List<RuleGroup> groups, List<Fault> warnings) {}
 
   /**
-   * A whole file, with Prometheus's fields alone and nothing that is a default. {@link #parse}
-   * reads the same groups from it.
+   * Writes a whole file, with Prometheus's fields only and without defaults. {@link #parse} reads
+   * the same groups back.
    */
   public static String write(List<RuleGroup> groups) {
     return yaml().dump(Map.of("groups", groups.stream().map(RuleFile::fields).toList()));
@@ -95,7 +95,7 @@ public final class RuleFile {
     return new Yaml(new Texts(options), options);
   }
 
-  /** Writes what can't be printed with escapes; by itself the library would write it in Base64. */
+  /** Escapes unprintable strings, which SnakeYAML would write in Base64. */
   private static final class Texts extends Representer {
     Texts(DumperOptions options) {
       super(options);

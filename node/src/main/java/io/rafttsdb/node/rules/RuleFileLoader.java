@@ -14,14 +14,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings the rules of a node's files into a cluster that never had any. Later the cluster's own
- * count, since each node may have other files: it is only told where they differ.
+ * Loads a node's rule files into a cluster that has never had rules. After that the cluster's rules
+ * win, since each node may have different files, and differences are only logged.
  */
 final class RuleFileLoader implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(RuleFileLoader.class);
 
-  /** Between tries while there is no leader, or a member that knows no rules. */
+  /** Retry interval while there is no leader, or a member is too old to support rules. */
   private static final Duration PAUSE = Duration.ofSeconds(1);
 
   private final RuleStore store;
@@ -29,7 +29,7 @@ final class RuleFileLoader implements AutoCloseable {
   private final Thread thread =
       Thread.ofPlatform().name("rule-files").daemon().unstarted(this::run);
 
-  /** {@code places} as {@link RuleFiles#read} takes them. */
+  /** {@code places} as for {@link RuleFiles#read}. */
   RuleFileLoader(RuleStore store, List<String> places) {
     this.store = store;
     this.places = List.copyOf(places);

@@ -16,10 +16,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** Files of rules on this machine, each with the groups of a namespace. */
+/** Local rule files; each holds the groups of one namespace. */
 public final class RuleFiles {
 
-  /** What the longest file may have, at three bytes a character. */
+  /** The longest file allowed, at three bytes per character. */
   private static final int BYTES_MAX = 3 * RuleFile.LENGTH_MAX;
 
   private static final String OF_A_DIRECTORY = "*.{yml,yaml}";
@@ -27,12 +27,12 @@ public final class RuleFiles {
   private RuleFiles() {}
 
   /**
-   * Reads the groups by namespace, which is a file's name without its ending.
+   * Reads the groups by namespace, which is the file name without its extension.
    *
-   * @param places files; directories, for the files in them that end in {@code .yml} or {@code
-   *     .yaml}; or patterns such as {@code rules/*.yml}
-   * @throws ConfigError with each fault of the first file that has any; also where a place has no
-   *     file, or two files are of one namespace
+   * @param places files; directories, for their {@code .yml} and {@code .yaml} files; or globs such
+   *     as {@code rules/*.yml}
+   * @throws ConfigError with all faults of the first invalid file; also if a directory or glob has
+   *     no file, or two files map to the same namespace
    */
   public static SortedMap<String, List<RuleGroup>> read(List<String> places)
       throws IOException, ConfigError {
@@ -54,7 +54,7 @@ public final class RuleFiles {
     return groups;
   }
 
-  /** A file's text as editors save it: in UTF-8 or, by its mark, UTF-16. */
+  /** Reads a file as UTF-8, or as UTF-16 if it has that byte order mark. */
   public static String text(Path file) throws IOException {
     try (InputStream in = TextInput.of(Files.newInputStream(file), null)) {
       byte[] bytes = in.readNBytes(BYTES_MAX + 1);
@@ -75,7 +75,7 @@ public final class RuleFiles {
     }
   }
 
-  /** A name is a pattern only where no file has it. */
+  /** Expands a directory or glob. A name is a glob only if no file has that name. */
   public static List<Path> files(String place) throws IOException, ConfigError {
     Path path = Path.of(place);
     if (Files.isDirectory(path)) {

@@ -9,13 +9,13 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Rules that are evaluated together, one after another.
+ * Rules that are evaluated together, in order.
  *
  * @param intervalMs 0: the cluster's {@code evaluation_interval}
- * @param queryOffsetMs how long before its time a slot is evaluated for; -1: the cluster's {@code
+ * @param queryOffsetMs how far before the slot's time the rules query; -1: the cluster's {@code
  *     rule_query_offset}
- * @param limit how many series or alerts a rule may give; 0: any number
- * @param labels of all rules; a rule's own win
+ * @param limit maximum series or alerts per rule; 0: unlimited
+ * @param labels added to all rules; a rule's own labels win
  */
 public record RuleGroup(
     String name,
@@ -35,7 +35,7 @@ public record RuleGroup(
     rules = List.copyOf(rules);
   }
 
-  /** The labels of what a recording rule makes of a series. */
+  /** The labels under which a recording rule stores a result series. */
   public Labels recorded(Rule rule, Labels ofSeries) {
     Labels.Builder recorded = ofSeries.toBuilder().set(Labels.METRIC_NAME, rule.name());
     labels.forEach(recorded::set);
@@ -44,10 +44,10 @@ public record RuleGroup(
   }
 
   /**
-   * Times of what is recorded.
+   * The timestamps of recorded samples.
    *
-   * @param newestMs of the newest slot that is due
-   * @param intervalMs between two of them
+   * @param newestMs that of the newest slot that is due
+   * @param intervalMs the distance between them
    */
   public record SampleTimes(long newestMs, long intervalMs) {}
 

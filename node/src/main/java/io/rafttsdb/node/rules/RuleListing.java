@@ -32,10 +32,12 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** {@code GET /api/v1/rules} and the like: rules and how they fare, as Prometheus tells it. */
+/**
+ * {@code GET /api/v1/rules}, {@code /alerts} and {@code /alertmanagers}, in Prometheus's format.
+ */
 final class RuleListing {
 
-  /** What Go's ParseBool takes for true, and for false. */
+  /** The spellings that Go's ParseBool accepts. */
   private static final Set<String> TRUE = Set.of("1", "t", "T", "true", "True", "TRUE");
 
   private static final Set<String> FALSE = Set.of("", "0", "f", "F", "false", "False", "FALSE");
@@ -55,11 +57,11 @@ final class RuleListing {
   }
 
   /**
-   * Which rules are asked for.
+   * The request's filter on rules.
    *
    * @param type {@code alert}, {@code record}, or empty for both
-   * @param files by name, as rules and groups; empty: all
-   * @param matchers of which one set has to fit the labels; empty: none has to
+   * @param files names, as are {@code groups} and {@code rules}; empty: all
+   * @param matchers at least one set must match the labels; empty: no restriction
    */
   private record Filter(
       String type,
@@ -95,7 +97,7 @@ final class RuleListing {
       List<Alert> alerts,
       @Nullable RuleStatus status) {
 
-    /** That of an alert that is farthest. */
+    /** The state of its most advanced alert. */
     String state() {
       return status == null
           ? "unknown"
@@ -112,7 +114,7 @@ final class RuleListing {
 
   private List<StoredGroup> groups(HttpRequest request) throws ApiError, InterruptedException {
     List<StoredGroup> groups = new ArrayList<>();
-    if (request.userLabel() == null) { // rules tell of everybody's series
+    if (request.userLabel() == null) { // rules would reveal other users' series
       try {
         groups.addAll(store.read());
       } catch (StoreUnavailable e) {
@@ -123,7 +125,6 @@ final class RuleListing {
     return groups;
   }
 
-  /** All alerts that are active. */
   HttpReply alerts(HttpRequest request) throws ApiError, InterruptedException {
     List<Alert> active = new ArrayList<>();
     for (StoredGroup each : groups(request)) {
@@ -136,7 +137,7 @@ final class RuleListing {
     });
   }
 
-  /** Those of the settings, whom each node tells that evaluates a group. */
+  /** The configured Alertmanagers; every node that evaluates a group sends to all of them. */
   HttpReply alertmanagers(HttpRequest request) {
     List<URI> addresses =
         request.userLabel() == null ? store.settings().alertmanagers() : List.of();
@@ -200,9 +201,9 @@ final class RuleListing {
   }
 
   /**
-   * A part of the groups.
+   * A page of groups.
    *
-   * @param first the token of the first one; empty: from the beginning
+   * @param first the token of its first group; empty for the first page
    */
   private record Page(int limit, String first) {
 
@@ -246,7 +247,7 @@ final class RuleListing {
     return new Page((int) Math.min(groups, Integer.MAX_VALUE), token);
   }
 
-  /** As newer versions of Prometheus make it; clients only hand it back. */
+  /** Computed as in recent Prometheus versions; opaque to clients. */
   private static String token(StoredGroup group) {
     try {
       byte[] names = (group.namespace() + ";" + group.group().name()).getBytes(UTF_8);
@@ -259,7 +260,7 @@ final class RuleListing {
   private ShownGroup shown(StoredGroup stored, @Nullable GroupStatus status, Filter filter) {
     List<ShownRule> rules = new ArrayList<>();
     List<Rule> all = filter.takes(stored) ? stored.group().rules() : List.of();
-    // Those of a group that was changed since are of other rules.
+    // If the group has changed since its last evaluation, the statuses belong to other rules.
     List<RuleStatus> known =
         status == null || status.rules().size() != all.size() ? List.of() : status.rules();
     List<Alert> alerts = all.isEmpty() ? List.of() : store.alerts(stored.key());
@@ -291,7 +292,7 @@ final class RuleListing {
     json.raw("}");
   }
 
-  /** {@code lastMs}: null where it never was. */
+  /** {@code lastMs} is null if never evaluated. */
   private static void writeTimes(JsonOutput json, long nanos, @Nullable Long lastMs)
       throws IOException {
     json.raw(",\"evaluationTime\":" + number(nanos / 1e9));
@@ -330,7 +331,7 @@ final class RuleListing {
     if (status != null && !status.isOk()) {
       text(json, ",\"lastError\":", status.error());
     }
-    if (status != null && status.read() >= 0) { // as vmalert tells it
+    if (status != null && status.read() >= 0) { // vmalert's field
       json.raw(",\"lastSeriesFetched\":" + status.read());
     }
     writeTimes(
@@ -352,7 +353,10 @@ final class RuleListing {
     json.raw("}");
   }
 
-  /** As Prometheus prints it; or as it was written, where this node lacks a feature for it. */
+  /**
+   * The expression as Prometheus prints it, or as written if it needs a feature that this node
+   * lacks.
+   */
   private String query(Rule rule) {
     try {
       return Printer.print(engine.parse(rule.expr()));

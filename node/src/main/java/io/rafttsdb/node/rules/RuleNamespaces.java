@@ -19,13 +19,13 @@ import org.yaml.snakeyaml.nodes.NodeTuple;
 import org.yaml.snakeyaml.nodes.ScalarNode;
 import org.yaml.snakeyaml.nodes.Tag;
 
-/** All groups of the cluster as Mimir tells them: in YAML, by namespace a list of groups. */
+/** Mimir's YAML format for all of a cluster's rules: a list of groups for each namespace. */
 public final class RuleNamespaces {
 
-  /** What a file has before its list. */
+  /** The key in front of a rule file's list. */
   private static final String GROUPS = "groups";
 
-  /** Names that are a text without quotes, too, by whichever version of YAML. */
+  /** Names that every YAML version reads as strings without quotes. */
   private static final Pattern PLAIN =
       Pattern.compile("(?i)(?!(?:y|n|yes|no|on|off|true|false|null)$)[a-z][a-z0-9_./-]*");
 
@@ -41,7 +41,7 @@ public final class RuleNamespaces {
     return yaml.toString();
   }
 
-  /** A string of JSON is one of YAML. */
+  /** A JSON string is also a valid YAML string. */
   private static String key(String namespace) {
     return PLAIN.matcher(namespace).matches()
         ? namespace
@@ -49,9 +49,9 @@ public final class RuleNamespaces {
   }
 
   /**
-   * Reads what {@link #write} wrote, here or in another version.
+   * Reads the output of {@link #write}, from this or another version.
    *
-   * @throws IllegalArgumentException if it is something else
+   * @throws IllegalArgumentException if the text has another format
    */
   public static SortedMap<String, List<RuleGroup>> parse(String yaml) {
     LoaderOptions options = new LoaderOptions();

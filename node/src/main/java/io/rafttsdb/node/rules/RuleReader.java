@@ -40,8 +40,8 @@ import org.yaml.snakeyaml.nodes.SequenceNode;
 import org.yaml.snakeyaml.nodes.Tag;
 
 /**
- * Reads rules out of YAML, and goes on behind a fault, so that a user hears of all at once. Every
- * scalar is a text here, as Prometheus reads it: {@code severity: 1} needs no quotes.
+ * Parses rules from YAML. It continues after a fault, so that the user sees all of them at once. As
+ * in Prometheus, every scalar is a string: {@code severity: 1} needs no quotes.
  */
 final class RuleReader {
 
@@ -51,16 +51,16 @@ final class RuleReader {
   private static final Set<String> RULE_FIELDS =
       Set.of("record", "alert", "expr", "for", "keep_firing_for", "labels", "annotations");
 
-  /** A field farther away than this from each known one gets no suggestion. */
+  /** Maximum edit distance at which a known field is suggested for an unknown one. */
   private static final int SUGGESTED_DISTANCE_MAX = 3;
 
-  /** More than that nobody reads: it is another kind of file. */
+  /** Parsing stops here: with so many faults it is probably not a rule file. */
   private static final int FAULTS_MAX = 100;
 
-  /** People need two or three; each takes some of the stack. */
+  /** Maximum nesting of YAML merges, which use the stack. Real files need two or three. */
   private static final int MERGES_MAX = 50;
 
-  /** Characters of a text that a fault shows. */
+  /** Longest text that a fault quotes, in characters. */
   private static final int SHOWN_MAX = 100;
 
   private final String[] lines;
@@ -79,7 +79,6 @@ final class RuleReader {
     this.features = features;
   }
 
-  /** A whole file. */
   static Checked file(String yaml, Set<Feature> features) {
     RuleReader reader = new RuleReader(yaml, features);
     Node root = reader.compose(yaml);
@@ -87,7 +86,6 @@ final class RuleReader {
     return reader.end(groups);
   }
 
-  /** One group alone. */
   static Checked group(String yaml, Set<Feature> features) {
     RuleReader reader = new RuleReader(yaml, features);
     Node root = reader.compose(yaml);
@@ -119,7 +117,8 @@ final class RuleReader {
                   yaml.length() + "")));
     }
     LoaderOptions options = new LoaderOptions();
-    options.setMaxAliasesForCollections(RuleFile.LENGTH_MAX); // what they repeat is counted here
+    // Count() limits what aliases expand to.
+    options.setMaxAliasesForCollections(RuleFile.LENGTH_MAX);
     try {
       return new Yaml(options).compose(new StringReader(yaml));
     } catch (MarkedYAMLException e) {
@@ -144,7 +143,7 @@ final class RuleReader {
     }
   }
 
-  /** Notes a fault within a value, by its offset there; at its beginning where it was folded. */
+  /** Reports a fault at an offset within a value, or at the value's start if it was folded. */
   private void faultIn(ScalarNode at, int offset, String expected, String got) {
     Mark mark = at.getStartMark();
     String value = at.getValue();
@@ -178,7 +177,7 @@ final class RuleReader {
     return text.length() <= SHOWN_MAX ? text : text.substring(0, SHOWN_MAX) + "...";
   }
 
-  /** All pairs of a mapping: its own, then those that it takes from others ({@code <<}). */
+  /** All pairs of a mapping: its own, then those merged in with {@code <<}. */
   private List<NodeTuple> merged(MappingNode mapping) {
     return merged(mapping, 0);
   }
@@ -192,7 +191,7 @@ final class RuleReader {
       fault(mapping, "at most " + MERGES_MAX + " merges in one another", "more");
       end(List.of());
     }
-    merged.put(mapping, List.of()); // of one that merges itself
+    merged.put(mapping, List.of()); // ends the recursion if a mapping merges itself
     List<NodeTuple> all = new ArrayList<>();
     List<Node> sources = new ArrayList<>();
     for (NodeTuple pair : mapping.getValue()) {
@@ -226,7 +225,7 @@ final class RuleReader {
     return pair.getKeyNode() instanceof ScalarNode key ? key.getValue() : "";
   }
 
-  /** Characters of values: an alias repeats a text without being long. */
+  /** Limits the total length of values, since a short alias can repeat a long text. */
   private void count(Node node, int length) {
     characters += length;
     if (characters > RuleFile.LENGTH_MAX) {
@@ -235,7 +234,7 @@ final class RuleReader {
     }
   }
 
-  /** Names and their values; none where there is nothing. */
+  /** A mapping's entries; empty if the node is missing or null. */
   private Map<String, Node> pairs(@Nullable Node node, String of) {
     Map<String, Node> pairs = new LinkedHashMap<>();
     if (node instanceof MappingNode mapping) {
@@ -293,7 +292,7 @@ final class RuleReader {
     return text;
   }
 
-  /** A name in a mapping, before its fields are checked: their faults are told with it. */
+  /** Reads a name before the mapping's fields are checked, so that their faults can mention it. */
   private String peek(Node node, String field) {
     if (node instanceof MappingNode mapping) {
       for (NodeTuple pair : merged(mapping)) {
@@ -326,7 +325,7 @@ final class RuleReader {
       return 0;
     }
     try {
-      return Math.max(0, Integer.parseInt(text)); // Prometheus takes one below 0 for none, too
+      return Math.max(0, Integer.parseInt(text)); // negative means unlimited, as in Prometheus
     } catch (NumberFormatException e) {
       fault(node, "a whole number as limit", "\"" + cut(text) + "\"");
       return 0;
@@ -353,7 +352,7 @@ final class RuleReader {
     return groups;
   }
 
-  /** The group, or nothing where it has a fault. */
+  /** The group, or an empty list if it has a fault. */
   private List<RuleGroup> group(Node node) {
     int faultsBefore = faults.size();
     group = peek(node, "name");
@@ -382,7 +381,7 @@ final class RuleReader {
         : List.of(new RuleGroup(name, intervalMs, queryOffsetMs, limit, labels, read));
   }
 
-  /** The rule, or nothing where it has a fault. */
+  /** The rule, or an empty list if it has a fault. */
   private List<Rule> rule(Node node, SortedMap<String, String> groupLabels) {
     int faultsBefore = faults.size();
     String alert = peek(node, "alert");
@@ -412,7 +411,7 @@ final class RuleReader {
       return List.of();
     }
     Rule read = new Rule(isAlert, name, expr, forMs, keepFiringForMs, labels, annotations);
-    warnOfRepeat(node, read, groupLabels);
+    warnOfDuplicate(node, read, groupLabels);
     return List.of(read);
   }
 
@@ -460,8 +459,10 @@ final class RuleReader {
     return labels;
   }
 
-  /** Rules may share a name and labels, where their expressions give different series. */
-  private void warnOfRepeat(Node node, Rule read, SortedMap<String, String> groupLabels) {
+  /**
+   * Only a warning: rules may share a name and labels if their expressions yield different series.
+   */
+  private void warnOfDuplicate(Node node, Rule read, SortedMap<String, String> groupLabels) {
     SortedMap<String, String> labels = new TreeMap<>(groupLabels);
     labels.putAll(read.labels());
     Mark mark = node.getStartMark();

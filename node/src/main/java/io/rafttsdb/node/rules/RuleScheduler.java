@@ -27,21 +27,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Evaluates the groups of rules whose turn it is on this node. Each slot of a group is taken into
- * the log once, whoever evaluates it; whose slot is missing there for a while loses the group to
- * the next member. So a node that dies leaves no hole: who takes over goes on behind the last slot
- * in the log.
+ * Evaluates the rule groups that are assigned to this node. Each slot of a group is committed once,
+ * whichever node evaluates it. If a slot is overdue, the next member takes the group over and
+ * continues after the last slot in the log, so a dead node leaves no gap.
  */
 final class RuleScheduler implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(RuleScheduler.class);
 
-  private static final Duration LOOK_PERIOD = Duration.ofMillis(200);
+  private static final Duration POLL_PERIOD = Duration.ofMillis(200);
 
-  /** A slot that is missing for so long goes to the next member, and so on. */
-  private static final Duration PATIENCE = Duration.ofSeconds(3);
+  /** Each time a slot is overdue by this much more, one more member tries it. */
+  private static final Duration TAKEOVER_DELAY = Duration.ofSeconds(3);
 
-  /** Between tries while the storage can't answer, or inputs are missing. */
+  /** Retry interval while the storage is unavailable or inputs are missing. */
   private static final Duration PAUSE = Duration.ofSeconds(1);
 
   private final ReplicaSlot slot;
@@ -49,8 +48,8 @@ final class RuleScheduler implements AutoCloseable {
   private final GroupEvaluator evaluator;
   private final InstantSource clock;
   private final ClockGauge clockGauge;
-  private final Supplier<Set<String>> answering;
-  private final Set<GroupKey> underWay = ConcurrentHashMap.newKeySet();
+  private final Supplier<Set<String>> reachable;
+  private final Set<GroupKey> inProgress = ConcurrentHashMap.newKeySet();
 
   private final ScheduledExecutorService thread =
       Executors.newSingleThreadScheduledExecutor(
@@ -58,7 +57,7 @@ final class RuleScheduler implements AutoCloseable {
   private volatile boolean isClosed;
 
   /**
-   * @param answering names of the other voters that do
+   * @param reachable names of the other voters that respond
    */
   public RuleScheduler(
       ReplicaSlot slot,
@@ -66,27 +65,27 @@ final class RuleScheduler implements AutoCloseable {
       GroupEvaluator evaluator,
       InstantSource clock,
       ClockGauge clockGauge,
-      Supplier<Set<String>> answering) {
+      Supplier<Set<String>> reachable) {
     this.slot = slot;
     this.store = store;
     this.evaluator = evaluator;
     this.clock = clock;
     this.clockGauge = clockGauge;
-    this.answering = answering;
+    this.reachable = reachable;
   }
 
   public void start() {
     var _ =
-        thread.scheduleWithFixedDelay(this::look, 0, LOOK_PERIOD.toMillis(), TimeUnit.MILLISECONDS);
+        thread.scheduleWithFixedDelay(this::poll, 0, POLL_PERIOD.toMillis(), TimeUnit.MILLISECONDS);
   }
 
-  /** The time by which slots are due: that of most members, should this clock be wrong. */
+  /** The current time, corrected to the majority's clock in case the local one is wrong. */
   private long nowMs() {
     return clock.millis() - clockGauge.verdict().offsetMs();
   }
 
-  /** Exceptions are caught here: one that got out would cancel the schedule. */
-  private void look() {
+  /** Catches exceptions, since one that escaped would cancel the schedule. */
+  private void poll() {
     try {
       ShardReplica home = slot.replica().orElse(null);
       if (home == null
@@ -98,19 +97,19 @@ final class RuleScheduler implements AutoCloseable {
           home.membership().present().voters().stream().map(Member::name).toList();
       String self = home.self().name();
       if (voters.contains(self)) {
-        look(voters, self, home.isLeader());
+        poll(voters, self, home.isLeader());
       }
     } catch (RuntimeException e) {
       log.error("looking for rules that are due failed", e);
     }
   }
 
-  private void look(List<String> voters, String self, boolean isLeading) {
+  private void poll(List<String> voters, String self, boolean isLeading) {
     Map<GroupKey, Slot> last = store.slots();
     List<StoredGroup> groups = store.applied();
     for (StoredGroup group : groups) {
       Slot before = last.get(group.key());
-      if (isDue(group, before, voters, self) && underWay.add(group.key())) {
+      if (isDue(group, before, voters, self) && inProgress.add(group.key())) {
         Thread.ofVirtual().name("rules-of-a-group").start(() -> evaluate(group, voters, self));
       }
     }
@@ -118,7 +117,7 @@ final class RuleScheduler implements AutoCloseable {
     if (isLeading) {
       groups.forEach(group -> last.remove(group.key()));
       last.forEach((key, slot) -> {
-        if (underWay.add(key)) {
+        if (inProgress.add(key)) {
           Thread.ofVirtual().name("end-of-a-group").start(() -> end(key, slot));
         }
       });
@@ -137,7 +136,7 @@ final class RuleScheduler implements AutoCloseable {
       log.error("{}: the end of a deleted group failed; it is tried again", key, e);
       pause();
     } finally {
-      underWay.remove(key);
+      inProgress.remove(key);
     }
   }
 
@@ -153,20 +152,20 @@ final class RuleScheduler implements AutoCloseable {
     if (before != null && order.remove(before.status().next())) {
       order.addFirst(before.status().next());
     }
-    // Who catches up makes progress: the others leave it to that member.
+    // A member that is catching up is making progress, so the others don't take over.
     long sinceMs = before == null ? slotMs : Math.max(slotMs, before.status().evaluatedMs());
-    return nowMs - sinceMs >= order.indexOf(self) * PATIENCE.toMillis();
+    return nowMs - sinceMs >= order.indexOf(self) * TAKEOVER_DELAY.toMillis();
   }
 
   private SlotPlan plan(StoredGroup group) {
     return SlotPlan.of(group.key(), group.group(), store.settings());
   }
 
-  /** All slots that are due, one after the other, as long as this node is the one that does it. */
+  /** Evaluates all due slots in order, as long as the group stays with this node. */
   private void evaluate(StoredGroup group, List<String> voters, String self) {
     try {
       while (!isClosed && evaluateNext(group, voters, self)) {
-        // and the one after it
+        // continue with the next slot
       }
     } catch (ApiError e) {
       log.debug("{}: a slot is tried again", group.key(), e);
@@ -177,7 +176,7 @@ final class RuleScheduler implements AutoCloseable {
       log.error("{}: the evaluation failed; it is tried again", group.key(), e);
       pause();
     } finally {
-      underWay.remove(group.key());
+      inProgress.remove(group.key());
     }
   }
 
@@ -189,17 +188,17 @@ final class RuleScheduler implements AutoCloseable {
     }
   }
 
-  /** Evaluates a slot, if one is due; whether the next one is this node's too. */
+  /** Evaluates a slot if one is due; returns whether this node should go on to the next. */
   private boolean evaluateNext(StoredGroup group, List<String> voters, String self)
       throws ApiError, InterruptedException {
-    String next = following(group, voters, self);
-    return evaluator.evaluateNext(group, new GroupEvaluator.Turn(plan(group), nowMs(), next))
+    String next = nextEvaluator(group, voters, self);
+    return evaluator.evaluateNext(group, new GroupEvaluator.Assignment(plan(group), nowMs(), next))
         && next.equals(self);
   }
 
-  /** Who is to go on: the first in the group's order that answers, so that all have their share. */
-  private String following(StoredGroup group, List<String> voters, String self) {
-    Set<String> present = answering.get();
+  /** The first reachable member in the group's order, which spreads the groups over all members. */
+  private String nextEvaluator(StoredGroup group, List<String> voters, String self) {
+    Set<String> present = reachable.get();
     return plan(group).order(voters).stream()
         .filter(each -> each.equals(self) || present.contains(each))
         .findFirst()

@@ -28,9 +28,8 @@ import java.util.concurrent.ConcurrentMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cluster's groups of rules, and how far each is evaluated: key-values of the cluster. A
- * namespace, which is what a file is elsewhere, has its groups in one value, as YAML in their
- * order. For any number of threads.
+ * The cluster's rule groups and their evaluation state, kept in the replicated key-value store. A
+ * namespace (a rule file, in Prometheus) is one value: its groups in order, as YAML. Thread-safe.
  */
 final class RuleStore {
 
@@ -39,10 +38,10 @@ final class RuleStore {
   private static final String SAMPLES = "rule-samples/";
   private static final String ALERTS = "rule-alerts/";
 
-  /** Is there once files have given the cluster its first rules. */
+  /** This key exists once rule files have seeded the cluster. */
   private static final String FILLED = "rule-files";
 
-  /** Writers that change rules at the same time: more than people and their tools are. */
+  /** Attempts at a contended change; more than the concurrent writers that occur in practice. */
   private static final int TRIES_MAX = 20;
 
   private record Parsed(long revision, List<RuleGroup> groups) {}
@@ -58,14 +57,13 @@ final class RuleStore {
 
   private volatile KnownSettings settings = new KnownSettings(List.of(), RuleSettings.DEFAULT);
 
-  /** What this node has brought to other shards, by key: the last of each group. */
+  /** The samples that this node last delivered to other shards, by the group's samples key. */
   private final ConcurrentMap<String, String> delivered = new ConcurrentHashMap<>();
 
   RuleStore(ClusterStore store) {
     this.store = store;
   }
 
-  /** A group is known by its namespace and its name. */
   record GroupKey(String namespace, String name) {
     String slotKey() {
       return SLOTS + encoded(namespace) + "/" + encoded(name);
@@ -86,9 +84,9 @@ final class RuleStore {
   }
 
   /**
-   * A group of the cluster.
+   * A group in the store.
    *
-   * @param revision of its namespace
+   * @param revision the revision of its namespace's value
    */
   public record StoredGroup(String namespace, RuleGroup group, long revision) {
     GroupKey key() {
@@ -96,7 +94,7 @@ final class RuleStore {
     }
   }
 
-  /** What is to be changed; a group takes the place of one with its name. */
+  /** A change to the rules; {@code Put} replaces a group of the same name. */
   public sealed interface Change {
     record Put(String namespace, RuleGroup group) implements Change {}
 
@@ -113,12 +111,12 @@ final class RuleStore {
     return URLDecoder.decode(name, UTF_8);
   }
 
-  /** By namespace, then in their order; after all that was acknowledged before the call. */
+  /** A linearizable read of all groups, by namespace, then in file order. */
   public List<StoredGroup> read() throws StoreUnavailable, InterruptedException {
     return groups(store.read(RULES));
   }
 
-  /** Those that this node has applied, perhaps a moment ago. */
+  /** The groups as applied on this node; possibly stale. */
   List<StoredGroup> applied() {
     return groups(store.applied(RULES));
   }
@@ -134,7 +132,7 @@ final class RuleStore {
     return groups;
   }
 
-  /** Values are asked for several times a second, and seldom change. */
+  /** Cached: values are read several times a second and rarely change. */
   private List<RuleGroup> parsed(KeyValue value) {
     return parsed.compute(
             value.key(),
@@ -146,7 +144,8 @@ final class RuleStore {
   }
 
   /**
-   * How far each group is, as this node has applied it; not of groups that never were evaluated.
+   * The status of each group as applied on this node; groups that were never evaluated are left
+   * out.
    */
   public Map<StoredGroup, GroupStatus> statuses(List<StoredGroup> groups) {
     Map<GroupKey, Slot> slots = slots();
@@ -163,11 +162,13 @@ final class RuleStore {
   /**
    * The last evaluated slot of a group.
    *
-   * @param revision of its value
+   * @param revision the revision of its value
    */
   record Slot(GroupStatus status, long revision) {}
 
-  /** As this node has applied them; they are asked for with each slot, and seldom change. */
+  /**
+   * The settings as applied on this node. Cached: every slot reads them, and they rarely change.
+   */
   RuleSettings settings() {
     List<KeyValue> values = store.applied(SettingsEndpoint.RULES);
     KnownSettings known = settings;
@@ -231,15 +232,15 @@ final class RuleStore {
         : new JsonObject().with("alerts", ofGroup.stream().map(Alert::json).toList()).toLine();
   }
 
-  /** What has come of a slot; {@code alertsBefore}: what it began with. */
+  /** The result of a slot; {@code alertsBefore} are the alerts that it started from. */
   record Evaluated(
       GroupStatus status, List<Alert> alertsBefore, List<Alert> alerts, SampleBatch samples) {}
 
   /**
-   * Takes the evaluation of a slot, whole; not where another node's came first, or the rules were
-   * changed meanwhile.
+   * Commits the result of a slot atomically, unless another node committed it first or the rules
+   * have changed meanwhile.
    *
-   * @param before the slot before it; null where there was none
+   * @param before the previous slot; null if there was none
    */
   Committed commit(StoredGroup group, @Nullable Slot before, Evaluated evaluated)
       throws StoreUnavailable, InterruptedException {
@@ -267,7 +268,7 @@ final class RuleStore {
     return committed;
   }
 
-  /** Ends the series of a group that was deleted, and forgets how far it was evaluated. */
+  /** Writes the stale markers of a deleted group and removes its evaluation state. */
   void end(GroupKey key, Slot last, SampleBatch ends)
       throws StoreUnavailable, InterruptedException {
     deliverLast(key);
@@ -285,7 +286,9 @@ final class RuleStore {
                 sharded.parts().get(0)));
   }
 
-  /** Brings the samples of the last slot to their shards, where whoever took it could not. */
+  /**
+   * Delivers the last slot's samples to their shards, in case the node that committed it could not.
+   */
   void deliverLast(GroupKey key) throws StoreUnavailable, InterruptedException {
     for (KeyValue each : store.applied(key.samplesKey())) {
       if (each.key().equals(key.samplesKey())
@@ -308,15 +311,15 @@ final class RuleStore {
   private void deliver(ShardedSamples samples) throws StoreUnavailable, InterruptedException {
     for (Map.Entry<Integer, SampleBatch> each : samples.parts().entrySet()) {
       if (each.getKey() > 0) {
-        var _ = store.write(each.getKey(), each.getValue()); // a repeat changes nothing
+        var _ = store.write(each.getKey(), each.getValue()); // idempotent
       }
     }
   }
 
   /**
-   * Makes all changes, or none.
+   * Applies all changes atomically.
    *
-   * @throws IllegalArgumentException where there is no room, or a member that knows no rules
+   * @throws IllegalArgumentException if the store is full, or a member is too old to support rules
    */
   public void change(List<Change> changes) throws StoreUnavailable, InterruptedException {
     for (int tries = 0; tries < TRIES_MAX; tries++) {
@@ -328,8 +331,8 @@ final class RuleStore {
   }
 
   /**
-   * Takes the first rules of a cluster; false where it has any, or ever got some this way: what was
-   * deleted since stays so.
+   * Seeds the cluster with its first rules. Returns false if it has rules or was seeded before, so
+   * that deleted rules don't come back.
    */
   boolean fill(SortedMap<String, List<RuleGroup>> namespaces)
       throws StoreUnavailable, InterruptedException {

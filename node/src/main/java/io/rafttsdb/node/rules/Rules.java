@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
 
-/** All that a node has to do with rules, put together. */
+/** Wires up a node's rule evaluation, notification and rule API. */
 public final class Rules implements MetricSource, AutoCloseable {
   private final Notifier notifier;
   private final GroupEvaluator evaluator;
@@ -23,13 +23,13 @@ public final class Rules implements MetricSource, AutoCloseable {
   private final RuleEndpoints endpoints;
 
   /**
-   * Nothing is evaluated yet.
+   * Nothing is evaluated before {@link #start}.
    *
-   * @param engine reads selectors and expressions of requests
-   * @param answering names of the other voters that do
-   * @param places of files, as {@link RuleFiles#read} takes them
-   * @param ownUrl where users find this node
-   * @param access to Alertmanagers
+   * @param engine parses selectors and expressions in requests
+   * @param reachable names of the other voters that respond
+   * @param places rule files, as for {@link RuleFiles#read}
+   * @param ownUrl this node's URL, for links in alerts
+   * @param access credentials for the Alertmanagers
    */
   public Rules(
       ReplicaSlot slot,
@@ -38,14 +38,14 @@ public final class Rules implements MetricSource, AutoCloseable {
       PromQl engine,
       InstantSource clock,
       ClockGauge clockGauge,
-      Supplier<Set<String>> answering,
+      Supplier<Set<String>> reachable,
       List<String> places,
       String ownUrl,
       AlertmanagerAccess access) {
     RuleStore rules = new RuleStore(store);
     this.notifier = new Notifier(clock, ownUrl, access);
     this.evaluator = new GroupEvaluator(rules, queries, clock, notifier);
-    this.scheduler = new RuleScheduler(slot, rules, evaluator, clock, clockGauge, answering);
+    this.scheduler = new RuleScheduler(slot, rules, evaluator, clock, clockGauge, reachable);
     this.files = new RuleFileLoader(rules, places);
     this.endpoints = new RuleEndpoints(rules, engine);
   }

@@ -15,13 +15,12 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The samples of a slot by the shards that they belong to. Those of the first shard are written
- * with the slot; the others lie beside it as text until their shards have them, so that whoever
- * goes on with the group can bring them there.
+ * The samples of a slot, split by shard. Those of shard 0 are committed with the slot. The others
+ * are stored next to it as text, so that whichever node continues the group can deliver them.
  */
 record ShardedSamples(Map<Integer, SampleBatch> parts) {
 
-  /** Of rows that have labels, and one sample each. */
+  /** Each row must have labels and exactly one sample. */
   static ShardedSamples of(SampleBatch samples, int shards) {
     Map<Integer, SampleBatch.Builder> parts = new TreeMap<>();
     for (int row = 0; row < samples.rowCount(); row++) {
@@ -48,7 +47,7 @@ record ShardedSamples(Map<Integer, SampleBatch> parts) {
                     TreeMap::new)));
   }
 
-  /** Those of shards beyond the first, a line each. */
+  /** The samples of all shards but 0, one line per shard. */
   String others() {
     return parts.entrySet().stream()
         .filter(each -> each.getKey() > 0)
@@ -62,7 +61,7 @@ record ShardedSamples(Map<Integer, SampleBatch> parts) {
         .encodeToString(CommandCodec.encode(new LogCommand.Commit(transaction)));
   }
 
-  /** Of what {@link #others} gave. */
+  /** The inverse of {@link #others}. */
   static ShardedSamples parse(String others) {
     Map<Integer, SampleBatch> parts = new TreeMap<>();
     others

@@ -11,11 +11,12 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * When a group is due, and whose turn it is: the same on every node.
+ * The schedule of a group: when its slots are due and which member evaluates them. The same on
+ * every node.
  *
  * @param intervalMs between two slots
- * @param offsetMs how long before its time a slot is evaluated for
- * @param catchUpMs slots that are older are left out
+ * @param offsetMs how far before the slot's time the rules query
+ * @param catchUpMs older slots are skipped
  */
 record SlotPlan(GroupKey key, long intervalMs, long offsetMs, long catchUpMs) {
 
@@ -27,17 +28,17 @@ record SlotPlan(GroupKey key, long intervalMs, long offsetMs, long catchUpMs) {
         settings.catchUp().toMillis());
   }
 
-  /** The time of what a slot records. */
+  /** The timestamp of the samples that a slot records. */
   long sampleMs(long slotMs) {
     return slotMs - offsetMs;
   }
 
-  /** Whether a slot of the group records at a time. */
+  /** Whether some slot of the group records samples with this timestamp. */
   boolean recordsAt(long timeMs) {
     return Math.floorMod(timeMs + offsetMs - phaseMs(), intervalMs) == 0;
   }
 
-  /** Groups of one interval are not all due at once. */
+  /** Staggers groups that have the same interval. */
   private long phaseMs() {
     return hash("") % intervalMs;
   }
@@ -53,13 +54,13 @@ record SlotPlan(GroupKey key, long intervalMs, long offsetMs, long catchUpMs) {
     return Math.floorDiv(timeMs - phaseMs(), intervalMs) * intervalMs + phaseMs();
   }
 
-  /** A slot to be evaluated, and how many before it were left out. */
+  /** A slot to evaluate, and how many slots before it were skipped. */
   record Next(long slotMs, long missed) {}
 
   /**
-   * The slot after another one, due or not.
+   * The slot after {@code beforeMs}, due or not.
    *
-   * @param beforeMs null: the group has none yet
+   * @param beforeMs null if the group was never evaluated
    */
   Next next(@Nullable Long beforeMs, long nowMs) {
     if (beforeMs == null) {
@@ -72,7 +73,7 @@ record SlotPlan(GroupKey key, long intervalMs, long offsetMs, long catchUpMs) {
         : new Next(oldestMs, (oldestMs - followingMs) / intervalMs);
   }
 
-  /** Members in the order in which they take the group over; each has its share of all groups. */
+  /** The group's failover order. It is hashed, so that groups spread evenly over the members. */
   List<String> order(List<String> members) {
     List<String> order = new ArrayList<>(members);
     order.sort(Comparator.comparingLong(this::hash).thenComparing(Comparator.naturalOrder()));

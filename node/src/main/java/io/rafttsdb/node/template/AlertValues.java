@@ -7,12 +7,12 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What the templates of an alert see.
+ * The data that an alert's templates can use.
  *
- * @param labels {@code $labels}, of the alert's series
- * @param externalUrl where users find this cluster
+ * @param labels {@code $labels}, those of the alert's series
+ * @param externalUrl the cluster's URL for users
  * @param value {@code $value}: a Double, or the text of a native histogram
- * @param timeMs when the alert is evaluated: what {@code now} gives
+ * @param timeMs the evaluation time, which {@code now} returns
  */
 public record AlertValues(
     SortedMap<String, String> labels,
@@ -30,7 +30,7 @@ public record AlertValues(
     externalLabels = Collections.unmodifiableSortedMap(new TreeMap<>(externalLabels));
   }
 
-  /** Answers {@code query} of templates. */
+  /** Implements the template function {@code query}. */
   public interface Queries {
 
     /**
@@ -42,9 +42,9 @@ public record AlertValues(
   }
 
   /**
-   * One series of an answer.
+   * One series of a query result.
    *
-   * @param labels with the metric's name as {@code __name__}
+   * @param labels including {@code __name__}
    */
   public record Sample(SortedMap<String, String> labels, double value) {
     public Sample {

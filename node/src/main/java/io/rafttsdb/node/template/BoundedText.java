@@ -1,6 +1,6 @@
 package io.rafttsdb.node.template;
 
-/** Text that is being made, which ends with an error where it becomes too long. */
+/** A string builder that throws when the text would exceed {@link Template#LENGTH_MAX}. */
 final class BoundedText {
 
   private final StringBuilder text = new StringBuilder();

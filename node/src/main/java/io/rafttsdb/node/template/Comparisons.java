@@ -13,7 +13,7 @@ final class Comparisons {
     }
     checkKinds(left, right);
     if (left instanceof Double a && right instanceof Double b) {
-      return a.doubleValue() == b.doubleValue(); // which NaN is not
+      return a.doubleValue() == b.doubleValue(); // false for NaN, unlike equals
     }
     return left.equals(right);
   }

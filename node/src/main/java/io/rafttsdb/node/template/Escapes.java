@@ -5,10 +5,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Texts made fit for HTML and JavaScript, or with other letters. */
+/** HTML and JavaScript escaping, and case conversion. */
 final class Escapes {
 
-  /** A word goes on behind an apostrophe or a dot, as in "don't". */
+  /** A word continues after an apostrophe or a dot, as in "don't". */
   private static final Pattern WORD =
       Pattern.compile("[\\p{L}\\p{N}\\p{M}_]+(['.:\u2019\u00b7][\\p{L}\\p{N}\\p{M}_]+)*");
 
@@ -48,7 +48,7 @@ final class Escapes {
     return escaped.toString();
   }
 
-  /** The first letter of each word as a capital, the others as they are. */
+  /** Capitalizes the first letter of each word and leaves the others alone. */
   static String title(String text) {
     StringBuilder titled = new StringBuilder(text);
     Matcher word = WORD.matcher(text);
@@ -61,7 +61,7 @@ final class Escapes {
     return titled.toString();
   }
 
-  /** Letter by letter, as Go does it: the length stays, so that a German sharp s has no capital. */
+  /** Maps each code point on its own, as Go does, so a German sharp s stays as it is. */
   static String upper(String text) {
     return text.codePoints()
         .map(Character::toUpperCase)

@@ -21,15 +21,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.SequencedMap;
 
-/** One making of a text out of a template. */
+/** One execution of a template. */
 final class Expansion {
 
-  /** Nodes, operands and 64 characters of text that functions look at count as a step each. */
+  /**
+   * Each node, each operand and each 64 characters of a function's string arguments cost one step.
+   */
   private static final int STEPS_MAX = 200_000;
 
-  private static final int CHARACTERS_A_STEP = 64;
+  private static final int CHARACTERS_PER_STEP = 64;
 
-  /** Templates that call each other, and what is open in them. */
+  /** Maximum nesting of template calls, actions and pipelines. */
   private static final int DEPTH_MAX = 200;
 
   private final String template;
@@ -46,7 +48,7 @@ final class Expansion {
     this.alert = alert;
   }
 
-  /** A variable; a later one of the same name hides it. */
+  /** A variable; a later one of the same name shadows it. */
   private static final class Binding {
     private final String name;
     private Object value;
@@ -65,8 +67,7 @@ final class Expansion {
   }
 
   /**
-   * @param names those of the variables that are there from the beginning: {@code $}, and fields of
-   *     the alert
+   * @param names the predeclared variables: {@code $} and the alert's fields
    */
   String expand(List<Node> body, List<String> names) {
     SequencedMap<String, Object> fields = Values.fields(alert);
@@ -94,13 +95,13 @@ final class Expansion {
     }
   }
 
-  private void deeper(int offset) {
+  private void descend(int offset) {
     if (++depth > DEPTH_MAX) {
       throw error(offset, "expected at most " + DEPTH_MAX + " levels within each other, got more");
     }
   }
 
-  private void forget(int outside) {
+  private void popVariables(int outside) {
     while (variables.size() > outside) {
       variables.pop();
     }
@@ -155,23 +156,23 @@ final class Expansion {
   }
 
   private End choice(Choice choice, Object dot) {
-    deeper(choice.offset());
+    descend(choice.offset());
     int outside = variables.size();
     Object condition = pipeline(choice.condition(), dot);
     boolean taken = Values.isTrue(condition);
     End end =
         walk(taken ? choice.body() : choice.otherwise(), taken && choice.moves() ? condition : dot);
-    forget(outside);
+    popVariables(outside);
     depth--;
     return end;
   }
 
   private End range(Node.Range range, Object dot) {
-    deeper(range.offset());
+    descend(range.offset());
     int outside = variables.size();
     Object over = pipeline(range.over(), dot);
     End end = over instanceof Long count ? count(range, count, dot) : each(range, over, dot);
-    forget(outside);
+    popVariables(outside);
     depth--;
     return end;
   }
@@ -218,7 +219,7 @@ final class Expansion {
       set(over, names.get(i), i == names.size() - 1 ? value : key);
     }
     End end = walk(range.body(), value);
-    forget(outside);
+    popVariables(outside);
     return end;
   }
 
@@ -227,7 +228,7 @@ final class Expansion {
     if (body == null) {
       throw error(invocation.offset(), "template \"" + invocation.name() + "\" is not defined");
     }
-    deeper(invocation.offset());
+    descend(invocation.offset());
     Pipeline argument = invocation.argument();
     Object value = argument == null ? Nil.NIL : pipeline(argument, dot);
     Deque<Binding> outer = variables;
@@ -238,9 +239,9 @@ final class Expansion {
     depth--;
   }
 
-  /** The value of a pipeline, which its variables have then too. */
+  /** Evaluates a pipeline and assigns the value to its variables. */
   private Object pipeline(Pipeline pipeline, Object dot) {
-    deeper(pipeline.offset());
+    descend(pipeline.offset());
     List<Object> piped = List.of();
     for (Command command : pipeline.commands()) {
       piped = List.of(command(command, dot, piped));
@@ -267,7 +268,7 @@ final class Expansion {
   }
 
   /**
-   * @param piped the value of the command before, if there is one
+   * @param piped the value of the previous command, if any
    */
   private Object command(Command command, Object dot, List<Object> piped) {
     Operand first = command.first();
@@ -308,11 +309,11 @@ final class Expansion {
   private Object call(Function function, List<Operand> operands, Object dot, List<Object> piped) {
     String name = function.name();
     if (name.equals("and") || name.equals("or")) {
-      return firstThatDecides(function, operands, dot, piped);
+      return shortCircuit(function, operands, dot, piped);
     }
     List<Object> values = arguments(operands, dot, piped);
     for (Object value : values) {
-      step(function.offset(), value instanceof String text ? text.length() / CHARACTERS_A_STEP : 0);
+      step(function.offset(), value instanceof String text ? text.length() / CHARACTERS_PER_STEP : 0);
     }
     try {
       return Functions.call(name, new Call(alert, values));
@@ -322,7 +323,7 @@ final class Expansion {
   }
 
   /** The first value that is true for {@code or}, false for {@code and}; else the last. */
-  private Object firstThatDecides(
+  private Object shortCircuit(
       Function function, List<Operand> operands, Object dot, List<Object> piped) {
     Object value = Nil.NIL;
     for (Operand operand : operands) {
@@ -337,7 +338,7 @@ final class Expansion {
     return piped.isEmpty() ? value : piped.getFirst();
   }
 
-  /** A field, the value of a key, or what a method of a time gives. */
+  /** A struct field, a map value, or the result of a method of a time or duration. */
   private Object field(Field field, List<Operand> operands, Object dot, List<Object> piped) {
     Object of = operand(field.of(), dot);
     List<Object> values = arguments(operands, dot, piped);

@@ -8,7 +8,7 @@ import java.util.regex.Pattern;
 /** Go's {@code Sprint}, {@code Sprintln} and {@code Sprintf}. */
 final class Format {
 
-  /** More than that has no place in a text. */
+  /** Wider output would exceed the length limit anyway. */
   private static final int WIDTH_MAX = Template.LENGTH_MAX;
 
   private static final Pattern DIRECTIVE =
@@ -17,10 +17,10 @@ final class Format {
               + "(?:\\.(?<precision>\\d{1,7}|\\*)?)?(?<last>\\[\\d{1,3}])?(?<verb>.)?",
           Pattern.DOTALL);
 
-  /** Verbs that some value has here. */
+  /** The supported verbs. */
   private static final String VERBS = "%vTtdsqxXobOcUeEfFgG";
 
-  /** Those whose other form, by {@code #}, is here. */
+  /** The verbs whose alternate form ({@code #}) is supported. */
   private static final String SHARP_VERBS = "xXobq";
 
   private final BoundedText text = new BoundedText();
@@ -33,10 +33,10 @@ final class Format {
   }
 
   /**
-   * What a verb asks for.
+   * A parsed format directive.
    *
-   * @param width in characters; 0 where there is none
-   * @param precision -1 where there is none
+   * @param width in characters; 0 if absent
+   * @param precision -1 if absent
    */
   record Directive(String flags, int width, int precision, char verb) {
 
@@ -47,7 +47,7 @@ final class Format {
     }
   }
 
-  /** The construct of a format that no value can be written by here; empty if there is none. */
+  /** The first unsupported directive of a format; empty if there is none. */
   static String unsupported(String format) {
     Matcher directive = DIRECTIVE.matcher(format);
     while (directive.find()) {
@@ -61,7 +61,7 @@ final class Format {
     return "";
   }
 
-  /** With a space between two values neither of which is a text. */
+  /** Puts a space between two values if neither is a string. */
   static String print(List<Object> values) {
     BoundedText text = new BoundedText();
     for (int i = 0; i < values.size(); i++) {
@@ -82,7 +82,7 @@ final class Format {
     return text.append("\n").toString();
   }
 
-  /** What is wrong with the arguments is told in the text, as Go does. */
+  /** As in Go, bad arguments are reported in the output. */
   static String printf(String format, List<Object> values) {
     return new Format(values).printf(format);
   }
@@ -115,7 +115,7 @@ final class Format {
     String flags = found.group("flags");
     place(found.group("place"));
     int width = size(found.group("width"), 0);
-    if (width < 0) { // a negative one, which only an argument can be
+    if (width < 0) { // only possible with *
       flags += "-";
       width = -width;
     }

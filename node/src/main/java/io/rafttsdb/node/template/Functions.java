@@ -18,9 +18,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Go's functions for templates, and Prometheus's. An IllegalArgumentException says what is wrong
- * with the arguments. {@code and} and {@code or} are in {@link Expansion}, as they don't look at
- * all of theirs.
+ * Go's and Prometheus's template functions. They throw IllegalArgumentException for bad arguments.
+ * {@code and} and {@code or} are in {@link Expansion}, because they short-circuit.
  */
 final class Functions {
 
@@ -48,7 +47,7 @@ final class Functions {
           entry(
               "le", new Function(2, 2, call -> Comparisons.lessOrEqual(call.any(0), call.any(1)))),
           entry(
-              "gt", // as in Go, of NaN too
+              "gt", // as in Go, true for NaN
               new Function(2, 2, call -> !Comparisons.lessOrEqual(call.any(0), call.any(1)))),
           entry("ge", new Function(2, 2, call -> !Comparisons.less(call.any(0), call.any(1)))),
           entry("query", new Function(1, 1, call -> call.alert().queries().query(call.text(0)))),
@@ -94,7 +93,7 @@ final class Functions {
 
   private record Function(int argumentsMin, int argumentsMax, Body body) {}
 
-  /** Arguments, with the types that a function wants. */
+  /** The arguments of a call, with typed accessors. */
   record Call(AlertValues alert, List<Object> values) {
 
     Object any(int index) {
@@ -112,7 +111,7 @@ final class Functions {
       throw wrong(index, "a string");
     }
 
-    /** A number, or a text that is one. */
+    /** A number, a duration in seconds, or a numeric string. */
     double number(int index) {
       return switch (values.get(index)) {
         case Double number -> number;
@@ -241,7 +240,7 @@ final class Functions {
     int end = 0;
     int previous = -1;
     while (match.find()) {
-      // As in Go, nothing is found where the last find ended.
+      // As in Go, an empty match right after the previous match is ignored.
       if (match.end() > match.start() || match.start() != previous) {
         replaced.append(text.substring(end, match.start()));
         replaced.append(replacement.expand(match, pattern));
@@ -261,7 +260,7 @@ final class Functions {
     return path == null ? "" : path;
   }
 
-  /** As Go does it, which escapes a star and no tilde. */
+  /** Go's QueryEscape, which escapes a star but not a tilde. */
   private static String query(String text) {
     return URLEncoder.encode(text, UTF_8).replace("*", "%2A").replace("%7E", "~");
   }

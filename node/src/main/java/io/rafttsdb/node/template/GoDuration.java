@@ -30,7 +30,7 @@ record GoDuration(long nanos) {
     };
   }
 
-  /** As {@code 1h2m3.5s}; below a second in the largest unit that gives a whole part. */
+  /** Like {@code 1h2m3.5s}; below a second, in the largest unit with a non-zero integer part. */
   @Override
   public String toString() {
     if (nanos == 0) {

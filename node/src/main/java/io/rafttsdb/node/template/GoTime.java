@@ -16,7 +16,7 @@ record GoTime(ZonedDateTime time) {
 
   private static final double NANOS = 1e9;
 
-  /** Parts of a layout: how Go writes the second of January 2006, and Java's pattern for it. */
+  /** Maps the elements of Go's reference time (January 2, 2006) to Java patterns. */
   private static final Map<String, String> PARTS =
       Map.ofEntries(
           Map.entry("2006", "uuuu"),
@@ -51,7 +51,7 @@ record GoTime(ZonedDateTime time) {
           "2006|January|Jan|Monday|Mon|MST|Z07:00|Z0700|-07:00|-0700|\\.000(?!\\d)|002"
               + "|0[1-6]|15|_2(?!006)|PM|[1-5]");
 
-  /** Cut to milliseconds, as Prometheus has times. */
+  /** Truncates to milliseconds, the precision of Prometheus's timestamps. */
   static GoTime ofSeconds(double seconds) {
     double nanos = seconds * NANOS;
     if (Double.isNaN(seconds) || Double.isInfinite(seconds)) {

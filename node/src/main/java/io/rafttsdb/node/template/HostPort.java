@@ -10,14 +10,14 @@ import java.util.regex.Pattern;
  */
 record HostPort(String host, String port) {
 
-  /** An IPv6 address with a port stands in brackets. */
+  /** An IPv6 address with a port is in brackets. */
   private static final Pattern BOTH =
       Pattern.compile("(?:\\[(?<inner>[^\\[\\]]*)]|(?<host>[^:\\[\\]]*)):(?<port>[^:\\[\\]]*)");
 
   private static final Pattern IP_V4 =
       Pattern.compile("((25[0-5]|2[0-4]\\d|1\\d\\d|[1-9]?\\d)(\\.(?!$)|$)){4}");
 
-  /** What is no host with a port is a host alone. */
+  /** Anything that is not {@code host:port} is taken as a bare host. */
   static HostPort of(String address) {
     Matcher both = BOTH.matcher(address);
     if (!both.matches()) {

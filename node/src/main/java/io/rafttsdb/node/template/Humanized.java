@@ -3,7 +3,7 @@ package io.rafttsdb.node.template;
 import io.rafttsdb.promql.ast.NumberText;
 import java.util.List;
 
-/** Numbers for people, in four digits, as Prometheus's {@code humanize} functions write them. */
+/** Prometheus's {@code humanize} functions, with four significant digits. */
 final class Humanized {
 
   private static final int DIGITS = 4;

@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** Cuts a template into text and, between its braces, words. */
+/** Splits a template into literal text and the tokens of its actions. */
 final class Lexer {
 
   private static final String OPEN = "{{";
@@ -38,8 +38,8 @@ final class Lexer {
   }
 
   /**
-   * @param text without the dot of a field; with the quotes of a string
-   * @param spaced whether a space stands before it
+   * @param text a field without its dot; a string with its quotes
+   * @param spaced whether white space precedes it
    */
   record Token(Kind kind, String text, int offset, boolean spaced) {
     boolean is(Kind other, String word) {
@@ -86,17 +86,17 @@ final class Lexer {
     return SPACES.indexOf(template.charAt(index)) >= 0;
   }
 
-  /** Whether a minus for the text before an action stands here. */
+  /** Whether a left trim marker (minus, space) starts here. */
   private boolean isTrim(int index) {
     return template.startsWith("-", index) && index + 1 < template.length() && isSpace(index + 1);
   }
 
-  /** Whether an action ends here by a minus for the text behind it. */
+  /** Whether a right trim marker (space, minus) and the closing braces start here. */
   private boolean isTrimmedClose(int index) {
     return index < template.length() && isSpace(index) && template.startsWith("-}}", index + 1);
   }
 
-  /** Passes over a comment; returns whether the text behind it is trimmed. */
+  /** Skips a comment; returns whether the text after it is trimmed. */
   private boolean comment(int open) {
     int end = template.indexOf(COMMENT_CLOSE, at + COMMENT_OPEN.length());
     if (end < 0) {
@@ -220,7 +220,7 @@ final class Lexer {
     return c == '_' || Character.isLetterOrDigit(c);
   }
 
-  /** A sign only behind an exponent. */
+  /** A sign is part of a number only in its exponent. */
   private boolean isNumberPart(int index) {
     char c = template.charAt(index);
     char before = Character.toLowerCase(template.charAt(index - 1));

@@ -1,6 +1,6 @@
 package io.rafttsdb.node.template;
 
-/** Go's nil, and what a map without the key has where its values may be anything. */
+/** Go's nil; also the value of a missing key in {@link Arguments}. */
 enum Nil {
   NIL
 }

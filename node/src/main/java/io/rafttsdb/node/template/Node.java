@@ -3,7 +3,7 @@ package io.rafttsdb.node.template;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A part of a template, in the order of its text. Offsets count UTF-16 units from 0. */
+/** A node of a template's syntax tree. Offsets count UTF-16 units from 0. */
 sealed interface Node {
 
   int offset();
@@ -16,7 +16,7 @@ sealed interface Node {
   /**
    * {@code if} or {@code with}.
    *
-   * @param moves whether the dot is the condition's value inside, as in {@code with}
+   * @param moves whether the body's dot is the condition's value, as in {@code with}
    */
   record Choice(
       int offset, boolean moves, Pipeline condition, List<Node> body, List<Node> otherwise)
@@ -32,9 +32,9 @@ sealed interface Node {
   record Continue(int offset) implements Node {}
 
   /**
-   * Commands, each of which gets what the one before it gave as its last argument.
+   * Commands, each of which gets the previous one's result as its last argument.
    *
-   * @param variables that get the value; two in {@code range} only
+   * @param variables assigned the result; two only in {@code range}
    * @param declares whether the variables are new
    */
   record Pipeline(int offset, List<String> variables, boolean declares, List<Command> commands) {}

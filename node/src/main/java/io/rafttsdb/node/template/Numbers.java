@@ -19,7 +19,10 @@ final class Numbers {
 
   private Numbers() {}
 
-  /** A number of a template's text; nil where it is none, or has no place in 64 bits. */
+  /**
+   * Parses a Go number literal: a Long, or a Double if it has a point or an exponent; nil if it is
+   * invalid or overflows 64 bits.
+   */
   static Object parse(String text) {
     if (WHOLE.matcher(text).matches()) {
       try {
@@ -51,7 +54,7 @@ final class Numbers {
     };
   }
 
-  /** A number in a string, as functions that take either read it; nil where it is none. */
+  /** Parses a string argument where a function expects a number; nil if it is not one. */
   static Object parseFloat(String text) {
     if (text.equalsIgnoreCase("nan")) {
       return Double.NaN;

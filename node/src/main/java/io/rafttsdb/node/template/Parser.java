@@ -22,12 +22,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes nodes of a template's words, and refuses what {@link Expansion} could not carry out.
- * Variables are checked here, so that one without a value fails when the template is loaded.
+ * Builds a template's syntax tree and rejects what {@link Expansion} can't execute. Variables are
+ * checked here, so that an undefined one fails when the template is loaded.
  */
 final class Parser {
 
-  /** How deep actions, parentheses and fields may lie within each other. */
+  /** Maximum nesting of actions, parentheses and fields. */
   private static final int DEPTH_MAX = 100;
 
   private static final Set<String> KEYWORDS =
@@ -39,7 +39,7 @@ final class Parser {
   private final Map<String, List<Node>> defined = new HashMap<>();
   private List<String> variables;
   private int at;
-  private int ranges; // that are open here
+  private int ranges; // enclosing range actions
   private int depth;
 
   private Parser(String template, List<String> variables) {
@@ -49,13 +49,13 @@ final class Parser {
   }
 
   /**
-   * @param body what is written
-   * @param defined templates by the names that {@code {{template}}} calls them by
+   * @param body the main template
+   * @param defined named templates, for {@code {{template}}}
    */
   record Parsed(List<Node> body, Map<String, List<Node>> defined) {}
 
   /**
-   * @param variables that have a value when the template begins
+   * @param variables the predeclared variables
    * @throws TemplateError for the first fault
    */
   static Parsed parse(String template, List<String> variables) {
@@ -93,13 +93,13 @@ final class Parser {
     return error(token.offset(), "unexpected " + name + ", " + why);
   }
 
-  private void deeper(int offset) {
+  private void descend(int offset) {
     if (++depth > DEPTH_MAX) {
       throw error(offset, "expected at most " + DEPTH_MAX + " levels within each other, got more");
     }
   }
 
-  /** Up to the {@code {{end}}} or {@code {{else}}} that belongs to an action around these. */
+  /** Parses up to the {@code {{end}}} or {@code {{else}}} of the enclosing action. */
   private List<Node> nodes(boolean top) {
     List<Node> nodes = new ArrayList<>();
     while (peek().kind() != Kind.END) {
@@ -183,7 +183,7 @@ final class Parser {
     int outerRanges = ranges;
     variables = new ArrayList<>(List.of("$"));
     ranges = 0;
-    deeper(word.offset());
+    descend(word.offset());
     List<Node> body = nodes(false);
     depth--;
     end(word);
@@ -194,7 +194,7 @@ final class Parser {
     }
   }
 
-  /** Takes {@code {{end}}}. */
+  /** Consumes {@code {{end}}}. */
   private void end(Token of) {
     if (peek().kind() == Kind.END) {
       throw error(of.offset(), "expected {{end}} for this " + of.text());
@@ -207,7 +207,7 @@ final class Parser {
   }
 
   private Choice choice(Token word) {
-    deeper(word.offset());
+    descend(word.offset());
     int outside = variables.size();
     Pipeline condition = pipeline(false);
     close();
@@ -217,7 +217,7 @@ final class Parser {
       Token next = peek();
       if (next.is(Kind.WORD, word.text())) {
         at++;
-        otherwise = List.of(choice(next)); // which takes the {{end}} of both
+        otherwise = List.of(choice(next)); // consumes the shared {{end}}
       } else {
         close();
         otherwise = nodes(false);
@@ -226,7 +226,7 @@ final class Parser {
     } else {
       end(word);
     }
-    forget(outside);
+    popVariables(outside);
     depth--;
     return new Choice(word.offset(), word.text().equals("with"), condition, body, otherwise);
   }
@@ -239,12 +239,12 @@ final class Parser {
     return false;
   }
 
-  private void forget(int outside) {
+  private void popVariables(int outside) {
     variables.subList(outside, variables.size()).clear();
   }
 
   private Node.Range range(int offset) {
-    deeper(offset);
+    descend(offset);
     int outside = variables.size();
     Token word = tokens.get(at - 1);
     Pipeline over = pipeline(true);
@@ -258,14 +258,14 @@ final class Parser {
       otherwise = nodes(false);
     }
     end(word);
-    forget(outside);
+    popVariables(outside);
     depth--;
     return new Node.Range(offset, over, body, otherwise);
   }
 
   private Pipeline pipeline(boolean ofRange) {
     int offset = peek().offset();
-    deeper(offset);
+    descend(offset);
     List<String> targets = targets(ofRange);
     boolean declares = !targets.isEmpty() && take().isSymbol(":=");
     List<Command> commands = new ArrayList<>();
@@ -279,7 +279,7 @@ final class Parser {
     return new Pipeline(offset, targets, declares, List.copyOf(commands));
   }
 
-  /** Variables with {@code :=} or {@code =} behind them, which is left. */
+  /** Consumes the variables before {@code :=} or {@code =}, but not the operator. */
   private List<String> targets(boolean ofRange) {
     Token first = peek();
     if (first.kind() != Kind.VARIABLE) {
@@ -385,7 +385,7 @@ final class Parser {
       if (operand instanceof Constant || operand instanceof Dot) {
         throw unexpected(field, "expected no field of this value");
       }
-      deeper(field.offset());
+      descend(field.offset());
       last = new Field(field.offset(), last, field.text());
     }
     depth = outside;

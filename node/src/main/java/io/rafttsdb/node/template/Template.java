@@ -3,10 +3,10 @@ package io.rafttsdb.node.template;
 import io.rafttsdb.node.template.Parser.Parsed;
 import java.util.List;
 
-/** A template that was read; it can be expanded any number of times, on any thread. */
+/** A parsed template. Immutable; it can be expanded any number of times, on any thread. */
 public final class Template {
 
-  /** Characters of a template, and of what is made of it at any moment. */
+  /** Maximum length in characters of a template, its output and any intermediate string. */
   public static final int LENGTH_MAX = 1 << 16;
 
   /** What Prometheus declares before each template of an alert. */
@@ -22,10 +22,9 @@ public final class Template {
   }
 
   /**
-   * Reads a template, and checks all that can be known without values.
+   * Parses a template and checks all that does not depend on values.
    *
-   * @throws TemplateError for the first fault, also where the template needs a part of Go's
-   *     templates that is not here
+   * @throws TemplateError for the first fault, including an unsupported feature of Go's templates
    */
   public static Template parse(String text) {
     if (text.length() > LENGTH_MAX) {
@@ -36,10 +35,10 @@ public final class Template {
   }
 
   /**
-   * The text for an alert.
+   * Expands the template for an alert.
    *
-   * @throws TemplateError if a value is not what a function takes, a query fails, or the text or
-   *     the work is too long
+   * @throws TemplateError if an argument has the wrong type, a query fails, or the length or step
+   *     limit is exceeded
    */
   public String expand(AlertValues alert) {
     return new Expansion(text, parsed.defined(), alert).expand(parsed.body(), VARIABLES);

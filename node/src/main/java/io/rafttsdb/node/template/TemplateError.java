@@ -2,7 +2,7 @@ package io.rafttsdb.node.template;
 
 import io.rafttsdb.promql.ast.Span;
 
-/** Why a template can't be read, or made into text. The message begins with line and column. */
+/** A template can't be parsed or expanded. The message begins with line and column. */
 public final class TemplateError extends IllegalArgumentException {
 
   private static final long serialVersionUID = 1L;
@@ -16,7 +16,7 @@ public final class TemplateError extends IllegalArgumentException {
     this.problem = problem;
   }
 
-  /** Where in the template, counted in UTF-16 units from 0. */
+  /** The position in the template, in UTF-16 units from 0. */
   public int offset() {
     return offset;
   }

@@ -11,18 +11,18 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Go's values as Java has them here: Boolean, Long for int, Double, String, labels as a map,
- * samples as a list; {@link Arguments} for a map of anything, {@link Nil}, {@link GoTime} and
- * {@link GoDuration}.
+ * Go's values and their operations. They are represented as Boolean, Long (for int), Double,
+ * String, a map for labels, a list for samples, {@link Arguments} for a map of any values, {@link
+ * Nil}, {@link GoTime} and {@link GoDuration}.
  */
 final class Values {
 
   private Values() {}
 
   /**
-   * What {@code args} gives.
+   * The result of {@code args}.
    *
-   * @param height levels of such maps in each other, with this one: what writes them recurses
+   * @param height nesting depth of such maps, including this one; limited because printing recurses
    */
   record Arguments(SortedMap<String, Object> values, int height) {
 
@@ -42,7 +42,7 @@ final class Values {
     }
   }
 
-  /** The fields of what is a struct in Go, in their order; empty for anything else. */
+  /** The fields of a Go struct in order; empty for any other value. */
   static SequencedMap<String, Object> fields(Object value) {
     SequencedMap<String, Object> fields = new LinkedHashMap<>();
     if (value instanceof Sample(SortedMap<String, String> labels, double number)) {
@@ -57,7 +57,7 @@ final class Values {
     return fields;
   }
 
-  /** As Go's %T has it, for messages. */
+  /** The type's name as Go's %T prints it. */
   static String type(Object value) {
     return switch (value) {
       case Nil _ -> "<nil>";
@@ -77,7 +77,7 @@ final class Values {
     };
   }
 
-  /** Whether {@code if} takes it as true: it is neither zero nor empty. */
+  /** Go's truth: a value is true if it is neither zero nor empty. */
   static boolean isTrue(Object value) {
     return switch (value) {
       case Nil _ -> false;
@@ -92,7 +92,7 @@ final class Values {
     };
   }
 
-  /** Of a text in bytes, as in Go. */
+  /** Strings are measured in bytes, as in Go. */
   static long length(Object value) {
     return switch (value) {
       case String text -> text.getBytes(UTF_8).length;
@@ -103,7 +103,7 @@ final class Values {
     };
   }
 
-  /** An element of a list or map; what a map lacks is empty. */
+  /** Indexes a list, map or string; a missing key gives the zero value. */
   static Object element(Object of, Object key) {
     return switch (of) {
       case Map<?, ?> labels when key instanceof String -> {
@@ -122,7 +122,7 @@ final class Values {
     };
   }
 
-  /** Part of a list, or of a text by its bytes. */
+  /** Slices a list, or a string by bytes. */
   static Object slice(Object of, int from, int to) {
     if (of instanceof String text) {
       return new String(text.getBytes(UTF_8), from, to - from, UTF_8);

@@ -49,7 +49,7 @@ final class Verbs {
     }
   }
 
-  /** A verb that the value has not: {@code %!d(string=a)}. */
+  /** Reports a verb that does not fit the value's type: {@code %!d(string=a)}. */
   static void wrong(Object value, Directive directive, BoundedText text) {
     text.append("%!" + directive.verb() + "(" + Values.type(value));
     if (value != Nil.NIL) {
@@ -102,7 +102,7 @@ final class Verbs {
     }
   }
 
-  /** The sign stands before the zeros that fill the width. */
+  /** The sign goes before the zero padding. */
   private static void number(String sign, String digits, Directive directive, BoundedText text) {
     int missing = directive.width() - sign.length() - digits.length();
     if (directive.has('0') && !directive.has('-') && missing > 0) {
@@ -206,14 +206,14 @@ final class Verbs {
         Locale.ROOT, "%c%s%02d", letter, exponent < 0 ? "-" : "+", Math.abs(exponent));
   }
 
-  /** One digit, which is 1, then those of the fraction in base 16; the power is one of 2. */
+  /** Go's %x of a float: a leading 1, a hexadecimal fraction and a binary exponent. */
   private static String hexadecimal(double value, int precision) {
     if (value == 0) {
       return "0x0" + (precision > 0 ? "." + "0".repeat(precision) : "") + power('p', 0);
     }
     int exponent = Math.getExponent(value);
     long mantissa = Double.doubleToRawLongBits(value) & ((1L << MANTISSA_BITS) - 1);
-    if (exponent < Double.MIN_EXPONENT) { // no digit stands before the point in its bits
+    if (exponent < Double.MIN_EXPONENT) { // subnormal: no implicit leading bit
       int shift = Long.numberOfLeadingZeros(mantissa) - (Long.SIZE - 1 - MANTISSA_BITS);
       mantissa <<= shift;
       exponent = Double.MIN_EXPONENT - shift;
@@ -295,7 +295,7 @@ final class Verbs {
     return Character.toString(c);
   }
 
-  /** Whether Go shows a character as it is; of all spaces, the usual one alone. */
+  /** Go's {@code unicode.IsPrint}: the ASCII space is the only printable space. */
   static boolean isPrintable(int c) {
     if (c == ' ') {
       return true;
