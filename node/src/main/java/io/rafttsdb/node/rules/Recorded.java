@@ -45,9 +45,7 @@ final class Recorded {
     gone.forEach(labels -> add(labels, new Result(Samples.STALE, null)));
   }
 
-  boolean isEmpty() {
-    return results.isEmpty();
-  }
+  
 
   SampleBatch batch() {
     SampleBatch.Builder batch = new SampleBatch.Builder();

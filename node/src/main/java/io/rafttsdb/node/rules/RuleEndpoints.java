@@ -78,10 +78,7 @@ final class RuleEndpoints {
   }
 
   private static HttpReply namespaces(List<StoredGroup> groups) {
-    SortedMap<String, List<RuleGroup>> byNamespace = new TreeMap<>();
-    groups.forEach(each ->
-        byNamespace.computeIfAbsent(each.namespace(), _ -> new ArrayList<>()).add(each.group()));
-    return yaml(RuleNamespaces.write(byNamespace));
+    return yaml(RuleNamespaces.write(StoredGroup.byNamespace(groups)));
   }
 
   private static HttpReply yaml(String text) {

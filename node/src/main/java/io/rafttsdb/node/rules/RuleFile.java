@@ -51,12 +51,7 @@ public final class RuleFile {
    * @throws RuleError with every fault found
    */
   public static RuleGroup parseGroup(String yaml) {
-    return parseGroup(yaml, Feature.none());
-  }
-
-  /** The same, where expressions may use more of PromQL. */
-  public static RuleGroup parseGroup(String yaml, Set<Feature> features) {
-    return RuleReader.group(yaml, features).groups().getFirst();
+    return RuleReader.group(yaml, Feature.none()).groups().getFirst();
   }
 
   /**

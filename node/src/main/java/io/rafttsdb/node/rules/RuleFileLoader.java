@@ -61,10 +61,7 @@ final class RuleFileLoader implements AutoCloseable {
             "rule_files: the cluster has its first rules: {}", String.join(", ", groups.keySet()));
         return true;
       }
-      SortedMap<String, List<RuleGroup>> present = new TreeMap<>();
-      for (StoredGroup each : store.read()) {
-        present.computeIfAbsent(each.namespace(), _ -> new ArrayList<>()).add(each.group());
-      }
+      SortedMap<String, List<RuleGroup>> present = StoredGroup.byNamespace(store.read());
       int differences = RuleChange.between(present, groups).size();
       if (differences > 0) {
         log.warn(

@@ -92,10 +92,20 @@ final class RuleStore {
     GroupKey key() {
       return new GroupKey(namespace, group.name());
     }
+
+    static SortedMap<String, List<RuleGroup>> byNamespace(List<StoredGroup> groups) {
+      SortedMap<String, List<RuleGroup>> namespaces = new TreeMap<>();
+      for (StoredGroup each : groups) {
+        namespaces.computeIfAbsent(each.namespace, _ -> new ArrayList<>()).add(each.group);
+      }
+      return namespaces;
+    }
   }
 
   /** A change to the rules; {@code Put} replaces a group of the same name. */
   public sealed interface Change {
+    String namespace();
+
     record Put(String namespace, RuleGroup group) implements Change {}
 
     record Delete(String namespace, String group) implements Change {}
@@ -362,7 +372,7 @@ final class RuleStore {
     }
     Map<String, Map<String, RuleGroup>> changed = new TreeMap<>();
     for (Change each : changes) {
-      String key = RULES + encoded(namespaceOf(each));
+      String key = RULES + encoded(each.namespace());
       Map<String, RuleGroup> groups =
           changed.computeIfAbsent(key, _ -> namespaces.getOrDefault(key, new LinkedHashMap<>()));
       switch (each) {
@@ -380,13 +390,5 @@ final class RuleStore {
       values.add(new Transaction.Change(key, text));
     });
     return new Transaction(conditions, values, null);
-  }
-
-  private static String namespaceOf(Change change) {
-    return switch (change) {
-      case Change.Put(String namespace, RuleGroup _) -> namespace;
-      case Change.Delete(String namespace, String _) -> namespace;
-      case Change.DeleteNamespace(String namespace) -> namespace;
-    };
   }
 }

@@ -27,11 +27,11 @@ final class Humanized {
   }
 
   static String timestamp(double seconds) {
-    return isFinite(seconds) ? GoTime.ofSeconds(seconds).toString() : digits(seconds);
+    return Double.isFinite(seconds) ? GoTime.ofSeconds(seconds).toString() : digits(seconds);
   }
 
   static String duration(double seconds) {
-    if (!isFinite(seconds)) {
+    if (!Double.isFinite(seconds)) {
       return digits(seconds);
     }
     if (seconds != 0 && Math.abs(seconds) < 1) {
@@ -49,14 +49,10 @@ final class Humanized {
     return sign + (whole >= 86_400 ? whole / 86_400 + "d " : "") + text;
   }
 
-  private static boolean isFinite(double value) {
-    return !Double.isNaN(value) && !Double.isInfinite(value);
-  }
-
   private static String large(double value, int base, List<String> prefixes) {
     double rest = value;
     String prefix = "";
-    for (int i = 0; i < prefixes.size() && isFinite(value) && Math.abs(rest) >= base; i++) {
+    for (int i = 0; i < prefixes.size() && Double.isFinite(value) && Math.abs(rest) >= base; i++) {
       rest /= base;
       prefix = prefixes.get(i);
     }

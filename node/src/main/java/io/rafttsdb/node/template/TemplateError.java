@@ -8,21 +8,14 @@ public final class TemplateError extends IllegalArgumentException {
   private static final long serialVersionUID = 1L;
 
   private final int offset;
-  private final String problem;
 
   TemplateError(String template, int offset, String problem) {
     super(new Span(offset, offset).place(template) + ": " + problem);
     this.offset = offset;
-    this.problem = problem;
   }
 
   /** The position in the template, in UTF-16 units from 0. */
   public int offset() {
     return offset;
-  }
-
-  /** The message without its place. */
-  public String problem() {
-    return problem;
   }
 }
