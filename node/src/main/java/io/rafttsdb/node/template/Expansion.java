@@ -1,6 +1,7 @@
 package io.rafttsdb.node.template;
 
 import io.rafttsdb.node.template.Functions.Call;
+import io.rafttsdb.node.template.GoTime.GoDuration;
 import io.rafttsdb.node.template.Node.Choice;
 import io.rafttsdb.node.template.Node.Command;
 import io.rafttsdb.node.template.Node.Invocation;
@@ -13,6 +14,7 @@ import io.rafttsdb.node.template.Node.Operand.Parentheses;
 import io.rafttsdb.node.template.Node.Operand.Variable;
 import io.rafttsdb.node.template.Node.Pipeline;
 import io.rafttsdb.node.template.Values.Arguments;
+import io.rafttsdb.node.template.Values.Nil;
 import io.rafttsdb.promql.value.QueryException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

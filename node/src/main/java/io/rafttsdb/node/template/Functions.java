@@ -7,7 +7,9 @@ import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
 import io.rafttsdb.node.template.AlertValues.Sample;
+import io.rafttsdb.node.template.GoTime.GoDuration;
 import io.rafttsdb.node.template.Values.Arguments;
+import io.rafttsdb.node.template.Values.Nil;
 import io.rafttsdb.promql.ast.DurationText;
 import io.rafttsdb.storage.model.RegexLimits;
 import io.rafttsdb.storage.model.RegexTemplate;
@@ -42,14 +44,14 @@ final class Functions {
           entry("js", new Function(0, ANY, call -> Escapes.javaScript(joined(call)))),
           entry("urlquery", new Function(0, ANY, call -> query(joined(call)))),
           entry("eq", new Function(2, ANY, Functions::isAnyEqual)),
-          entry("ne", new Function(2, 2, call -> !Comparisons.equal(call.any(0), call.any(1)))),
-          entry("lt", new Function(2, 2, call -> Comparisons.less(call.any(0), call.any(1)))),
+          entry("ne", new Function(2, 2, call -> !Values.equal(call.any(0), call.any(1)))),
+          entry("lt", new Function(2, 2, call -> Values.less(call.any(0), call.any(1)))),
           entry(
-              "le", new Function(2, 2, call -> Comparisons.lessOrEqual(call.any(0), call.any(1)))),
+              "le", new Function(2, 2, call -> Values.lessOrEqual(call.any(0), call.any(1)))),
           entry(
               "gt", // as in Go, true for NaN
-              new Function(2, 2, call -> !Comparisons.lessOrEqual(call.any(0), call.any(1)))),
-          entry("ge", new Function(2, 2, call -> !Comparisons.less(call.any(0), call.any(1)))),
+              new Function(2, 2, call -> !Values.lessOrEqual(call.any(0), call.any(1)))),
+          entry("ge", new Function(2, 2, call -> !Values.less(call.any(0), call.any(1)))),
           entry("query", new Function(1, 1, call -> call.alert().queries().query(call.text(0)))),
           entry("first", new Function(1, 1, Functions::first)),
           entry("label", new Function(2, 2, call -> label(call.sample(1), call.text(0)))),
@@ -117,7 +119,7 @@ final class Functions {
         case Double number -> number;
         case Long number -> number.doubleValue();
         case GoDuration duration -> duration.seconds();
-        case String text when Numbers.parseFloat(text) instanceof Double number -> number;
+        case String text when Values.parseFloat(text) instanceof Double number -> number;
         default -> throw wrong(index, "a number");
       };
     }
@@ -192,7 +194,7 @@ final class Functions {
   private static Object isAnyEqual(Call call) {
     boolean found = false;
     for (Object other : call.valuesFrom(1)) {
-      found |= Comparisons.equal(call.any(0), other);
+      found |= Values.equal(call.any(0), other);
     }
     return found;
   }

@@ -13,6 +13,7 @@ import io.rafttsdb.node.template.Node.Operand.Function;
 import io.rafttsdb.node.template.Node.Operand.Parentheses;
 import io.rafttsdb.node.template.Node.Operand.Variable;
 import io.rafttsdb.node.template.Node.Pipeline;
+import io.rafttsdb.node.template.Values.Nil;
 import io.rafttsdb.promql.parse.Literals;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -430,7 +431,7 @@ final class Parser {
     if (token.text().endsWith("i")) {
       throw error(token.offset(), "complex numbers are not supported, got " + token.text());
     }
-    Object number = Numbers.parse(token.text());
+    Object number = Values.parseNumber(token.text());
     if (number == Nil.NIL) {
       throw unexpected(token, "expected a number");
     }

@@ -3,12 +3,15 @@ package io.rafttsdb.node.template;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.template.AlertValues.Sample;
+import io.rafttsdb.node.template.GoTime.GoDuration;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SequencedMap;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 
 /**
  * Go's values and their operations. They are represented as Boolean, Long (for int), Double,
@@ -16,6 +19,18 @@ import java.util.TreeMap;
  * Nil}, {@link GoTime} and {@link GoDuration}.
  */
 final class Values {
+
+  private static final Pattern WHOLE =
+      Pattern.compile(
+          "[+-]?(0[xX](_?[0-9a-fA-F])+|0[bB](_?[01])+|0[oO]?(_?[0-7])+|0|[1-9](_?\\d)*)");
+
+  private static final Pattern DECIMAL =
+      Pattern.compile("[+-]?(\\d(_?\\d)*\\.?(\\d(_?\\d)*)?|\\.\\d(_?\\d)*)([eE][+-]?\\d(_?\\d)*)?");
+
+  private static final Pattern HEXADECIMAL =
+      Pattern.compile("[+-]?0[xX][0-9a-fA-F]*\\.?[0-9a-fA-F]*[pP][+-]?\\d+");
+
+  private static final Pattern INFINITE = Pattern.compile("(?i)[+-]?(inf|infinity)");
 
   private Values() {}
 
@@ -139,5 +154,102 @@ final class Values {
           "expected an index from 0 to below " + end + ", got " + index);
     }
     return (int) index;
+  }
+
+  static boolean equal(Object left, Object right) {
+    if (left == Nil.NIL || right == Nil.NIL) {
+      return left.equals(right);
+    }
+    checkKinds(left, right);
+    if (left instanceof Double a && right instanceof Double b) {
+      return a.doubleValue() == b.doubleValue(); // false for NaN, unlike equals
+    }
+    return left.equals(right);
+  }
+
+  static boolean less(Object left, Object right) {
+    checkKinds(left, right);
+    return switch (left) {
+      case Long a when right instanceof Long b -> a < b;
+      case Double a when right instanceof Double b -> a < b;
+      case String a when right instanceof String b -> compare(a, b) < 0;
+      default -> throw new IllegalArgumentException(type(left) + " has no order");
+    };
+  }
+
+  static boolean lessOrEqual(Object left, Object right) {
+    return less(left, right) || equal(left, right);
+  }
+
+  /** By code points, which is the order of UTF-8. */
+  private static int compare(String left, String right) {
+    return Arrays.compare(left.codePoints().toArray(), right.codePoints().toArray());
+  }
+
+  /** Go compares only values of the same kind; an int and a float are different kinds. */
+  private static void checkKinds(Object left, Object right) {
+    boolean basic =
+        left instanceof Boolean
+            || left instanceof Long
+            || left instanceof Double
+            || left instanceof String;
+    if (!basic || left.getClass() != right.getClass()) {
+      String hint = left instanceof Number && right instanceof Number ? ": write 5.0 for 5" : "";
+      throw new IllegalArgumentException(
+          "can't compare " + type(left) + " with " + type(right) + hint);
+    }
+  }
+
+  /**
+   * Parses a Go number literal: a Long, or a Double if it has a point or an exponent; nil if it is
+   * invalid or overflows 64 bits.
+   */
+  static Object parseNumber(String text) {
+    if (WHOLE.matcher(text).matches()) {
+      try {
+        return whole(text.replace("_", ""));
+      } catch (NumberFormatException e) {
+        return Nil.NIL;
+      }
+    }
+    boolean decimal = DECIMAL.matcher(text).matches() || HEXADECIMAL.matcher(text).matches();
+    return decimal ? finite(text.replace("_", "")) : Nil.NIL;
+  }
+
+  private static Object finite(String text) {
+    double value = Double.parseDouble(text);
+    return Double.isInfinite(value) ? Nil.NIL : (Object) value;
+  }
+
+  private static long whole(String text) {
+    String sign = text.startsWith("-") ? "-" : "";
+    String digits = text.startsWith("-") || text.startsWith("+") ? text.substring(1) : text;
+    if (digits.length() == 1 || digits.charAt(0) != '0') {
+      return Long.parseLong(sign + digits);
+    }
+    return switch (Character.toLowerCase(digits.charAt(1))) {
+      case 'x' -> Long.parseLong(sign + digits.substring(2), 16);
+      case 'b' -> Long.parseLong(sign + digits.substring(2), 2);
+      case 'o' -> Long.parseLong(sign + digits.substring(2), 8);
+      default -> Long.parseLong(sign + digits, 8);
+    };
+  }
+
+  /** Parses a string argument where a function expects a number; nil if it is not one. */
+  static Object parseFloat(String text) {
+    if (text.equalsIgnoreCase("nan")) {
+      return Double.NaN;
+    }
+    if (INFINITE.matcher(text).matches()) {
+      return text.startsWith("-") ? Double.NEGATIVE_INFINITY : Double.POSITIVE_INFINITY;
+    }
+    boolean plain = text.indexOf('_') < 0;
+    boolean decimal = DECIMAL.matcher(text).matches() || HEXADECIMAL.matcher(text).matches();
+    return plain && decimal ? finite(text) : Nil.NIL;
+  }
+
+  /** Go's nil; also the value of a missing key in {@link Arguments}. */
+  enum Nil {
+    NIL
   }
 }
