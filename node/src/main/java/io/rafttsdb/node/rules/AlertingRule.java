@@ -1,10 +1,10 @@
 package io.rafttsdb.node.rules;
 
 import io.rafttsdb.node.config.RuleSettings;
-import io.rafttsdb.node.template.AlertValues;
-import io.rafttsdb.node.template.AlertValues.Queries;
 import io.rafttsdb.node.template.Template;
-import io.rafttsdb.node.template.TemplateError;
+import io.rafttsdb.node.template.Template.AlertValues;
+import io.rafttsdb.node.template.Template.AlertValues.Queries;
+import io.rafttsdb.node.template.Template.TemplateError;
 import io.rafttsdb.promql.value.Value.Element;
 import io.rafttsdb.storage.model.Labels;
 import java.util.ArrayList;

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.rafttsdb.node.rules.RuleError.Fault;
 import io.rafttsdb.node.rules.RuleFile.Checked;
 import io.rafttsdb.node.template.Template;
-import io.rafttsdb.node.template.TemplateError;
+import io.rafttsdb.node.template.Template.TemplateError;
 import io.rafttsdb.node.text.Spelling;
 import io.rafttsdb.promql.ast.DurationText;
 import io.rafttsdb.promql.parse.Feature;

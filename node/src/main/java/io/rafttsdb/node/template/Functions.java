@@ -6,8 +6,11 @@ import static java.util.Map.entry;
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
-import io.rafttsdb.node.template.AlertValues.Sample;
 import io.rafttsdb.node.template.GoTime.GoDuration;
+import io.rafttsdb.node.template.StringFunctions.HostPort;
+import io.rafttsdb.node.template.Template.AlertValues;
+import io.rafttsdb.node.template.Template.AlertValues.Sample;
+import io.rafttsdb.node.template.Template.BoundedText;
 import io.rafttsdb.node.template.Values.Arguments;
 import io.rafttsdb.node.template.Values.Nil;
 import io.rafttsdb.promql.ast.DurationText;
@@ -40,8 +43,8 @@ final class Functions {
           entry(
               "printf",
               new Function(1, ANY, call -> Format.printf(call.text(0), call.valuesFrom(1)))),
-          entry("html", new Function(0, ANY, call -> Escapes.html(joined(call)))),
-          entry("js", new Function(0, ANY, call -> Escapes.javaScript(joined(call)))),
+          entry("html", new Function(0, ANY, call -> StringFunctions.html(joined(call)))),
+          entry("js", new Function(0, ANY, call -> StringFunctions.javaScript(joined(call)))),
           entry("urlquery", new Function(0, ANY, call -> query(joined(call)))),
           entry("eq", new Function(2, ANY, Functions::isAnyEqual)),
           entry("ne", new Function(2, 2, call -> !Values.equal(call.any(0), call.any(1)))),
@@ -70,9 +73,9 @@ final class Functions {
           entry("toDuration", new Function(1, 1, call -> GoDuration.ofSeconds(call.number(0)))),
           entry("now", new Function(0, 0, call -> call.alert().timeMs() / 1000.0)),
           entry("parseDuration", new Function(1, 1, call -> seconds(call.text(0)))),
-          entry("title", new Function(1, 1, call -> Escapes.title(call.text(0)))),
-          entry("toUpper", new Function(1, 1, call -> Escapes.upper(call.text(0)))),
-          entry("toLower", new Function(1, 1, call -> Escapes.lower(call.text(0)))),
+          entry("title", new Function(1, 1, call -> StringFunctions.title(call.text(0)))),
+          entry("toUpper", new Function(1, 1, call -> StringFunctions.upper(call.text(0)))),
+          entry("toLower", new Function(1, 1, call -> StringFunctions.lower(call.text(0)))),
           entry(
               "match",
               new Function(2, 2, call -> pattern(call.text(0)).matcher(call.text(1)).find())),

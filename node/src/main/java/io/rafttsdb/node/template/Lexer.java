@@ -1,5 +1,6 @@
 package io.rafttsdb.node.template;
 
+import io.rafttsdb.node.template.Template.TemplateError;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

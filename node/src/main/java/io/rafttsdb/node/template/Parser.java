@@ -13,6 +13,7 @@ import io.rafttsdb.node.template.Node.Operand.Function;
 import io.rafttsdb.node.template.Node.Operand.Parentheses;
 import io.rafttsdb.node.template.Node.Operand.Variable;
 import io.rafttsdb.node.template.Node.Pipeline;
+import io.rafttsdb.node.template.Template.TemplateError;
 import io.rafttsdb.node.template.Values.Nil;
 import io.rafttsdb.promql.parse.Literals;
 import java.util.ArrayList;

@@ -1,7 +1,12 @@
 package io.rafttsdb.node.template;
 
 import io.rafttsdb.node.template.Parser.Parsed;
+import io.rafttsdb.promql.ast.Span;
+import io.rafttsdb.promql.value.QueryException;
+import java.util.Collections;
 import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /** A parsed template. Immutable; it can be expanded any number of times, on any thread. */
 public final class Template {
@@ -42,5 +47,100 @@ public final class Template {
    */
   public String expand(AlertValues alert) {
     return new Expansion(text, parsed.defined(), alert).expand(parsed.body(), VARIABLES);
+  }
+
+  /**
+   * The data that an alert's templates can use.
+   *
+   * @param labels {@code $labels}, those of the alert's series
+   * @param externalUrl the cluster's URL for users
+   * @param value {@code $value}: a Double, or the text of a native histogram
+   * @param timeMs the evaluation time, which {@code now} returns
+   */
+  public record AlertValues(
+      SortedMap<String, String> labels,
+      SortedMap<String, String> externalLabels,
+      String externalUrl,
+      Object value,
+      long timeMs,
+      Queries queries) {
+
+    public AlertValues {
+      if (!(value instanceof Double || value instanceof String)) {
+        throw new IllegalArgumentException("value " + value + ", expected a Double or a String");
+      }
+      labels = Collections.unmodifiableSortedMap(new TreeMap<>(labels));
+      externalLabels = Collections.unmodifiableSortedMap(new TreeMap<>(externalLabels));
+    }
+
+    /** Implements the template function {@code query}. */
+    public interface Queries {
+
+      /**
+       * Evaluates an expression at the time of the alert.
+       *
+       * @throws QueryException which becomes the template's error
+       */
+      List<Sample> query(String expr);
+    }
+
+    /**
+     * One series of a query result.
+     *
+     * @param labels including {@code __name__}
+     */
+    public record Sample(SortedMap<String, String> labels, double value) {
+      public Sample {
+        labels = Collections.unmodifiableSortedMap(new TreeMap<>(labels));
+      }
+    }
+  }
+
+  /** A template can't be parsed or expanded. The message begins with line and column. */
+  public static final class TemplateError extends IllegalArgumentException {
+
+    private static final long serialVersionUID = 1L;
+
+    private final int offset;
+
+    TemplateError(String template, int offset, String problem) {
+      super(new Span(offset, offset).place(template) + ": " + problem);
+      this.offset = offset;
+    }
+
+    /** The position in the template, in UTF-16 units from 0. */
+    public int offset() {
+      return offset;
+    }
+  }
+
+  /** A string builder that throws when the text would exceed {@link Template#LENGTH_MAX}. */
+  static final class BoundedText {
+
+    private final StringBuilder text = new StringBuilder();
+
+    BoundedText append(CharSequence more) {
+      checkRoom(more.length());
+      text.append(more);
+      return this;
+    }
+
+    BoundedText append(char more, int count) {
+      checkRoom(count);
+      text.repeat(more, count);
+      return this;
+    }
+
+    private void checkRoom(int more) {
+      if (more > Template.LENGTH_MAX - text.length()) {
+        throw new IllegalArgumentException(
+            "expected text of at most " + Template.LENGTH_MAX + " characters, got more");
+      }
+    }
+
+    @Override
+    public String toString() {
+      return text.toString();
+    }
   }
 }

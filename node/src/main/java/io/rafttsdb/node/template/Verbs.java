@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.template.Format.Directive;
 import io.rafttsdb.node.template.GoTime.GoDuration;
+import io.rafttsdb.node.template.Template.BoundedText;
 import io.rafttsdb.node.template.Values.Arguments;
 import io.rafttsdb.node.template.Values.Nil;
 import io.rafttsdb.promql.ast.NumberText;

@@ -1,7 +1,8 @@
 package io.rafttsdb.node.template;
 
-import io.rafttsdb.node.template.AlertValues.Queries;
-import io.rafttsdb.node.template.AlertValues.Sample;
+import io.rafttsdb.node.template.Template.AlertValues;
+import io.rafttsdb.node.template.Template.AlertValues.Queries;
+import io.rafttsdb.node.template.Template.AlertValues.Sample;
 import io.rafttsdb.promql.value.QueryException.EvaluationError;
 import java.util.List;
 import java.util.Map;

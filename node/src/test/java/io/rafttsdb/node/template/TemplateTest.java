@@ -3,6 +3,8 @@ package io.rafttsdb.node.template;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.node.template.Template.AlertValues;
+import io.rafttsdb.node.template.Template.TemplateError;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
