@@ -1,6 +1,7 @@
 package io.rafttsdb.node.rules;
 
 import io.rafttsdb.node.config.RuleSettings;
+import io.rafttsdb.node.rules.Rule.RuleFailure;
 import io.rafttsdb.node.template.Template;
 import io.rafttsdb.node.template.Template.AlertValues;
 import io.rafttsdb.node.template.Template.AlertValues.Queries;

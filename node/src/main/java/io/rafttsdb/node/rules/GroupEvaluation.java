@@ -6,6 +6,7 @@ import io.rafttsdb.node.query.RuleQueries;
 import io.rafttsdb.node.query.RuleQueries.View;
 import io.rafttsdb.node.rules.GroupStatus.RuleStatus;
 import io.rafttsdb.node.rules.Recorded.Result;
+import io.rafttsdb.node.rules.Rule.RuleFailure;
 import io.rafttsdb.node.template.Template.AlertValues.Sample;
 import io.rafttsdb.promql.PromQl.SeriesSource;
 import io.rafttsdb.promql.ast.Quoting;

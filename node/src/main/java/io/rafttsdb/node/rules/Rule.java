@@ -33,4 +33,13 @@ public record Rule(
     labels = Collections.unmodifiableSortedMap(new TreeMap<>(labels));
     annotations = Collections.unmodifiableSortedMap(new TreeMap<>(annotations));
   }
+
+  /** Why a rule has no results at a slot. */
+  static final class RuleFailure extends Exception {
+    private static final long serialVersionUID = 1L;
+
+    RuleFailure(String message) {
+      super(message, null, false, false);
+    }
+  }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
 import io.rafttsdb.node.config.NodeConfig.AlertmanagerAccess;
+import io.rafttsdb.node.rules.Alertmanager.AlertmanagerClient;
 import io.rafttsdb.node.security.NodeSecurity;
 import io.rafttsdb.node.security.TestAuthority;
 import java.io.IOException;

@@ -2,6 +2,7 @@ package io.rafttsdb.node.rules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.node.rules.GroupEvaluator.LateInputs;
 import io.rafttsdb.node.rules.Recorded.Result;
 import io.rafttsdb.promql.PromQl.SeriesSource;
 import io.rafttsdb.storage.model.Labels;
