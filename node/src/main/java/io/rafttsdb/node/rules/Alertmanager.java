@@ -122,7 +122,8 @@ final class Alertmanager implements AutoCloseable {
   }
 
   private boolean send(List<Notification> notifications) throws InterruptedException {
-    String body = notifications.stream().map(Notification::json).collect(Collectors.joining(",", "[", "]"));
+    String body =
+        notifications.stream().map(Notification::json).collect(Collectors.joining(",", "[", "]"));
     try {
       int status = client.post(body);
       if (status / 100 != SUCCESS_CLASS) {
@@ -178,8 +179,8 @@ final class Alertmanager implements AutoCloseable {
   }
 
   /**
-   * Posts to one Alertmanager, with its credentials and CA certificates. The secret file is read for
-   * each request, the CA file again after a TLS failure. Thread-safe.
+   * Posts to one Alertmanager, with its credentials and CA certificates. The secret file is read
+   * for each request, the CA file again after a TLS failure. Thread-safe.
    */
   static final class AlertmanagerClient implements AutoCloseable {
 

@@ -89,10 +89,12 @@ final class GroupEvaluator implements MetricSource {
   record Assignment(SlotPlan plan, long nowMs, String next) {}
 
   /** Evaluates the next slot if it is due; returns whether its result was committed. */
-  boolean evaluateNext(StoredGroup group, Assignment assignment) throws ApiError, InterruptedException {
+  boolean evaluateNext(StoredGroup group, Assignment assignment)
+      throws ApiError, InterruptedException {
     return queries.evaluate(storage -> {
       Slot before = store.slots().get(group.key()); // at least as new as the storage view
-      Next due = assignment.plan.next(before == null ? null : before.status().slotMs(), assignment.nowMs);
+      Next due =
+          assignment.plan.next(before == null ? null : before.status().slotMs(), assignment.nowMs);
       return due.slotMs() <= assignment.nowMs && evaluate(storage, group, before, due, assignment);
     });
   }
@@ -111,7 +113,8 @@ final class GroupEvaluator implements MetricSource {
           return true;
         });
     long sampleMs = assignment.plan.sampleMs(due.slotMs());
-    boolean isLate = assignment.nowMs - due.slotMs() >= OUTAGE.toMillis() + assignment.plan.intervalMs();
+    boolean isLate =
+        assignment.nowMs - due.slotMs() >= OUTAGE.toMillis() + assignment.plan.intervalMs();
     long beginNanos = System.nanoTime();
     Attempt attempt =
         attempts.compute(
@@ -155,7 +158,8 @@ final class GroupEvaluator implements MetricSource {
             rules);
     // If another node evaluated the previous slot, it may have failed before sending. Slots that
     // catch up send nothing: only the final state matters.
-    boolean forceResend = earlier != null && !Objects.equals(lastNotifiedMs.get(group.key()), earlier.slotMs());
+    boolean forceResend =
+        earlier != null && !Objects.equals(lastNotifiedMs.get(group.key()), earlier.slotMs());
     Notifier.Marked alerts =
         isLate
             ? new Notifier.Marked(evaluation.alerts(), List.of())

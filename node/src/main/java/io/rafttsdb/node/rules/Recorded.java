@@ -45,8 +45,6 @@ final class Recorded {
     gone.forEach(labels -> add(labels, new Result(Samples.STALE, null)));
   }
 
-  
-
   SampleBatch batch() {
     SampleBatch.Builder batch = new SampleBatch.Builder();
     results.forEach((labels, result) -> {

@@ -116,8 +116,8 @@ public final class RuleFiles {
   }
 
   /**
-   * Loads a node's rule files into a cluster that has never had rules. After that the cluster's rules
-   * win, since each node may have different files, and differences are only logged.
+   * Loads a node's rule files into a cluster that has never had rules. After that the cluster's
+   * rules win, since each node may have different files, and differences are only logged.
    */
   static final class RuleFileLoader implements AutoCloseable {
 
@@ -160,7 +160,8 @@ public final class RuleFiles {
       try {
         if (store.fill(groups)) {
           log.info(
-              "rule_files: the cluster has its first rules: {}", String.join(", ", groups.keySet()));
+              "rule_files: the cluster has its first rules: {}",
+              String.join(", ", groups.keySet()));
           return true;
         }
         SortedMap<String, List<RuleGroup>> present = StoredGroup.byNamespace(store.read());

@@ -318,7 +318,9 @@ final class Expansion {
     }
     List<Object> values = arguments(operands, dot, piped);
     for (Object value : values) {
-      step(function.offset(), value instanceof String text ? text.length() / CHARACTERS_PER_STEP : 0);
+      step(
+          function.offset(),
+          value instanceof String text ? text.length() / CHARACTERS_PER_STEP : 0);
     }
     try {
       return Functions.call(name, new Call(alert, values));

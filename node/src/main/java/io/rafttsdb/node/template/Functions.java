@@ -49,8 +49,7 @@ final class Functions {
           entry("eq", new Function(2, ANY, Functions::isAnyEqual)),
           entry("ne", new Function(2, 2, call -> !Values.equal(call.any(0), call.any(1)))),
           entry("lt", new Function(2, 2, call -> Values.less(call.any(0), call.any(1)))),
-          entry(
-              "le", new Function(2, 2, call -> Values.lessOrEqual(call.any(0), call.any(1)))),
+          entry("le", new Function(2, 2, call -> Values.lessOrEqual(call.any(0), call.any(1)))),
           entry(
               "gt", // as in Go, true for NaN
               new Function(2, 2, call -> !Values.lessOrEqual(call.any(0), call.any(1)))),

@@ -95,14 +95,14 @@ record GoTime(ZonedDateTime time) {
   private String format(String layout) {
     StringBuilder text = new StringBuilder();
     Matcher part = PART.matcher(layout);
-    int end = 0;
+    int start = 0;
     while (part.find()) {
-      text.append(layout, end, part.start());
+      text.append(layout, start, part.start());
       String pattern = PARTS.getOrDefault(part.group(), "");
       text.append(time.format(DateTimeFormatter.ofPattern(pattern, Locale.ENGLISH)));
-      end = part.end();
+      start = part.end();
     }
-    return text.append(layout, end, layout.length()).toString();
+    return text.append(layout, start, layout.length()).toString();
   }
 
   @Override

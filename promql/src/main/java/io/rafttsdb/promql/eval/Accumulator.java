@@ -304,7 +304,8 @@ interface Accumulator {
       } else if (!Column.isAbsent(step.slot)) {
         Histogram sum = table.take(step.slot);
         step.slot = Column.absent();
-        HistogramAnnotations annotations = new HistogramAnnotations(evaluator.annotations, metric.get(), span);
+        HistogramAnnotations annotations =
+            new HistogramAnnotations(evaluator.annotations, metric.get(), span);
         if (sum.fit(histogram) != Fit.CUSTOM_AND_EXPONENTIAL) {
           annotations.added(sum, histogram, "aggregation");
           step.slot =

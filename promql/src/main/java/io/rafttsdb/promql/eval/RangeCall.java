@@ -231,7 +231,8 @@ final class RangeCall {
   }
 
   private double ofHistograms(Window window, double[] atStep) {
-    HistogramAnnotations annotations = new HistogramAnnotations(evaluator.annotations, reading.metricName(), place);
+    HistogramAnnotations annotations =
+        new HistogramAnnotations(evaluator.annotations, reading.metricName(), place);
     return ofHistograms == null
         ? HistogramRanges.ofFloats(compute, window, atStep, annotations)
         : ofHistograms.apply(window, evaluator.histograms, annotations);

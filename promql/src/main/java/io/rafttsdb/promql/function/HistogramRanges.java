@@ -42,7 +42,10 @@ public final class HistogramRanges {
 
   /** Evaluates a function that ignores histograms on the window's floats. */
   public static double ofFloats(
-      WindowFunction compute, Window window, double[] parameters, HistogramAnnotations annotations) {
+      WindowFunction compute,
+      Window window,
+      double[] parameters,
+      HistogramAnnotations annotations) {
     if (window.histogramCount() == window.size()) {
       return Column.absent();
     }
@@ -169,7 +172,8 @@ public final class HistogramRanges {
     return all;
   }
 
-  private static @Nullable Histogram change(Histogram[] all, HistogramAnnotations annotations, boolean counter) {
+  private static @Nullable Histogram change(
+      Histogram[] all, HistogramAnnotations annotations, boolean counter) {
     Histogram first = all[0];
     Histogram last = all[all.length - 1];
     if (counter) {
@@ -214,7 +218,8 @@ public final class HistogramRanges {
   }
 
   /** Null if the two are incompatible. */
-  private static @Nullable Histogram difference(Histogram last, Histogram before, HistogramAnnotations annotations) {
+  private static @Nullable Histogram difference(
+      Histogram last, Histogram before, HistogramAnnotations annotations) {
     if (last.fit(before) == Fit.CUSTOM_AND_EXPONENTIAL) {
       annotations.incompatibleSchemas();
       return null;
@@ -225,7 +230,8 @@ public final class HistogramRanges {
     return last.minus(before);
   }
 
-  static double ofLastTwo(Window window, HistogramTable table, HistogramAnnotations annotations, boolean rate) {
+  static double ofLastTwo(
+      Window window, HistogramTable table, HistogramAnnotations annotations, boolean rate) {
     int size = window.size();
     if (size < 2) {
       return Column.absent();
