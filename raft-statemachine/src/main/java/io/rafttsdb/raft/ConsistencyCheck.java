@@ -7,9 +7,13 @@ import io.rafttsdb.raft.ReplicaFailure.NotLeader;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.raft.SnapshotInstaller.StateReplacement;
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.TsdbSnapshot;
 import io.rafttsdb.storage.manifest.Digest;
+import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.UlidSource;
+import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -72,7 +76,7 @@ final class ConsistencyCheck {
   private final Member self;
   private final StateHashes hashes;
   private final AtomicReference<Status> status;
-  private final RatisQuorum quorum;
+  private final RaftGroupClient raft;
   private final RaftGroupAdmin membership;
   private final Shard storage;
   private final UlidSource names;
@@ -98,7 +102,7 @@ final class ConsistencyCheck {
       ReplicaConfig config,
       StateHashes hashes,
       AtomicReference<Status> status,
-      RatisQuorum quorum,
+      RaftGroupClient raft,
       RaftGroupAdmin membership,
       Shard storage,
       UlidSource names,
@@ -107,7 +111,7 @@ final class ConsistencyCheck {
     this.self = config.self();
     this.hashes = hashes;
     this.status = status;
-    this.quorum = quorum;
+    this.raft = raft;
     this.membership = membership;
     this.storage = storage;
     this.names = names;
@@ -158,8 +162,7 @@ final class ConsistencyCheck {
       return; // nothing was applied since
     }
     var _ =
-        quorum
-            .propose(new LogCommand.Freeze(names.next()))
+        raft.propose(new LogCommand.Freeze(names.next()))
             .whenComplete((result, failure) -> {
               if (failure != null) {
                 LOG.warn("the replicas are not compared now: {}", failure.getMessage());
@@ -174,7 +177,7 @@ final class ConsistencyCheck {
       return;
     }
     askNanos = now + intervalNanos / POLL_FRACTION;
-    Map<Member, ConsistencyReport> reports = quorum.consistencyReports();
+    Map<Member, ConsistencyReport> reports = raft.consistencyReports();
     Map<String, Digest> found = new HashMap<>();
     found.put(self.id(), own.hash());
     reports.forEach(
@@ -261,7 +264,7 @@ final class ConsistencyCheck {
 
   /** To a node of the majority that has applied what it found; tried again at the next round. */
   private void handOver() throws InterruptedException {
-    Map<Member, ConsistencyReport> reports = quorum.consistencyReports();
+    Map<Member, ConsistencyReport> reports = raft.consistencyReports();
     List<Member> present = byApplied(reports, majority.stream().map(Member::id).toList());
     if (present.isEmpty()) {
       return;
@@ -279,5 +282,116 @@ final class ConsistencyCheck {
   /** Entry up to which a majority is known to have this node's state; -1 before. */
   long agreedIndex() {
     return agreedIndex;
+  }
+
+  /**
+   * Hashes of this node's state after the last Freeze entries. The apply thread only freezes;
+   * another thread computes, one at a time. A state that comes while one is being hashed, or waits
+   * for it, is skipped: memory is held for one of them.
+   */
+  static final class StateHashes {
+
+    private record Waiting(Ulid name, TsdbSnapshot snapshot, Runnable afterwards) {}
+
+    private final AtomicReference<@Nullable Waiting> waiting = new AtomicReference<>();
+    private volatile boolean hashing;
+    private volatile Runnable wake = () -> {};
+    private volatile List<StateHash> known = List.of();
+    private volatile double hashSeconds;
+    final LongAdder skipped = new LongAdder(); // since another one was under way
+    final LongAdder failed = new LongAdder(); // could not be read
+
+    void wakes(Runnable hasher) {
+      wake = hasher;
+    }
+
+    /** Apply thread, between two entries: takes a snapshot, unless the state is skipped. */
+    void offer(Ulid name, Shard tsdb) {
+      if (isFree()) {
+        TsdbSnapshot snapshot = tsdb.snapshot();
+        put(new Waiting(name, snapshot, snapshot::close));
+      }
+    }
+
+    /** Apply thread: the same for a state that somebody else wants, too, and gets afterwards. */
+    void offer(Ulid name, TsdbSnapshot snapshot, Runnable afterwards) {
+      if (isFree()) {
+        put(new Waiting(name, snapshot, afterwards));
+      } else {
+        afterwards.run();
+      }
+    }
+
+    private boolean isFree() {
+      boolean isFree = isIdle();
+      if (!isFree) {
+        skipped.increment();
+      }
+      return isFree;
+    }
+
+    /** Whether no state waits or is being hashed. On any thread. */
+    boolean isIdle() {
+      return waiting.get() == null
+          && !hashing; // in this order: hashing begins before the wait ends
+    }
+
+    private void put(Waiting next) {
+      waiting.set(next);
+      wake.run();
+    }
+
+    /** Empty where no state waits, or it could not be read. For one thread. */
+    Optional<StateHash> hashNext() {
+      if (waiting.get() == null) {
+        return Optional.empty();
+      }
+      hashing = true;
+      Waiting next = waiting.getAndSet(null);
+      try {
+        return next == null ? Optional.empty() : hash(next);
+      } finally {
+        hashing = false;
+      }
+    }
+
+    private Optional<StateHash> hash(Waiting next) {
+      long start = System.nanoTime();
+      TsdbSnapshot snapshot = next.snapshot;
+      try {
+        StateHash hash =
+            new StateHash(snapshot.index(), next.name, Digest.of(snapshot.stateHash()));
+        hashSeconds = (System.nanoTime() - start) / 1e9;
+        List<StateHash> kept = new ArrayList<>(known);
+        kept.add(hash);
+        known =
+            List.copyOf(
+                kept.subList(Math.max(0, kept.size() - ConsistencyReport.HASHES_MAX), kept.size()));
+        return Optional.of(hash);
+      } catch (UncheckedIOException e) {
+        failed.increment();
+        LOG.error(
+            "the state after entry {} can't be read and is not compared", snapshot.index(), e);
+        return Optional.empty();
+      } finally {
+        next.afterwards.run();
+      }
+    }
+
+    List<StateHash> known() {
+      return known;
+    }
+
+    double hashSeconds() {
+      return hashSeconds;
+    }
+
+    /** After the threads that offer and hash have ended. */
+    void close() {
+      Waiting left = waiting.getAndSet(null);
+      if (left != null) {
+        left.afterwards.run();
+      }
+    }
   }
 }

@@ -1,5 +1,6 @@
 package io.rafttsdb.raft;
 
+import io.rafttsdb.raft.ConsistencyCheck.StateHashes;
 import io.rafttsdb.raft.RaftNode.FatalHandler;
 import io.rafttsdb.raft.RaftNode.FaultHandler;
 import io.rafttsdb.raft.RaftNode.ShardSetup;

@@ -1,16 +1,32 @@
 package io.rafttsdb.raft;
 
+import io.rafttsdb.command.LogCommand;
+import io.rafttsdb.command.LogCommand.CommandResult;
+import io.rafttsdb.raft.CommandApplier.AppliedEntry;
 import io.rafttsdb.raft.ReplicaFailure.NotLeader;
 import io.rafttsdb.raft.ReplicaFailure.Outcome;
 import io.rafttsdb.raft.ReplicaFailure.Overloaded;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.raft.WriteBatcher.RaftEntry;
+import io.rafttsdb.raft.duty.Quorum;
+import io.rafttsdb.storage.manifest.BlockFacts;
+import io.rafttsdb.storage.model.ClusterVersions;
+import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.protocol.ClientId;
@@ -28,12 +44,18 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A shard's Raft group, by its division in this process: submits entries and reads to it without a
  * network client, and tells how far its log is. Errors of Ratis become {@link ReplicaFailure}s.
  */
-final class RaftGroupClient implements WriteBatcher.Log {
+final class RaftGroupClient implements WriteBatcher.Log, Quorum {
+
+  private static final Logger LOG = LoggerFactory.getLogger(RaftGroupClient.class);
+
+  private static final Duration REPORT_LIMIT = Duration.ofSeconds(3);
   private static final long SNAPSHOT_REQUEST_TIMEOUT_MS = 10_000;
 
   private final RaftServer server;
@@ -41,11 +63,23 @@ final class RaftGroupClient implements WriteBatcher.Log {
   private final RaftServer.Division division;
   private final RaftClientAsynchronousProtocol protocol;
   private final ReadIndexQuorum readIndexQuorum;
+  private final Member self;
+  private final PeerReports peers;
+  private final AtomicReference<ConsistencyCheck.Status> status;
   private final ClientId clientId = ClientId.randomId();
   private final AtomicLong callIds = new AtomicLong();
 
   /** The server must be started. */
-  RaftGroupClient(RaftServer server, RaftGroupId groupId) throws IOException {
+  RaftGroupClient(
+      RaftServer server,
+      RaftGroupId groupId,
+      Member self,
+      PeerReports peers,
+      AtomicReference<ConsistencyCheck.Status> status)
+      throws IOException {
+    this.self = self;
+    this.peers = peers;
+    this.status = status;
     this.server = server;
     this.groupId = groupId;
     this.division = server.getDivision(groupId);
@@ -111,11 +145,11 @@ final class RaftGroupClient implements WriteBatcher.Log {
   }
 
   /** The voters of the group without this node, as its present configuration has them. */
-  List<Member> otherMembers(Member self) {
-    return others(self, RaftPeerRole.FOLLOWER);
+  List<Member> otherMembers() {
+    return others(RaftPeerRole.FOLLOWER);
   }
 
-  List<Member> others(Member self, RaftPeerRole... roles) {
+  private List<Member> others(RaftPeerRole... roles) {
     return Stream.of(roles)
         .flatMap(role -> division.getRaftConf().getCurrentPeers(role).stream())
         .map(Member::of)
@@ -172,6 +206,86 @@ final class RaftGroupClient implements WriteBatcher.Log {
             callIds.incrementAndGet(),
             SNAPSHOT_REQUEST_TIMEOUT_MS,
             1));
+  }
+
+  /** Nothing is decided while the voters change, or by a node whose state is in doubt. */
+  @Override
+  public boolean leads() {
+    return division.getInfo().isLeaderReady()
+        && division.getRaftConf().getPreviousPeers().isEmpty()
+        && status.get() == ConsistencyCheck.Status.CONSISTENT;
+  }
+
+  @Override
+  public int voters() {
+    return division.getRaftConf().getCurrentPeers().size();
+  }
+
+  @Override
+  public List<Map<Ulid, BlockFacts>> reports() throws InterruptedException {
+    return List.copyOf(ask(otherMembers(), peers::builtBlocks).values());
+  }
+
+  Map<Member, ConsistencyReport> consistencyReports() throws InterruptedException {
+    return ask(otherMembers(), peers::checkReport);
+  }
+
+  /** A listener counts too: it reads the same entries. */
+  @Override
+  public OptionalInt knownVersion() throws InterruptedException {
+    List<Member> others = others(RaftPeerRole.FOLLOWER, RaftPeerRole.LISTENER);
+    Map<Member, Integer> known = ask(others, peers::knownVersion);
+    return known.size() < others.size()
+        ? OptionalInt.empty()
+        : OptionalInt.of(known.values().stream().reduce(ClusterVersions.KNOWN, Math::min));
+  }
+
+  @FunctionalInterface
+  private interface Question<T> {
+    T answer(Member other) throws IOException, InterruptedException;
+  }
+
+  /** Asks members at the same time; who does not answer in time is left out. */
+  private <T> Map<Member, T> ask(List<Member> members, Question<T> question)
+      throws InterruptedException {
+    Map<Member, FutureTask<T>> asked = new LinkedHashMap<>();
+    for (Member other : members) {
+      FutureTask<T> each = new FutureTask<>(() -> question.answer(other));
+      Thread.ofVirtual().name(self.name() + "-report").start(each);
+      asked.put(other, each);
+    }
+    long endNanos = System.nanoTime() + REPORT_LIMIT.toNanos();
+    Map<Member, T> answers = new HashMap<>();
+    for (Map.Entry<Member, FutureTask<T>> each : asked.entrySet()) {
+      try {
+        answers.put(
+            each.getKey(), each.getValue().get(endNanos - System.nanoTime(), TimeUnit.NANOSECONDS));
+      } catch (ExecutionException | TimeoutException e) {
+        LOG.debug("{} does not report", each.getKey().name(), e);
+        each.getValue().cancel(true);
+      }
+    }
+    return answers;
+  }
+
+  @Override
+  public CompletableFuture<CommandResult> propose(LogCommand command) {
+    CompletableFuture<CommandResult> result = new CompletableFuture<>();
+    RaftEntry entry = RaftEntry.of(command);
+    submit(
+        entry,
+        failure -> {
+          AppliedEntry applied = entry.applied();
+          if (failure != null) {
+            result.completeExceptionally(failure);
+          } else if (applied == null) {
+            result.completeExceptionally(
+                new Unavailable("the answer was lost with the leadership", Outcome.UNKNOWN));
+          } else {
+            result.complete(applied.command());
+          }
+        });
+    return result;
   }
 
   private RaftClientRequest.Builder request(RaftClientRequest.Type type) {

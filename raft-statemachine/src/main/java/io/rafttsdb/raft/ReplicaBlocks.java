@@ -2,6 +2,7 @@ package io.rafttsdb.raft;
 
 import io.rafttsdb.raft.RaftNode.FaultHandler;
 import io.rafttsdb.raft.duty.LeaderDuties;
+import io.rafttsdb.raft.duty.Quorum;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.shard.BlockKeeper;
 import io.rafttsdb.storage.shard.BlockScrubber.ScrubReport;
@@ -26,7 +27,7 @@ final class ReplicaBlocks implements AutoCloseable {
   ReplicaBlocks(
       ReplicaConfig config,
       ShardDirectory storage,
-      RatisQuorum quorum,
+      Quorum quorum,
       UlidSource names,
       FaultHandler fatal) {
     this.shard = storage.shard();

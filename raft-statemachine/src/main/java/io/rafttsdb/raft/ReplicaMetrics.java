@@ -1,5 +1,6 @@
 package io.rafttsdb.raft;
 
+import io.rafttsdb.raft.ConsistencyCheck.StateHashes;
 import io.rafttsdb.raft.ReplicaMetrics.ReplicaMetric.Kind;
 import io.rafttsdb.storage.shard.BlockKeeper.BlockCounts;
 import io.rafttsdb.storage.shard.ShardDirectory;

@@ -71,7 +71,6 @@ public final class ShardReplica implements AutoCloseable {
   private final ReplicaMaintenance duties;
   private final StallDetector stallDetector;
   private final PeriodicTask stallChecks;
-  private final RatisQuorum quorum;
   private final ShardSettings settings;
   private final VersionDuty version;
   private final PeriodicTask versions;
@@ -91,7 +90,9 @@ public final class ShardReplica implements AutoCloseable {
     this.self = config.self();
     this.fatal = prepared.fatal;
     this.storage = prepared.directory.storage();
-    this.raft = new RaftGroupClient(server, prepared.groupId());
+    this.raft =
+        new RaftGroupClient(
+            server, prepared.groupId(), self, prepared.setup.reports(), consistency);
     this.membership = new RaftGroupAdmin(server, prepared.groupId(), raft.division());
     storage.taker.setMembers(membership.present().all().stream().map(Member::description).toList());
     this.batcher =
@@ -101,14 +102,13 @@ public final class ShardReplica implements AutoCloseable {
             config.limits().waitingBytesMax(),
             (thread, error) -> fatal.fatal("no entries can be submitted any more", error));
     this.barrier = new ReadBarrier(raft::barrier);
-    this.quorum = new RatisQuorum(raft, self, prepared.setup.reports(), consistency);
-    this.version = new VersionDuty(storage.shard(), quorum, System::nanoTime);
+    this.version = new VersionDuty(storage.shard(), raft, System::nanoTime);
     this.versions =
         new PeriodicTask(
             config.threadName() + "-version", VERSION_PAUSE, this::raiseVersion, fatal);
     this.settings =
         new ShardSettings(
-            config, storage.shard(), raft, quorum, version::isSettled, () -> prepared.wake.run());
+            config, storage.shard(), raft, version::isSettled, () -> prepared.wake.run());
     this.duties =
         new ReplicaMaintenance(
             config,
@@ -123,13 +123,13 @@ public final class ShardReplica implements AutoCloseable {
     this.stallChecks =
         new PeriodicTask(
             config.threadName() + "-watch", StallDetector.INTERVAL, stallDetector::check, fatal);
-    this.blocks = new ReplicaBlocks(config, storage, quorum, prepared.names, fatal);
+    this.blocks = new ReplicaBlocks(config, storage, raft, prepared.names, fatal);
     this.check =
         new ConsistencyCheck(
             config,
             prepared.hashes,
             consistency,
-            quorum,
+            raft,
             membership,
             storage.shard(),
             prepared.names,
@@ -158,7 +158,7 @@ public final class ShardReplica implements AutoCloseable {
             prepared.hashes,
             consistency,
             raft.division());
-    prepared.peers = () -> raft.otherMembers(self);
+    prepared.peers = raft::otherMembers;
     long lastIndex = raft.lastLogIndex();
     storage.sweeper.replayTo(lastIndex);
     prepared.snapshotRequests.replayTo(lastIndex);
@@ -430,7 +430,7 @@ public final class ShardReplica implements AutoCloseable {
 
   private CompletableFuture<CommandResult> propose(LogCommand command) {
     ReplicaFailure failure = whyNotLeading();
-    return failure != null ? CompletableFuture.failedFuture(failure) : quorum.propose(command);
+    return failure != null ? CompletableFuture.failedFuture(failure) : raft.propose(command);
   }
 
   private @Nullable ReplicaFailure whyNotLeading() {
@@ -487,7 +487,7 @@ public final class ShardReplica implements AutoCloseable {
 
   /** Whether this node leads and may decide about blocks. */
   boolean quorumLeads() {
-    return quorum.leads();
+    return raft.leads();
   }
 
   /** For tests that send what no writer would. */

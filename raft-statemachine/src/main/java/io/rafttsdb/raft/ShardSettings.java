@@ -5,7 +5,6 @@ import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.raft.ReplicaFailure.Outcome;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.raft.WriteBatcher.RaftEntry;
-import io.rafttsdb.raft.duty.Quorum;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.IngestSettings;
@@ -29,7 +28,6 @@ final class ShardSettings {
 
   private final Shard storage;
   private final RaftGroupClient raft;
-  private final Quorum quorum;
   private final Settings first;
   private final SettingsChange configured;
   private final boolean isHome;
@@ -43,12 +41,10 @@ final class ShardSettings {
       ReplicaConfig config,
       Shard storage,
       RaftGroupClient raft,
-      Quorum quorum,
       BooleanSupplier mayBegin,
       Runnable changed) {
     this.storage = storage;
     this.raft = raft;
-    this.quorum = quorum;
     this.first = config.firstSettings();
     this.configured = config.configured();
     this.isHome = config.shard() == 0;
@@ -128,7 +124,7 @@ final class ShardSettings {
               ? unavailable("the cluster waits for its first settings")
               : !change.ingest().isEmpty() && storage.clusterVersion() < ClusterVersions.REPLICAS
                   ? unavailable("not all members run a version that knows these settings")
-                  : quorum.propose(new LogCommand.Configure(change.over(present)));
+                  : raft.propose(new LogCommand.Configure(change.over(present)));
     } finally {
       if (result == null) {
         changing.set(false);

@@ -1,5 +1,6 @@
 package io.rafttsdb.raft;
 
+import io.rafttsdb.raft.ConsistencyCheck.StateHashes;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.RateLimiter.DiskRateLimiter;
 import io.rafttsdb.storage.shard.ShardDirectory;

@@ -2,6 +2,7 @@ package io.rafttsdb.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.raft.ConsistencyCheck.StateHashes;
 import io.rafttsdb.raft.PreparedShard.ReplicaDirectory;
 import io.rafttsdb.raft.RaftNode.FaultHandler;
 import io.rafttsdb.raft.RaftNode.ShardSetup;
