@@ -54,11 +54,6 @@ final class SegmentReader implements AutoCloseable {
     this.lastIndex = segment.startIndex() - 1;
   }
 
-  /** Scans a whole segment. */
-  static Content read(SegmentFile segment, int entryBytesMax) throws IOException {
-    return read(segment, entryBytesMax, entry -> {});
-  }
-
   /** Scans a segment and hands its sound entries over, in order, each to be used at once. */
   static Content read(SegmentFile segment, int entryBytesMax, Consumer<LogEntryProto> entries)
       throws IOException {
