@@ -40,14 +40,14 @@ final class FederationEndpoint {
   private static final String ANY_NAME = "allow-utf-8";
 
   private final PromQl engine;
-  private final Reads queries;
+  private final Reads reads;
   private final Duration lookback;
   private final InstantSource clock;
 
   /** The lookback is how old a sample may be. */
-  FederationEndpoint(PromQl engine, Reads queries, Duration lookback, InstantSource clock) {
+  FederationEndpoint(PromQl engine, Reads reads, Duration lookback, InstantSource clock) {
     this.engine = engine;
-    this.queries = queries;
+    this.reads = reads;
     this.lookback = lookback;
     this.clock = clock;
   }
@@ -71,8 +71,9 @@ final class FederationEndpoint {
     String accept = request.header("accept");
     boolean isAnyNameRead =
         accept != null && accept.replace(" ", "").contains("escaping=" + ANY_NAME);
-    ReadIndex.Demand demand = new ReadParameters(request).demand();
-    return queries.answer(demand, read -> read.call(() -> answer(read, selections, isAnyNameRead)));
+    Reads.Demand demand = new ReadParameters(request).demand();
+    return reads.answer(
+        Reads.Kind.QUERY, demand, read -> read.call(() -> answer(read, selections, isAnyNameRead)));
   }
 
   private static HttpReply answer(

@@ -46,13 +46,11 @@ final class LookupEndpoints {
   private static final int EXEMPLAR_BYTES = 16;
 
   private final PromQl engine;
-  private final Reads lookups;
-  private final Reads queries;
+  private final Reads reads;
 
-  LookupEndpoints(PromQl engine, Reads lookups, Reads queries) {
+  LookupEndpoints(PromQl engine, Reads reads) {
     this.engine = engine;
-    this.lookups = lookups;
-    this.queries = queries;
+    this.reads = reads;
   }
 
   void register(Router.Builder router) {
@@ -133,14 +131,15 @@ final class LookupEndpoints {
     long startMs = parameters.timeMs("start", Long.MIN_VALUE);
     long endMs = parameters.timeMs("end", Long.MAX_VALUE);
     List<List<Matcher>> matcherSets = parameters.matcherSets(engine);
-    return lookups.answer(
+    return reads.answer(
+        Reads.Kind.LOOKUP,
         parameters.demand(),
         read -> {
           // The states that the lookup sees are these or later ones.
           List<Long> indexes = read.storage().publishedIndexes();
           List<T> found = List.of();
           if (startMs <= endMs) {
-            List<Selection> selections = selections(matcherSets, startMs, endMs);
+            List<Selection> selections = ReadParameters.selections(matcherSets, startMs, endMs);
             found = read.call(() -> lookup.in(read.storage(), selections, read.memory()));
           }
           boolean isTruncated = limit > 0 && found.size() > limit;
@@ -152,14 +151,6 @@ final class LookupEndpoints {
         });
   }
 
-  private static List<Selection> selections(
-      List<List<Matcher>> matcherSets, long startMs, long endMs) {
-    if (matcherSets.isEmpty()) {
-      return List.of(new Selection(List.of(), startMs, endMs));
-    }
-    return matcherSets.stream().map(set -> new Selection(set, startMs, endMs)).toList();
-  }
-
   /**
    * What metric families are about, by remote write. Prometheus answers what its targets say, of
    * which there may be several for a family; here the last one sent stands for all.
@@ -169,7 +160,8 @@ final class LookupEndpoints {
     long limit = numberOrNone(parameters, "limit");
     long _ = numberOrNone(parameters, "limit_per_metric"); // there is one of each metric
     String metric = parameters.text("metric");
-    return lookups.answer(
+    return reads.answer(
+        Reads.Kind.LOOKUP,
         parameters.demand(),
         read -> {
           long apart = read.memory().addPartOfFree(LOOKUP_PART);
@@ -217,12 +209,13 @@ final class LookupEndpoints {
     if (endMs < startMs) {
       throw ApiError.badData("end timestamp must not be before start timestamp");
     }
-    ReadIndex.Demand demand = parameters.demand();
+    Reads.Demand demand = parameters.demand();
     List<List<Matcher>> selectors =
         Expr.selectors(engine.parse(parameters.text("query"))).stream()
             .map(VectorSelector::matchers)
             .toList();
-    return queries.answer(demand, read -> exemplars(read, selectors, startMs, endMs));
+    return reads.answer(
+        Reads.Kind.QUERY, demand, read -> exemplars(read, selectors, startMs, endMs));
   }
 
   private static HttpReply exemplars(

@@ -19,12 +19,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Permits {
 
-  /** As many as in Prometheus. */
-  static final int QUERIES_MAX = 20;
-
-  /** Series, label names and values of labels that are looked up at once. */
-  static final int LOOKUPS_MAX = 10;
-
   /** How long is waited for one at most. */
   public static final Duration WAIT_MAX = Duration.ofSeconds(10);
 

@@ -21,9 +21,6 @@ public final class PrometheusApi {
 
   private static final Logger log = LoggerFactory.getLogger(PrometheusApi.class);
 
-  /** Engines that are replaced one after the other while one request is answered. */
-  private static final int ENGINES_MAX = 3;
-
   private PrometheusApi() {}
 
   @FunctionalInterface
@@ -38,25 +35,19 @@ public final class PrometheusApi {
 
   /** A handler that answers errors in JSON, too, on a platform thread where one is free. */
   public static Router.Handler handler(Endpoint endpoint) {
-    return new Computing(request -> {
+    return new JsonHandler(endpoint);
+  }
+
+  private record JsonHandler(Endpoint endpoint) implements Router.Handler {
+    @Override
+    public HttpReply handle(HttpRequest request) throws InterruptedException {
       try {
-        return answer(endpoint, request);
+        return endpoint.answer(request);
       } catch (ApiError e) {
         return error(e);
       } catch (RuntimeException e) {
-        ApiError error = ApiError.of(e);
-        if (error.type() == ApiError.Type.INTERNAL) {
-          log.error("{} {} failed", request.method(), request.path(), e);
-        }
-        return error(error);
+        return error(request, e);
       }
-    });
-  }
-
-  private record Computing(Router.Handler handler) implements Router.Handler {
-    @Override
-    public HttpReply handle(HttpRequest request) throws Exception {
-      return handler.handle(request);
     }
 
     @Override
@@ -69,7 +60,7 @@ public final class PrometheusApi {
   static Router.Handler plainTextHandler(Endpoint endpoint) {
     return request -> {
       try {
-        return answer(endpoint, request);
+        return endpoint.answer(request);
       } catch (ApiError e) {
         return plainText(e);
       } catch (LimitExceeded e) {
@@ -78,23 +69,6 @@ public final class PrometheusApi {
         return plainText(ApiError.of(e));
       }
     };
-  }
-
-  /**
-   * Begins anew with the present engine where a received snapshot has just replaced the one that
-   * was asked.
-   */
-  private static HttpReply answer(Endpoint endpoint, HttpRequest request)
-      throws ApiError, InterruptedException {
-    for (int tries = 1; ; tries++) {
-      try {
-        return endpoint.answer(request);
-      } catch (EngineClosed e) {
-        if (tries == ENGINES_MAX) {
-          throw e;
-        }
-      }
-    }
   }
 
   /** A result without any warning, written while it is sent. */
@@ -125,7 +99,16 @@ public final class PrometheusApi {
     }
   }
 
-  private static HttpReply error(ApiError error) {
+  /** The reply to a failure of the engine or the storage. An unexpected one is logged. */
+  static HttpReply error(HttpRequest request, RuntimeException failure) {
+    ApiError error = ApiError.of(failure);
+    if (error.type() == ApiError.Type.INTERNAL) {
+      log.error("{} {} failed", request.method(), request.path(), failure);
+    }
+    return error(error);
+  }
+
+  static HttpReply error(ApiError error) {
     byte[] body =
         JsonOutput.bytes(json -> {
           json.raw("{\"status\":\"error\",\"errorType\":");

@@ -29,7 +29,9 @@ import org.slf4j.LoggerFactory;
  * {@code query} and {@code query_range}, each within its deadline and logged where it takes long;
  * {@code format_query} and {@code parse_query}.
  */
-final class QueryEndpoint {
+final class QueryEndpoint implements Router.Handler {
+
+  private static final String RANGE_PATH = "/api/v1/query_range";
 
   /** Points of a series that a range query may ask for, less one. */
   private static final long STEPS_MAX = 11_000;
@@ -37,7 +39,7 @@ final class QueryEndpoint {
   private final PromQl engine;
   private final RangeCache cache;
   private final QueryLimits limits;
-  private final Reads queries;
+  private final Reads reads;
   private final SlowQueries slow;
   private final InstantSource clock;
 
@@ -45,23 +47,39 @@ final class QueryEndpoint {
       PromQl engine,
       RangeCache cache,
       QueryLimits limits,
-      Reads queries,
+      Reads reads,
       SlowQueries slow,
       InstantSource clock) {
     this.engine = engine;
     this.cache = cache;
     this.limits = limits;
-    this.queries = queries;
+    this.reads = reads;
     this.slow = slow;
     this.clock = clock;
   }
 
   void register(Router.Builder router) {
     router
-        .getOrPost("/api/v1/query", PrometheusApi.handler(this::instant))
-        .getOrPost("/api/v1/query_range", PrometheusApi.handler(this::range))
+        .getOrPost("/api/v1/query", this)
+        .getOrPost(RANGE_PATH, this)
         .getOrPost("/api/v1/format_query", PrometheusApi.handler(this::format))
         .getOrPost("/api/v1/parse_query", PrometheusApi.handler(this::parse));
+  }
+
+  @Override
+  public HttpReply handle(HttpRequest request) throws InterruptedException {
+    try {
+      return request.path().equals(RANGE_PATH) ? range(request) : instant(request);
+    } catch (ApiError e) {
+      return PrometheusApi.error(e);
+    } catch (RuntimeException e) {
+      return PrometheusApi.error(request, e);
+    }
+  }
+
+  @Override
+  public boolean computes() {
+    return true;
   }
 
   /** A limit of 0: all series are sent. {@code isNew}: no result that is kept will do. */
@@ -69,7 +87,7 @@ final class QueryEndpoint {
       Expr expr,
       SlowQueries.Asked asked,
       int limit,
-      ReadIndex.Demand demand,
+      Reads.Demand demand,
       QueryLimits within,
       Stats stats,
       boolean isNew) {}
@@ -162,7 +180,7 @@ final class QueryEndpoint {
     QueryLimits within = within(parameters);
     String text = parameters.text("query");
     Stats stats = Stats.of(parameters.text("stats"));
-    ReadIndex.Demand demand = parameters.demand();
+    Reads.Demand demand = parameters.demand();
     Query query =
         new Query(
             engine.parse(text),
@@ -181,8 +199,11 @@ final class QueryEndpoint {
     AtomicLong samples = new AtomicLong();
     String status = "success";
     try {
-      return queries.answer(
-          query.demand, query.within.timeout(), read -> answer(query, read, samples));
+      return reads.answer(
+          Reads.Kind.QUERY,
+          query.demand,
+          query.within.timeout(),
+          read -> answer(query, read, samples));
     } catch (ApiError e) {
       status = e.type().text();
       throw e;

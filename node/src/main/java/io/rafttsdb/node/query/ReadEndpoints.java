@@ -13,19 +13,16 @@ import io.rafttsdb.promql.eval.QueryHelpers;
 import io.rafttsdb.promql.parse.Feature;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.Locale;
 import java.util.Set;
 
 /** All of a node's endpoints that read, put together, with their limits. */
 public final class ReadEndpoints implements MetricSource {
 
-  private final ReadIndex index;
+  private final Reads reads;
   private final InstantSource clock;
-  private final Permits queries = new Permits("queries", Permits.QUERIES_MAX);
-  private final Permits lookups = new Permits("lookups", Permits.LOOKUPS_MAX);
-  private final Permits reads = new Permits("remote reads", RemoteReadEndpoint.READS_MAX);
-  private final Permits rules = new Permits("groups of rules", RuleQueries.GROUPS_MAX);
   private final SlowQueries slow;
-  private final MemoryPool memory;
+
   private final QueryHelpers helpers = helpers(Runtime.getRuntime().availableProcessors() / 2);
   private final PromQl engine;
   private final RangeCache cache;
@@ -44,23 +41,20 @@ public final class ReadEndpoints implements MetricSource {
       long cacheBytesMax,
       HeapPlan heap) {
     this(
-        new ReadIndex.OfShards(slot, clock),
+        new Reads(slot, clock, new MemoryPool(() -> readBytesMax(heap, slot, cacheBytesMax))),
         clock,
         features,
         slowThreshold,
-        cacheBytesMax,
-        new MemoryPool(() -> readBytesMax(heap, slot, cacheBytesMax)));
+        cacheBytesMax);
   }
 
   ReadEndpoints(
-      ReadIndex index,
+      Reads reads,
       InstantSource clock,
       Set<Feature> features,
       Duration slowThreshold,
-      long cacheBytesMax,
-      MemoryPool memory) {
-    this.memory = memory;
-    this.index = index;
+      long cacheBytesMax) {
+    this.reads = reads;
     this.clock = clock;
     this.engine = new PromQl(QueryLimits.DEFAULT, features, helpers);
     this.cache = new RangeCache(engine, cacheBytesMax);
@@ -86,31 +80,27 @@ public final class ReadEndpoints implements MetricSource {
 
   public void register(Router.Builder router) {
     QueryLimits limits = QueryLimits.DEFAULT;
-    Reads forQueries = new Reads(index, queries, memory, limits.timeout());
-    Reads forLookups = new Reads(index, lookups, memory, limits.timeout());
-    Reads forOthers = new Reads(index, reads, memory, limits.timeout());
-    new QueryEndpoint(engine, cache, limits, forQueries, slow, clock).register(router);
-    new LookupEndpoints(engine, forLookups, forQueries).register(router);
-    new SearchEndpoints(engine, forLookups, clock).register(router);
-    new RemoteReadEndpoint(forOthers).register(router);
-    new FederationEndpoint(engine, forQueries, limits.lookback(), clock).register(router);
-    new TsdbStatusEndpoint(forQueries).register(router);
-    new FixedAnswers(engine).register(router);
+    new QueryEndpoint(engine, cache, limits, reads, slow, clock).register(router);
+    new LookupEndpoints(engine, reads).register(router);
+    new SearchEndpoints(engine, reads, clock).register(router);
+    new RemoteReadEndpoint(reads).register(router);
+    new FederationEndpoint(engine, reads, limits.lookback(), clock).register(router);
+    new TsdbStatusEndpoint(reads).register(router);
+    ServerStatusEndpoints.registerConstant(router, engine);
   }
 
   /** For the evaluation of rules. */
   public RuleQueries ofRules() {
-    QueryLimits limits = QueryLimits.DEFAULT;
-    return new RuleQueries(index, engine, limits, memory, rules);
+    return new RuleQueries(reads, engine, QueryLimits.DEFAULT);
   }
 
   @Override
   public void collect(MetricSink sink) {
-    collect(sink, "query", queries);
-    collect(sink, "lookup", lookups);
-    collect(sink, "remote_read", reads);
-    collect(sink, "rule_group", rules);
-    collect(sink, memory.numbers());
+    for (Reads.Kind kind : Reads.Kind.values()) {
+      collect(sink, kind.name().toLowerCase(Locale.ROOT), reads.permits(kind));
+    }
+    collect(sink, reads.memory().numbers());
+
     cache.collect(sink);
     sink.counter(
         "raft_tsdb_slow_queries_total",

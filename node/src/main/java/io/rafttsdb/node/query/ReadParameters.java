@@ -1,13 +1,14 @@
 package io.rafttsdb.node.query;
 
 import io.rafttsdb.node.http.HttpRequest;
-import io.rafttsdb.node.query.ReadIndex.Consistency;
+import io.rafttsdb.node.query.Reads.Consistency;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.ast.DurationText;
 import io.rafttsdb.promql.ast.Expr.VectorSelector;
 import io.rafttsdb.promql.ast.Modifiers;
 import io.rafttsdb.promql.parse.Parser.ParseError;
 import io.rafttsdb.storage.model.Matcher;
+import io.rafttsdb.storage.model.Selection;
 import java.math.BigDecimal;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -66,7 +67,7 @@ public final class ReadParameters {
             && control.toLowerCase(Locale.ROOT).matches(".*\\bno-(cache|store)\\b.*"));
   }
 
-  ReadIndex.Demand demand() throws ApiError {
+  Reads.Demand demand() throws ApiError {
     Consistency consistency = Consistency.of(text("consistency"));
     Duration stalenessMax = optionalDuration("max_staleness");
     if (stalenessMax != null && consistency != Consistency.STALE) {
@@ -76,7 +77,7 @@ public final class ReadParameters {
       throw ApiError.badParameter("max_staleness", "expected 0 or more");
     }
     String token = request.header(ReadToken.HEADER);
-    return new ReadIndex.Demand(
+    return new Reads.Demand(
         consistency, stalenessMax, token == null ? "" : token.trim(), request.userLabel());
   }
 
@@ -154,6 +155,14 @@ public final class ReadParameters {
       }
     }
     return sets;
+  }
+
+  /** One selection per matcher set; without any set, one of all series. */
+  static List<Selection> selections(List<List<Matcher>> matcherSets, long startMs, long endMs) {
+    if (matcherSets.isEmpty()) {
+      return List.of(new Selection(List.of(), startMs, endMs));
+    }
+    return matcherSets.stream().map(set -> new Selection(set, startMs, endMs)).toList();
   }
 
   /** What a selector has to say; the error of another text says why it is none. */

@@ -1,39 +1,173 @@
 package io.rafttsdb.node.query;
 
+import io.rafttsdb.node.cluster.ReplicaSlot;
 import io.rafttsdb.node.http.HttpReply;
+import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.node.monitor.MemoryPool;
 import io.rafttsdb.node.monitor.MemoryPool.MemoryRefused;
-import io.rafttsdb.node.monitor.MemoryPool.MemoryRefused.Kind;
+import io.rafttsdb.promql.QueryLimits;
+import io.rafttsdb.raft.Member;
+import io.rafttsdb.raft.ReplicaConfig;
+import io.rafttsdb.raft.ReplicaFailure;
+import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.storage.model.QueryFailure.EngineClosed;
 import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Answers reads of one kind: once the storage has what they have to see, with a permit each, and
- * with memory that all reads share. A read that finds it taken by others never waits with what it
- * has: it ends, gives all back, waits for half as much again as it had needed, and is made anew;
- * the next time it waits for all that one may have, which decides. So of several large reads one
- * always comes to its end.
+ * Admits the reads of a node. A read gets a share of the memory of all reads, waits for the read
+ * index that its consistency demands, and evaluates under a permit of its kind. Thread-safe.
+ *
+ * <p>A read that finds the memory taken by others never waits while holding some: it releases its
+ * share, waits for 1.5 times what it needed, and starts again. The third attempt waits for the most
+ * that one read may have. So one of several large reads always completes.
  */
-final class Reads {
+class Reads {
 
-  /** What any reply takes until it is sent: buffers, and what compresses it. */
+  /** Memory of any reply until it is sent: buffers and the compressor. */
   private static final long REPLY_BYTES = 512 << 10;
 
-  /** How long a read waits for memory, each time. */
+  /** Longest wait for memory, per attempt. */
   private static final Duration MEMORY_WAIT_MAX = Duration.ofSeconds(10);
+
+  /** Longer than an election, yet short enough to report a lost majority soon. */
+  private static final Duration INDEX_WAIT_MAX = Duration.ofSeconds(10);
 
   private static final int RUNS_MAX = 3;
 
-  private final ReadIndex index;
-  private final Permits permits;
-  private final MemoryPool pool;
-  private final Duration timeout;
+  /** Attempts of a read whose storage is replaced by a received snapshot each time. */
+  private static final int ENGINES_MAX = 3;
 
-  Reads(ReadIndex index, Permits permits, MemoryPool pool, Duration timeout) {
-    this.index = index;
-    this.permits = permits;
+  private final ReplicaSlot slot;
+  private final InstantSource clock;
+  private final MemoryPool pool;
+  private final Map<Kind, Permits> permits = new EnumMap<>(Kind.class);
+
+  /** The newest read barrier that passed, by shard. */
+  private final AtomicReferenceArray<@Nullable Barrier> lastBarriers =
+      new AtomicReferenceArray<>(ReplicaConfig.SHARDS_MAX);
+
+  Reads(ReplicaSlot slot, InstantSource clock, MemoryPool pool) {
+    this.slot = slot;
+    this.clock = clock;
     this.pool = pool;
-    this.timeout = timeout;
+    for (Kind kind : Kind.values()) {
+      permits.put(kind, new Permits(kind.plural, kind.runningMax));
+    }
+  }
+
+  /** Each kind has its own permits. Queries and remote reads have as many as in Prometheus. */
+  enum Kind {
+    QUERY("queries", 20),
+    /** Of series, label names and label values. */
+    LOOKUP("lookups", 10),
+    REMOTE_READ("remote reads", 10),
+    RULE_GROUP("groups of rules", 4);
+
+    private final String plural;
+    final int runningMax;
+
+    Kind(String plural, int runningMax) {
+      this.plural = plural;
+      this.runningMax = runningMax;
+    }
+  }
+
+  /**
+   * What a read asks of the state that it sees.
+   *
+   * @param stalenessMax of a stale read: how old the state may be; null: however old
+   * @param token as sent, of what it has to see in any case; empty: nothing
+   * @param label of the user who asks: he sees no other series; null: all
+   */
+  record Demand(
+      Consistency consistency,
+      @Nullable Duration stalenessMax,
+      String token,
+      @Nullable UserLabel label) {
+
+    public Demand {
+      if (stalenessMax != null && stalenessMax.isNegative()) {
+        throw new IllegalArgumentException("staleness of " + stalenessMax);
+      }
+    }
+  }
+
+  /** The storage as a read may see it, at a time of this node's clock. */
+  record View(
+      ShardedStorage storage, Consistency consistency, long timeMs, @Nullable UUID clusterId) {
+
+    /** The entry of each shard after which its state was read. */
+    static final String INDEX_HEADER = "X-Raft-Tsdb-Index";
+
+    /** By what the read was answered. */
+    private static final String CONSISTENCY_HEADER = "X-Raft-Tsdb-Consistency";
+
+    /** When, in milliseconds since 1970. */
+    private static final String TIME_HEADER = "X-Raft-Tsdb-Time";
+
+    /** Limits the view to the series with a user's label; null for no limit. */
+    View restrictedTo(@Nullable UserLabel label) {
+      return label == null
+          ? this
+          : new View(storage.restrictedTo(label), consistency, timeMs, clusterId);
+    }
+
+    /** The reply with the entry of each shard after which it was read; none: nothing was read. */
+    HttpReply mark(HttpReply reply, List<Long> indexes) {
+      HttpReply marked =
+          reply
+              .withHeader(CONSISTENCY_HEADER, consistency.toString())
+              .withHeader(TIME_HEADER, Long.toString(timeMs));
+      if (indexes.isEmpty()) {
+        return marked;
+      }
+      marked =
+          marked.withHeader(
+              INDEX_HEADER, indexes.stream().map(String::valueOf).collect(Collectors.joining(",")));
+      if (clusterId == null || indexes.stream().allMatch(index -> index < 0)) {
+        return marked;
+      }
+      return marked.withHeader(ReadToken.HEADER, ReadToken.ofAll(clusterId, indexes).toString());
+    }
+  }
+
+  /** What a read promises; the parameter {@code consistency}. */
+  enum Consistency {
+    /** Everything acknowledged before the read began is seen. Needs a majority of the nodes. */
+    LINEARIZABLE,
+    /** What the node that leads, or believes so, has applied. */
+    LEADER,
+    /** What this node has applied by itself, however old where no bound is given. */
+    STALE;
+
+    static Consistency of(String parameter) throws ApiError {
+      return switch (parameter) {
+        case "", "linearizable" -> LINEARIZABLE;
+        case "leader" -> LEADER;
+        case "stale" -> STALE;
+        default ->
+            throw ApiError.badParameter(
+                "consistency", "expected linearizable, leader or stale, got \"" + parameter + "\"");
+      };
+    }
+
+    @Override
+    public String toString() {
+      return name().toLowerCase(Locale.ROOT);
+    }
   }
 
   /** Makes a reply, and tells the read's memory before it takes some. */
@@ -43,11 +177,7 @@ final class Reads {
   }
 
   record Read(
-      ReadIndex.View view,
-      MemoryPool.Share memory,
-      Permits permits,
-      long beginNanos,
-      long deadlineNanos) {
+      View view, MemoryPool.Share memory, Permits permits, long beginNanos, long deadlineNanos) {
 
     ShardedStorage storage() {
       return view.storage();
@@ -80,23 +210,46 @@ final class Reads {
     }
   }
 
-  /** For what takes next to no memory and time. */
-  ReadIndex.View view(ReadIndex.Demand demand) throws ApiError, InterruptedException {
-    return view(demand, timeout);
+  Permits permits(Kind kind) {
+    return Objects.requireNonNull(permits.get(kind));
   }
 
-  /** The one way to the storage: whoever asks sees what his label lets him see. */
-  private ReadIndex.View view(ReadIndex.Demand demand, Duration limit)
+  MemoryPool memory() {
+    return pool;
+  }
+
+  /** Only waits for the read index: for reads that are cheap, or take memory and permit later. */
+  View view(Demand demand) throws ApiError, InterruptedException {
+    return view(demand, QueryLimits.DEFAULT.timeout());
+  }
+
+  /** The only way to the storage, so that a user's label always restricts what is seen. */
+  private View view(Demand demand, Duration timeout) throws ApiError, InterruptedException {
+    return await(demand, timeout).restrictedTo(demand.label());
+  }
+
+  HttpReply answer(Kind kind, Demand demand, Answer answer) throws ApiError, InterruptedException {
+    return answer(kind, demand, QueryLimits.DEFAULT.timeout(), answer);
+  }
+
+  /**
+   * Admits and answers a read; its memory stays reserved until the reply is sent. Starts again if a
+   * received snapshot has just replaced the storage.
+   */
+  HttpReply answer(Kind kind, Demand demand, Duration timeout, Answer answer)
       throws ApiError, InterruptedException {
-    return index.await(demand, limit).of(demand.label());
+    for (int tries = 1; ; tries++) {
+      try {
+        return answerWithinMemory(kind, demand, timeout, answer);
+      } catch (EngineClosed e) {
+        if (tries == ENGINES_MAX) {
+          throw e;
+        }
+      }
+    }
   }
 
-  HttpReply answer(ReadIndex.Demand demand, Answer answer) throws ApiError, InterruptedException {
-    return answer(demand, timeout, answer);
-  }
-
-  /** The reply to a read. The memory that it has counted stays taken until that is sent. */
-  HttpReply answer(ReadIndex.Demand demand, Duration timeout, Answer answer)
+  private HttpReply answerWithinMemory(Kind kind, Demand demand, Duration timeout, Answer answer)
       throws ApiError, InterruptedException {
     long beginNanos = System.nanoTime();
     long deadlineNanos = beginNanos + timeout.toNanos();
@@ -106,13 +259,16 @@ final class Reads {
       boolean isHeld = false;
       try {
         memory.add(REPLY_BYTES);
-        ReadIndex.View view = view(demand, timeout);
-        HttpReply reply = answer.to(new Read(view, memory, permits, beginNanos, deadlineNanos));
+        View view = view(demand, timeout);
+        HttpReply reply =
+            answer.to(new Read(view, memory, permits(kind), beginNanos, deadlineNanos));
         memory.keepUsed();
         isHeld = true;
         return reply.holding(memory::close);
       } catch (MemoryRefused e) {
-        if (e.kind() == Kind.TOO_LARGE || runs == RUNS_MAX || memoryWait(deadlineNanos).isZero()) {
+        if (e.kind() == MemoryRefused.Kind.TOO_LARGE
+            || runs == RUNS_MAX
+            || memoryWait(deadlineNanos).isZero()) {
           throw e;
         }
         long more = e.neededBytes() + e.neededBytes() / 2;
@@ -128,5 +284,127 @@ final class Reads {
   private static Duration memoryWait(long deadlineNanos) {
     long leftNanos = Math.max(0, deadlineNanos - System.nanoTime());
     return Duration.ofNanos(Math.min(leftNanos, MEMORY_WAIT_MAX.toNanos()));
+  }
+
+  /** Waits until every shard satisfies the demand. Tests override it to read without Raft. */
+  View await(Demand demand, Duration timeout) throws ApiError, InterruptedException {
+    List<ShardReplica> shards = slot.shards();
+    if (shards.isEmpty()) {
+      throw ApiError.unavailable("this node is not ready: " + slot.notReadyReason());
+    }
+    ShardReplica home = shards.getFirst();
+    ReadToken token =
+        demand.token().isEmpty() ? null : ReadToken.parse(demand.token(), home.clusterId());
+    Duration wait = timeout.compareTo(INDEX_WAIT_MAX) < 0 ? timeout : INDEX_WAIT_MAX;
+    if (shards.size() == 1) {
+      await(home, demand, token, wait);
+    } else {
+      awaitAll(shards, forSeveralShards(demand), token, wait);
+    }
+    return new View(
+        new ShardedStorage(shards.stream().map(ShardReplica::storage).toList()),
+        demand.consistency(),
+        clock.millis(),
+        home.clusterId());
+  }
+
+  /** No node leads all shards: what is demanded of the leader alone, any node has by a barrier. */
+  private static Demand forSeveralShards(Demand demand) {
+    return demand.consistency() == Consistency.LEADER
+        ? new Demand(Consistency.LINEARIZABLE, null, demand.token(), demand.label())
+        : demand;
+  }
+
+  /** What waits for a majority waits for that of each shard at the same time. */
+  private void awaitAll(
+      List<ShardReplica> shards, Demand demand, @Nullable ReadToken token, Duration wait)
+      throws ApiError, InterruptedException {
+    List<FutureTask<Boolean>> others = new ArrayList<>();
+    for (ShardReplica shard : shards.subList(1, shards.size())) {
+      FutureTask<Boolean> waiting =
+          new FutureTask<>(() -> {
+            await(shard, demand, token, wait);
+            return true;
+          });
+      others.add(waiting);
+      Thread.ofVirtual().name("read-shard-" + shard.shard()).start(waiting);
+    }
+    try {
+      await(shards.getFirst(), demand, token, wait);
+      for (FutureTask<Boolean> waiting : others) {
+        boolean _ = waiting.get();
+      }
+    } catch (ExecutionException e) {
+      if (e.getCause() instanceof ApiError refused) {
+        throw refused;
+      }
+      throw new IllegalStateException("a read index failed in an unknown way", e);
+    } finally {
+      others.forEach(waiting -> waiting.cancel(true));
+    }
+  }
+
+  /** A barrier that passed, and when it began: the replica had all that was committed then. */
+  private record Barrier(ShardReplica replica, long nanos) {}
+
+  /** Returns once the replica has what a read has to see. */
+  private void await(ShardReplica replica, Demand demand, @Nullable ReadToken token, Duration wait)
+      throws ApiError, InterruptedException {
+    if (replica.isDiverged()) { // also where it need not be new
+      throw ApiError.unavailable(replica.status().reason());
+    }
+    switch (demand.consistency()) {
+      case LINEARIZABLE ->
+          catchUp(
+              replica,
+              wait,
+              "no linearizable read",
+              "; consistency=stale reads what this node has");
+      case LEADER -> requireLeader(replica);
+      case STALE -> {
+        Duration max = demand.stalenessMax();
+        if (max != null && !isWithin(replica, max)) {
+          catchUp(replica, wait, "this node may be more than " + max.toMillis() + " ms behind", "");
+        }
+      }
+    }
+    // A barrier brings whatever was committed before it, so all that a token may name.
+    long seen = token == null ? -1 : token.indexOf(replica.shard());
+    if (replica.storage().publishedIndex() < seen) {
+      catchUp(replica, wait, "entry " + seen + " of the token is not applied here", "");
+      if (replica.storage().publishedIndex() < seen) {
+        throw ApiError.unavailable("the cluster has no entry " + seen + ", which the token names");
+      }
+    }
+  }
+
+  private boolean isWithin(ShardReplica replica, Duration max) {
+    Barrier last = lastBarriers.get(replica.shard());
+    return last != null
+        && last.replica == replica
+        && System.nanoTime() - last.nanos <= max.toNanos();
+  }
+
+  private static void requireLeader(ShardReplica replica) throws ApiError {
+    if (!replica.isReadyLeader()) {
+      Member leader = replica.leader();
+      throw ApiError.unavailable(
+          "consistency=leader is answered by the leader alone, "
+              + (leader == null
+                  ? "and none is known"
+                  : leader.name() + " at " + leader.httpAddress()));
+    }
+  }
+
+  private void catchUp(ShardReplica replica, Duration timeout, String what, String hint)
+      throws ApiError, InterruptedException {
+    long begunNanos = System.nanoTime();
+    try {
+      long _ = replica.awaitReadable(timeout);
+      lastBarriers.set(replica.shard(), new Barrier(replica, begunNanos));
+    } catch (ReplicaFailure.Unavailable e) {
+      throw ApiError.unavailable(
+          what + " within " + timeout.toMillis() + " ms: " + e.getMessage() + hint);
+    }
   }
 }

@@ -34,9 +34,6 @@ final class RemoteReadEndpoint {
   /** Bytes of a request, decoded. */
   private static final int REQUEST_BYTES_MAX = 1 << 20;
 
-  /** Requests answered at a time, as in Prometheus; what one reads is held for as long. */
-  static final int READS_MAX = 10;
-
   /** How long a client may take for a stream, which holds what it is read from. */
   private static final Duration STREAM_TIME_MAX = Duration.ofMinutes(30);
 
@@ -51,9 +48,10 @@ final class RemoteReadEndpoint {
   }
 
   private HttpReply answer(HttpRequest request) throws ApiError, InterruptedException {
-    ReadIndex.Demand demand = new ReadParameters(request).demand();
+    Reads.Demand demand = new ReadParameters(request).demand();
     RemoteReadRequest asked = decoded(request.body());
     return reads.answer(
+        Reads.Kind.REMOTE_READ,
         demand,
         read -> {
           Permits.Permit permit = read.permit();

@@ -27,30 +27,22 @@ import java.util.function.UnaryOperator;
  */
 public final class RuleQueries {
 
-  /** Groups that are evaluated at once. */
-  static final int GROUPS_MAX = 4;
-
   private static final Duration MEMORY_WAIT = Duration.ofSeconds(10);
 
   /** Set apart before a query begins; what it needs more it asks for. */
   private static final long QUERY_BYTES = 64 << 10;
 
-  private static final ReadIndex.Demand LINEARIZABLE =
-      new ReadIndex.Demand(ReadIndex.Consistency.LINEARIZABLE, null, "", null);
+  private static final Reads.Demand LINEARIZABLE =
+      new Reads.Demand(Reads.Consistency.LINEARIZABLE, null, "", null);
 
-  private final ReadIndex index;
+  private final Reads reads;
   private final PromQl engine;
   private final QueryLimits limits;
-  private final MemoryPool memory;
-  private final Permits permits;
 
-  RuleQueries(
-      ReadIndex index, PromQl engine, QueryLimits limits, MemoryPool memory, Permits permits) {
-    this.index = index;
+  RuleQueries(Reads reads, PromQl engine, QueryLimits limits) {
+    this.reads = reads;
     this.engine = engine;
     this.limits = limits;
-    this.memory = memory;
-    this.permits = permits;
   }
 
   public Expr parse(String expr) {
@@ -64,8 +56,10 @@ public final class RuleQueries {
 
   /** Has work done that sees everything acknowledged before the call, by a single read index. */
   public <T> T evaluate(Work<T> work) throws ApiError, InterruptedException {
-    ShardedStorage storage = index.await(LINEARIZABLE, limits.timeout()).storage();
-    return permits.call(limits.timeout(), () -> work.with(new View(storage)));
+    ShardedStorage storage = reads.view(LINEARIZABLE).storage();
+    return reads
+        .permits(Reads.Kind.RULE_GROUP)
+        .call(limits.timeout(), () -> work.with(new View(storage)));
   }
 
   /** The storage for the rules of one group. For one thread. */
@@ -83,7 +77,7 @@ public final class RuleQueries {
      */
     public QueryResult instant(Expr expr, long timeMs, UnaryOperator<SeriesSource> additions)
         throws ApiError, InterruptedException {
-      try (MemoryPool.Share share = memory.take(QUERY_BYTES, MEMORY_WAIT);
+      try (MemoryPool.Share share = reads.memory().take(QUERY_BYTES, MEMORY_WAIT);
           ShardedStorage.Querier series = storage.querier(share)) {
         return engine.instant(
             expr, timeMs, additions.apply(series), limits, new SharedMemory(share));
@@ -101,7 +95,7 @@ public final class RuleQueries {
               .map(matcher -> new Selection(List.of(matcher), timeMs, timeMs))
               .toList();
       Set<Labels> found = new HashSet<>();
-      try (MemoryPool.Share share = memory.take(QUERY_BYTES, MEMORY_WAIT);
+      try (MemoryPool.Share share = reads.memory().take(QUERY_BYTES, MEMORY_WAIT);
           ShardedStorage.Querier series = storage.querier(share)) {
         for (List<SeriesView> ofMetric : series.select(selections)) {
           for (SeriesView each : ofMetric) {

@@ -3,8 +3,10 @@ package io.rafttsdb.node.query;
 import io.rafttsdb.node.config.ConfigText;
 import io.rafttsdb.node.config.NodeConfig;
 import io.rafttsdb.node.http.HttpReply;
+import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.query.RemoteReadResponse.ChunkedReadStream;
+import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.QueryLimits;
 import io.rafttsdb.promql.ast.AggregateOp;
 import io.rafttsdb.promql.ast.BinaryOp;
@@ -34,6 +36,11 @@ public final class ServerStatusEndpoints {
 
   /** Where Linux tells it without asking a name server. */
   private static final Path HOST_NAME = Path.of("/proc/sys/kernel/hostname");
+
+  /** The Prometheus whose API this one is like; clients choose by it how they ask. */
+  private static final String PROMETHEUS_VERSION = "3.14.0";
+
+  private static final String LOG_IS_READ = "{\"min\":0,\"max\":0,\"current\":0}";
 
   private final NodeConfig config;
   private final Supplier<@Nullable Settings> settings;
@@ -69,11 +76,12 @@ public final class ServerStatusEndpoints {
     Map<String, String> flags = new TreeMap<>(ConfigText.flags(config, settings.get()));
     QueryLimits limits = QueryLimits.DEFAULT;
     flags.put("query.lookback-delta", limits.lookback().toMinutes() + "m");
-    flags.put("query.max-concurrency", Integer.toString(Permits.QUERIES_MAX));
+    flags.put("query.max-concurrency", Integer.toString(Reads.Kind.QUERY.runningMax));
     flags.put("query.max-samples", Long.toString(limits.samplesMax()));
     flags.put("query.timeout", limits.timeout().toMinutes() + "m");
     flags.put(
-        "storage.remote.read-concurrent-limit", Integer.toString(RemoteReadEndpoint.READS_MAX));
+        "storage.remote.read-concurrent-limit",
+        Integer.toString(Reads.Kind.REMOTE_READ.runningMax));
     flags.put(
         "storage.remote.read-max-bytes-in-frame", Integer.toString(ChunkedReadStream.FRAME_BYTES));
     flags.put("web.enable-lifecycle", "false");
@@ -119,6 +127,60 @@ public final class ServerStatusEndpoints {
     } catch (IOException e) {
       return ""; // not on Linux
     }
+  }
+
+  /**
+   * Registers what Grafana and others ask of a Prometheus and what has a constant answer here: a
+   * node scrapes nothing, and only answers once its log is replayed. Bad parameters are rejected as
+   * in Prometheus.
+   */
+  static void registerConstant(Router.Builder router, PromQl engine) {
+    router
+        .get("/api/v1/status/buildinfo", PrometheusApi.handler(request -> buildInfo()))
+        .get("/api/v1/notifications", PrometheusApi.handler(request -> fixed("[]")))
+        .get("/api/v1/status/walreplay", PrometheusApi.handler(request -> fixed(LOG_IS_READ)))
+        .get("/api/v1/targets", PrometheusApi.handler(ServerStatusEndpoints::targets))
+        .get(
+            "/api/v1/targets/metadata",
+            PrometheusApi.handler(request -> targetMetadata(request, engine)))
+        .get(
+            "/api/v1/scrape_pools",
+            PrometheusApi.handler(request -> fixed("{\"scrapePools\":[]}")));
+  }
+
+  private static HttpReply buildInfo() {
+    String own = ServerStatusEndpoints.class.getPackage().getImplementationVersion();
+    return PrometheusApi.success(json -> {
+      json.raw("{\"version\":");
+      json.string(PROMETHEUS_VERSION);
+      json.raw(
+          ",\"revision\":\"\",\"branch\":\"\",\"buildUser\":\"\",\"buildDate\":\"\""
+              + ",\"goVersion\":\"\",\"raftTsdbVersion\":");
+      json.string(own == null ? "unknown" : own);
+      json.raw(",\"features\":{\"ruler_config_api\":\"true\"}}"); // a text, as Mimir's
+    });
+  }
+
+  private static HttpReply targets(HttpRequest request) {
+    String state = new ReadParameters(request).text("state");
+    boolean isOfDropped = Set.of("", "any", "dropped").contains(state);
+    return fixed(
+        "{\"activeTargets\":[],\"droppedTargets\":[],\"droppedTargetCounts\":"
+            + (isOfDropped ? "{}}" : "null}"));
+  }
+
+  private static HttpReply targetMetadata(HttpRequest request, PromQl engine) throws ApiError {
+    ReadParameters parameters = new ReadParameters(request);
+    String limit = parameters.text("limit");
+    if (!limit.isEmpty()) {
+      long _ = ReadParameters.number(limit, "limit must be a number");
+    }
+    var _ = parameters.matcherSets(engine, "match_target");
+    return fixed("[]");
+  }
+
+  private static HttpReply fixed(String data) {
+    return PrometheusApi.success(json -> json.raw(data));
   }
 
   /**

@@ -3,7 +3,7 @@ package io.rafttsdb.node.query;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
-import io.rafttsdb.node.query.ReadIndex.Consistency;
+import io.rafttsdb.node.query.Reads.Consistency;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.block.BlockMeta;
 import io.rafttsdb.storage.manifest.BlockFacts;
@@ -40,13 +40,13 @@ final class TsdbStatusEndpoint {
    * What this node has is of interest, also where it is cut off. It is counted for all series
    * together, so users with a label may not ask.
    */
-  private static final ReadIndex.Demand WHATEVER_IS_HERE =
-      new ReadIndex.Demand(Consistency.STALE, null, "", null);
+  private static final Reads.Demand WHATEVER_IS_HERE =
+      new Reads.Demand(Consistency.STALE, null, "", null);
 
-  private final Reads queries;
+  private final Reads reads;
 
-  TsdbStatusEndpoint(Reads queries) {
-    this.queries = queries;
+  TsdbStatusEndpoint(Reads reads) {
+    this.reads = reads;
   }
 
   void register(Router.Builder router) {
@@ -56,7 +56,7 @@ final class TsdbStatusEndpoint {
   }
 
   private HttpReply blocks() throws ApiError, InterruptedException {
-    ReadIndex.View view = queries.view(WHATEVER_IS_HERE);
+    Reads.View view = reads.view(WHATEVER_IS_HERE);
     List<Long> indexes = view.storage().publishedIndexes();
     List<ManifestPart> blocks =
         view.storage().shards().stream()
@@ -87,7 +87,8 @@ final class TsdbStatusEndpoint {
 
   private HttpReply answer(HttpRequest request) throws ApiError, InterruptedException {
     int limit = limit(new ReadParameters(request).text("limit"));
-    return queries.answer(
+    return reads.answer(
+        Reads.Kind.QUERY,
         WHATEVER_IS_HERE,
         read -> {
           read.memory().add((long) COUNT_BYTES * limit);

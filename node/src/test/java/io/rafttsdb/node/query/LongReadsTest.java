@@ -6,8 +6,7 @@ import io.rafttsdb.node.http.HttpLimits;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpServer;
 import io.rafttsdb.node.http.Router;
-import io.rafttsdb.node.monitor.MemoryPool;
-import io.rafttsdb.node.query.ReadIndex.Consistency;
+import io.rafttsdb.node.query.Reads.Consistency;
 import io.rafttsdb.promql.value.QueryException.QueryCanceled;
 import io.rafttsdb.storage.Shard;
 import java.net.InetAddress;
@@ -27,7 +26,8 @@ import org.junit.jupiter.api.Test;
 /** Reads that compute for long, as many as there are cores. */
 final class LongReadsTest {
 
-  private static final int READS = Runtime.getRuntime().availableProcessors();
+  private static final int READS =
+      Math.min(Runtime.getRuntime().availableProcessors(), Reads.Kind.QUERY.runningMax);
   private static final Duration LIMIT = Duration.ofSeconds(20);
 
   private final CountDownLatch begun = new CountDownLatch(READS);
@@ -44,19 +44,18 @@ final class LongReadsTest {
   @Test
   void probesAndWritesAreAnsweredMeanwhile() throws Exception {
     Reads reads =
-        new Reads(
+        ReadServer.reads(
             (demand, timeout) ->
-                new ReadIndex.View(
+                new Reads.View(
                     new ShardedStorage(List.of(new Shard())), demand.consistency(), 0, null),
-            new Permits("queries", READS),
-            new MemoryPool(() -> 1 << 30),
-            LIMIT);
-    ReadIndex.Demand demand = new ReadIndex.Demand(Consistency.STALE, null, "", null);
+            1 << 30);
+    Reads.Demand demand = new Reads.Demand(Consistency.STALE, null, "", null);
     Router router =
         Router.builder()
             .get(
                 "/long",
-                PrometheusApi.handler(_ -> reads.answer(demand, read -> read.call(this::spin))))
+                PrometheusApi.handler(_ ->
+                    reads.answer(Reads.Kind.QUERY, demand, LIMIT, read -> read.call(this::spin))))
             .get("/-/healthy", _ -> HttpReply.text(200, "healthy"))
             .post("/write", _ -> HttpReply.noContent())
             .build();

@@ -3,7 +3,8 @@ package io.rafttsdb.node.query;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
-import io.rafttsdb.node.query.NameSearch.Algorithm;
+import io.rafttsdb.node.query.SearchEndpoints.NameSearch;
+import io.rafttsdb.node.query.SearchEndpoints.NameSearch.Algorithm;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

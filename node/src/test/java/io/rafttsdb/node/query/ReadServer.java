@@ -2,6 +2,7 @@ package io.rafttsdb.node.query;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rafttsdb.node.cluster.ReplicaSlot;
 import io.rafttsdb.node.http.HttpLimits;
 import io.rafttsdb.node.http.HttpServer;
 import io.rafttsdb.node.http.Router;
@@ -61,7 +62,7 @@ final class ReadServer implements AutoCloseable {
     this.endpoints =
         endpoints(
             (demand, timeout) ->
-                new ReadIndex.View(
+                new Reads.View(
                     new ShardedStorage(List.of(storage)), demand.consistency(), 1_000, null),
             memoryBytes);
     this.server = start(endpoints);
@@ -69,19 +70,34 @@ final class ReadServer implements AutoCloseable {
     storage.publish(index);
   }
 
-  ReadServer(ReadIndex gate) throws IOException {
+  ReadServer(Gate gate) throws IOException {
     this.endpoints = endpoints(gate, MEMORY_BYTES);
     this.server = start(endpoints);
   }
 
-  private static ReadEndpoints endpoints(ReadIndex gate, long memoryBytes) {
+  /** Stands in for the wait for a read index. */
+  @FunctionalInterface
+  interface Gate {
+    Reads.View await(Reads.Demand demand, Duration timeout) throws ApiError, InterruptedException;
+  }
+
+  static Reads reads(Gate gate, long memoryBytes) {
+    return new Reads(
+        new ReplicaSlot(), () -> Instant.ofEpochMilli(NOW_MS), new MemoryPool(() -> memoryBytes)) {
+      @Override
+      View await(Demand demand, Duration timeout) throws ApiError, InterruptedException {
+        return gate.await(demand, timeout);
+      }
+    };
+  }
+
+  private static ReadEndpoints endpoints(Gate gate, long memoryBytes) {
     return new ReadEndpoints(
-        gate,
+        reads(gate, memoryBytes),
         () -> Instant.ofEpochMilli(NOW_MS),
         Set.of(),
         Duration.ofNanos(1),
-        CACHE_BYTES,
-        new MemoryPool(() -> memoryBytes));
+        CACHE_BYTES);
   }
 
   private static HttpServer start(ReadEndpoints endpoints) throws IOException {

@@ -60,7 +60,7 @@ class SlowQueriesTest {
   void aQueryEndsWhenItsClientGoes() throws Exception {
     CountDownLatch begun = new CountDownLatch(1);
     CountDownLatch ended = new CountDownLatch(1);
-    ReadIndex neverReadable =
+    ReadServer.Gate neverReadable =
         (demand, timeout) -> {
           begun.countDown();
           try {

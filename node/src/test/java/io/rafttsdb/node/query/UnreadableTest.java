@@ -39,11 +39,10 @@ class UnreadableTest {
     return tsdb;
   }
 
-  private static ReadIndex gate(Shard shard, Runnable opening) {
+  private static ReadServer.Gate gate(Shard shard, Runnable opening) {
     return (demand, timeout) -> {
       opening.run();
-      return new ReadIndex.View(
-          new ShardedStorage(List.of(shard)), demand.consistency(), 1_000, null);
+      return new Reads.View(new ShardedStorage(List.of(shard)), demand.consistency(), 1_000, null);
     };
   }
 
