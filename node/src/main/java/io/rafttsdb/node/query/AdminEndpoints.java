@@ -32,9 +32,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Prometheus's endpoints below {@code /api/v1/admin/tsdb} that change data, on any node: {@code
- * delete_series} and {@code clean_tombstones}, of all shards. Closed unless the node was started
- * with them.
+ * Prometheus's {@code delete_series} and {@code clean_tombstones} under {@code /api/v1/admin/tsdb}.
+ * Any node accepts them, for all shards, if it was started with the admin API.
  */
 public final class AdminEndpoints {
 
@@ -43,7 +42,7 @@ public final class AdminEndpoints {
 
   private static final Duration DELETE_LIMIT = Duration.ofSeconds(30);
 
-  /** Blocks are written anew one after the other; who asks again goes on waiting. */
+  /** Blocks are rewritten one at a time; a repeated request continues the wait. */
   private static final Duration CLEAN_LIMIT = Duration.ofMinutes(10);
 
   private final AdminApi admin;
@@ -77,7 +76,7 @@ public final class AdminEndpoints {
     long startMs = parameters.timeMs("start", Long.MIN_VALUE);
     long endMs = parameters.timeMs("end", Long.MAX_VALUE);
     if (startMs > endMs) {
-      return HttpReply.noContent(); // no sample lies there, as Prometheus sees it
+      return HttpReply.noContent(); // an empty range, as in Prometheus
     }
     return leaders.answer(
         request,
@@ -91,8 +90,8 @@ public final class AdminEndpoints {
   }
 
   /**
-   * With the label of the user who asks in each selector: of what is passed on, the leader hears
-   * nothing of him but that.
+   * Adds the user's label to each selector: a leader that gets the forwarded request knows nothing
+   * else about the user.
    */
   private HttpRequest restricted(HttpRequest request) throws ApiError {
     UserLabel label = request.userLabel();
@@ -109,7 +108,10 @@ public final class AdminEndpoints {
     return request.with(ReadParameters.SELECTORS, selectors);
   }
 
-  /** What is deleted is in the log, where replicas of older versions compile each as a whole. */
+  /**
+   * Limits regex sizes: the matchers go into the log, and replicas of older versions compile each
+   * regex as a whole.
+   */
   private static void checkSizes(List<Matcher> matchers) throws ApiError {
     for (Matcher matcher : matchers) {
       boolean isRegex =
@@ -162,7 +164,7 @@ public final class AdminEndpoints {
       return shards;
     }
 
-    /** That of the shard that a request names, or all. */
+    /** The shard that the request names, or all shards. */
     List<ShardReplica> shards(HttpRequest request) throws ApiError {
       List<ShardReplica> shards = shards();
       if (request.parameter(ReplicaSlot.SHARD_PARAMETER) == null) {
@@ -186,8 +188,8 @@ public final class AdminEndpoints {
   }
 
   /**
-   * Has a request carried out by the leader of each shard, all at the same time: here for those
-   * that this node leads, and passed on for the others, with the shard named.
+   * Runs a request on the leaders of all shards concurrently: locally for the shards that this node
+   * leads, and forwarded with the shard's number for the others.
    */
   static final class ShardFanOut {
 
@@ -203,8 +205,8 @@ public final class AdminEndpoints {
     }
 
     /**
-     * Answers when all shards have it. Where one fails, the others' work is done or goes on all the
-     * same; the answer is the first failure. The limit is for what is passed on.
+     * Answers when all shards are done. A failure does not undo the other shards' work; the first
+     * failure is the answer. The time limit applies to forwarded requests.
      */
     HttpReply answer(HttpRequest request, List<ShardReplica> shards, Work work, Duration limit)
         throws ApiError, InterruptedException {

@@ -27,7 +27,7 @@ public final class ApiError extends Exception {
     TIMEOUT("timeout", 503),
     /** This node can't answer now; the same request may be sent again, here or elsewhere. */
     UNAVAILABLE("unavailable", 503),
-    /** This node was started without what is asked for. */
+    /** The requested feature is not enabled on this node. */
     DISABLED("unavailable", 500),
     INTERNAL("internal", 500);
 
@@ -55,7 +55,7 @@ public final class ApiError extends Exception {
     this.type = type;
   }
 
-  /** What is not known is a defect. */
+  /** Classifies a failure; an unknown one is a bug, and becomes INTERNAL. */
   static ApiError of(RuntimeException e) {
     return switch (e) {
       case QueryException query -> ofQuery(query);
@@ -91,7 +91,7 @@ public final class ApiError extends Exception {
     return new ApiError(Type.UNAVAILABLE, message);
   }
 
-  /** What is wrong with the value of a parameter, in Prometheus's form. */
+  /** An invalid parameter value, in Prometheus's wording. */
   public static ApiError badParameter(String name, @Nullable String problem) {
     return new ApiError(Type.BAD_DATA, "invalid parameter \"" + name + "\": " + problem);
   }

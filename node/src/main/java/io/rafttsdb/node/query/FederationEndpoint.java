@@ -28,15 +28,15 @@ import java.util.regex.Pattern;
 
 /**
  * {@code GET /federate}: the newest sample of each selected series, for another Prometheus to
- * scrape, in the text format. That has no stale markers, so a series that has ended is left out,
- * and no native histograms, as in Prometheus. Errors are plain text.
+ * scrape, in the text format. As in Prometheus, stale series and native histograms are left out,
+ * since that format can't express them. Errors are plain text.
  */
 final class FederationEndpoint {
 
-  /** Of a sample beside the text of its labels. */
+  /** Memory of a sample, excluding its label text. */
   private static final int SAMPLE_BYTES = 128;
 
-  /** How headers call it that names need no escaping. */
+  /** The escaping scheme in Accept and Content-Type that leaves names as they are. */
   private static final String ANY_NAME = "allow-utf-8";
 
   private final PromQl engine;
@@ -44,7 +44,7 @@ final class FederationEndpoint {
   private final Duration lookback;
   private final InstantSource clock;
 
-  /** The lookback is how old a sample may be. */
+  /** Samples older than the lookback are left out. */
   FederationEndpoint(PromQl engine, Reads reads, Duration lookback, InstantSource clock) {
     this.engine = engine;
     this.reads = reads;
@@ -102,7 +102,7 @@ final class FederationEndpoint {
     }
   }
 
-  /** Sorted by name, then by labels; a series that several selectors have is there once. */
+  /** Sorted by name, then by labels; a series that several selectors match appears once. */
   private static List<Newest> newest(List<List<SeriesView>> captured, MemoryPool.Share share) {
     List<Newest> all = new ArrayList<>();
     Set<Labels> seen = new HashSet<>();
@@ -134,8 +134,8 @@ final class FederationEndpoint {
   }
 
   /**
-   * Writes samples in Prometheus's text format, version 0.0.4, each with its time, those of a name
-   * one after the other. For one thread.
+   * Writes timestamped samples in Prometheus's text format 0.0.4. The caller groups them by metric
+   * name. Not thread-safe.
    */
   static final class ExpositionText {
 
@@ -154,8 +154,8 @@ final class FederationEndpoint {
     }
 
     /**
-     * Writes a sample, with the label {@code instance=""} where its series has none: so that who
-     * scrapes this does not put its own there.
+     * Writes a sample. Adds {@code instance=""} if the series has no such label, so that the
+     * scraper does not attach its own.
      */
     void sample(Labels labels, double value, long timestampMs) throws IOException {
       String name = escaped(labels.metricName());

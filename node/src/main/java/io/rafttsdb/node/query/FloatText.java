@@ -10,40 +10,40 @@ import java.math.BigDecimal;
  */
 public final class FloatText {
 
-  /** Bytes that one number takes at most. */
+  /** Maximum length of a formatted number. */
   static final int BYTES_MAX = 32;
 
   private static final double PLAIN_MIN = 1e-6;
   private static final double PLAIN_END = 1e21;
 
-  // Between these Java writes a number that is not whole as Prometheus does.
+  // In this range Java formats fractional numbers as Prometheus does.
   private static final double JAVA_PLAIN_MIN = 1e-3;
   private static final double JAVA_PLAIN_END = 1e7;
 
   private static final int LONG_DIGITS = 19;
 
-  /** Below it every whole number is a double of its own, whose shortest digits are all it has. */
+  /** Below this every integer is an exact double, and all its digits are needed. */
   private static final double WHOLE_END = 1L << 53;
 
-  /** Four decimals are tried first, which most measured values have at most. */
+  /** Fast path: most measured values have at most four decimals. */
   private static final int DECIMALS = 4;
 
   private static final double DECIMALS_FACTOR = 1e4;
 
-  /** Below it a number with these decimals has 15 digits at most. */
+  /** Below this a number with four decimals has at most 15 digits. */
   private static final double DECIMALS_END = 1e11;
 
   private static final byte[] NAN = "NaN".getBytes(US_ASCII);
   private static final byte[] INFINITE = "Inf".getBytes(US_ASCII);
 
-  /** Go writes numbers of other sizes with an exponent. */
+  /** Go uses an exponent outside this range of powers of ten. */
   private static final int EXPONENT_MIN = -4;
 
   private static final int EXPONENT_END = 6;
 
   private FloatText() {}
 
-  /** Writes a value at a place with {@link #BYTES_MAX} bytes left, and returns the end. */
+  /** Writes a value at an offset with {@link #BYTES_MAX} bytes of room; returns the end. */
   static int write(double value, byte[] out, int at) {
     if (Double.isNaN(value)) {
       return copy(NAN, out, at);
@@ -61,7 +61,7 @@ public final class FloatText {
       return writeWhole((long) abs, out, at);
     }
     if (abs < DECIMALS_END) {
-      // Two numbers of 15 digits are never the same double: so there are no other digits as few.
+      // Distinct 15-digit numbers are distinct doubles, so these digits are the shortest.
       long units = (long) (abs * DECIMALS_FACTOR + 0.5);
       if (units / DECIMALS_FACTOR == abs) {
         return writeDecimals(units, out, at);
@@ -73,7 +73,7 @@ public final class FloatText {
     return new Digits(abs).write(out, at, abs < PLAIN_MIN || abs >= PLAIN_END);
   }
 
-  /** Writes a number of ten-thousandths that is not whole, and returns the end. */
+  /** Writes a fractional number given in ten-thousandths; returns the end. */
   private static int writeDecimals(long units, byte[] out, int at) {
     long factor = (long) DECIMALS_FACTOR;
     int point = writeWhole(units / factor, out, at);
@@ -90,7 +90,7 @@ public final class FloatText {
     return end + 1;
   }
 
-  /** Writes a whole number that is not negative, and returns the end. */
+  /** Writes a non-negative integer; returns the end. */
   static int writeWhole(long value, byte[] out, int at) {
     int end = at + 1;
     for (long power = 10; power <= value && end - at < LONG_DIGITS; power *= 10) {
@@ -98,7 +98,7 @@ public final class FloatText {
     }
     long rest = value;
     int next = end;
-    for (; next - at >= 2; next -= 2) { // each division waits for the one before it
+    for (; next - at >= 2; next -= 2) { // two digits a step: divisions can't overlap
       int pair = (int) (rest % 100);
       rest /= 100;
       out[next - 1] = (byte) ('0' + pair % 10);
@@ -115,7 +115,7 @@ public final class FloatText {
     return new String(bytes, 0, write(value, bytes, 0), US_ASCII);
   }
 
-  /** As Go's format {@code %g} has it, in as few digits as tell it from all others. */
+  /** Formats like Go's {@code %g}, with the fewest digits that identify the value. */
   public static String general(double value) {
     if (Double.isNaN(value)) {
       return "NaN";
@@ -156,7 +156,7 @@ public final class FloatText {
 
     Digits(double value) {
       read(Double.toString(value));
-      // Java gives two digits even where one would do, which only happens at the very smallest.
+      // Java gives two digits even where one would do, which only affects subnormal numbers.
       if (count == 2 && value < Double.MIN_NORMAL) {
         Digits one = rounded();
         if (Double.parseDouble(one.scientific()) == value) {

@@ -13,14 +13,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Writes JSON as Prometheus does, through a buffer of its own. It keeps no account of nesting: the
- * caller writes brackets, colons and commas by {@link #raw}. For one thread; {@link #flush} at the
- * end.
+ * Writes JSON as Prometheus does, through a buffer of its own. It does not track nesting: the
+ * caller writes brackets, colons and commas by {@link #raw}. Not thread-safe. Call {@link #flush}
+ * at the end.
  */
 public final class JsonOutput {
   private static final int BUFFER_BYTES = 16 << 10;
 
-  /** A time, a value, and what is around them. */
+  /** Room for a timestamp, a value and their punctuation. */
   private static final int SAMPLE_BYTES_MAX = 2 * FloatText.BYTES_MAX;
 
   private static final byte[] HEX = "0123456789abcdef".getBytes(US_ASCII);
@@ -45,12 +45,12 @@ public final class JsonOutput {
     return bytes.toByteArray();
   }
 
-  /** Text of ASCII that is JSON already. */
+  /** Writes ASCII text that is already JSON. */
   public void raw(String json) throws IOException {
     write(json.getBytes(US_ASCII));
   }
 
-  /** What is JSON already. */
+  /** Writes bytes that are already JSON. */
   void write(byte[] bytes) throws IOException {
     int from = 0;
     while (from < bytes.length) {
@@ -71,7 +71,7 @@ public final class JsonOutput {
     buffer[length++] = (byte) c;
   }
 
-  /** Any text as a JSON string. */
+  /** Writes a quoted and escaped string. */
   public void string(String text) throws IOException {
     one('"');
     byte[] bytes = text.getBytes(UTF_8);
@@ -177,7 +177,9 @@ public final class JsonOutput {
     one('}');
   }
 
-  /** The string with its length at an offset of a label set's bytes, which may be any. */
+  /**
+   * Writes the length-prefixed string at an offset of canonical labels; it may be invalid UTF-8.
+   */
   private void labelText(byte[] bytes, int offset, int end) throws IOException {
     int start = Labels.startOfString(bytes, offset);
     int size = end - start;
@@ -218,12 +220,12 @@ public final class JsonOutput {
     buffer[length++] = ']';
   }
 
-  /** Seconds: whole ones without a point, others with three decimals. */
+  /** Writes seconds, with three decimals unless they are whole. */
   private void seconds(long timeMs) {
     if (timeMs < 0) {
       buffer[length++] = '-';
     }
-    // Of both signs: the smallest number of milliseconds has no positive counterpart.
+    // Divide before abs: Long.MIN_VALUE has no positive counterpart.
     length = FloatText.writeWhole(Math.abs(timeMs / 1000), buffer, length);
     int fraction = (int) Math.abs(timeMs % 1000);
     if (fraction != 0) {

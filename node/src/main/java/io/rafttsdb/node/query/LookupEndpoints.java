@@ -33,16 +33,16 @@ import java.util.stream.Stream;
  */
 final class LookupEndpoints {
 
-  /** Of a string or label set beside its text, with its places in sets and lists. */
+  /** Memory of a string or label set excluding its text, with its slots in sets and lists. */
   private static final int ENTRY_BYTES = 128;
 
-  /** Of the free memory, for each lookup of names or values while it runs. */
+  /** A lookup of names or values reserves one part in this many of the free memory. */
   private static final int LOOKUP_PART = 8;
 
-  /** Of a series with exemplars beside its labels. */
+  /** Memory of a series with exemplars, excluding its labels. */
   private static final int SERIES_BYTES = 160;
 
-  /** A place of an exemplar, which itself is the storage's. */
+  /** Memory of a reference to an exemplar; the storage owns the exemplar itself. */
   private static final int EXEMPLAR_BYTES = 16;
 
   private final PromQl engine;
@@ -80,11 +80,11 @@ final class LookupEndpoints {
         request, LookupEndpoints::series, (json, series) -> json.array(series, json::labels));
   }
 
-  /** In order, each once; as many as there is memory for. */
+  /** The matching series, sorted and distinct, limited only by memory. */
   private static List<Labels> series(
       ShardedStorage storage, List<Selection> selections, MemoryPool.Share memory) {
-    try (ShardedStorage.Querier captured = storage.querier(memory, Integer.MAX_VALUE)) {
-      List<List<SeriesView>> found = captured.select(selections);
+    try (ShardedStorage.Querier querier = storage.querier(memory, Integer.MAX_VALUE)) {
+      List<List<SeriesView>> found = querier.select(selections);
       Collection<Labels> all = found.size() == 1 ? new ArrayList<>() : new TreeSet<>();
       for (List<SeriesView> series : found) {
         for (SeriesView view : series) {
@@ -97,11 +97,11 @@ final class LookupEndpoints {
     }
   }
 
-  /** How many strings there are shows only when they are found: so memory is set apart before. */
+  /** Reserves memory up front, since the number of strings is only known afterwards. */
   private static List<String> strings(MemoryPool.Share memory, Supplier<List<String>> lookup) {
-    long apart = memory.addPartOfFree(LOOKUP_PART);
+    long reserved = memory.addPartOfFree(LOOKUP_PART);
     List<String> found = lookup.get();
-    memory.remove(apart);
+    memory.remove(reserved);
     found.forEach(text -> memory.add(ENTRY_BYTES + text.length()));
     return found;
   }
@@ -135,7 +135,7 @@ final class LookupEndpoints {
         Reads.Kind.LOOKUP,
         parameters.demand(),
         read -> {
-          // The states that the lookup sees are these or later ones.
+          // The lookup sees these indexes or later ones.
           List<Long> indexes = read.storage().publishedIndexes();
           List<T> found = List.of();
           if (startMs <= endMs) {
@@ -152,21 +152,21 @@ final class LookupEndpoints {
   }
 
   /**
-   * What metric families are about, by remote write. Prometheus answers what its targets say, of
-   * which there may be several for a family; here the last one sent stands for all.
+   * Metric metadata received by remote write. Prometheus may return several entries for a family,
+   * from different targets; here the last one written is the only one.
    */
   private HttpReply metadata(HttpRequest request) throws ApiError, InterruptedException {
     ReadParameters parameters = new ReadParameters(request);
     long limit = numberOrNone(parameters, "limit");
-    long _ = numberOrNone(parameters, "limit_per_metric"); // there is one of each metric
+    long _ = numberOrNone(parameters, "limit_per_metric"); // a metric has only one entry
     String metric = parameters.text("metric");
     return reads.answer(
         Reads.Kind.LOOKUP,
         parameters.demand(),
         read -> {
-          long apart = read.memory().addPartOfFree(LOOKUP_PART);
+          long reserved = read.memory().addPartOfFree(LOOKUP_PART);
           List<SelectedMetadata> shards = read.call(() -> read.storage().metadata());
-          read.memory().remove(apart);
+          read.memory().remove(reserved);
           Stream<MetricMetadata> families =
               shards.stream()
                   .flatMap(shard -> shard.families().stream())
@@ -178,7 +178,7 @@ final class LookupEndpoints {
         });
   }
 
-  /** A number of any sign, or -1 where it was not sent: one below 0 limits nothing. */
+  /** The parameter's value, or -1 if it is absent; a negative limit means no limit. */
   private static long numberOrNone(ReadParameters parameters, String name) throws ApiError {
     String text = parameters.text(name);
     return text.isEmpty() ? -1 : ReadParameters.number(text, name + " must be a number");
@@ -201,7 +201,7 @@ final class LookupEndpoints {
         });
   }
 
-  /** Those of the series that a query's selectors choose. */
+  /** The exemplars of the series that a query's selectors match. */
   private HttpReply exemplars(HttpRequest request) throws ApiError, InterruptedException {
     ReadParameters parameters = new ReadParameters(request);
     long startMs = parameters.timeMs("start", Long.MIN_VALUE);
@@ -222,7 +222,7 @@ final class LookupEndpoints {
       Reads.Read read, List<List<Matcher>> selectors, long startMs, long endMs) {
     List<SelectedExemplars> shards = read.storage().exemplars(selectors, startMs, endMs);
     List<Long> indexes = shards.stream().map(SelectedExemplars::index).toList();
-    if (selectors.isEmpty()) { // as Prometheus, which has no result then
+    if (selectors.isEmpty()) { // Prometheus returns no result here either
       return read.mark(HttpReply.noContent(), indexes);
     }
     List<SeriesExemplars> series = new ArrayList<>();
@@ -265,9 +265,9 @@ final class LookupEndpoints {
   private static final int HEX_DIGITS_MAX = 6;
 
   /**
-   * The label name that a path means. Prometheus writes it as {@code U__}, an underscore as two,
-   * and any other character but letters and digits as its code in hexadecimal between underscores.
-   * A text that is not escaped, or not well, means itself.
+   * Decodes a label name from a path. Prometheus escapes it with the prefix {@code U__}, doubled
+   * underscores, and the hexadecimal code between underscores for any other character that is no
+   * letter or digit. Text that is not escaped, or is malformed, is returned unchanged.
    */
   private static String unescaped(String text) {
     if (!text.startsWith(PREFIX)) {
@@ -312,7 +312,7 @@ final class LookupEndpoints {
     return code;
   }
 
-  /** Whether a label can have the name: it has at least a character, and all are whole ones. */
+  /** Whether the name is non-empty and has no lone surrogate or replacement character. */
   private static boolean isUnicode(String name) {
     return !name.isEmpty()
         && name.codePoints().noneMatch(code -> code >= 0xd800 && code <= 0xdfff)

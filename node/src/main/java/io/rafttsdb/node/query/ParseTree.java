@@ -77,10 +77,10 @@ final class ParseTree {
     json.raw("}");
   }
 
-  /** All but the type itself and the end. */
+  /** Writes everything but the value of "type" and the closing brace. */
   private void selector(VectorSelector selector, @Nullable MatrixSelector matrix)
       throws IOException {
-    // Prometheus has a name only where it stands before the braces, and then its matcher last.
+    // Prometheus reports a name only if it precedes the braces, and then lists its matcher last.
     String name = query.charAt(selector.span().start()) == '{' ? null : selector.metricName();
     List<Matcher> matchers = new ArrayList<>(selector.matchers());
     if (name != null) {
@@ -208,7 +208,7 @@ final class ParseTree {
     json.raw(",\"type\":\"binaryExpr\"}");
   }
 
-  /** A number that JSON has none for is a text. */
+  /** NaN and infinities are written as strings. */
   private void fillValue(@Nullable Double value) throws IOException {
     if (value == null) {
       json.raw("null");

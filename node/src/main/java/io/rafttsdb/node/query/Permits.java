@@ -12,14 +12,14 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Permits for long work, such as queries: so many run at once, others wait for one, but not for
- * long. Each runs on a platform thread, the caller's if that is one. Virtual ones are not
- * time-shared by the JDK: as many long reads on them as there are cores would keep all other
- * requests waiting, writes and health checks too. The price is two changes of threads.
+ * Limits how many long tasks, such as queries, run at once; the others wait for a bounded time.
+ * Each task runs on a platform thread, the caller's if that is one. The JDK does not preempt
+ * virtual threads, so one long read per core would starve all other requests, including writes and
+ * health checks. The cost is two thread switches.
  */
 public final class Permits {
 
-  /** How long is waited for one at most. */
+  /** Longest wait for a permit. */
   public static final Duration WAIT_MAX = Duration.ofSeconds(10);
 
   private static final long THREAD_IDLE_MAX_SECONDS = 60;
@@ -30,7 +30,7 @@ public final class Permits {
   private final LongAdder refused = new LongAdder();
   private final ThreadPoolExecutor threads;
 
-  /** Named by what takes them, such as {@code queries}. */
+  /** {@code what} names the tasks in errors and thread names, such as {@code queries}. */
   public Permits(String what, int count) {
     this.what = what;
     this.count = count;
@@ -38,7 +38,7 @@ public final class Permits {
     this.threads = threads(what, count);
   }
 
-  /** Platform threads that end when they have had nothing to do for a while. */
+  /** A pool of platform threads that end when idle. */
   static ThreadPoolExecutor threads(String name, int count) {
     ThreadPoolExecutor threads =
         new ThreadPoolExecutor(
@@ -46,7 +46,7 @@ public final class Permits {
             count,
             THREAD_IDLE_MAX_SECONDS,
             TimeUnit.SECONDS,
-            // For work that comes while the thread that had the last one still puts it away.
+            // Holds a task that arrives before the previous task's thread is back in the pool.
             new ArrayBlockingQueue<>(count),
             Thread.ofPlatform().daemon().name(name + "-", 0).factory());
     threads.allowCoreThreadTimeOut(true);
@@ -66,7 +66,7 @@ public final class Permits {
     return free.getQueueLength();
   }
 
-  /** How many got none in time. */
+  /** Number of callers that timed out waiting for a permit. */
   long refused() {
     return refused.sum();
   }
@@ -87,15 +87,15 @@ public final class Permits {
     }
   }
 
-  /** Free for others when it is closed. */
+  /** Released by closing it. */
   final class Permit implements AutoCloseable {
     private boolean over;
 
     private Permit() {}
 
     /**
-     * Has work done while the calling thread waits. Who interrupts that one interrupts the work,
-     * the end of which is waited for all the same: then nobody uses any more what it has used.
+     * Runs work while the caller waits. Interrupting the caller interrupts the work, but the caller
+     * still waits for it to end, so that its resources are no longer in use afterwards.
      */
     <T> T call(Work<T> work) throws ApiError, InterruptedException {
       if (!Thread.currentThread().isVirtual()) {
@@ -128,7 +128,7 @@ public final class Permits {
       }
     }
 
-    /** On one thread at a time; a second call does nothing. */
+    /** Idempotent, but not thread-safe. */
     @Override
     public void close() {
       if (!over) {
@@ -138,7 +138,7 @@ public final class Permits {
     }
   }
 
-  /** Work that can be interrupted as long as it runs, and its thread never after that. */
+  /** A task whose thread can be interrupted while it runs, and never afterwards. */
   private static final class Call<T> extends FutureTask<T> {
     // Guarded by this.
     private @Nullable Thread runner;

@@ -14,7 +14,7 @@ import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The JSON in which Prometheus's API answers, with a result or an error. */
+/** Formats results and errors as Prometheus's HTTP API does. */
 public final class PrometheusApi {
 
   static final String TRUNCATED = "results truncated due to limit";
@@ -33,7 +33,7 @@ public final class PrometheusApi {
     void write(JsonOutput json) throws IOException;
   }
 
-  /** A handler that answers errors in JSON, too, on a platform thread where one is free. */
+  /** A handler that reports errors in JSON, and runs on a platform thread if one is free. */
   public static Router.Handler handler(Endpoint endpoint) {
     return new JsonHandler(endpoint);
   }
@@ -56,7 +56,7 @@ public final class PrometheusApi {
     }
   }
 
-  /** A handler that answers errors in a line of text, where Prometheus does so. */
+  /** A handler that reports errors as plain text, for the endpoints where Prometheus does. */
   static Router.Handler plainTextHandler(Endpoint endpoint) {
     return request -> {
       try {
@@ -71,7 +71,7 @@ public final class PrometheusApi {
     };
   }
 
-  /** A result without any warning, written while it is sent. */
+  /** A streamed result without warnings. */
   public static HttpReply success(JsonWriter data) {
     return success(data, List.of(), List.of());
   }

@@ -26,14 +26,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * {@code query} and {@code query_range}, each within its deadline and logged where it takes long;
- * {@code format_query} and {@code parse_query}.
+ * {@code query} and {@code query_range}, with deadlines and the slow query log; also {@code
+ * format_query} and {@code parse_query}.
  */
 final class QueryEndpoint implements Router.Handler {
 
   private static final String RANGE_PATH = "/api/v1/query_range";
 
-  /** Points of a series that a range query may ask for, less one. */
+  /** Maximum points per series of a range query, minus one. */
   private static final long STEPS_MAX = 11_000;
 
   private final PromQl engine;
@@ -82,7 +82,7 @@ final class QueryEndpoint implements Router.Handler {
     return true;
   }
 
-  /** A limit of 0: all series are sent. {@code isNew}: no result that is kept will do. */
+  /** A limit of 0 sends all series. {@code bypassesCache}: a cached result must not be used. */
   private record Query(
       Expr expr,
       SlowQueries.Asked asked,
@@ -90,14 +90,14 @@ final class QueryEndpoint implements Router.Handler {
       Reads.Demand demand,
       QueryLimits within,
       Stats stats,
-      boolean isNew) {}
+      boolean bypassesCache) {}
 
   enum Stats {
     NONE,
     SUMS,
     EACH_STEP;
 
-    /** Anything at all asks for sums, as in Prometheus. */
+    /** Any non-empty value asks for totals, as in Prometheus. */
     static Stats of(String parameter) {
       if (parameter.isEmpty()) {
         return NONE;
@@ -135,7 +135,7 @@ final class QueryEndpoint implements Router.Handler {
     if (stepMs == 0) {
       throw ApiError.badParameter("step", "expected at least 1ms, got " + step.toNanos() + "ns");
     }
-    // Of two times so far apart that their difference overflows.
+    // The difference is negative if it overflows.
     if (endMs - startMs < 0 || (endMs - startMs) / stepMs > STEPS_MAX) {
       throw ApiError.badData(
           "exceeded maximum resolution of 11,000 points per timeseries. Try decreasing the query"
@@ -154,7 +154,7 @@ final class QueryEndpoint implements Router.Handler {
     return lookback == null ? within : within.withLookback(lookback);
   }
 
-  /** The lookback asked for, or null where the usual one shall do. */
+  /** The requested lookback, or null for the default. */
   private static @Nullable Duration lookback(ReadParameters parameters) throws ApiError {
     String text = parameters.text("lookback_delta");
     if (text.isEmpty()) {
@@ -168,7 +168,7 @@ final class QueryEndpoint implements Router.Handler {
     }
   }
 
-  /** The step of a query at one time is 0. */
+  /** An instant query has a step of 0. */
   private HttpReply answer(
       HttpRequest request,
       ReadParameters parameters,
@@ -189,7 +189,7 @@ final class QueryEndpoint implements Router.Handler {
             demand,
             within,
             stats,
-            stats != Stats.NONE || parameters.passesCache());
+            stats != Stats.NONE || parameters.bypassesCache());
     request.client().whenGone(Thread.currentThread()::interrupt);
     return answer(query);
   }
@@ -247,7 +247,7 @@ final class QueryEndpoint implements Router.Handler {
     }
   }
 
-  /** The result, which is all that the query has memory for afterwards. */
+  /** Evaluates the query, then releases all its memory except that of the result. */
   private RangeCache.Answer evaluate(Query query, Read read, Permits.Permit permit, Querier series)
       throws ApiError, InterruptedException {
     MemoryPool.Share memory = read.memory();
@@ -278,12 +278,12 @@ final class QueryEndpoint implements Router.Handler {
     SharedMemory memory = new SharedMemory(read.memory());
     LongFunction<QueryResult> evaluation =
         startMs -> {
-          series.close(); // what was selected for a part that did not do
+          series.close(); // releases the selection of a discarded partial evaluation
           QueryLimits left = query.within.withTimeout(read.left());
           return engine.range(
               query.expr, startMs, asked.endMs(), asked.stepMs(), series, left, memory);
         };
-    if (query.isNew) {
+    if (query.bypassesCache) {
       return RangeCache.Answer.of(evaluation.apply(asked.startMs()));
     }
     RangeCache.RangeQuery range =
@@ -298,7 +298,7 @@ final class QueryEndpoint implements Router.Handler {
     return cache.evaluate(range, read.storage(), memory, evaluation);
   }
 
-  /** The query in numbers, which its user may change. */
+  /** Describes the query's size for an error message, so that the user can reduce it. */
   private static String size(SlowQueries.Asked asked, Querier series) {
     long steps = asked.stepMs() == 0 ? 1 : (asked.endMs() - asked.startMs()) / asked.stepMs() + 1;
     if (series.count() == 0) {
@@ -313,7 +313,7 @@ final class QueryEndpoint implements Router.Handler {
         + " MiB for a value of each: ";
   }
 
-  /** A share of the memory of all reads, as queries know it. */
+  /** Adapts a share of the read memory to the PromQL engine. */
   record SharedMemory(MemoryPool.Share share) implements QueryMemory {
     @Override
     public void reserve(long bytes) {
@@ -337,13 +337,10 @@ final class QueryEndpoint implements Router.Handler {
     return PrometheusApi.success(json -> ParseTree.write(query, expr, json));
   }
 
-  /**
-   * Logs queries that took long, a JSON object in a line each, by a logger of its own. On any
-   * thread.
-   */
+  /** Logs slow queries to a dedicated logger, one JSON object per line. Thread-safe. */
   static final class SlowQueries {
 
-    /** Characters of a query that are logged. */
+    /** Longer queries are truncated in the log. */
     static final int QUERY_LENGTH_MAX = 2_000;
 
     private static final Logger log = LoggerFactory.getLogger("io.rafttsdb.node.query.SlowQueries");
@@ -351,12 +348,12 @@ final class QueryEndpoint implements Router.Handler {
     private final Duration threshold;
     private final LongAdder count = new LongAdder();
 
-    /** Queries that take longer are logged; zero: none is. */
+    /** Logs queries slower than the threshold; zero disables the log. */
     SlowQueries(Duration threshold) {
       this.threshold = threshold;
     }
 
-    /** The step of a query at one time is 0; the client is its address. */
+    /** An instant query has a step of 0; {@code client} is the client's address. */
     record Asked(String query, long startMs, long endMs, long stepMs, String client) {}
 
     long count() {

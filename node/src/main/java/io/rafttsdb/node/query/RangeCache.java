@@ -26,50 +26,49 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the results of range queries. One that is asked again, as by a dashboard, is evaluated at
- * those steps only that are new or at which a sample counts that has changed since; where there are
- * none, its answer is kept as it was sent. What comes of it is, to the last bit, what an evaluation
- * of all steps gives. For any number of threads.
+ * Caches the results of range queries. A repeated query, as from a dashboard, is evaluated only at
+ * steps that are new or depend on samples that have changed. If there are none, the serialized JSON
+ * is cached too. The result is bit for bit that of a full evaluation. Thread-safe.
  */
 final class RangeCache implements MetricSource {
 
   /**
-   * Evaluated in any case, at the end: remarks on a query are taken from there, and are different
-   * where there is one step only.
+   * The last steps are always evaluated: annotations are taken from them, and differ for a query of
+   * a single step.
    */
   private static final int NEW_STEPS_MIN = 2;
 
-  /** One result may have such a part of the memory. */
+  /** One result may use one part in this many of the cache. */
   private static final int RESULT_SHARE = 4;
 
-  /** A time and a value in JSON, mostly less. */
+  /** Generous estimate of a point's size in JSON. */
   private static final int POINT_JSON_BYTES = 48;
 
-  /** What was not asked for so long gives way to answers as they were sent. */
-  private static final Duration FORGOTTEN = Duration.ofMinutes(10);
+  /** A result unused for this long may be evicted to make room for serialized JSON. */
+  private static final Duration IDLE_MAX = Duration.ofMinutes(10);
 
-  /** What a result has beside its series, its query's text and its remarks. */
+  /** Memory of a result, excluding its series, query text and annotations. */
   private static final long RESULT_BYTES = 1 << 10;
 
   private final PromQl engine;
   private final long bytesMax;
   private final ReentrantLock lock = new ReentrantLock();
 
-  // Under the lock.
-  private final Map<Key, Kept> results = new LinkedHashMap<>(16, 0.75f, true); // oldest use first
+  // Guarded by lock.
+  private final Map<Key, Cached> results = new LinkedHashMap<>(16, 0.75f, true); // LRU order
   private long bytes;
 
   private final LongAdder hits = new LongAdder();
   private final LongAdder partialHits = new LongAdder();
   private final LongAdder misses = new LongAdder();
 
-  /** With no memory nothing is kept. */
+  /** A size of 0 disables the cache. */
   RangeCache(PromQl engine, long bytesMax) {
     this.engine = engine;
     this.bytesMax = bytesMax;
   }
 
-  /** A query over a range, of a user who sees the series with his label; null: all. */
+  /** A range query. The user sees only series with {@code label}; null means all series. */
   record RangeQuery(
       String text,
       Expr expr,
@@ -92,23 +91,23 @@ final class RangeCache implements MetricSource {
     }
   }
 
-  /** What two queries have in common that differ in their range alone. */
+  /** Shared by queries that differ only in their time range. */
   record Key(String query, long stepMs, long lookbackMs, @Nullable UserLabel label) {}
 
   /**
-   * What comes of a query.
+   * The answer to a query.
    *
-   * @param printed its value in JSON; null: it was not kept
-   * @param holdsAfter where nothing was read for it, an entry of each shard after which it holds
+   * @param printed the value in JSON, or null if that is not cached
+   * @param holdsAfter if nothing was read, the log index of each shard at which the result is valid
    */
-  @SuppressWarnings("ArrayRecordComponent") // handed through, never compared
+  @SuppressWarnings("ArrayRecordComponent") // passed on, never compared
   record Answer(QueryResult result, byte @Nullable [] printed, List<Long> holdsAfter) {
     static Answer of(QueryResult result) {
       return new Answer(result, null, List.of());
     }
   }
 
-  /** When a result was last asked for, and its value in JSON, once it was repeated. */
+  /** When a result was last used, and its value in JSON once the query has been repeated. */
   private static final class Use {
     private long nanos = System.nanoTime();
     private byte @Nullable [] printed;
@@ -119,11 +118,11 @@ final class RangeCache implements MetricSource {
   }
 
   /**
-   * A result, and a state of each shard after which only newer entries have changed it.
+   * A cached result, with a mark for each shard: only later entries can have changed the result.
    *
-   * @param use under the lock
+   * @param use guarded by lock
    */
-  private record Kept(
+  private record Cached(
       long startMs,
       long lastMs,
       Matrix matrix,
@@ -133,7 +132,7 @@ final class RangeCache implements MetricSource {
       long bytes,
       Use use) {
 
-    static Kept of(RangeQuery query, QueryResult result, List<Mark> marks) {
+    static Cached of(RangeQuery query, QueryResult result, List<Mark> marks) {
       Matrix matrix = (Matrix) result.value();
       long bytes =
           RESULT_BYTES
@@ -142,7 +141,7 @@ final class RangeCache implements MetricSource {
               + bytes(result.warnings())
               + bytes(result.infos());
       long lastMs = query.timeMs(query.steps() - 1);
-      return new Kept(
+      return new Cached(
           query.startMs,
           lastMs,
           matrix,
@@ -153,18 +152,18 @@ final class RangeCache implements MetricSource {
           new Use());
     }
 
-    /** All of it for nothing. */
+    /** The whole result, with statistics that show no work. */
     QueryResult result(long resultBytes) {
       return new QueryResult(
           matrix, warnings, infos, new QueryStats(new long[0], 0, resultBytes, 0, 0));
     }
 
-    private static long bytes(List<Annotation> remarks) {
-      return remarks.stream().mapToLong(Annotation::memoryBytes).sum();
+    private static long bytes(List<Annotation> annotations) {
+      return annotations.stream().mapToLong(Annotation::memoryBytes).sum();
     }
   }
 
-  /** {@code evaluation} gives the result from a step on, from a state of the storage of its own. */
+  /** {@code evaluation} evaluates from a given step's time on, each time on a fresh selection. */
   Answer evaluate(
       RangeQuery query,
       ShardedStorage storage,
@@ -174,17 +173,18 @@ final class RangeCache implements MetricSource {
       return Answer.of(evaluation.apply(query.startMs));
     }
     Key key = query.key();
-    Kept kept = find(key);
-    List<Long> indexes = storage.publishedIndexes(); // before it is seen what has changed
-    if (kept != null && isUnchanged(kept, query, storage)) {
+    Cached cached = find(key);
+    List<Long> indexes = storage.publishedIndexes(); // before checking for changes
+    if (cached != null && isUnchanged(cached, query, storage)) {
       hits.increment();
-      memory.reserve(kept.bytes);
-      byte[] printed = printed(key, kept, memory);
-      long bytes = kept.bytes + (printed == null ? 0 : printed.length);
-      return new Answer(kept.result(bytes), printed, indexes);
+      memory.reserve(cached.bytes);
+      byte[] printed = printed(key, cached, memory);
+      long bytes = cached.bytes + (printed == null ? 0 : printed.length);
+      return new Answer(cached.result(bytes), printed, indexes);
     }
     List<Mark> marks = storage.marks(); // before the evaluation selects anything
-    QueryResult result = kept == null ? null : continued(kept, query, storage, memory, evaluation);
+    QueryResult result =
+        cached == null ? null : continued(cached, query, storage, memory, evaluation);
     if (result == null) {
       misses.increment();
       result = evaluation.apply(query.startMs);
@@ -193,22 +193,22 @@ final class RangeCache implements MetricSource {
     return Answer.of(result);
   }
 
-  /** Whether the same steps are asked for, and all see the same samples as they did. */
-  private boolean isUnchanged(Kept kept, RangeQuery query, ShardedStorage storage) {
+  /** Whether the query has the cached steps, and none of their samples has changed. */
+  private boolean isUnchanged(Cached cached, RangeQuery query, ShardedStorage storage) {
     long last = query.steps() - 1;
-    return kept.startMs == query.startMs
-        && kept.lastMs == query.timeMs(last)
-        && newestSampleMs(query, last) < storage.changedFromMs(kept.marks);
+    return cached.startMs == query.startMs
+        && cached.lastMs == query.timeMs(last)
+        && newestSampleMs(query, last) < storage.changedFromMs(cached.marks);
   }
 
-  /** The value of a result in JSON, printed once; null where there is no room for it. */
-  private byte @Nullable [] printed(Key key, Kept kept, QueryMemory memory) {
-    long points = kept.matrix.series().stream().mapToLong(Points::count).sum();
-    long enough = kept.bytes + points * POINT_JSON_BYTES;
+  /** The result's value in JSON, serialized once; null if the cache has no room for it. */
+  private byte @Nullable [] printed(Key key, Cached cached, QueryMemory memory) {
+    long points = cached.matrix.series().stream().mapToLong(Points::count).sum();
+    long enough = cached.bytes + points * POINT_JSON_BYTES;
     byte[] printed;
     lock.lock();
     try {
-      printed = kept.use.printed;
+      printed = cached.use.printed;
       if (printed == null && (enough > bytesMax / RESULT_SHARE || !hasRoom(enough))) {
         return null;
       }
@@ -220,15 +220,15 @@ final class RangeCache implements MetricSource {
       return printed;
     }
     memory.reserve(enough);
-    printed = ResultJson.print(kept.matrix);
+    printed = ResultJson.print(cached.matrix);
     memory.release(enough);
     memory.reserve(printed.length);
     lock.lock();
     try {
-      Kept present = results.get(key); // perhaps a newer one, or none
-      boolean isThere = present != null && present.use.equals(kept.use);
-      if (isThere && kept.use.printed == null && hasRoom(printed.length)) {
-        kept.use.printed = printed;
+      Cached present = results.get(key); // perhaps a newer one, or none
+      boolean isThere = present != null && present.use.equals(cached.use);
+      if (isThere && cached.use.printed == null && hasRoom(printed.length)) {
+        cached.use.printed = printed;
         bytes += printed.length;
       }
     } finally {
@@ -237,13 +237,13 @@ final class RangeCache implements MetricSource {
     return printed;
   }
 
-  /** Makes room, if that takes no more than what nobody asks for. Under the lock. */
+  /** Tries to make room by evicting only long unused results. The caller holds the lock. */
   private boolean hasRoom(long wanted) {
     long now = System.nanoTime();
-    Iterator<Kept> oldest = results.values().iterator();
+    Iterator<Cached> oldest = results.values().iterator();
     while (bytes + wanted > bytesMax && oldest.hasNext()) {
-      Kept next = oldest.next();
-      if (now - next.use.nanos < FORGOTTEN.toNanos()) {
+      Cached next = oldest.next();
+      if (now - next.use.nanos < IDLE_MAX.toNanos()) {
         break;
       }
       bytes -= next.bytes + next.use.bytes();
@@ -252,32 +252,33 @@ final class RangeCache implements MetricSource {
     return bytes + wanted <= bytesMax;
   }
 
-  /** The kept steps that still hold before those evaluated now; null where that can't be. */
+  /** Joins the cached steps that are still valid with newly evaluated ones; null if impossible. */
   private @Nullable QueryResult continued(
-      Kept kept,
+      Cached cached,
       RangeQuery query,
       ShardedStorage storage,
       QueryMemory memory,
       LongFunction<QueryResult> evaluation) {
-    long steps = heldSteps(kept, query, storage.changedFromMs(kept.marks));
+    long steps = validSteps(cached, query, storage.changedFromMs(cached.marks));
     if (steps == 0) {
       return null;
     }
     long laterMs = query.timeMs(steps);
     QueryResult later = evaluation.apply(laterMs);
     List<Annotation> warnings =
-        Annotations.join(kept.warnings, query.startMs, later.warnings(), laterMs);
-    List<Annotation> infos = Annotations.join(kept.infos, query.startMs, later.infos(), laterMs);
-    // Samples may have come late before the evaluation saw the storage.
-    if (newestSampleMs(query, steps - 1) >= storage.changedFromMs(kept.marks)
+        Annotations.join(cached.warnings, query.startMs, later.warnings(), laterMs);
+    List<Annotation> infos = Annotations.join(cached.infos, query.startMs, later.infos(), laterMs);
+    // Late samples may have arrived before the evaluation selected its series.
+    if (newestSampleMs(query, steps - 1) >= storage.changedFromMs(cached.marks)
         || warnings == null
         || infos == null
         || hasHistograms(later)) {
       return null;
     }
     (steps + NEW_STEPS_MIN == query.steps() ? hits : partialHits).increment();
-    memory.reserve(kept.bytes);
-    Matrix joined = JoinedRanges.join(kept.matrix, query.startMs, (Matrix) later.value(), laterMs);
+    memory.reserve(cached.bytes);
+    Matrix joined =
+        JoinedRanges.join(cached.matrix, query.startMs, (Matrix) later.value(), laterMs);
     QueryStats stats = later.stats();
     return new QueryResult(
         joined,
@@ -286,20 +287,20 @@ final class RangeCache implements MetricSource {
         new QueryStats(
             stats.samplesPerStep(),
             stats.peakSamples(),
-            stats.resultBytes() + kept.bytes,
+            stats.resultBytes() + cached.bytes,
             stats.preparationNanos(),
             stats.evaluationNanos()));
   }
 
-  /** How many of the query's first steps are kept, and look at no sample from a time on. */
-  private long heldSteps(Kept kept, RangeQuery query, long changedFromMs) {
-    if (query.startMs < kept.startMs || (query.startMs - kept.startMs) % query.stepMs != 0) {
+  /** How many leading steps are cached and read no sample at or after {@code changedFromMs}. */
+  private long validSteps(Cached cached, RangeQuery query, long changedFromMs) {
+    if (query.startMs < cached.startMs || (query.startMs - cached.startMs) % query.stepMs != 0) {
       return 0;
     }
     long held = 0;
     long end =
         Math.min(
-            Math.floorDiv(kept.lastMs - query.startMs, query.stepMs) + 1,
+            Math.floorDiv(cached.lastMs - query.startMs, query.stepMs) + 1,
             query.steps() - NEW_STEPS_MIN);
     while (held < end) {
       long step = held + (end - held) / 2;
@@ -320,10 +321,10 @@ final class RangeCache implements MetricSource {
     return ((Matrix) result.value()).series().stream().anyMatch(Points::hasHistograms);
   }
 
-  private @Nullable Kept find(Key key) {
+  private @Nullable Cached find(Key key) {
     lock.lock();
     try {
-      Kept found = results.get(key);
+      Cached found = results.get(key);
       if (found != null) {
         found.use.nanos = System.nanoTime();
       }
@@ -334,18 +335,19 @@ final class RangeCache implements MetricSource {
   }
 
   private void keep(Key key, RangeQuery query, QueryResult result, List<Mark> marks) {
-    Kept made = Kept.of(query, result, marks);
-    boolean isKept =
+    Cached made = Cached.of(query, result, marks);
+    boolean isCacheable =
         query.steps() > NEW_STEPS_MIN
             && made.bytes <= bytesMax / RESULT_SHARE
             && !hasHistograms(result);
     lock.lock();
     try {
-      Kept before = isKept ? results.put(key, made) : results.remove(key);
-      bytes += (isKept ? made.bytes : 0) - (before == null ? 0 : before.bytes + before.use.bytes());
-      Iterator<Kept> oldest = results.values().iterator();
+      Cached before = isCacheable ? results.put(key, made) : results.remove(key);
+      bytes +=
+          (isCacheable ? made.bytes : 0) - (before == null ? 0 : before.bytes + before.use.bytes());
+      Iterator<Cached> oldest = results.values().iterator();
       while (bytes > bytesMax) {
-        Kept next = oldest.next();
+        Cached next = oldest.next();
         bytes -= next.bytes + next.use.bytes();
         oldest.remove();
       }

@@ -16,7 +16,7 @@ import java.time.InstantSource;
 import java.util.Locale;
 import java.util.Set;
 
-/** All of a node's endpoints that read, put together, with their limits. */
+/** Wires up a node's read endpoints, and reports their metrics. */
 public final class ReadEndpoints implements MetricSource {
 
   private final Reads reads;
@@ -28,10 +28,10 @@ public final class ReadEndpoints implements MetricSource {
   private final RangeCache cache;
 
   /**
-   * @param features parts of the query language that are off otherwise
-   * @param clock tells the time of a query that names none, and of each answer
-   * @param slowThreshold queries that take longer are logged; zero: none is
-   * @param cacheBytesMax for results that are kept, of the memory of reads; 0: none is
+   * @param features optional PromQL features to enable
+   * @param clock gives the default query time and the time of each answer
+   * @param slowThreshold slower queries are logged; zero disables the log
+   * @param cacheBytesMax size of the range cache, taken from the read memory; 0 disables it
    */
   public ReadEndpoints(
       ReplicaSlot slot,
@@ -61,7 +61,7 @@ public final class ReadEndpoints implements MetricSource {
     this.slow = new SlowQueries(slowThreshold);
   }
 
-  /** What is kept is taken from what is being read, up to half of that. */
+  /** The cache's size is subtracted from the read memory, up to half of it. */
   private static long readBytesMax(HeapPlan heap, ReplicaSlot slot, long cacheBytesMax) {
     long all = heap.readBytesMax(headBytes(slot));
     return all - Math.min(cacheBytesMax, all / 2);
@@ -71,7 +71,7 @@ public final class ReadEndpoints implements MetricSource {
     return slot.shards().stream().mapToLong(shard -> shard.storage().memoryBytes()).sum();
   }
 
-  /** Half of the cores: what applies the log finds one whatever is asked. */
+  /** Helpers get half of the cores, so that queries can't starve the apply thread. */
   private static QueryHelpers helpers(int count) {
     return count == 0
         ? QueryHelpers.NONE

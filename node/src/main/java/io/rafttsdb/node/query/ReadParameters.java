@@ -19,7 +19,7 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** A request's parameters by type. An empty one counts as not sent, as in Prometheus. */
+/** Typed access to a request's parameters. An empty one counts as absent, as in Prometheus. */
 public final class ReadParameters {
 
   static final String SELECTORS = "match[]";
@@ -32,13 +32,13 @@ public final class ReadParameters {
   private static final Pattern NUMBER =
       Pattern.compile("[+-]?(\\d(_?\\d)*\\.?(\\d(_?\\d)*)?|\\.\\d(_?\\d)*)([eE][+-]?\\d{1,3})?");
 
-  /** As Go reads it: an hour may have one digit, a fraction a comma. */
+  /** As Go parses it: the hour may have one digit, and the fraction may follow a comma. */
   private static final Pattern RFC_3339 =
       Pattern.compile(
           "(?<date>\\d{4}-\\d{2}-\\d{2})T(?<hour>\\d{1,2})(?<rest>:\\d{2}:\\d{2})"
               + "(?<fraction>[.,]\\d+)?(?<zone>Z|[+-]\\d{2}:\\d{2})");
 
-  /** From here on a number of seconds is no number of milliseconds any more. */
+  /** From this many seconds on, milliseconds overflow a long. */
   private static final double SECONDS_END = Long.MAX_VALUE / 1000.0;
 
   private static final double NANOS_PER_SECOND = 1e9;
@@ -53,14 +53,14 @@ public final class ReadParameters {
     this.request = request;
   }
 
-  /** Empty where it was not sent. */
+  /** Empty if the parameter is absent. */
   public String text(String name) {
     String value = request.parameter(name);
     return value == null ? "" : value;
   }
 
-  /** Whether the client wants a new answer, by VictoriaMetrics's parameter or by HTTP's header. */
-  boolean passesCache() {
+  /** Whether the client bypasses the cache, by VictoriaMetrics's parameter or by Cache-Control. */
+  boolean bypassesCache() {
     String control = request.header("Cache-Control");
     return text("nocache").equals("1")
         || (control != null
@@ -90,7 +90,7 @@ public final class ReadParameters {
     }
   }
 
-  /** The same, or the default where it was not sent. */
+  /** Milliseconds since 1970, or {@code absentMs} if the parameter is absent. */
   long timeMs(String name, long absentMs) throws ApiError {
     if (text(name).isEmpty()) {
       return absentMs;
@@ -114,7 +114,7 @@ public final class ReadParameters {
     return text(name).isEmpty() ? null : duration(name);
   }
 
-  /** A whole number; what is none is refused in these words. */
+  /** Parses an integer; {@code words} is the error message if that fails. */
   static long number(String text, String words) throws ApiError {
     try {
       return Long.parseLong(text);
@@ -123,7 +123,7 @@ public final class ReadParameters {
     }
   }
 
-  /** How many results are asked for at most; 0: all. */
+  /** Maximum number of results; 0 means no limit. */
   int limit() throws ApiError {
     String text = text("limit");
     if (text.isEmpty()) {
@@ -165,7 +165,7 @@ public final class ReadParameters {
     return matcherSets.stream().map(set -> new Selection(set, startMs, endMs)).toList();
   }
 
-  /** What a selector has to say; the error of another text says why it is none. */
+  /** Parses a series selector into its matchers; throws for any other expression. */
   static List<Matcher> selector(PromQl engine, String text) {
     if (engine.parse(text) instanceof VectorSelector vector
         && vector.modifiers().equals(Modifiers.NONE)) {
@@ -175,9 +175,7 @@ public final class ReadParameters {
         "expected a series selector such as up{job=\"node\"}, got " + text);
   }
 
-  /**
-   * Milliseconds since 1970 of a time in seconds or by RFC 3339; errors have Prometheus's words.
-   */
+  /** Parses Unix seconds or RFC 3339 into milliseconds; errors use Prometheus's wording. */
   private static long parseTimeMs(String text) {
     if (isNumber(text)) {
       return ofSeconds(text);
@@ -189,7 +187,7 @@ public final class ReadParameters {
     };
   }
 
-  /** Rounded as in Prometheus, step by step: a time is the same there and here. */
+  /** Rounds in the same steps as Prometheus, so that both get the same millisecond. */
   private static long ofSeconds(String text) {
     double seconds = Double.parseDouble(text.replace("_", ""));
     if (!(Math.abs(seconds) < SECONDS_END)) {
@@ -228,7 +226,7 @@ public final class ReadParameters {
     return new IllegalArgumentException("cannot parse \"" + text + "\" to a valid timestamp");
   }
 
-  /** Of seconds, or such as {@code 1h30m}; errors have Prometheus's words. */
+  /** Parses seconds or a duration such as {@code 1h30m}; errors use Prometheus's wording. */
   static Duration parseDuration(String text) {
     if (isNumber(text)) {
       BigDecimal nanos = new BigDecimal(text.replace("_", "")).movePointRight(9);

@@ -11,14 +11,13 @@ import java.util.regex.Pattern;
 
 /**
  * How much of the log of each shard a client has seen: {@code <cluster id>;<shard>:<index>}, shards
- * separated by commas. A read that bears it sees at least as much, on any node.
+ * separated by commas. A read that carries it sees at least as much, on any node.
  *
- * @param indexes of the entry that was seen of each shard, by the shard's number; a shard of which
- *     nothing was seen is not there
+ * @param indexes the log index seen, by shard number; absent for a shard of which nothing was seen
  */
 public record ReadToken(UUID clusterId, SortedMap<Integer, Long> indexes) {
 
-  /** Of answers to writes and reads, and of reads. */
+  /** Set on replies to writes and reads, and accepted on read requests. */
   public static final String HEADER = "X-Raft-Tsdb-Token";
 
   private static final Pattern FORM =
@@ -32,7 +31,7 @@ public record ReadToken(UUID clusterId, SortedMap<Integer, Long> indexes) {
     this(clusterId, new TreeMap<>(Map.of(shard, index)));
   }
 
-  /** Of an entry of each shard, in order; below 0: nothing was seen of it. */
+  /** From one index per shard, in shard order; negative if nothing was seen of the shard. */
   static ReadToken ofAll(UUID clusterId, List<Long> indexes) {
     SortedMap<Integer, Long> seen = new TreeMap<>();
     for (int shard = 0; shard < indexes.size(); shard++) {
@@ -68,7 +67,7 @@ public record ReadToken(UUID clusterId, SortedMap<Integer, Long> indexes) {
     return indexes;
   }
 
-  /** What answers about some shards bear together; what is no token of the cluster is left out. */
+  /** Merges the tokens of several shards' replies; ignores malformed and foreign ones. */
   public static ReadToken joined(UUID clusterId, List<String> tokens) {
     SortedMap<Integer, Long> joined = new TreeMap<>();
     for (String token : tokens) {
@@ -80,7 +79,7 @@ public record ReadToken(UUID clusterId, SortedMap<Integer, Long> indexes) {
     return new ReadToken(clusterId, joined);
   }
 
-  /** What was seen of a shard; -1: nothing. */
+  /** The index seen of a shard, or -1. */
   long indexOf(int shard) {
     return indexes.getOrDefault(shard, -1L);
   }

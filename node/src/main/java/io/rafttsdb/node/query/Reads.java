@@ -86,11 +86,11 @@ class Reads {
   }
 
   /**
-   * What a read asks of the state that it sees.
+   * What a read requires of the state that it sees.
    *
-   * @param stalenessMax of a stale read: how old the state may be; null: however old
-   * @param token as sent, of what it has to see in any case; empty: nothing
-   * @param label of the user who asks: he sees no other series; null: all
+   * @param stalenessMax maximum age of the state for a stale read; null for no bound
+   * @param token the {@link ReadToken} as sent, or empty
+   * @param label the user sees only series with this label; null means all series
    */
   record Demand(
       Consistency consistency,
@@ -105,17 +105,17 @@ class Reads {
     }
   }
 
-  /** The storage as a read may see it, at a time of this node's clock. */
+  /** The storage that a read may see, and the time by this node's clock. */
   record View(
       ShardedStorage storage, Consistency consistency, long timeMs, @Nullable UUID clusterId) {
 
-    /** The entry of each shard after which its state was read. */
+    /** The log index of each shard at which it was read. */
     static final String INDEX_HEADER = "X-Raft-Tsdb-Index";
 
-    /** By what the read was answered. */
+    /** The consistency with which the read was answered. */
     private static final String CONSISTENCY_HEADER = "X-Raft-Tsdb-Consistency";
 
-    /** When, in milliseconds since 1970. */
+    /** The time of the read, in milliseconds since 1970. */
     private static final String TIME_HEADER = "X-Raft-Tsdb-Time";
 
     /** Limits the view to the series with a user's label; null for no limit. */
@@ -125,7 +125,9 @@ class Reads {
           : new View(storage.restrictedTo(label), consistency, timeMs, clusterId);
     }
 
-    /** The reply with the entry of each shard after which it was read; none: nothing was read. */
+    /**
+     * Adds the read's headers. {@code indexes} has each shard's; it is empty if nothing was read.
+     */
     HttpReply mark(HttpReply reply, List<Long> indexes) {
       HttpReply marked =
           reply
@@ -148,9 +150,9 @@ class Reads {
   enum Consistency {
     /** Everything acknowledged before the read began is seen. Needs a majority of the nodes. */
     LINEARIZABLE,
-    /** What the node that leads, or believes so, has applied. */
+    /** Sees what the leader, or a node that believes it leads, has applied. */
     LEADER,
-    /** What this node has applied by itself, however old where no bound is given. */
+    /** Sees what this node has applied, however old unless a bound is given. */
     STALE;
 
     static Consistency of(String parameter) throws ApiError {
@@ -170,7 +172,7 @@ class Reads {
     }
   }
 
-  /** Makes a reply, and tells the read's memory before it takes some. */
+  /** Builds a reply, and charges the read's memory before it allocates. */
   @FunctionalInterface
   interface Answer {
     HttpReply to(Read read) throws ApiError, InterruptedException;
@@ -187,7 +189,7 @@ class Reads {
       return view.storage().querier(memory);
     }
 
-    /** Since it was asked for. */
+    /** Time since admission began. */
     long elapsedNanos() {
       return System.nanoTime() - beginNanos;
     }
@@ -200,7 +202,7 @@ class Reads {
       return permits.acquire(left());
     }
 
-    /** For the part of it that may take long. */
+    /** Runs the expensive part of the read under a permit. */
     <T> T call(Permits.Work<T> work) throws ApiError, InterruptedException {
       return permits.call(left(), work);
     }
@@ -308,14 +310,14 @@ class Reads {
         home.clusterId());
   }
 
-  /** No node leads all shards: what is demanded of the leader alone, any node has by a barrier. */
+  /** Shards may have different leaders, so a leader read becomes a linearizable one. */
   private static Demand forSeveralShards(Demand demand) {
     return demand.consistency() == Consistency.LEADER
         ? new Demand(Consistency.LINEARIZABLE, null, demand.token(), demand.label())
         : demand;
   }
 
-  /** What waits for a majority waits for that of each shard at the same time. */
+  /** Waits for all shards concurrently. */
   private void awaitAll(
       List<ShardReplica> shards, Demand demand, @Nullable ReadToken token, Duration wait)
       throws ApiError, InterruptedException {
@@ -344,13 +346,13 @@ class Reads {
     }
   }
 
-  /** A barrier that passed, and when it began: the replica had all that was committed then. */
+  /** A barrier that passed, and its start time: the replica has all that was committed by then. */
   private record Barrier(ShardReplica replica, long nanos) {}
 
   /** Returns once the replica has what a read has to see. */
   private void await(ShardReplica replica, Demand demand, @Nullable ReadToken token, Duration wait)
       throws ApiError, InterruptedException {
-    if (replica.isDiverged()) { // also where it need not be new
+    if (replica.isDiverged()) { // even for a stale read
       throw ApiError.unavailable(replica.status().reason());
     }
     switch (demand.consistency()) {
@@ -368,7 +370,7 @@ class Reads {
         }
       }
     }
-    // A barrier brings whatever was committed before it, so all that a token may name.
+    // A barrier covers all that was committed before it, and so any valid token.
     long seen = token == null ? -1 : token.indexOf(replica.shard());
     if (replica.storage().publishedIndex() < seen) {
       catchUp(replica, wait, "entry " + seen + " of the token is not applied here", "");

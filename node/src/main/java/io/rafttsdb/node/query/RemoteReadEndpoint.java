@@ -31,10 +31,10 @@ import java.util.Map;
  */
 final class RemoteReadEndpoint {
 
-  /** Bytes of a request, decoded. */
+  /** Maximum size of a decompressed request. */
   private static final int REQUEST_BYTES_MAX = 1 << 20;
 
-  /** How long a client may take for a stream, which holds what it is read from. */
+  /** How long a client may take to read a stream, which pins the data behind it. */
   private static final Duration STREAM_TIME_MAX = Duration.ofMinutes(30);
 
   private final Reads reads;
@@ -105,7 +105,7 @@ final class RemoteReadEndpoint {
         new HttpReply.Bytes(body));
   }
 
-  /** The permit and what was captured are given back when all is written. */
+  /** The permit and the querier are released when the stream has been written. */
   private static HttpReply chunks(
       RemoteReadRequest read,
       Permits.Permit permit,
@@ -164,7 +164,7 @@ final class RemoteReadEndpoint {
     }
   }
 
-  /** Message {@code prometheus.ReadRequest}. Of the hints only the function is looked at. */
+  /** Message {@code prometheus.ReadRequest}. The function is the only hint used. */
   record RemoteReadRequest(List<Query> queries, ResponseType responseType) {
 
     /** In the order of their numbers in the protocol. */
@@ -187,7 +187,7 @@ final class RemoteReadEndpoint {
     private static final int MATCHER_NAME = 0x12;
     private static final int MATCHER_VALUE = 0x1a;
 
-    /** The function for which Prometheus asks where it needs label sets alone. */
+    /** The function hint with which Prometheus asks for label sets only. */
     private static final String SERIES = "series";
 
     /** In the order of their numbers in the protocol. */
@@ -200,8 +200,8 @@ final class RemoteReadEndpoint {
     }
 
     /**
-     * An IllegalArgumentException says what is wrong with a matcher or a range, or that the client
-     * takes only what there is not.
+     * Throws IllegalArgumentException for an invalid matcher or range, or if no accepted response
+     * type is supported.
      */
     static RemoteReadRequest of(byte[] message) throws IOException {
       ProtoReader in = new ProtoReader(message, 0, message.length);
@@ -224,7 +224,7 @@ final class RemoteReadEndpoint {
       return new RemoteReadRequest(queries, chosen(accepted));
     }
 
-    /** The first that there is; a client that names none is older than the choice. */
+    /** The first supported type. A client that names none predates the choice and gets samples. */
     private static ResponseType chosen(List<Integer> accepted) {
       ResponseType[] known = ResponseType.values();
       for (int type : accepted) {
@@ -265,7 +265,7 @@ final class RemoteReadEndpoint {
       return isOfLabels;
     }
 
-    /** Refuses what is no UTF-8: a matcher would mean something else. */
+    /** Rejects invalid UTF-8, since replacing it would change a matcher's meaning. */
     private static String text(ProtoReader in) throws IOException {
       return UTF_8.newDecoder().decode(ByteBuffer.wrap(in.blob())).toString();
     }

@@ -24,15 +24,15 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * Encodes message {@code prometheus.ReadResponse} of floats and native histograms. Bounded: a
- * snappy block can only be made of a whole message. For one thread.
+ * Encodes message {@code prometheus.ReadResponse} of floats and native histograms. The size is
+ * limited, since a snappy block needs the whole message in memory. Not thread-safe.
  */
 final class RemoteReadResponse {
 
-  /** Bytes of a message before it is compressed. */
+  /** Maximum size of a message before compression. */
   static final int MESSAGE_BYTES_MAX = 128 << 20;
 
-  /** How often a message is in memory: as parts that grow, as a whole, and compressed. */
+  /** Copies of a message in memory: its growing parts, the whole, and the compressed form. */
   private static final int COPIES = 6;
 
   private final ProtoWriter message = new ProtoWriter();
@@ -42,7 +42,7 @@ final class RemoteReadResponse {
   private final MemoryPool.Share memory;
   private long countedBytes;
 
-  /** The memory counts what is made here until the response is sent. */
+  /** Allocations are charged to {@code memory} until the response is sent. */
   RemoteReadResponse(MemoryPool.Share memory) {
     this.memory = memory;
   }
@@ -92,7 +92,7 @@ final class RemoteReadResponse {
     }
   }
 
-  /** Begins a message anew, with the labels of a series. */
+  /** Clears a message and writes the labels of a series into it. */
   static void labels(ProtoWriter out, Labels labels) {
     out.clear();
     labels.forEach((name, value) -> SeriesMessage.label(out, name, value));
@@ -140,9 +140,9 @@ final class RemoteReadResponse {
 
   /**
    * Writes remote read's stream of chunks: frames of a length (unsigned varint), the CRC-32C of the
-   * message (4 bytes, big endian) and a message {@code prometheus.ChunkedReadResponse}. A frame has
-   * one series; of one with many chunks there are several. At most one frame is held. For one
-   * thread.
+   * message (4 bytes, big endian) and a message {@code prometheus.ChunkedReadResponse}. A frame
+   * holds one series; a series with many chunks spans several frames. At most one frame is
+   * buffered. Not thread-safe.
    */
   static final class ChunkedReadStream {
 
@@ -150,9 +150,9 @@ final class RemoteReadResponse {
         "application/x-streamed-protobuf; proto=prometheus.ChunkedReadResponse";
 
     /**
-     * Bytes of chunks after which a frame ends; the last one may go beyond. Prometheus ends one at
-     * 1 MiB, but takes each frame that it reads, of up to 50 MB, for a series of its own: a long
-     * series would be there twice, and queries fail.
+     * A frame ends with the chunk that reaches this size. Prometheus ends its own frames at 1 MiB,
+     * but treats each frame that it reads (up to 50 MB) as a separate series: a split series would
+     * appear twice, and queries would fail.
      */
     static final int FRAME_BYTES = 8 << 20;
 
@@ -165,13 +165,13 @@ final class RemoteReadResponse {
     private final ProtoWriter length = new ProtoWriter(); // of a frame
     private final CRC32C crc = new CRC32C();
 
-    /** The memory counts what is held here. */
+    /** Buffers are charged to {@code memory}. */
     ChunkedReadStream(OutputStream out, MemoryPool.Share memory) {
       this.memory = memory;
       this.out = out;
     }
 
-    /** Writes a series; nothing where it has no chunk. */
+    /** Writes a series, unless it has no chunks. */
     void series(int queryIndex, SeriesView view) throws IOException {
       RemoteReadResponse.labels(labels, view.labels());
       ChunkStream stream = view.chunks();
@@ -193,7 +193,7 @@ final class RemoteReadResponse {
 
     private void add(EncodedChunk chunk) {
       byte[] data = chunk.data();
-      long bytes = 2L * (chunks.length() + data.length); // doubled where it grows
+      long bytes = 2L * (chunks.length() + data.length); // the buffer doubles when it grows
       if (bytes > countedBytes) {
         memory.add(bytes - countedBytes);
         countedBytes = bytes;
@@ -210,7 +210,7 @@ final class RemoteReadResponse {
 
     private void frame(int queryIndex) throws IOException {
       int seriesBytes = labels.length() + chunks.length();
-      // The order of the fields is free: so the series needs no copy.
+      // Fields may come in any order, so the series goes last and needs no copy.
       head.clear();
       head.varint(ReadMessage.CHUNKED_QUERY_INDEX, queryIndex)
           .varint(ReadMessage.CHUNKED_SERIES, seriesBytes);

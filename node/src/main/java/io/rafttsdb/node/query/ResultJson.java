@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 /** The result of a query as Prometheus writes it. */
 final class ResultJson {
 
-  /** How many remarks of a kind are told; then only how many more there are. */
-  private static final int REMARKS_MAX = 10;
+  /** Annotations of one kind beyond this number are only counted. */
+  private static final int ANNOTATIONS_MAX = 10;
 
   private final String query;
   private final QueryResult result;
@@ -25,7 +25,7 @@ final class ResultJson {
   private final int limit;
   private final @Nullable Stats stats;
 
-  /** A limit of 0: all series are sent. Remarks tell places in the query. */
+  /** A limit of 0 sends all series. Annotations refer to positions in {@code query}. */
   ResultJson(String query, RangeCache.Answer answer, int limit, @Nullable Stats stats) {
     this.stats = stats;
     this.query = query;
@@ -48,8 +48,10 @@ final class ResultJson {
 
   private List<String> texts(List<Annotation> annotations, String kind) {
     List<String> texts = new ArrayList<>();
-    annotations.stream().limit(REMARKS_MAX).forEach(remark -> texts.add(remark.in(query)));
-    int more = annotations.size() - REMARKS_MAX;
+    annotations.stream()
+        .limit(ANNOTATIONS_MAX)
+        .forEach(annotation -> texts.add(annotation.in(query)));
+    int more = annotations.size() - ANNOTATIONS_MAX;
     if (more > 0) {
       texts.add(more + " more " + kind + " annotations omitted");
     }
@@ -93,7 +95,7 @@ final class ResultJson {
     json.raw("}");
   }
 
-  /** Here Prometheus writes the time as any JSON number. */
+  /** For scalars and strings Prometheus writes the time as a plain JSON number. */
   private static void single(JsonOutput json, String type, long timeMs, String value)
       throws IOException {
     json.raw("{\"resultType\":\"" + type + "\",\"result\":[");
@@ -122,7 +124,7 @@ final class ResultJson {
         });
   }
 
-  /** All of a matrix, as {@link #write} begins with it. */
+  /** Serializes a whole matrix exactly as {@link #write} would, without the closing brace. */
   static byte[] print(Value.Matrix matrix) {
     return JsonOutput.bytes(json -> matrix(json, matrix.series()));
   }
@@ -172,13 +174,13 @@ final class ResultJson {
     json.raw("]");
   }
 
-  // How a bucket's ends are told: which of them belong to it.
+  // Prometheus's codes for which bounds of a bucket are inclusive.
   private static final int UPPER_ONLY = 0;
   private static final int LOWER_ONLY = 1;
   private static final int NEITHER = 2;
   private static final int BOTH = 3;
 
-  /** A time with a histogram, whose empty buckets are left out. */
+  /** Writes a histogram sample without its empty buckets. */
   private static void histogramSample(JsonOutput json, long timeMs, Histogram histogram)
       throws IOException {
     json.raw("[");
@@ -219,7 +221,7 @@ final class ResultJson {
   /**
    * What a query cost, as Prometheus writes it. Times are in seconds.
    *
-   * @param perStep whether each step's samples are told
+   * @param perStep whether to include the sample count of each step
    * @param queueNanos how long the query waited before it was evaluated
    */
   record Stats(QueryStats stats, boolean perStep, long startMs, long stepMs, long queueNanos) {
@@ -231,7 +233,7 @@ final class ResultJson {
       json.raw(
           "{\"timings\":{\"evalTotalTime\":"
               + seconds(evaluatedNanos)
-              // A result is made in its order; no time is spent on that alone.
+              // Results are produced in order, so sorting takes no time.
               + ",\"resultSortTime\":0,\"queryPreparationTime\":"
               + seconds(stats.preparationNanos())
               + ",\"innerEvalTime\":"

@@ -22,14 +22,14 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 
 /**
- * What rules ask of the storage: within the limits and the memory of all queries, but with permits
- * of their own, so that dashboards don't keep them waiting. For any number of threads.
+ * Runs the queries of rules. They share limits and memory with other queries but have their own
+ * permits, so that dashboards don't delay them. Thread-safe.
  */
 public final class RuleQueries {
 
   private static final Duration MEMORY_WAIT = Duration.ofSeconds(10);
 
-  /** Set apart before a query begins; what it needs more it asks for. */
+  /** Reserved before a query starts; it requests more as needed. */
   private static final long QUERY_BYTES = 64 << 10;
 
   private static final Reads.Demand LINEARIZABLE =
@@ -54,7 +54,7 @@ public final class RuleQueries {
     T with(View storage) throws ApiError, InterruptedException;
   }
 
-  /** Has work done that sees everything acknowledged before the call, by a single read index. */
+  /** Runs work that sees all writes acknowledged before the call, using one read index. */
   public <T> T evaluate(Work<T> work) throws ApiError, InterruptedException {
     ShardedStorage storage = reads.view(LINEARIZABLE).storage();
     return reads
@@ -62,7 +62,7 @@ public final class RuleQueries {
         .call(limits.timeout(), () -> work.with(new View(storage)));
   }
 
-  /** The storage for the rules of one group. For one thread. */
+  /** The storage for the rules of one group. Not thread-safe. */
   public final class View {
     private final ShardedStorage storage;
 
@@ -71,9 +71,9 @@ public final class RuleQueries {
     }
 
     /**
-     * The value of an expression.
+     * Evaluates an instant query.
      *
-     * @param additions what the storage does not have yet, over what it has
+     * @param additions overlays samples that are not stored yet
      */
     public QueryResult instant(Expr expr, long timeMs, UnaryOperator<SeriesSource> additions)
         throws ApiError, InterruptedException {
@@ -86,7 +86,7 @@ public final class RuleQueries {
       }
     }
 
-    /** The series of some metrics that have a sample at exactly this time and do not end there. */
+    /** The series of these metrics that have a non-stale sample at exactly this time. */
     public Set<Labels> seriesAt(Collection<String> metrics, long timeMs)
         throws ApiError, InterruptedException {
       List<Selection> selections =

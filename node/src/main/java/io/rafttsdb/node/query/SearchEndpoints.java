@@ -22,8 +22,8 @@ import java.util.OptionalDouble;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code search/metric_names}, {@code search/label_names} and {@code search/label_values}: names
- * that fit what someone types, in batches of one JSON object a line.
+ * {@code search/metric_names}, {@code search/label_names} and {@code search/label_values}: fuzzy
+ * search for autocompletion. Results are sent in batches, one JSON object per line.
  */
 final class SearchEndpoints {
 
@@ -34,10 +34,10 @@ final class SearchEndpoints {
   private static final int PERCENT = 100;
   private static final Duration RANGE_DEFAULT = Duration.ofHours(1);
 
-  /** Of the free memory, for each search while it runs: how much is found shows only then. */
+  /** A search reserves one part in this many of the free memory, as its size is not yet known. */
   private static final int SEARCH_PART = 8;
 
-  /** Of a name that is sent, beside its text. */
+  /** Memory of a returned name, excluding its text. */
   private static final int ENTRY_BYTES = 128;
 
   private static final List<String> SUFFIXES = List.of("_bucket", "_sum", "_count");
@@ -115,10 +115,10 @@ final class SearchEndpoints {
         read -> {
           ShardedStorage storage = read.storage();
           List<Long> indexes = storage.publishedIndexes();
-          long apart = read.memory().addPartOfFree(SEARCH_PART);
+          long reserved = read.memory().addPartOfFree(SEARCH_PART);
           List<Found> found =
               read.call(() -> fitting(lookup.in(storage, selections), search, form));
-          read.memory().remove(apart);
+          read.memory().remove(reserved);
           List<Found> sent = found.subList(0, Math.min(limit, found.size()));
           sent.forEach(each -> read.memory().add(ENTRY_BYTES + each.name.length()));
           Map<String, MetricMetadata> families =
@@ -223,7 +223,7 @@ final class SearchEndpoints {
         return number;
       }
     } catch (NumberFormatException e) {
-      // The same words are said of it.
+      // Reported below, like a number out of range.
     }
     throw unexpected(parameters, name, "a whole number up to " + max);
   }
@@ -236,7 +236,7 @@ final class SearchEndpoints {
     return families;
   }
 
-  /** What a metric is about, by its name or that of the histogram or summary that it is part of. */
+  /** A metric's metadata, by its own name or that of its histogram or summary. */
   private static @Nullable MetricMetadata metadata(
       Map<String, MetricMetadata> families, String metric) {
     MetricMetadata found = families.get(metric);
@@ -288,15 +288,15 @@ final class SearchEndpoints {
   }
 
   /**
-   * How well names fit what someone types. A name that begins with it fits wholly.
+   * Scores names against search terms. A name that starts with a term scores 1.
    *
-   * @param texts of which one is enough; without any all names fit
+   * @param texts the terms, of which one must match; with none, all names match
    * @param leastScore from 0 to 1
    */
   record NameSearch(
       List<String> texts, Algorithm algorithm, double leastScore, boolean isCaseSensitive) {
 
-    /** Part of a name's score that its beginning alone decides. */
+    /** How much of the score depends on where in the name the term starts. */
     private static final double PLACE_WEIGHT = 0.9;
 
     /** Best score of a name that does not begin with the text. */
@@ -305,11 +305,11 @@ final class SearchEndpoints {
     private static final double PREFIX_BONUS = 0.1;
     private static final int PREFIX_MAX = 4;
 
-    /** What may lie between a name and a text. */
+    /** How a name may differ from a term. */
     enum Algorithm {
-      /** Other characters between those of the text. */
+      /** Other characters may come between those of the term. */
       SUBSEQUENCE,
-      /** Wrong or exchanged characters, where a least score allows them. */
+      /** Wrong or transposed characters are allowed if a minimum score is set. */
       JAROWINKLER
     }
 
@@ -320,7 +320,7 @@ final class SearchEndpoints {
               : texts.stream().map(text -> text.toLowerCase(Locale.ROOT)).toList();
     }
 
-    /** From 0 to 1; nothing where the name does not fit. */
+    /** From 0 to 1; empty if the name does not match. */
     OptionalDouble score(String name) {
       if (texts.isEmpty()) {
         return OptionalDouble.of(1);
@@ -332,7 +332,7 @@ final class SearchEndpoints {
           .max();
     }
 
-    /** Below 0 where it does not fit. */
+    /** Negative if the name does not match. */
     private double score(String text, String name) {
       if (name.startsWith(text)) {
         return 1;
@@ -349,7 +349,7 @@ final class SearchEndpoints {
       };
     }
 
-    /** The best of all places at which the text may begin. Long runs count most. */
+    /** The best score over all start positions. Long consecutive runs count most. */
     private static double subsequence(String text, String name) {
       double best = -1;
       for (int start = name.indexOf(text.charAt(0));
@@ -384,7 +384,7 @@ final class SearchEndpoints {
       return Math.max(0, NO_PREFIX * (sum - missed) / ((double) text.length() * text.length()));
     }
 
-    /** By Jaro and Winkler: 1 for equal ones, 0 for those that have nothing in common. */
+    /** Jaro-Winkler similarity: 1 for equal strings, 0 if they have nothing in common. */
     static double similarity(String one, String other) {
       int reach = Math.max(0, Math.max(one.length(), other.length()) / 2 - 1);
       boolean[] taken = new boolean[other.length()];

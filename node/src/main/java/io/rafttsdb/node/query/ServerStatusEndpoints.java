@@ -29,15 +29,16 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code status/config}, {@code status/flags} and {@code status/runtimeinfo}: with what this node
- * runs, as far as a node has what Prometheus has.
+ * The endpoints that describe the server: {@code status/config}, {@code status/flags}, {@code
+ * status/runtimeinfo}, {@code features} and those with constant answers, as far as a node has
+ * equivalents of Prometheus's values.
  */
 public final class ServerStatusEndpoints {
 
-  /** Where Linux tells it without asking a name server. */
+  /** Gives the host name on Linux without a DNS lookup. */
   private static final Path HOST_NAME = Path.of("/proc/sys/kernel/hostname");
 
-  /** The Prometheus whose API this one is like; clients choose by it how they ask. */
+  /** The Prometheus version whose API this one matches; clients adapt their requests to it. */
   private static final String PROMETHEUS_VERSION = "3.14.0";
 
   private static final String LOG_IS_READ = "{\"min\":0,\"max\":0,\"current\":0}";
@@ -47,7 +48,7 @@ public final class ServerStatusEndpoints {
   private final LongSupplier corruptions;
   private final InstantSource clock;
 
-  /** Settings are null before the node knows those of the cluster. */
+  /** {@code settings} gives null until the node knows the cluster's settings. */
   public ServerStatusEndpoints(
       NodeConfig config,
       Supplier<@Nullable Settings> settings,
@@ -157,7 +158,7 @@ public final class ServerStatusEndpoints {
           ",\"revision\":\"\",\"branch\":\"\",\"buildUser\":\"\",\"buildDate\":\"\""
               + ",\"goVersion\":\"\",\"raftTsdbVersion\":");
       json.string(own == null ? "unknown" : own);
-      json.raw(",\"features\":{\"ruler_config_api\":\"true\"}}"); // a text, as Mimir's
+      json.raw(",\"features\":{\"ruler_config_api\":\"true\"}}"); // a string, as in Mimir
     });
   }
 
@@ -185,7 +186,7 @@ public final class ServerStatusEndpoints {
 
   /**
    * {@code features}: what this node can do, by Prometheus's names, so that clients need not guess
-   * it from a version. What is not named is not there.
+   * it from a version. Unlisted features are unsupported.
    */
   record FeaturesEndpoint(Set<Feature> features, boolean adminApi) {
 

@@ -25,14 +25,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The storages of all shards as one. A series lies in exactly one of them; each is seen after an
- * entry of its own. On any thread.
+ * A single view of all shards. Each series is in exactly one shard, and each shard is read at its
+ * own log index. Thread-safe.
  *
- * @param only what each series fulfils that is seen here, whatever is asked; null: all are seen
+ * @param only a matcher added to every selection; null for no restriction
  */
 record ShardedStorage(List<Shard> shards, @Nullable Matcher only) {
 
-  /** What the series of a family may be called beside the family's name itself. */
+  /** Suffixes that the series of a metric family may add to its name. */
   private static final List<String> SUFFIXES =
       List.of("_total", "_bucket", "_sum", "_count", "_gsum", "_gcount", "_created", "_info");
 
@@ -44,7 +44,7 @@ record ShardedStorage(List<Shard> shards, @Nullable Matcher only) {
     this(shards, null);
   }
 
-  /** The series that have a label, and what is known of these alone. */
+  /** Restricts the view to the series with a label, and to their metadata. */
   ShardedStorage restrictedTo(UserLabel label) {
     if (only != null) {
       throw new IllegalStateException("restricted to " + only + " already");
@@ -56,7 +56,7 @@ record ShardedStorage(List<Shard> shards, @Nullable Matcher only) {
     return new Matcher(Matcher.Type.EQUAL, label.name(), label.value());
   }
 
-  /** All that they have: not for somebody who may see a part. */
+  /** The unrestricted shards; throws on a restricted view. */
   @Override
   public List<Shard> shards() {
     if (only != null) {
@@ -77,7 +77,7 @@ record ShardedStorage(List<Shard> shards, @Nullable Matcher only) {
     return only == null ? matchers : Stream.concat(matchers.stream(), Stream.of(only)).toList();
   }
 
-  /** Selects series for one query, or the like, within its memory. */
+  /** A querier for one read, charged to its memory. */
   Querier querier(MemoryPool.Share memory) {
     return querier(memory, Querier.SERIES_MAX);
   }
@@ -86,9 +86,7 @@ record ShardedStorage(List<Shard> shards, @Nullable Matcher only) {
     return new Querier(memory, seriesMax);
   }
 
-  /**
-   * Selects in each shard; a LimitExceeded says that there are more than seriesMax series in all.
-   */
+  /** Selects in each shard; throws LimitExceeded above {@code seriesMax} series in total. */
   private List<SelectedSeries> select(List<Selection> selections, int seriesMax) {
     List<SelectedSeries> selected = new ArrayList<>(shards.size());
     List<Selection> visible = visible(selections);
@@ -128,8 +126,8 @@ record ShardedStorage(List<Shard> shards, @Nullable Matcher only) {
   }
 
   /**
-   * The metadata of each shard; a family is known to one at most. Of a part of the series: that of
-   * their metrics, whoever has sent it.
+   * The metadata of each shard; a family is in at most one. A restricted view has the metadata of
+   * its visible metrics, whoever wrote it.
    */
   List<SelectedMetadata> metadata() {
     List<SelectedMetadata> all = shards.stream().map(Shard::metadata).toList();
@@ -160,7 +158,7 @@ record ShardedStorage(List<Shard> shards, @Nullable Matcher only) {
     return List.copyOf(found);
   }
 
-  /** The entry of each shard after which it is seen now, or a later one. */
+  /** Each shard's current log index; a later read sees this one or a higher one. */
   List<Long> publishedIndexes() {
     return shards.stream().map(Shard::publishedIndex).toList();
   }
@@ -170,7 +168,7 @@ record ShardedStorage(List<Shard> shards, @Nullable Matcher only) {
     return shards.stream().map(Shard::mark).toList();
   }
 
-  /** Samples before this time are in all shards as they were; the smallest number: perhaps none. */
+  /** Samples before this time are unchanged since the marks; Long.MIN_VALUE if any may differ. */
   long changedFromMs(List<Mark> since) {
     long changedMs = since.size() == shards.size() ? Long.MAX_VALUE : Long.MIN_VALUE;
     for (int i = 0; i < shards.size() && changedMs > Long.MIN_VALUE; i++) {
@@ -179,15 +177,15 @@ record ShardedStorage(List<Shard> shards, @Nullable Matcher only) {
     return changedMs;
   }
 
-  /** The series of one query: selected within its memory, and of which entry of each shard. */
+  /** Selects the series of one query within its memory, and records each shard's log index. */
   final class Querier implements SeriesSource, AutoCloseable {
-    /** Series of all selectors of a query together. */
+    /** Maximum series over all selectors of a query. */
     static final int SERIES_MAX = 2_000_000;
 
     /** Memory of a selected series: where its samples are, in the Head and in blocks. */
     static final long SERIES_BYTES = 384;
 
-    /** The first try has such a part of the free memory: enough for all but huge selections. */
+    /** The first attempt reserves 1/16 of the free memory: enough for all but huge selections. */
     private static final int FIRST_PART = 16;
 
     private final MemoryPool.Share memory;
@@ -222,12 +220,12 @@ record ShardedStorage(List<Shard> shards, @Nullable Matcher only) {
       return merged;
     }
 
-    /** How many there are is known only once they are selected: so memory is set apart before. */
+    /** Reserves memory up front, since the number of series is only known afterwards. */
     private List<SelectedSeries> selectWithinMemory(List<Selection> selections) {
       long beforeBytes = memory.bytes();
       for (int part = FIRST_PART; ; part = Math.max(1, part / 8)) {
-        long apart = memory.addPartOfFree(part);
-        int fit = (int) Math.min(seriesMax, apart / SERIES_BYTES);
+        long reserved = memory.addPartOfFree(part);
+        int fit = (int) Math.min(seriesMax, reserved / SERIES_BYTES);
         try {
           List<SelectedSeries> found = ShardedStorage.this.select(selections, fit);
           bytes = found.stream().mapToLong(ShardedStorage::count).sum() * SERIES_BYTES;
@@ -237,22 +235,22 @@ record ShardedStorage(List<Shard> shards, @Nullable Matcher only) {
             throw e;
           }
         } finally {
-          memory.remove(apart - bytes);
+          memory.remove(reserved - bytes);
           memory.keep(beforeBytes);
         }
-        if (part == 1) { // as much as was free is not enough
-          memory.add(apart + SERIES_BYTES);
-          memory.remove(apart + SERIES_BYTES);
+        if (part == 1) { // all the free memory was not enough
+          memory.add(reserved + SERIES_BYTES);
+          memory.remove(reserved + SERIES_BYTES);
         }
       }
     }
 
-    /** The entry of each shard after which the series were selected; none before that. */
+    /** Each shard's log index at the last selection; empty before the first. */
     List<Long> indexes() {
       return indexes;
     }
 
-    /** Series of all selectors together. */
+    /** Number of series selected, over all selectors. */
     long count() {
       return bytes / SERIES_BYTES;
     }

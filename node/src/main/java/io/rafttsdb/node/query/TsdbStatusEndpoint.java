@@ -23,24 +23,26 @@ import java.util.PriorityQueue;
 import java.util.TreeSet;
 
 /**
- * {@code status/tsdb}: how large the Heads of this node are, and by which labels; and {@code
- * status/tsdb/blocks}: what lies below them.
+ * {@code status/tsdb}: size and cardinality of this node's Heads; {@code status/tsdb/blocks}: its
+ * blocks.
  */
 final class TsdbStatusEndpoint {
 
   private static final int LIMIT_DEFAULT = 10;
 
-  /** Memory for one of each of the four lists, sorted too. */
+  /**
+   * Memory per unit of the limit: an entry in each of the four lists, and in their sorted copies.
+   */
   private static final int COUNT_BYTES = 4 * 256;
 
-  /** More are never told. */
+  /** Higher limits are reduced to this. */
   private static final int LIMIT_MAX = 10_000;
 
   /**
-   * What this node has is of interest, also where it is cut off. It is counted for all series
-   * together, so users with a label may not ask.
+   * A stale read, since the local state is of interest even on a partitioned node. The counts cover
+   * all series, so users restricted to a label may not call this endpoint.
    */
-  private static final Reads.Demand WHATEVER_IS_HERE =
+  private static final Reads.Demand LOCAL_STATE =
       new Reads.Demand(Consistency.STALE, null, "", null);
 
   private final Reads reads;
@@ -56,7 +58,7 @@ final class TsdbStatusEndpoint {
   }
 
   private HttpReply blocks() throws ApiError, InterruptedException {
-    Reads.View view = reads.view(WHATEVER_IS_HERE);
+    Reads.View view = reads.view(LOCAL_STATE);
     List<Long> indexes = view.storage().publishedIndexes();
     List<ManifestPart> blocks =
         view.storage().shards().stream()
@@ -66,7 +68,7 @@ final class TsdbStatusEndpoint {
     return view.mark(PrometheusApi.success(json -> writeBlocks(json, blocks)), indexes);
   }
 
-  /** Each as its meta.json has it. */
+  /** Writes each block in the form of its meta.json. */
   private static void writeBlocks(JsonOutput json, List<ManifestPart> blocks) throws IOException {
     json.raw("{\"blocks\":");
     json.array(
@@ -89,7 +91,7 @@ final class TsdbStatusEndpoint {
     int limit = limit(new ReadParameters(request).text("limit"));
     return reads.answer(
         Reads.Kind.QUERY,
-        WHATEVER_IS_HERE,
+        LOCAL_STATE,
         read -> {
           read.memory().add((long) COUNT_BYTES * limit);
           List<Shard> shards = read.storage().shards();
@@ -148,8 +150,8 @@ final class TsdbStatusEndpoint {
   }
 
   /**
-   * Which labels make so many series in the Heads of all shards: the largest of several kinds, as
-   * Prometheus counts them. Made by one pass over all labels; holds no more than it answers.
+   * Prometheus's top-N cardinality statistics over the Heads of all shards. Computed in one pass
+   * over all labels, keeping only the top N.
    */
   static final class Cardinality {
 
@@ -170,7 +172,7 @@ final class TsdbStatusEndpoint {
         this.limit = limit;
       }
 
-      /** Whether a count is among the largest so far; of many most are not, and cost no name. */
+      /** Whether a count can enter the top N; avoids building a name for the many that can't. */
       boolean mayTake(long value) {
         Count smallest = smallestFirst.peek();
         return smallestFirst.size() < limit || smallest == null || value >= smallest.value;
@@ -190,7 +192,7 @@ final class TsdbStatusEndpoint {
       }
     }
 
-    /** Of a name and a value, as Prometheus keeps them in each series. */
+    /** The length prefixes of a name and a value, which Prometheus stores in each series. */
     private static final int LENGTHS_BYTES = 2;
 
     private final List<LabelCounts> shards;
@@ -208,7 +210,7 @@ final class TsdbStatusEndpoint {
       this.pairs = new Largest(limit);
     }
 
-    /** So many of each kind are told. */
+    /** Computes the top {@code limit} entries of each statistic. */
     static Cardinality of(List<LabelCounts> shards, int limit) {
       Cardinality cardinality = new Cardinality(shards, limit);
       TreeSet<String> names = new TreeSet<>();
@@ -217,7 +219,7 @@ final class TsdbStatusEndpoint {
       return cardinality;
     }
 
-    /** A label of all shards: each value is counted when the first shard that has it tells it. */
+    /** Counts a label over all shards; each value is handled at the first shard that has it. */
     private void count(String name) {
       long[] valuesAndBytes = new long[2];
       for (int i = 0; i < shards.size(); i++) {
