@@ -12,7 +12,7 @@ import java.util.Locale;
 
 /**
  * Reads a range of a byte array and never beyond it: every length is checked against what is left
- * before anything is read or allocated. Not for several threads.
+ * before anything is read or allocated. Not thread-safe.
  */
 final class ByteReader {
   private static final VarHandle LONG =
@@ -59,7 +59,7 @@ final class ByteReader {
     throw new MalformedBytes("varint of more than 64 bits at offset " + start);
   }
 
-  /** A count of things of which each takes at least {@code bytesEachMin} of what is left. */
+  /** Reads a count, and checks that this many items of {@code bytesEachMin} bytes can follow. */
   int count(String what, int bytesEachMin) throws MalformedBytes {
     int start = offset;
     long count = uvarint();
@@ -85,7 +85,7 @@ final class ByteReader {
     return value;
   }
 
-  /** So many numbers of 8 bytes, in one go. */
+  /** Reads {@code count} 8-byte numbers in bulk. */
   long[] fixed64s(int count) throws MalformedBytes {
     if (count > remaining() / 8) {
       throw new MalformedBytes(
@@ -100,7 +100,7 @@ final class ByteReader {
     return values;
   }
 
-  /** The next bytes, as many as the varint before them says, as a reader of their own. */
+  /** Returns a reader over the next length-prefixed bytes. */
   ByteReader slice(String what) throws MalformedBytes {
     int length = count(what + " byte", 1);
     ByteReader slice = new ByteReader(bytes, offset, offset + length);
@@ -108,7 +108,7 @@ final class ByteReader {
     return slice;
   }
 
-  /** A text in UTF-8, as long as the varint before it says. */
+  /** Reads a length-prefixed UTF-8 string. */
   String text() throws MalformedBytes {
     byte[] utf8 = slice("text").rest();
     try {
@@ -144,7 +144,7 @@ final class ByteReader {
     return (value >>> 1) ^ -(value & 1);
   }
 
-  /** Bytes that break their format: {@link LogCommand.Malformed}. */
+  /** Invalid bytes; decoding turns this into {@link LogCommand.Malformed}. */
   static final class MalformedBytes extends Exception {
     private static final long serialVersionUID = 1;
 

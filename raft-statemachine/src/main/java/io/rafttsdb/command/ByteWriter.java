@@ -7,7 +7,7 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 import java.util.Arrays;
 
-/** A byte array that grows, written from its start to its end. Not for several threads. */
+/** A growable, append-only byte array. Not thread-safe. */
 final class ByteWriter {
   private static final VarHandle LONG =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
@@ -51,7 +51,7 @@ final class ByteWriter {
     length += source.length;
   }
 
-  /** The length of a text in UTF-8, and its bytes. */
+  /** Writes a length-prefixed UTF-8 string. */
   void text(String text) {
     byte[] utf8 = text.getBytes(UTF_8);
     uvarint(utf8.length);

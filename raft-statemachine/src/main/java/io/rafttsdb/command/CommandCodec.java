@@ -22,7 +22,7 @@ import java.util.function.Consumer;
 
 /**
  * Log entries as bytes, format version 1 (docs/format/log-entry.md). Decoding reads nothing but the
- * bytes, so that every replica comes to the same command.
+ * bytes, so that every replica gets the same command.
  */
 public final class CommandCodec {
 
@@ -59,7 +59,7 @@ public final class CommandCodec {
 
   private CommandCodec() {}
 
-  /** The entry of a command; {@link LogCommand.Malformed} has no bytes. */
+  /** Encodes a command; {@link LogCommand.Malformed} can't be encoded. */
   public static byte[] encode(LogCommand command) {
     return switch (command) {
       case LogCommand.Append(List<SampleBatch> batches) ->
@@ -174,7 +174,7 @@ public final class CommandCodec {
     out.uvarint(ByteWriter.zigzag(toMs));
   }
 
-  /** The bytes of one request, a part of an entry by {@link #joinRequests}. */
+  /** Encodes one request, to be put into an entry by {@link #joinRequests}. */
   public static byte[] encodeRequest(SampleBatch batch) {
     return RequestCodec.encode(batch);
   }
@@ -184,12 +184,12 @@ public final class CommandCodec {
     return ByteWriter.uvarintSize(requestBytes) + requestBytes;
   }
 
-  /** Length that an entry has at most when its requests add so much. */
+  /** Upper bound on the length of an entry whose requests add {@code joinedBytes}. */
   public static int entryBytesMax(int joinedBytes) {
     return APPEND_HEADER_BYTES_MAX + joinedBytes;
   }
 
-  /** The entry of an {@link LogCommand.Append} from its requests, encoded each by itself. */
+  /** Builds the entry of a {@link LogCommand.Append} from separately encoded requests. */
   public static byte[] joinRequests(List<byte[]> requests) {
     int size = APPEND_HEADER_BYTES_MAX;
     for (byte[] request : requests) {
@@ -215,9 +215,9 @@ public final class CommandCodec {
   }
 
   /**
-   * The command of an entry's bytes; {@link LogCommand.Malformed} where they break the format.
+   * Decodes an entry; returns {@link LogCommand.Malformed} for invalid bytes.
    *
-   * @throws UnknownFormat where they are of a version, kind or section that this program lacks
+   * @throws UnknownFormat if the version, kind or section is unknown to this release
    */
   public static LogCommand decode(byte[] entry) throws UnknownFormat {
     ByteReader in = new ByteReader(entry);
@@ -287,7 +287,7 @@ public final class CommandCodec {
     }
   }
 
-  /** A version beyond what this program knows: it must not go on, as it would read what follows. */
+  /** An unknown cluster version must stop this node, which would misread the entries after it. */
   private static LogCommand decodeVersion(ByteReader in) throws MalformedBytes, UnknownFormat {
     long version = in.uvarint();
     if (version < 1 || version > Integer.MAX_VALUE) {
@@ -403,7 +403,7 @@ public final class CommandCodec {
     }
   }
 
-  /** What builds the blocks that the entry orders: other code would write other bytes. */
+  /** Checks the block builder's version: another builder would write different bytes. */
   private static void checkWriter(ByteReader in) throws MalformedBytes, UnknownFormat {
     int version = in.u8();
     if (version != BlockFacts.BUILDER_VERSION) {

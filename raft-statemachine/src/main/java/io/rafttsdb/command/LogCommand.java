@@ -13,7 +13,7 @@ import java.util.List;
 /** What one log entry asks of every replica. */
 public sealed interface LogCommand {
 
-  /** In order of arrival, each applied as though it had an entry of its own. */
+  /** Write requests in arrival order, each applied as if it were an entry of its own. */
   record Append(List<SampleBatch> batches) implements LogCommand {
     public Append {
       batches = List.copyOf(batches);
@@ -23,10 +23,12 @@ public sealed interface LogCommand {
   /** Sets the replicated settings; an engine accepts the first ones and compatible later ones. */
   record Configure(Settings settings) implements LogCommand {}
 
-  /** Cuts off what the Head has before a time. The part and its block have this name. */
+  /**
+   * Cuts the samples before a time off the Head; the immutable head and its block get this ULID.
+   */
   record CutHead(long upToMs, Ulid ulid) implements LogCommand {}
 
-  /** Cuts off what came out of order for some block ranges, in ascending order. */
+  /** Cuts the out-of-order samples of some block ranges, given in ascending order. */
   record CutOutOfOrder(List<ImmutableHeadRange> ranges) implements LogCommand {
     public CutOutOfOrder {
       ranges = List.copyOf(ranges);
@@ -38,10 +40,10 @@ public sealed interface LogCommand {
     }
   }
 
-  /** A majority of the voters has built a block and found these facts. */
+  /** A majority of the voters has built a block with these checksum and statistics. */
   record BlockBuilt(Ulid ulid, BlockFacts facts) implements LogCommand {}
 
-  /** Orders a block of this name, from sources in the manifest's order. */
+  /** Schedules a compaction into {@code result}; the sources are in manifest order. */
   record Compact(Ulid result, List<Ulid> sources) implements LogCommand {
     public Compact {
       sources = List.copyOf(sources);
@@ -54,7 +56,7 @@ public sealed interface LogCommand {
     }
   }
 
-  /** Deletes the samples in [minMs, maxMs] of the series that fulfil all matchers, at least one. */
+  /** Deletes the samples in [minMs, maxMs] of the series that match all matchers (at least one). */
   record Delete(List<Matcher> matchers, long minMs, long maxMs) implements LogCommand {
     public Delete {
       matchers = List.copyOf(matchers);
@@ -65,7 +67,7 @@ public sealed interface LogCommand {
     }
   }
 
-  /** Raises the cluster version by one: every member knows it. */
+  /** Raises the cluster version by one, once every member supports it. */
   record ClusterVersion(int version) implements LogCommand {
     public ClusterVersion {
       if (version < 1 || version > ClusterVersions.KNOWN) {
@@ -75,10 +77,10 @@ public sealed interface LogCommand {
     }
   }
 
-  /** Changes nothing: right after it all replicas have the same state, to compare or to save. */
+  /** A no-op that marks where all replicas take a snapshot, for a consistency check or a backup. */
   record Freeze(Ulid name) implements LogCommand {}
 
-  /** Enters a block of another storage, which a majority has; it ends before {@code endMs}. */
+  /** Adds an external block that a majority has on disk; {@code endMs} is exclusive. */
   record ImportBlock(Ulid ulid, long minMs, long endMs, BlockFacts facts) implements LogCommand {
     public ImportBlock {
       if (minMs >= endMs) {
@@ -87,10 +89,10 @@ public sealed interface LogCommand {
     }
   }
 
-  /** Readies an engine without a past for a backup, which ends before {@code upToMs}. */
+  /** Prepares an empty shard for restoring a backup that ends before {@code upToMs}. */
   record Restore(long upToMs, long newestMs) implements LogCommand {}
 
-  /** Changes key-values and writes samples, all together or nothing of it. */
+  /** Atomically changes key-values and writes samples. */
   record Commit(Transaction transaction) implements LogCommand {}
 
   /**
@@ -99,15 +101,15 @@ public sealed interface LogCommand {
    */
   record Malformed(String reason) implements LogCommand {}
 
-  /** What apply made of a command that is no append: the same on every replica. */
+  /** The result of applying a command other than an append; the same on every replica. */
   public sealed interface CommandResult {
 
     record Done() implements CommandResult {}
 
-    /** It does not fit the state any more, and changed nothing: a repeat, or an old plan. */
+    /** The command no longer fits the state and changed nothing: a repeat, or an outdated plan. */
     record Refused(String reason) implements CommandResult {}
 
-    /** Of a {@link Commit}, whatever became of it. */
+    /** The outcome of a {@link Commit}, successful or not. */
     record Committed(Transaction.Outcome outcome) implements CommandResult {}
   }
 }

@@ -19,7 +19,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One write request as sections, each a column: ids ascend, a section without content is left out.
+ * Encodes a write request as columnar sections in ascending id order; empty sections are omitted.
  * docs/format/log-entry.md shows the layout.
  */
 final class RequestCodec {
@@ -39,7 +39,7 @@ final class RequestCodec {
   /** Since {@link io.rafttsdb.storage.model.ClusterVersions#REPLICAS}. */
   private static final int SENDERS = 10;
 
-  /** From here to {@link #RESERVED_LAST}: of a later program. */
+  /** Ids from here to {@link #RESERVED_LAST} are reserved for later releases. */
   private static final int RESERVED_FIRST = 11;
 
   private static final int RESERVED_LAST = 31;
@@ -134,7 +134,7 @@ final class RequestCodec {
     }
   }
 
-  /** Floats and histograms apart; a histogram says how many floats stand before it. */
+  /** Writes floats and histograms separately; each histogram has the number of floats before it. */
   private static void encodeMixedValues(SampleBatch batch, ByteWriter out) {
     ByteWriter values = new ByteWriter(64);
     ByteWriter histograms = new ByteWriter(64 * batch.sampleCount());
@@ -158,7 +158,7 @@ final class RequestCodec {
     out.section(HISTOGRAMS, histograms);
   }
 
-  /** How many samples stand before each start, since the one before it. */
+  /** Writes, for each start sample, the number of samples since the previous one. */
   private static void encodeStarts(SampleBatch batch, ByteWriter out) {
     ByteWriter starts = new ByteWriter(64);
     int after = 0;
@@ -169,7 +169,7 @@ final class RequestCodec {
     out.section(STARTS, starts);
   }
 
-  /** Each sender once, then runs of rows: how many, and the number of their sender, or 0. */
+  /** Writes the distinct senders, then runs of rows: length and 1-based sender (0 for none). */
   private static void encodeSenders(SampleBatch batch, ByteWriter out) {
     List<Sender> senders = new ArrayList<>();
     ByteWriter runs = new ByteWriter(64);
@@ -197,7 +197,7 @@ final class RequestCodec {
     out.section(SENDERS, section);
   }
 
-  /** By row; null where no row has one. */
+  /** The sender of each row; null if no row has one. */
   private static @Nullable Sender @Nullable [] decodeSenders(ByteReader in, int rowCount)
       throws MalformedBytes {
     if (in.remaining() == 0) {
@@ -420,7 +420,7 @@ final class RequestCodec {
       return histograms.size();
     }
 
-    /** By sample, null at floats; null where all are. */
+    /** The histogram of each sample, null for floats; null if there are only floats. */
     @Nullable NativeHistogram @Nullable [] column(int sampleCount) {
       if (histograms.isEmpty()) {
         return null;
@@ -432,7 +432,7 @@ final class RequestCodec {
       return column;
     }
 
-    /** Floats at their places among the histograms, at which there are zeros. */
+    /** Spreads the floats to their sample positions, leaving zeros at the histograms. */
     long[] spread(long[] floats) {
       if (histograms.isEmpty()) {
         return floats;

@@ -18,7 +18,7 @@ import java.util.Locale;
  */
 final class SectionCodec {
 
-  /** Runs; every timestamp lies within ±{@link #RUN_RANGE_MS}, so that no difference overflows. */
+  /** Runs; every timestamp is within ±{@link #RUN_RANGE_MS}, so that no difference overflows. */
   private static final int RUNS = 0;
 
   /** Eight bytes each. */
@@ -139,7 +139,7 @@ final class SectionCodec {
     }
   }
 
-  /** Timestamps of exactly {@code count} samples, which the caller knows to be a sane number. */
+  /** Decodes exactly {@code count} timestamps; the caller has validated the count. */
   static long[] timestamps(ByteReader in, int count) throws MalformedBytes {
     int mode = in.u8();
     long[] timestampsMs =

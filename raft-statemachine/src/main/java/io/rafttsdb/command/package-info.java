@@ -1,5 +1,6 @@
 /**
- * What a log entry holds: commands and their encoding, format version 1 (docs/format/log-entry.md).
+ * What a log entry holds: the commands ({@link io.rafttsdb.command.LogCommand}) and their encoding
+ * ({@link io.rafttsdb.command.CommandCodec}), format version 1 (docs/format/log-entry.md).
  */
 @NullMarked
 package io.rafttsdb.command;

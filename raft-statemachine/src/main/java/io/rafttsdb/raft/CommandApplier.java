@@ -21,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies commands to a storage engine. What becomes of a command is a function of the engine's
- * state and the command alone; the counters here are not part of it. Owned by the apply thread.
+ * Applies commands to a shard. The result depends only on the shard's state and the command; the
+ * counters here are not replicated state. Owned by the apply thread.
  */
 final class CommandApplier {
   private static final Logger LOG = LoggerFactory.getLogger(CommandApplier.class);
@@ -148,7 +148,7 @@ final class CommandApplier {
     }
   }
 
-  /** Of an append one result for each request, in order; of any other command its own. */
+  /** For an append, one result per request in order; otherwise the command's result. */
   record AppliedEntry(List<AppendResult> appends, CommandResult command) {
 
     AppliedEntry {

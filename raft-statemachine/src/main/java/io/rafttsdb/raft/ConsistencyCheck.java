@@ -28,16 +28,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compares the replicas' states after the same entry, to find damage by memory, disk or program.
- * The leader only says when, by a Freeze entry; every node asks the voters for their hashes and
- * counts by itself. No verdict is sent around: a leader with damaged memory would have the others
- * throw away a state that is right.
+ * Compares the replicas' states at the same log index, to detect corruption by memory, disk or
+ * bugs. The leader only picks the index, with a Freeze entry; every node asks the voters for their
+ * hashes and counts for itself. No verdict is sent around: a leader with corrupt memory could make
+ * the others discard a correct state.
  *
- * <p>A replica that a majority differs from refuses reads and gets the majority's state ({@link
- * StateReplacement}); where it leads, it hands over before. Its log is kept, since that was checked
- * record by record and counts for majorities. Where no majority agrees, a person has to decide.
+ * <p>A replica that differs from a majority refuses reads and fetches the majority's state ({@link
+ * StateReplacement}); a leader first transfers leadership. Its log is kept, since that was checked
+ * record by record and counts towards majorities. If no majority agrees, an operator must decide.
  *
- * <p>For one thread, but where it is said.
+ * <p>Single-threaded, except where noted.
  */
 final class ConsistencyCheck {
   private static final Logger LOG = LoggerFactory.getLogger(ConsistencyCheck.class);
@@ -56,12 +56,12 @@ final class ConsistencyCheck {
   /** After this, voters that have not answered are left out. */
   private static final int TIMEOUT_FRACTION = 2;
 
-  /** From diverged it goes to replaced alone, until a restart. */
+  /** DIVERGED can only become REPLACED, which lasts until a restart. */
   enum Status {
     CONSISTENT,
     /** The voters have different states, and no majority has the same. */
     SPLIT,
-    /** A majority has another state than this replica. */
+    /** This replica's state differs from the majority's. */
     DIVERGED,
     /** Diverged, and the majority's snapshot is here: the replica has to be restarted. */
     REPLACED;
@@ -86,7 +86,7 @@ final class ConsistencyCheck {
 
   private @Nullable StateHash open; // being compared
   private long openedNanos;
-  private long askNanos; // next question to the others
+  private long askNanos; // when to poll the others next
 
   private boolean led;
   private long proposeNanos;
@@ -97,7 +97,10 @@ final class ConsistencyCheck {
   final LongAdder diverged = new LongAdder();
   final LongAdder undecided = new LongAdder();
 
-  /** {@code onDiverged} is called once, before the state is replaced: no snapshot is made of it. */
+  /**
+   * {@code onDiverged} is called once, before the state is replaced: it must stop snapshots of the
+   * bad state.
+   */
   ConsistencyCheck(
       ReplicaConfig config,
       StateHashes hashes,
@@ -120,9 +123,9 @@ final class ConsistencyCheck {
     this.intervalNanos = config.limits().checkInterval().toNanos();
   }
 
-  /** What this node found, for the others. On any thread. */
+  /** This node's hashes, for the other members. Thread-safe. */
   ConsistencyReport report() {
-    long applied = storage.publishedIndex(); // first: what it holds was offered before
+    long applied = storage.publishedIndex(); // read first: all Freeze entries up to it were offered
     long settled = hashes.isIdle() ? applied : -1;
     return new ConsistencyReport(applied, settled, hashes.known());
   }
@@ -196,7 +199,7 @@ final class ConsistencyCheck {
       open = null;
       conclude(own, ConsistencyVerdict.of(voters, found), reports);
       if (!passed.isEmpty()) {
-        retrySoon(); // a node that began anew: it is compared with the others soon
+        retrySoon(); // a node restarted or installed a snapshot: compare it soon
       }
     }
   }
@@ -242,7 +245,7 @@ final class ConsistencyCheck {
     proposeNanos = System.nanoTime() + intervalNanos / RETRY_FRACTION;
   }
 
-  /** The one that has applied the most first. */
+  /** The members with these ids, highest applied index first. */
   private static List<Member> byApplied(Map<Member, ConsistencyReport> reports, List<String> ids) {
     return reports.entrySet().stream()
         .filter(each -> ids.contains(each.getKey().id()))
@@ -262,7 +265,7 @@ final class ConsistencyCheck {
     }
   }
 
-  /** To a node of the majority that has applied what it found; tried again at the next round. */
+  /** Transfers leadership to the majority's most advanced node; retried in the next round. */
   private void handOver() throws InterruptedException {
     Map<Member, ConsistencyReport> reports = raft.consistencyReports();
     List<Member> present = byApplied(reports, majority.stream().map(Member::id).toList());
@@ -279,15 +282,15 @@ final class ConsistencyCheck {
     }
   }
 
-  /** Entry up to which a majority is known to have this node's state; -1 before. */
+  /** Index at which a majority was last found to have this node's state; -1 before that. */
   long agreedIndex() {
     return agreedIndex;
   }
 
   /**
-   * Hashes of this node's state after the last Freeze entries. The apply thread only freezes;
-   * another thread computes, one at a time. A state that comes while one is being hashed, or waits
-   * for it, is skipped: memory is held for one of them.
+   * Hashes of this node's state at the most recent Freeze entries. The apply thread only takes a
+   * snapshot; another thread hashes it. A state that arrives while another is queued or being
+   * hashed is skipped, so that only one snapshot is held in memory.
    */
   static final class StateHashes {
 
@@ -298,7 +301,7 @@ final class ConsistencyCheck {
     private volatile Runnable wake = () -> {};
     private volatile List<StateHash> known = List.of();
     private volatile double hashSeconds;
-    final LongAdder skipped = new LongAdder(); // since another one was under way
+    final LongAdder skipped = new LongAdder(); // another state was in progress
     final LongAdder failed = new LongAdder(); // could not be read
 
     void wakes(Runnable hasher) {
@@ -313,7 +316,9 @@ final class ConsistencyCheck {
       }
     }
 
-    /** Apply thread: the same for a state that somebody else wants, too, and gets afterwards. */
+    /**
+     * Apply thread: offers a shared snapshot; {@code afterwards} runs once it is hashed or skipped.
+     */
     void offer(Ulid name, TsdbSnapshot snapshot, Runnable afterwards) {
       if (isFree()) {
         put(new Waiting(name, snapshot, afterwards));
@@ -330,10 +335,9 @@ final class ConsistencyCheck {
       return isFree;
     }
 
-    /** Whether no state waits or is being hashed. On any thread. */
+    /** Whether no state is queued or being hashed. Thread-safe. */
     boolean isIdle() {
-      return waiting.get() == null
-          && !hashing; // in this order: hashing begins before the wait ends
+      return waiting.get() == null && !hashing; // order matters: hashing is set first
     }
 
     private void put(Waiting next) {
@@ -341,7 +345,7 @@ final class ConsistencyCheck {
       wake.run();
     }
 
-    /** Empty where no state waits, or it could not be read. For one thread. */
+    /** Hashes the queued state; empty if there is none or it is unreadable. Single-threaded. */
     Optional<StateHash> hashNext() {
       if (waiting.get() == null) {
         return Optional.empty();
@@ -386,7 +390,7 @@ final class ConsistencyCheck {
       return hashSeconds;
     }
 
-    /** After the threads that offer and hash have ended. */
+    /** Call after the offering and hashing threads have ended. */
     void close() {
       Waiting left = waiting.getAndSet(null);
       if (left != null) {

@@ -9,17 +9,16 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * What a node says of its state.
+ * A node's contribution to the consistency check.
  *
- * @param appliedIndex of the last entry that it has applied
- * @param settledIndex up to which it has hashed what it ever will: a Freeze entry there, without a
- *     hash here, gets none any more, as one before the node's present state began; -1 where it does
- *     not know
- * @param hashes after the last Freeze entries, oldest first
+ * @param appliedIndex the last entry that it has applied
+ * @param settledIndex hashing is final up to here: an earlier Freeze entry without a hash will
+ *     never get one, for example if it precedes the loaded snapshot; -1 if unknown
+ * @param hashes at the most recent Freeze entries, oldest first
  */
 public record ConsistencyReport(long appliedIndex, long settledIndex, List<StateHash> hashes) {
 
-  /** A node keeps so many. */
+  /** Number of hashes that a node keeps. */
   public static final int HASHES_MAX = 8;
 
   public ConsistencyReport {
@@ -29,7 +28,7 @@ public record ConsistencyReport(long appliedIndex, long settledIndex, List<State
     }
   }
 
-  /** What the node found after the same entry as another one. */
+  /** This node's hash at the same Freeze entry as {@code other}. */
   public Optional<Digest> hashAt(StateHash other) {
     return hashes.stream()
         .filter(each -> each.index() == other.index() && each.name().equals(other.name()))
@@ -37,7 +36,7 @@ public record ConsistencyReport(long appliedIndex, long settledIndex, List<State
         .findFirst();
   }
 
-  /** Whether the node will never say what it found after the same entry as another one. */
+  /** Whether this node will never have a hash at the same Freeze entry as {@code other}. */
   public boolean hasPassed(StateHash other) {
     return settledIndex >= other.index() && hashAt(other).isEmpty();
   }
@@ -46,9 +45,8 @@ public record ConsistencyReport(long appliedIndex, long settledIndex, List<State
   public record StateHash(long index, Ulid name, Digest hash) {}
 
   /**
-   * What the hashes of the replicas' states after one entry say. A function of the hashes alone, so
-   * that every node that has the same ones comes to the same. Nodes that are silent may change it:
-   * a majority that is there stays, and what is none may become one.
+   * The verdict on the replicas' hashes at one entry. It depends only on the hashes, so nodes with
+   * the same hashes agree on it. Late answers can create a majority, but never overturn one.
    */
   public sealed interface ConsistencyVerdict {
 
@@ -64,13 +62,15 @@ public record ConsistencyReport(long appliedIndex, long settledIndex, List<State
       }
     }
 
-    /** Voters have different states, and no majority has the same: nobody knows who is right. */
+    /** The voters disagree and no state has a majority, so the correct one is unknown. */
     record NoMajority() implements ConsistencyVerdict {}
 
-    /** Too few voters have said anything; those that have agree. */
+    /** Too few voters have answered; those that have agree. */
     record Undecided() implements ConsistencyVerdict {}
 
-    /** Of all voters, the silent ones too; hashes are by id, perhaps also of others. */
+    /**
+     * {@code voters} includes silent ones; {@code hashes} is by member id and may include others.
+     */
     static ConsistencyVerdict of(Set<String> voters, Map<String, Digest> hashes) {
       Map<Digest, Integer> counts = new HashMap<>();
       hashes.forEach((id, hash) -> {

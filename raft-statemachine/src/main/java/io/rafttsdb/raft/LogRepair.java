@@ -12,7 +12,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.UUID;
 
-/** What a damaged log loses, a line each; the last entry that stays, and where the rest is kept. */
+/** A repair of a damaged log: the last entry kept, a line per loss, and where the rest is moved. */
 public record LogRepair(long keptIndex, List<String> losses, Path aside) {
 
   public LogRepair {
@@ -20,8 +20,8 @@ public record LogRepair(long keptIndex, List<String> losses, Path aside) {
   }
 
   /**
-   * Finds the damage of a shard that nobody runs on; empty where a start would not refuse the log.
-   * It is cut away where that is accepted.
+   * Finds damage in the log of a stopped shard; empty if a start would accept the log. Truncates
+   * the log only if {@code acceptLoss} is set.
    */
   public static Optional<LogRepair> repair(Path directory, UUID clusterId, boolean acceptLoss)
       throws IOException, DirectoryRefused {

@@ -9,9 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies at a start what the log is known to have committed, on a thread of its own, while Ratis
- * opens the log and finds a leader, without which it knows no committed entry. Ratis's apply thread
- * follows, passes over what was applied here, and applies the rest.
+ * Replays the known committed entries at startup, on its own thread, while Ratis opens the log and
+ * finds a leader; until then Ratis considers nothing committed. Ratis's apply thread follows, skips
+ * what was applied here, and applies the rest.
  */
 final class LogReplay implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LogReplay.class);
@@ -24,7 +24,7 @@ final class LogReplay implements AutoCloseable {
   private volatile long lastIndex;
   private boolean hasEnded; // guarded by this
 
-  /** {@code apply} throws only where nothing more may be applied. */
+  /** {@code apply} throws only if nothing more may be applied. */
   LogReplay(
       String threadName,
       long snapshotIndex,
@@ -73,7 +73,7 @@ final class LogReplay implements AutoCloseable {
     notifyAll();
   }
 
-  /** Waits until an entry was applied, and says whether it was: else nothing more will be here. */
+  /** Waits for an entry to be applied; false if the replay ended before it. */
   boolean awaitApplied(long index) {
     awaitAppliedOrEnd(index);
     Throwable reason = failure;
@@ -90,7 +90,7 @@ final class LogReplay implements AutoCloseable {
         try {
           wait();
         } catch (InterruptedException e) {
-          interrupted = true; // half of an entry may be applied
+          interrupted = true; // keep waiting: an entry may be half applied
         }
       }
     }
@@ -99,7 +99,7 @@ final class LogReplay implements AutoCloseable {
     }
   }
 
-  /** Ends it after the present entry, however long that takes. */
+  /** Stops the replay after the current entry, however long that takes. */
   @Override
   public void close() {
     ending = true;

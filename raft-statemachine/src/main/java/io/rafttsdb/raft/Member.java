@@ -7,10 +7,11 @@ import org.apache.ratis.protocol.RaftPeerId;
 
 /**
  * A member of the cluster. A node that lost its disk has the same name but another incarnation, so
- * that Ratis takes it for the stranger that it is.
+ * that Ratis treats it as a new peer.
  *
  * @param name chosen by the operator
- * @param incarnation drawn when the node was given its empty directory; lower-case letters, digits
+ * @param incarnation generated when the node first got an empty directory; lower-case letters,
+ *     digits
  * @param raftAddress host:port for the traffic between the nodes
  * @param httpAddress host:port for users and forwarded writes
  */
@@ -39,7 +40,7 @@ public record Member(String name, String incarnation, String raftAddress, String
     return name + "-" + incarnation;
   }
 
-  /** As a snapshot's manifest has a member. */
+  /** The form in which a snapshot's manifest lists a member. */
   String description() {
     return describe(id(), raftAddress, httpAddress);
   }
@@ -52,7 +53,7 @@ public record Member(String name, String incarnation, String raftAddress, String
     return RaftPeerId.valueOf(id());
   }
 
-  /** The HTTP address travels as the address for clients, which Ratis itself uses for nothing. */
+  /** The HTTP address is stored as the client address, which Ratis itself does not use. */
   RaftPeer peer() {
     return RaftPeer.newBuilder()
         .setId(peerId())

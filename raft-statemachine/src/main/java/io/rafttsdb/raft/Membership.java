@@ -4,14 +4,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Who belongs to the group, as one entry of the log says it. The same name may be there twice while
- * a member that lost its disk is being replaced: with two incarnations.
+ * The members of a group according to one log entry. A name appears twice, with two incarnations,
+ * while a member that lost its disk is being replaced.
  *
- * @param index of the entry; -1: what the group was started with, on this node's word alone
- * @param settled whether that is all; while a change is under way there are two lists at a time,
- *     and these are the members of either
- * @param voters who elect and make a majority
- * @param listeners who receive the log and do neither
+ * @param index of the entry; -1 for this node's initial configuration
+ * @param settled false during joint consensus, when the lists hold both old and new members
+ * @param voters members that elect and form majorities
+ * @param listeners members that only receive the log
  */
 public record Membership(long index, boolean settled, List<Member> voters, List<Member> listeners) {
 
@@ -29,7 +28,7 @@ public record Membership(long index, boolean settled, List<Member> voters, List<
     return all;
   }
 
-  /** The incarnations of a name, voters first; empty where nobody is called so. */
+  /** The incarnations of a name, voters first; empty if there are none. */
   public List<Member> named(String name) {
     return all().stream().filter(member -> member.name().equals(name)).toList();
   }

@@ -21,21 +21,20 @@ import org.apache.ratis.server.protocol.TermIndex;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a replica's directory holds of the state while no process runs on it: the newest sound
- * snapshot and the log beyond that. It is only read.
+ * A read-only view of a stopped replica's state: the newest valid snapshot and the log after it.
  *
- * @param snapshots sound ones, the newest first
- * @param log how far it can be read beyond the newest of these
- * @param mark null where there is none, or a damaged one
+ * @param snapshots the valid ones, newest first
+ * @param log how far the log is readable beyond the newest snapshot
+ * @param mark null if it is missing or damaged
  */
 record OfflineReplica(
     Path logDirectory, SoundSnapshots snapshots, LogContents log, @Nullable CommitMark mark) {
 
-  /** Entries after which full chunks are brought to disk, so that memory holds only open ones. */
+  /** Entries between flushes of full chunks, so that only open chunks stay in memory. */
   private static final int FLUSH_ENTRIES = 256;
 
   /** Entries between two progress reports. */
-  private static final int TOLD_ENTRIES = 10_000;
+  private static final int PROGRESS_ENTRIES = 10_000;
 
   static OfflineReplica of(Path directory, UUID clusterId) throws IOException {
     SoundSnapshots snapshots = SoundSnapshots.of(directory.resolve("snapshots"), clusterId);
@@ -62,7 +61,7 @@ record OfflineReplica(
         .orElse(TermIndex.INITIAL_VALUE);
   }
 
-  /** What of the log was committed, or may have been, and can't be read; a line each. */
+  /** Describes the unreadable entries that were or may have been committed, a line per loss. */
   List<String> losses() {
     List<String> losses = new ArrayList<>(log.losses(mark));
     if (snapshots.list().isEmpty()) {
@@ -78,7 +77,7 @@ record OfflineReplica(
     return Math.max(0, log.lastIndex() - committed);
   }
 
-  /** Applies the log to the engine of the newest snapshot; which entry was the last. */
+  /** Applies the log to the shard loaded from the newest snapshot; returns the last entry. */
   TermIndex applyTo(Shard tsdb, Consumer<String> progress) throws IOException, UnknownFormat {
     TermIndex start = startOf(snapshots);
     CommandApplier applier = new CommandApplier();
@@ -92,7 +91,7 @@ record OfflineReplica(
             entry -> {
               if (unknown.isEmpty()) {
                 apply(tsdb, applier, entry, unknown);
-                tellAndFlush(tsdb, entry.getIndex(), progress);
+                flushAndReport(tsdb, entry.getIndex(), progress);
               }
             });
     if (!unknown.isEmpty()) {
@@ -115,7 +114,7 @@ record OfflineReplica(
     }
   }
 
-  private void tellAndFlush(Shard tsdb, long index, Consumer<String> progress) {
+  private void flushAndReport(Shard tsdb, long index, Consumer<String> progress) {
     try {
       if (index % FLUSH_ENTRIES == 0) {
         int _ = tsdb.flushChunks();
@@ -123,7 +122,7 @@ record OfflineReplica(
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    if (index % TOLD_ENTRIES == 0) {
+    if (index % PROGRESS_ENTRIES == 0) {
       progress.accept("applied entry " + index + " of " + log.lastIndex());
     }
   }

@@ -6,8 +6,8 @@ import java.io.IOException;
 import java.util.Map;
 
 /**
- * Where a node learns what others have built, and which state they have. Called on threads that may
- * be interrupted; an IOException says that the other one does not answer.
+ * Asks other members for their versions, built blocks and state hashes. Calls may be interrupted;
+ * an IOException means that the peer does not answer.
  */
 public interface PeerReports {
 
@@ -15,9 +15,9 @@ public interface PeerReports {
     throw new IOException(peer.name() + " does not say which versions it knows");
   }
 
-  /** As {@link ShardReplica#builtBlocks} says. */
+  /** The peer's {@link ShardReplica#builtBlocks}. */
   Map<Ulid, BlockFacts> builtBlocks(Member peer) throws IOException, InterruptedException;
 
-  /** As {@link ShardReplica#checkReport} says. */
+  /** The peer's {@link ShardReplica#checkReport}. */
   ConsistencyReport checkReport(Member peer) throws IOException, InterruptedException;
 }

@@ -20,11 +20,11 @@ final class PeriodicTask implements AutoCloseable {
 
   @FunctionalInterface
   interface Round {
-    /** Does something; whether to go on at once. */
+    /** Runs one round; returns true to skip the pause. */
     boolean run() throws InterruptedException;
   }
 
-  /** Begins with {@link #start}; pauses after a round that does not go on at once. */
+  /** The thread runs only after {@link #start}. */
   PeriodicTask(String name, Duration pause, Round round, FaultHandler fatal) {
     this.pause = pause;
     this.round = round;
@@ -41,7 +41,7 @@ final class PeriodicTask implements AutoCloseable {
     thread.start();
   }
 
-  /** Skips the present pause, or the next one during a round. */
+  /** Ends the current pause, or skips the next one if a round is running. */
   void wake() {
     woken.release();
   }
@@ -59,21 +59,21 @@ final class PeriodicTask implements AutoCloseable {
     }
   }
 
-  /** Interrupts the round that is under way, and ends the thread. */
+  /** Interrupts the current round and ends the thread. */
   @Override
   public void close() {
     thread.interrupt();
     end();
   }
 
-  /** Ends the thread after the round that is under way, which may write to files. */
+  /** Ends the thread without interrupting the current round, which may be writing files. */
   void end() {
     ending = true;
     wake();
     awaitEnd(thread);
   }
 
-  /** Waits for a thread that was told to end, but not for ever. */
+  /** Waits a bounded time for a thread that was told to end. */
   static void awaitEnd(Thread thread) {
     try {
       if (!thread.join(STOP_TIMEOUT)) {

@@ -47,7 +47,7 @@ final class PreparedShard {
   /** Called when something was applied that a duty waits for. */
   volatile Runnable wake = () -> {};
 
-  /** Takes the shard's directory. Where a person has to decide, nothing was changed. */
+  /** Locks and loads the shard's directory. If it is refused, nothing was changed. */
   PreparedShard(ShardSetup setup, UlidSource names, FatalHandler fatalHandler)
       throws IOException, DirectoryRefused {
     this.setup = setup;
@@ -72,7 +72,7 @@ final class PreparedShard {
     }
   }
 
-  /** Closes everything, once Ratis runs no more. */
+  /** Closes everything; call after Ratis has stopped. */
   void close() throws IOException {
     machine.endReplay();
     directory.close();
@@ -87,8 +87,8 @@ final class PreparedShard {
   }
 
   /**
-   * Whether another node may read by an answer that this one has forgotten. The version is that of
-   * the snapshot, or of what was committed after it: it may be too low, never too high.
+   * Whether a leader may still hold a lease that this node granted before its restart. The cluster
+   * version here comes from the snapshot and the replay, so it may be too low but never too high.
    */
   boolean mayHaveGrantedALease() {
     return directory.log().hasTakenPart()
@@ -114,10 +114,12 @@ final class PreparedShard {
       DirectoryLock lock, ShardDirectory storage, CommitMark mark, LogCheck.Checked log) {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaDirectory.class);
 
-    /** Share of its limits by which the last member's snapshots come later than the first one's. */
+    /**
+     * Staggers snapshots: the last member's thresholds are up to this fraction above the first's.
+     */
     private static final double SPREAD = 0.25;
 
-    /** Takes a directory; {@code peers} are the other members at the moment of the call. */
+    /** Locks and opens a directory; {@code peers} gives the other members at any time. */
     static ReplicaDirectory open(ShardSetup setup, Supplier<List<Member>> peers, FaultHandler fatal)
         throws IOException, DirectoryRefused {
       ReplicaConfig config = setup.config();
@@ -194,7 +196,7 @@ final class PreparedShard {
       return raft(config.directory()).resolve(config.groupId().toString()).resolve("current");
     }
 
-    /** What is to be applied to the loaded snapshot, whoever leads. */
+    /** The committed entries after the loaded snapshot, which can be applied without a leader. */
     CommittedEntries committed(ReplicaConfig config) throws IOException {
       return CommittedEntries.open(
           log(config), storage.loaded.index(), mark, RatisProperties.ENTRY_BYTES_MAX);

@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reads and changes who belongs to a shard's Raft group, and who leads it. Members change by an
- * entry of the log, on the leader. For any thread; the changing methods block.
+ * entry of the log, on the leader. Thread-safe; changes block.
  */
 public final class RaftGroupAdmin {
   private static final Logger LOG = LoggerFactory.getLogger(RaftGroupAdmin.class);
@@ -62,7 +62,9 @@ public final class RaftGroupAdmin {
     this.division = division;
   }
 
-  /** By the newest configuration entry in this node's log, committed or not. */
+  /**
+   * The members according to the newest configuration entry in this node's log, committed or not.
+   */
   public Membership present() {
     RaftConfiguration present = division.getRaftConf();
     Collection<RaftPeer> voters = present.getAllPeers(RaftPeerRole.FOLLOWER);
@@ -100,17 +102,17 @@ public final class RaftGroupAdmin {
     return contacts;
   }
 
-  /** Ready or not. */
+  /** Whether this node leads, even if it is not ready yet. */
   boolean isLeader() {
     return division.getInfo().isLeader();
   }
 
-  /** Whether this node leads and has applied what earlier leaders left. */
+  /** Whether this node leads and has applied the entries of earlier terms. */
   boolean leads() {
     return division.getInfo().isLeaderReady();
   }
 
-  /** For how long this node has not heard of a leader; 0 while it leads. */
+  /** Time since this node last heard from a leader; 0 while it leads. */
   public long leaderSilenceMs() {
     RoleInfoProto role = division.getInfo().getRoleInfoProto();
     if (role.hasFollowerInfo()) {
@@ -119,23 +121,23 @@ public final class RaftGroupAdmin {
     return role.hasCandidateInfo() ? role.getCandidateInfo().getLastLeaderElapsedTimeMs() : 0;
   }
 
-  /** Asked again and again while a change waits for a new member. */
+  /** Polled while a change waits for a new member. */
   @FunctionalInterface
   public interface WaitPolicy {
     boolean keepWaiting() throws InterruptedException;
   }
 
   /**
-   * Changes the membership in one step, in which both the old and the new voters need a majority.
-   * New members first receive the log, as listeners that are not counted; a new voter should have
-   * been a listener before.
+   * Changes the membership by joint consensus: both the old and the new voters need a majority. New
+   * members first receive the log without being counted; a new voter should have been a listener
+   * before.
    *
-   * <p>Where a new member goes silent meanwhile, Ratis waits for it for ever under load, and takes
-   * no other change. So whoever gives up has the leader step down, which is all that ends it.
+   * <p>If a new member goes silent meanwhile, Ratis under load waits for it forever and accepts no
+   * other change. Only stepping down ends that, so the leader does so when the caller gives up.
    *
-   * @param from what the caller decided by; where it is no more so, nothing is changed
-   * @throws Unavailable where it was not done, or given up; {@link #present} tells whether it was
-   *     done after all
+   * @param from the expected membership; if it is outdated, nothing is changed
+   * @throws Unavailable if the change failed or was given up; {@link #present} shows whether it
+   *     took effect anyway
    */
   public void change(
       Membership from, List<Member> voters, List<Member> listeners, WaitPolicy waitPolicy)
@@ -183,23 +185,23 @@ public final class RaftGroupAdmin {
   }
 
   /**
-   * Has the voter heard last lead at once. Else this node steps down, and the others notice it when
-   * they miss its heartbeats, seconds later.
+   * Transfers leadership to the most recently heard voter. Failing that, this node steps down, and
+   * the others notice seconds later by the missing heartbeats.
    */
   void handOver() {
     Map<String, Contact> contacts = contacts();
-    Optional<Member> heir =
+    Optional<Member> successor =
         present().voters().stream()
             .filter(voter -> contacts.containsKey(voter.id()))
             .min(Comparator.comparingLong(voter -> silenceMs(contacts, voter)));
-    if (heir.isEmpty()) {
+    if (successor.isEmpty()) {
       stepDown();
       return;
     }
     try {
       var _ =
           server
-              .transferLeadershipAsync(transferRequest(heir.get().peerId(), HAND_OVER_LIMIT))
+              .transferLeadershipAsync(transferRequest(successor.get().peerId(), HAND_OVER_LIMIT))
               .whenComplete((reply, error) -> {
                 if (isLeader()) {
                   stepDown();
@@ -271,6 +273,6 @@ public final class RaftGroupAdmin {
     }
   }
 
-  /** The commit index is -1 before the member told; it has been silent since its last answer. */
+  /** A follower's commit index (-1 until it reports one) and the time since its last reply. */
   public record Contact(long commitIndex, long silentMs) {}
 }

@@ -48,8 +48,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A shard's Raft group, by its division in this process: submits entries and reads to it without a
- * network client, and tells how far its log is. Errors of Ratis become {@link ReplicaFailure}s.
+ * A shard's Raft group, through its Ratis division in this process: submits entries and reads
+ * without a network client, reports the log's progress, and polls the other members. Ratis's errors
+ * become {@link ReplicaFailure}s. Thread-safe.
  */
 final class RaftGroupClient implements WriteBatcher.Log, Quorum {
 
@@ -103,7 +104,9 @@ final class RaftGroupClient implements WriteBatcher.Log, Quorum {
                         reply, error, entry.appended() ? Outcome.UNKNOWN : Outcome.NOT_STORED)));
   }
 
-  /** Done when all is applied here that was committed at the call; else Unavailable. */
+  /**
+   * Completes once all that was committed at the call is applied here, or fails with Unavailable.
+   */
   CompletableFuture<Void> barrier() {
     if (isAlone()) {
       // Ratis lets the only member of a group read before it has applied its own log.
@@ -112,15 +115,15 @@ final class RaftGroupClient implements WriteBatcher.Log, Quorum {
           : CompletableFuture.failedFuture(
               new Unavailable("the leader is not ready yet", Outcome.NOT_STORED));
     }
-    // A follower asks its leader, which makes the round of heartbeats: ReadIndexRpc.Interceptor.
+    // A follower asks its leader, which confirms its leadership in ReadIndexRpc.Interceptor.
     return division.getInfo().isLeader()
         ? readIndexQuorum.confirm().thenCompose(confirmed -> committedApplied())
         : readIndexApplied();
   }
 
   /**
-   * On a leader, once it is known to be one: at once where all that is committed is applied. Before
-   * it is ready it may not know what earlier leaders have committed.
+   * For a confirmed leader: completes at once if all committed entries are applied. A leader that
+   * is not ready yet may not know what earlier leaders have committed.
    */
   private CompletableFuture<Void> committedApplied() {
     DivisionInfo info = division.getInfo();
@@ -144,7 +147,7 @@ final class RaftGroupClient implements WriteBatcher.Log, Quorum {
             });
   }
 
-  /** The voters of the group without this node, as its present configuration has them. */
+  /** The other voters in the current configuration. */
   List<Member> otherMembers() {
     return others(RaftPeerRole.FOLLOWER);
   }
@@ -163,7 +166,7 @@ final class RaftGroupClient implements WriteBatcher.Log, Quorum {
     return last == null ? RaftLog.INVALID_LOG_INDEX : last.getIndex();
   }
 
-  /** How far this replica is; nowhere once Ratis has closed its log, as it does on a removal. */
+  /** This replica's progress; NONE once Ratis has closed the log, as it does on removal. */
   StallDetector.Progress progress() {
     RaftLog log = division.getRaftLog();
     try {
@@ -173,7 +176,7 @@ final class RaftGroupClient implements WriteBatcher.Log, Quorum {
           log.getFlushIndex(),
           log.getLastCommittedIndex(),
           division.getInfo().getLastAppliedIndex());
-    } catch (IllegalStateException e) { // by the log alone: it may close at any moment
+    } catch (IllegalStateException e) { // thrown by the log, which may close at any time
       return StallDetector.Progress.NONE;
     }
   }
@@ -208,7 +211,7 @@ final class RaftGroupClient implements WriteBatcher.Log, Quorum {
             1));
   }
 
-  /** Nothing is decided while the voters change, or by a node whose state is in doubt. */
+  /** False during a membership change, and while this node's state is in doubt. */
   @Override
   public boolean leads() {
     return division.getInfo().isLeaderReady()
@@ -245,7 +248,7 @@ final class RaftGroupClient implements WriteBatcher.Log, Quorum {
     T answer(Member other) throws IOException, InterruptedException;
   }
 
-  /** Asks members at the same time; who does not answer in time is left out. */
+  /** Asks members concurrently; those that don't answer in time are left out. */
   private <T> Map<Member, T> ask(List<Member> members, Question<T> question)
       throws InterruptedException {
     Map<Member, FutureTask<T>> asked = new LinkedHashMap<>();

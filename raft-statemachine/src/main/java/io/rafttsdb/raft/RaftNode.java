@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The replicas of all shards that this process has, on one Raft port: each shard a Raft group of
  * its own, with its log, its snapshots and its storage in its own directory. They start and stop
- * together, and a failure that one of them can't go on with is all of theirs. Safe for any thread.
+ * together, and a fatal failure of one is fatal for all. Thread-safe.
  */
 public final class RaftNode implements AutoCloseable {
   private static final Duration SETTINGS_PAUSE = Duration.ofMillis(500);
@@ -47,17 +47,17 @@ public final class RaftNode implements AutoCloseable {
   }
 
   /**
-   * Starts the replicas on their directories, all of which are checked and, where nothing
-   * acknowledged is at stake, repaired before Raft runs in any. Returns when Raft runs; {@link
-   * ShardReplica#status} tells when one can serve.
+   * Starts the replicas. Before Raft runs in any of them, all directories are checked, and repaired
+   * if nothing acknowledged is at stake. Returns when Raft runs; {@link ShardReplica#status} shows
+   * when a replica can serve.
    *
-   * @param setups in the order of the shards' numbers, at least one
-   * @param names of blocks, where this node leads
-   * @param fatal called once, when the replicas must not go on; they are not closed then
-   * @param silentSinceNanos by System.nanoTime, since when this node has taken no part in Raft: see
-   *     {@link #awaitLeaseOver}
-   * @param tls by which the nodes know each other; null: they believe what each says that it is
-   * @throws DirectoryRefused where a person has to decide
+   * @param setups in shard order, at least one
+   * @param names generates block ULIDs while this node leads
+   * @param fatal called once if the replicas must not continue; they are not closed then
+   * @param silentSinceNanos the System.nanoTime since which this node has not taken part in Raft;
+   *     see {@link #awaitLeaseOver}
+   * @param tls mutual TLS between the nodes; null for no authentication
+   * @throws DirectoryRefused if an operator must intervene
    */
   public static RaftNode start(
       List<ShardSetup> setups,
@@ -86,10 +86,10 @@ public final class RaftNode implements AutoCloseable {
   }
 
   /**
-   * A leader of an earlier release with {@code leader-lease} reads by itself for a while after this
-   * node has last answered it. A node that starts anew has forgotten that answer, and could help
-   * another one to lead meanwhile. Every start waits, unless there is no other voter, this node
-   * never took part, or the cluster version says that no such member is left.
+   * A leader of an earlier release with {@code leader-lease} serves reads on its own for a while
+   * after this node's last reply. A restarted node has forgotten that reply and could help elect
+   * another leader meanwhile. So every start waits, unless there is no other voter, this node never
+   * took part, or the cluster version rules out such members.
    */
   private static void awaitLeaseOver(ReplicaLimits limits, long silentSinceNanos)
       throws IOException {
@@ -183,7 +183,7 @@ public final class RaftNode implements AutoCloseable {
   }
 
   /**
-   * Takes snapshots, ends Raft, writes the commit marks, lets go of the directories. Repeatable.
+   * Takes snapshots, stops Raft, writes the commit marks and unlocks the directories. Idempotent.
    */
   @Override
   public void close() throws IOException {
@@ -222,22 +222,21 @@ public final class RaftNode implements AutoCloseable {
   }
 
   /**
-   * One shard as a {@link RaftNode} is given it.
+   * What a {@link RaftNode} needs to run one shard.
    *
-   * @param config of the shard's replica; the member and the address are the same for all shards
-   * @param source where snapshots and blocks of the shard come from that lack here
-   * @param reports where this node as the shard's leader learns what the others have built
-   * @param room what the disk has for anything beside the log
+   * @param config the member and the address are the same for all shards
+   * @param source provides missing snapshots and blocks
+   * @param reports asks the other members what they have built
+   * @param room the disk space available for anything but the log
    */
   public record ShardSetup(
       ReplicaConfig config, SnapshotSource source, PeerReports reports, DiskRoom room) {}
 
   /**
-   * How nodes know each other over Raft: each shows a certificate to whom it calls and to who calls
-   * it, and takes no other.
+   * Mutual TLS for Raft traffic: every node presents a certificate, as client and as server.
    *
-   * @param key has this node's certificate, for both; asked at each new connection
-   * @param trust says whether a certificate is a node's; asked at each new connection
+   * @param key this node's certificate for both roles; consulted on each new connection
+   * @param trust decides whether a certificate is a node's; consulted on each new connection
    */
   public record RaftTls(X509ExtendedKeyManager key, X509ExtendedTrustManager trust) {}
 
@@ -250,9 +249,9 @@ public final class RaftNode implements AutoCloseable {
   }
 
   /**
-   * Copies the settings of the first shard, their home, to the others: the leader of each proposes
-   * them where its own differ. It reads them behind a read barrier of the home shard, so that a
-   * replica that lags never brings an older value back. For one thread.
+   * Copies the settings of the first (home) shard to the others: each shard's leader proposes them
+   * if its own differ. It reads them after a read barrier on the home shard, so that a lagging
+   * replica never brings back an older value. Single-threaded.
    */
   static final class SettingsSync {
     private static final Logger LOG = LoggerFactory.getLogger(SettingsSync.class);
@@ -282,7 +281,7 @@ public final class RaftNode implements AutoCloseable {
       return wanted != null && !wanted.equals(shard.storage().settings());
     }
 
-    /** Those of the home shard, as far as the other one's formats have room for them. */
+    /** The home shard's settings, as far as the other shard's cluster version supports them. */
     private @Nullable Settings wanted(ShardReplica shard) {
       Settings wanted = home.storage().settings();
       return wanted == null || shard.storage().clusterVersion() >= ClusterVersions.REPLICAS

@@ -5,9 +5,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets callers that arrive together share one barrier: one is under way, and whoever comes
- * meanwhile waits for the next, since a barrier only vouches for what was committed before it
- * began.
+ * Lets concurrent callers share a barrier. One barrier runs at a time; callers that arrive
+ * meanwhile share the next, since a barrier only covers what was committed before it began.
  */
 final class ReadBarrier {
   private final Supplier<CompletableFuture<Void>> start;

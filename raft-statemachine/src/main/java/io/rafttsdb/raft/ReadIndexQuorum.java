@@ -22,12 +22,12 @@ import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Confirms that this node still leads a group, as a read index needs it (Raft dissertation, section
- * 6.4): a majority has answered, to a {@link TermCheck} or a heartbeat, what was sent after the
- * read came. Ratis 3.3 asks only once for each commit index, so that a leader that was cut off
- * would go on reading.
+ * Confirms that this node still leads a group, as a read index requires (Raft dissertation, section
+ * 6.4): a majority has answered a {@link TermCheck} or a heartbeat that was sent after the read
+ * arrived. Ratis 3.3 asks only once for each commit index, so that a leader that was cut off would
+ * go on reading.
  *
- * <p>Concurrent callers share a round. For any thread.
+ * <p>Concurrent callers share a round. Thread-safe.
  */
 final class ReadIndexQuorum {
   private final ReadBarrier rounds = new ReadBarrier(this::begin);
@@ -71,7 +71,7 @@ final class ReadIndexQuorum {
     }
   }
 
-  /** Done once a majority has confirmed this leader since the call; else {@link Unavailable}. */
+  /** Completes once a majority confirms this leader after the call, or fails as unavailable. */
   CompletableFuture<Void> confirm() {
     return rounds.join();
   }
@@ -100,7 +100,7 @@ final class ReadIndexQuorum {
                         "no majority answers this node as its leader", Outcome.NOT_STORED)));
   }
 
-  /** Never under this object's lock, which an answer takes. */
+  /** Must not be called under this object's lock, which the answer takes. */
   private static void ask(LogAppender follower, TermCheck check, Round present) {
     if (!check.ask(present.number)) {
       follower.triggerHeartbeat();
@@ -117,7 +117,7 @@ final class ReadIndexQuorum {
     present.done.complete(null);
   }
 
-  /** A follower has answered the question of a round, or fails to. */
+  /** Handles a follower's answer to a round, or {@link TermCheck#FAILED}. */
   private void onAnswer(LogAppender follower, long ofRound) {
     Round present = round;
     if (present == null) {
@@ -164,11 +164,11 @@ final class ReadIndexQuorum {
     if (isLater) {
       endIfConfirmed(present);
     } else {
-      ask(appender, check, present); // Ratis may have taken a trigger for what it had begun
+      ask(appender, check, present); // Ratis may have merged the trigger into an older call
     }
   }
 
-  /** A leader begins to replicate; another {@code LeaderState} than before is a later term. */
+  /** Registers a follower; a new {@code LeaderState} means a new term. */
   void addFollower(LeaderState of, LogAppender appender, ManagedChannel channel) {
     Round lost = null;
     List<TermCheck> former = List.of();
@@ -205,7 +205,7 @@ final class ReadIndexQuorum {
     }
   }
 
-  /** After the last one this node leads no more. */
+  /** Once the last follower is removed, this node no longer leads. */
   void removeFollower(LogAppender appender) {
     Round lost = null;
     TermCheck check;

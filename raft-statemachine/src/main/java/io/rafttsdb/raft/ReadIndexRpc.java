@@ -36,8 +36,8 @@ import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ratis's gRPC transport, which tells the {@link ReadIndexQuorum} of each group of its followers
- * and their replies to heartbeats. Ratis creates it by reflection.
+ * Ratis's gRPC transport, extended to report followers and their heartbeat replies to each group's
+ * {@link ReadIndexQuorum}. Ratis creates it by reflection.
  */
 public final class ReadIndexRpc implements RpcType {
   private static final String QUORUMS = "rafttsdb.read-index.quorums";
@@ -106,7 +106,7 @@ public final class ReadIndexRpc implements RpcType {
 
       /**
        * A follower whose snapshot ends just before this log needs neither another one nor the entry
-       * before the log. Ratis 3.3.0 offers it a snapshot for ever (RATIS-2500).
+       * before the log. Ratis 3.3.0 offers it a snapshot forever (RATIS-2500).
        */
       @Override
       public boolean shouldInstallSnapshot(boolean hasSnapshot) {
@@ -210,7 +210,7 @@ public final class ReadIndexRpc implements RpcType {
       private void pass(Q message, @Nullable Throwable error) {
         if (error != null) {
           call.close(Status.UNAVAILABLE.withDescription(error.getMessage()), new Metadata());
-          return; // holds what comes
+          return; // later events stay held
         }
         super.onMessage(message);
         boolean isOver;

@@ -11,11 +11,11 @@ import io.rafttsdb.storage.shard.UlidSource;
 import java.time.Duration;
 import java.util.List;
 
-/** The work on blocks: keeping, scrubbing, and the leader's decisions, each on its own thread. */
+/** Background work on blocks, a thread each: building and fetching, scrubbing, leader duties. */
 final class ReplicaBlocks implements AutoCloseable {
   private static final Duration PAUSE = Duration.ofMillis(500);
 
-  /** Between two rounds of reading all blocks. */
+  /** Pause between two scrubs of all blocks. */
   private static final Duration SCRUB_PAUSE = Duration.ofDays(1);
 
   private final Shard shard;
@@ -56,7 +56,7 @@ final class ReplicaBlocks implements AutoCloseable {
     threads.forEach(PeriodicTask::start);
   }
 
-  /** Has all blocks be read now; {@link ScrubReport#done} has the number when they are. */
+  /** Starts a scrub; {@link ScrubReport#done} reaches the returned number when it has finished. */
   long scrubNow() {
     long number = storage.scrubber.ask();
     scrubbing.wake();
@@ -78,14 +78,14 @@ final class ReplicaBlocks implements AutoCloseable {
         .sum();
   }
 
-  /** Parts and compactions that wait for a majority to build them. */
+  /** Blocks from cuts and compactions that a majority has yet to build. */
   long pendingBlocks() {
     var manifest = shard.manifest();
     return manifest.parts().stream().filter(part -> !part.isBuilt()).count()
         + manifest.compactions().size();
   }
 
-  long borneDeletes() {
+  long pendingDeletes() {
     return shard.manifest().deletes().size();
   }
 

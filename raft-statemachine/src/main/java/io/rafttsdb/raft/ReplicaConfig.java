@@ -12,21 +12,21 @@ import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.protocol.RaftPeer;
 
 /**
- * What one replica is and where it lives.
+ * The identity and configuration of one replica.
  *
- * @param clusterId drawn at bootstrap
- * @param shard which one this is a replica of, from 0
+ * @param clusterId generated at bootstrap
+ * @param shard the shard's number, from 0
  * @param self this node, one of the members
- * @param listenAddress host:port on which this node listens for the others; the host may be a
- *     wildcard, unlike that of {@code self}, which is where the others reach it
- * @param members who the group was started with, as far as this node knows: the voters, or this
- *     node alone where it begins as a listener; a later configuration in the log wins
+ * @param listenAddress host:port for Raft traffic; the host may be a wildcard, unlike the
+ *     advertised address in {@code self}
+ * @param members the initial voters, or only this node if it starts as a listener; a configuration
+ *     in the log takes precedence
  * @param directory of the shard; holds raft/, snapshots/ and the commit mark
- * @param firstSettings what the first leader proposes; once there are settings, they rule
- * @param configured what of the settings this node's configuration names: a node that is alone
- *     takes it over when it starts
+ * @param firstSettings what the first leader proposes; ignored once there are settings
+ * @param configured the settings named in this node's configuration; a single node adopts them at
+ *     startup
  * @param policy how this node works on its blocks
- * @param firstRole as what this node takes part before the log tells it
+ * @param firstRole this node's role until the log says otherwise
  */
 public record ReplicaConfig(
     UUID clusterId,
@@ -42,9 +42,9 @@ public record ReplicaConfig(
     FirstRole firstRole) {
   public static final int SHARDS_MAX = 16;
 
-  /** As what a node begins; what the log says of it comes later and wins. */
+  /** A node's initial role; the log overrides it later. */
   public enum FirstRole {
-    /** One of those that the group was started with. */
+    /** One of the group's initial voters. */
     VOTER,
     /** Not counted until the others have made it a member and later a voter. */
     LISTENER
@@ -77,9 +77,9 @@ public record ReplicaConfig(
   }
 
   /**
-   * The id of a shard's Raft group: the cluster's id, the shard's number exclusive-ored into its
-   * lowest bits. So shard 0 has the cluster's id, each shard another, and two clusters' differ as
-   * their random ids do.
+   * The id of a shard's Raft group: the cluster id with the shard number XORed into its lowest
+   * bits. Shard 0 thus has the cluster id, and groups of different clusters differ as their random
+   * ids do.
    */
   public static UUID groupId(UUID clusterId, int shard) {
     if (shard < 0 || shard >= SHARDS_MAX) {
@@ -93,12 +93,12 @@ public record ReplicaConfig(
     return groupId(clusterId, shard);
   }
 
-  /** What the replica's threads are called, before what each does. */
+  /** Prefix of the replica's thread names. */
   String threadName() {
     return shard == 0 ? self.name() : self.name() + "-shard-" + shard;
   }
 
-  /** Without brackets around an IPv6 number. */
+  /** Without the brackets of an IPv6 address. */
   String listenHost() {
     String host = listenAddress.substring(0, listenAddress.lastIndexOf(':'));
     return host.startsWith("[") ? host.substring(1, host.length() - 1) : host;
@@ -108,7 +108,7 @@ public record ReplicaConfig(
     return Member.portOf(listenAddress);
   }
 
-  /** Place of this node among the members, so that they do not all take snapshots at once. */
+  /** This node's position among the members, used to stagger snapshots. */
   int position() {
     return members.indexOf(self);
   }

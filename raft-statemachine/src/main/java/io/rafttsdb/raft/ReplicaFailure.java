@@ -10,7 +10,7 @@ public abstract sealed class ReplicaFailure extends Exception {
     super(message, cause, false, false);
   }
 
-  /** Only the leader takes writes, and this node is none. Nothing was stored. */
+  /** This node is not the leader, so it accepts no writes. Nothing was stored. */
   public static final class NotLeader extends ReplicaFailure {
     private final @Nullable Member leader;
 
@@ -25,7 +25,7 @@ public abstract sealed class ReplicaFailure extends Exception {
     }
   }
 
-  /** Not now; the same request may be sent again, here or elsewhere. */
+  /** A temporary failure; the request may be retried, here or elsewhere. */
   public static final class Unavailable extends ReplicaFailure {
     private final Outcome outcome;
 
@@ -43,14 +43,14 @@ public abstract sealed class ReplicaFailure extends Exception {
     }
   }
 
-  /** Too many bytes wait already. Nothing was stored; try again later. */
+  /** Too many bytes are already queued. Nothing was stored; try again later. */
   public static final class Overloaded extends ReplicaFailure {
     Overloaded(String reason) {
       super(reason, null);
     }
   }
 
-  /** Longer than a log entry may be. Nothing was stored, and nothing ever will be. */
+  /** The request exceeds the size of a log entry. Nothing was stored, and a retry can't succeed. */
   public static final class TooLarge extends ReplicaFailure {
     TooLarge(long bytes, long bytesMax) {
       super(
@@ -67,7 +67,7 @@ public abstract sealed class ReplicaFailure extends Exception {
   public enum Outcome {
     /** It was not stored and will not be. */
     NOT_STORED,
-    /** It was in the log of this node and may still become stored. */
+    /** It reached this node's log and may still be committed. */
     UNKNOWN
   }
 }

@@ -103,7 +103,7 @@ public final class ReplicaMetrics {
     gauge("blocks_bytes", "Their size.", blocks::certifiedBytes);
     gauge("blocks_present", "Those that this node has.", blocks::presentBlocks);
     gauge("blocks_pending", "Blocks that a majority has yet to build.", blocks::pendingBlocks);
-    gauge("deletes_borne", "Deletes that a block bears.", blocks::borneDeletes);
+    gauge("deletes_borne", "Deletes that a block bears.", blocks::pendingDeletes);
     counter("blocks_built_total", "Blocks built here.", counts.built::sum);
     counter("blocks_built_bytes_total", "Bytes of them.", counts.builtBytes::sum);
     counter("blocks_fetched_total", "Blocks got from another node.", counts.fetched::sum);
@@ -182,8 +182,8 @@ public final class ReplicaMetrics {
   }
 
   /**
-   * A number to be watched, read on any thread. Named in Prometheus's manner, without the project's
-   * prefix; seconds and bytes are the units.
+   * A metric, readable from any thread. Named by Prometheus's conventions, without the project's
+   * prefix; units are seconds and bytes.
    */
   public record ReplicaMetric(String name, Kind kind, String help, DoubleSupplier value) {
 

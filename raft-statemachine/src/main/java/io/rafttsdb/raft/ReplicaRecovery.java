@@ -23,21 +23,22 @@ import java.util.function.Consumer;
 import org.apache.ratis.server.protocol.TermIndex;
 
 /**
- * Makes the directory of a group of one member from what a directory of a lost group holds, while
- * nobody runs on either. Whatever its log has is taken as committed: it may be, and there is nobody
- * left who knows.
+ * Builds the directory of a single-member group from a surviving directory of a lost group, with no
+ * process running on either. Every entry in the log is treated as committed: it may have been, and
+ * no other member is left to ask.
  */
 public final class ReplicaRecovery {
 
   private ReplicaRecovery() {}
 
   /**
-   * What became of it.
+   * The result for one shard.
    *
-   * @param lastIndex of the last entry that the old log had
-   * @param markIndex up to which entries are known to be committed; -1: nobody knows
-   * @param uncertainEntries beyond it: acknowledged or not, they are in the new state
-   * @param newestSampleMs time of the newest sample in the Head; Long.MIN_VALUE: it has none
+   * @param lastIndex the last entry of the old log
+   * @param markIndex the last entry known to be committed; -1 if unknown
+   * @param uncertainEntries entries after it, which are in the new state whether acknowledged or
+   *     not
+   * @param newestSampleMs time of the newest sample in the Head; Long.MIN_VALUE if it is empty
    */
   public record Report(
       Settings settings,
@@ -54,12 +55,12 @@ public final class ReplicaRecovery {
   }
 
   /**
-   * Recovers the shards of a node, all or none. What is missing of any is told of all.
+   * Recovers all shards of a node, or none. A refusal lists the losses of all shards.
    *
-   * @param from old directories of the shards, in order, of which only the lock files are touched
-   * @param to new directories, which are not there
-   * @param acceptLoss whether to go on without what should be there and is not
-   * @throws DirectoryRefused where a directory is in use, or data is missing and that not accepted
+   * @param from the old directories in shard order; only their lock files are touched
+   * @param to the new directories, which must not exist
+   * @param acceptLoss whether to continue although data is missing
+   * @throws DirectoryRefused if a directory is in use, or data is missing and the loss not accepted
    */
   public static List<Report> run(
       UUID oldCluster,
@@ -195,7 +196,7 @@ public final class ReplicaRecovery {
           .toList();
     }
 
-    /** Everything that a start reads; what makes the directory a member's comes after the state. */
+    /** Writes all that a start reads: the state first, then the files that make it a member's. */
     private void write(ShardRecovery storage, TermIndex applied) throws IOException {
       storage.writeSnapshot(
           newGroup, applied.getTerm(), applied.getIndex(), List.of(self.description()));

@@ -4,7 +4,7 @@ import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a replica stands, as of one moment.
+ * A replica's status at one moment.
  *
  * @param leader as this node knows it, or null
  * @param commitIndex of the last entry known to be committed; -1 before any

@@ -46,10 +46,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One replica of one shard, running as long as its {@link RaftNode}: writes go through the log,
- * reads to the storage engine behind it. Safe for any thread.
+ * reads to the storage engine behind it. Thread-safe.
  *
- * <p>Whatever gives a future is for the leader alone. The future fails with a {@link
- * ReplicaFailure}; what was done twice is as done once.
+ * <p>Methods that return a future work only on the leader. Their futures fail with a {@link
+ * ReplicaFailure}, and repeating a call is harmless.
  */
 public final class ShardReplica implements AutoCloseable {
   private static final Duration BARRIER_RETRY = Duration.ofMillis(50);
@@ -82,7 +82,7 @@ public final class ShardReplica implements AutoCloseable {
   private final List<ReplicaMetric> metrics;
   private final AtomicBoolean closed = new AtomicBoolean();
 
-  /** A replica whose group runs; {@link #startWork} begins what it does by itself. */
+  /** The group must be running; {@link #startWork} starts the background threads. */
   ShardReplica(PreparedShard prepared, RaftServer server, RaftNode node) throws IOException {
     ReplicaConfig config = prepared.config;
     this.node = node;
@@ -169,7 +169,7 @@ public final class ShardReplica implements AutoCloseable {
         };
   }
 
-  /** The first settings wait for this. */
+  /** One step of raising the cluster version, which the first settings wait for. */
   private boolean raiseVersion() throws InterruptedException {
     boolean wasSettled = version.isSettled();
     boolean mayGoOn = version.step();
@@ -190,9 +190,9 @@ public final class ShardReplica implements AutoCloseable {
 
   /**
    * Appends a request on the leader. The future completes when the request is committed and applied
-   * here, on the thread that applies: block on it, or go on elsewhere. An {@link
-   * AppendResult.UnknownRef} is the caller's to resolve: the request may be sent again with labels.
-   * After the deadline, by System.nanoTime, it is not appended any more.
+   * here, on the apply thread: block on it, or continue on another thread. After an {@link
+   * AppendResult.UnknownRef} the caller may resend the request with labels. A request is not
+   * appended after its deadline, a System.nanoTime.
    */
   public CompletableFuture<AppendResult> append(SampleBatch batch, long deadlineNanos) {
     ReplicaFailure failure = whyNotLeading();
@@ -202,9 +202,8 @@ public final class ShardReplica implements AutoCloseable {
   }
 
   /**
-   * Waits until this node has applied everything that was committed when it was called, by any
-   * node; up to which entry. Tries again while there is time, so that a change of leader only
-   * delays it.
+   * Waits until this node has applied everything that was committed at the call, and returns the
+   * applied index. Retries until the timeout, so that a leader change only delays it.
    */
   public long awaitReadable(Duration timeout) throws Unavailable, InterruptedException {
     long deadline = System.nanoTime() + timeout.toNanos();
@@ -288,7 +287,7 @@ public final class ShardReplica implements AutoCloseable {
     return raft.division().getInfo().isLeader();
   }
 
-  /** Whether it leads and has applied all that earlier leaders left. */
+  /** Whether this node leads and has applied the entries of earlier terms. */
   public boolean isReadyLeader() {
     return raft.division().getInfo().isLeaderReady();
   }
@@ -309,17 +308,17 @@ public final class ShardReplica implements AutoCloseable {
     return peer == null ? null : Member.of(peer);
   }
 
-  /** Of the blocks that it waits for: one is entered once a majority has found the same. */
+  /** The pending blocks built here; a block is committed once a majority reports the same facts. */
   public Map<Ulid, BlockFacts> builtBlocks() {
     return storage.keeper.pendingFacts();
   }
 
-  /** What this node found of its state after the last Freeze entries, for the others. */
+  /** This node's state hashes at the most recent Freeze entries, for the other members. */
   public ConsistencyReport checkReport() {
     return check.report();
   }
 
-  /** Reads all blocks now; {@link ScrubReport#done} has this number when that is over. */
+  /** Starts a scrub; {@link ScrubReport#done} reaches the returned number when it has finished. */
   public long scrubNow() {
     return blocks.scrubNow();
   }
@@ -328,20 +327,19 @@ public final class ShardReplica implements AutoCloseable {
     return storage.scrubber.report();
   }
 
-  /** Entry after which a majority was last found to have this node's state; -1 before. */
+  /** Index at which a majority was last found to have this node's state; -1 before that. */
   public long agreedIndex() {
     return check.agreedIndex();
   }
 
-  /** Whether a majority has another state than this node, so that it can't answer. */
+  /** Whether this node's state differs from the majority's, so that it refuses reads. */
   public boolean isDiverged() {
     return consistency.get().isDiverged();
   }
 
   /**
-   * Whether a snapshot of another node is here that only a start takes, since the state of this
-   * node was wrong, or the leader has changed just then: whoever runs the replica closes it and
-   * starts it again.
+   * Whether a received snapshot needs a restart to take effect, because this node's state diverged
+   * or the leader changed during the transfer. The owner then closes and restarts the replica.
    */
   public boolean isReplaced() {
     return consistency.get() == ConsistencyCheck.Status.REPLACED || prepared.installer.isLeftOver();
@@ -351,12 +349,12 @@ public final class ShardReplica implements AutoCloseable {
     return storage.has(ulid);
   }
 
-  /** Deletes the samples in [minMs, maxMs] of the series that fulfil all matchers, at least one. */
+  /** Deletes the samples in [minMs, maxMs] of the series that match all matchers (at least one). */
   public CompletableFuture<CommandResult> delete(List<Matcher> matchers, long minMs, long maxMs) {
     return propose(new LogCommand.Delete(matchers, minMs, maxMs));
   }
 
-  /** Done when no block of this shard has any more what was deleted before the call. */
+  /** Completes when samples deleted before the call are gone from all blocks of this shard. */
   public CompletableFuture<CommandResult> cleanTombstones() {
     ReplicaFailure failure = whyNotLeading();
     return failure != null
@@ -364,13 +362,15 @@ public final class ShardReplica implements AutoCloseable {
         : blocks.leader.cleanTombstones();
   }
 
-  /** One change at a time; an IllegalArgumentException where a value is not possible. */
+  /**
+   * Changes settings, one change at a time; throws IllegalArgumentException for an invalid value.
+   */
   public CompletableFuture<CommandResult> configure(SettingsChange change) {
     ReplicaFailure failure = whyNotLeading();
     return failure != null ? CompletableFuture.failedFuture(failure) : settings.change(change);
   }
 
-  /** While this node leads: less memory is taken then, and less of a backlog. */
+  /** While leading, cuts the Head early: this saves memory, but accepts fewer late samples. */
   public void cutEarly(boolean wanted) {
     blocks.leader.cutEarly(wanted);
   }
@@ -385,7 +385,7 @@ public final class ShardReplica implements AutoCloseable {
     return propose(new LogCommand.Configure(present));
   }
 
-  /** This node's state after an entry that {@link #freeze} puts into the log. One at a time. */
+  /** Requests a snapshot at the entry that {@link #freeze} will append. One request at a time. */
   public SnapshotRequests.Ticket requestSnapshot() {
     return prepared.snapshotRequests.request(prepared.names.next());
   }
@@ -406,7 +406,7 @@ public final class ShardReplica implements AutoCloseable {
     return prepared.setup.source().of(peer);
   }
 
-  /** Enters a block of another storage that a majority has. */
+  /** Adds an external block that a majority has on disk. */
   public CompletableFuture<CommandResult> importBlock(BackupBlock block) {
     return propose(
         new LogCommand.ImportBlock(block.ulid(), block.minMs(), block.endMs(), block.facts()));
@@ -417,7 +417,7 @@ public final class ShardReplica implements AutoCloseable {
     return propose(new LogCommand.Restore(upToMs, newestMs));
   }
 
-  /** Takes a transaction on the leader. One that may have been taken can be sent again. */
+  /** Commits a transaction on the leader. It is safe to retry if the outcome is unknown. */
   public CompletableFuture<Transaction.Outcome> commit(Transaction transaction) {
     return propose(new LogCommand.Commit(transaction))
         .thenApply(result ->
@@ -460,23 +460,23 @@ public final class ShardReplica implements AutoCloseable {
   }
 
   /**
-   * Whether Raft has stopped here because the leader said that this node is no member. Nothing that
-   * a restart would change; whoever runs the replica makes sure and closes it.
+   * Whether Raft has stopped because the leader said that this node is not a member. A restart
+   * would not help; the owner verifies the removal and closes the replica.
    */
   public boolean isDismissed() {
     return duties.isDismissed();
   }
 
   /**
-   * Whether Raft waits to be a member before it begins: the node started while its first membership
-   * was under way, and learned of others before it learned of itself. It goes on waiting when it
-   * has become one, until the replica is started again.
+   * Whether Raft is stuck waiting to become a member: the node started while it was being added,
+   * and saw a configuration without itself first. It keeps waiting even after it has been added,
+   * until the replica is restarted.
    */
   public boolean isWaitingToBegin() {
     return raft.division().getInfo().getLifeCycleState() == LifeCycle.State.STARTING;
   }
 
-  /** What the log lost before the start, each for the operator to know. */
+  /** What was cut from the log at startup, for the operator. */
   public List<LogCheck.Repair> repairs() {
     return prepared.directory.log().repairs();
   }
@@ -514,7 +514,7 @@ public final class ShardReplica implements AutoCloseable {
     prepared.machine.prepareStop();
   }
 
-  /** Once Ratis has ended; after a clean end the commit mark is written. */
+  /** Call after Ratis has stopped; writes the commit mark if the stop was clean. */
   void finishStop(boolean isClean) throws IOException {
     try {
       if (isClean && !fatal.hasFailed()) {

@@ -20,8 +20,8 @@ import org.slf4j.LoggerFactory;
  * Proposes a shard's replicated settings while this node leads: the first ones of a new cluster, in
  * its first shard, and what an operator changes. {@link RaftNode} copies them to the other shards.
  *
- * <p>Once there are settings, those of the configuration do not count: a node that is alone takes
- * them over when it starts; one among others logs how they differ.
+ * <p>Once there are settings, they override the node's configuration, and differences are only
+ * logged. The exception is a single node, which adopts its configured settings at startup.
  */
 final class ShardSettings {
   private static final Logger LOG = LoggerFactory.getLogger(ShardSettings.class);
@@ -35,7 +35,7 @@ final class ShardSettings {
   private final Runnable changed;
   private final AtomicBoolean proposing = new AtomicBoolean();
   private final AtomicBoolean changing = new AtomicBoolean();
-  private boolean compared; // by check
+  private boolean compared; // used only by check()
 
   ShardSettings(
       ReplicaConfig config,
@@ -88,7 +88,7 @@ final class ShardSettings {
     }
   }
 
-  /** Whether it was proposed, as this node leads. */
+  /** Proposes settings; false if this node does not lead or a proposal is in flight. */
   private boolean propose(Settings settings) {
     boolean mine =
         raft.division().getInfo().isLeaderReady() && proposing.compareAndSet(false, true);
@@ -109,8 +109,8 @@ final class ShardSettings {
   }
 
   /**
-   * Proposes a change, on any thread: one at a time, as each is made of the settings before it;
-   * else {@link Unavailable}.
+   * Proposes a change, from any thread. Each change builds on the previous settings, so a
+   * concurrent one fails with {@link Unavailable}.
    */
   CompletableFuture<CommandResult> change(SettingsChange change) {
     if (!changing.compareAndSet(false, true)) {

@@ -19,9 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Pulls a snapshot from the leader when this node lags behind the leader's log, again and again
- * until there is one. The state so loaded replaces the present one when Ratis has paused the state
- * machine.
+ * Pulls a snapshot from the leader when this node has fallen behind the start of the leader's log,
+ * with back-off between attempts. The loaded state replaces the current one once Ratis has paused
+ * the state machine.
  */
 final class SnapshotInstaller {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotInstaller.class);
@@ -36,7 +36,7 @@ final class SnapshotInstaller {
   private volatile @Nullable LoadedSnapshot loaded;
   private volatile @Nullable Thread puller; // null when its work is done
   private volatile String leaderId = ""; // of the last pull
-  private volatile CountDownLatch leaderChange = new CountDownLatch(1); // since it began
+  private volatile CountDownLatch leaderChange = new CountDownLatch(1); // since the last pull began
   private int failuresInRow; // owned by the pulls, which come one after the other
 
   final LongAdder installed = new LongAdder();
@@ -56,11 +56,11 @@ final class SnapshotInstaller {
   }
 
   /**
-   * Starts a pull. Until its end Ratis takes no entries here. It begins anew after a failure,
-   * whoever leads by then.
+   * Starts a pull; Ratis accepts no entries here until it ends. After a failure Ratis starts
+   * another, from whichever node leads by then.
    *
    * @param firstIndex of the leader's log: the snapshot must reach up to the entry before it
-   * @return the snapshot's last entry; null: there was none, but the log has everything
+   * @return the snapshot's last entry; null if there was no snapshot but the log is complete
    */
   CompletableFuture<TermIndex> install(@Nullable Member leader, long firstIndex) {
     CompletableFuture<TermIndex> result = new CompletableFuture<>();
@@ -111,8 +111,8 @@ final class SnapshotInstaller {
   }
 
   /**
-   * Breaks off a pull from a node that leads no more: Ratis would take its result only by way of a
-   * leader whose log begins no earlier.
+   * Aborts a pull from a former leader: Ratis would accept its result only through a leader whose
+   * log starts no earlier.
    */
   void leaderChanged(String newLeaderId) {
     if (!newLeaderId.equals(leaderId)) {
@@ -124,7 +124,9 @@ final class SnapshotInstaller {
     }
   }
 
-  /** Whether a snapshot came too late to be broken off, so that only the next start may take it. */
+  /**
+   * Whether a pull finished too late to be aborted, so that only a restart can use its snapshot.
+   */
   boolean isLeftOver() {
     return leaderChange.getCount() == 0 && loaded != null;
   }
@@ -135,7 +137,7 @@ final class SnapshotInstaller {
     return wait.compareTo(BACK_OFF_MAX) < 0 ? wait : BACK_OFF_MAX;
   }
 
-  /** The leader last: it has most to do. */
+  /** The leader comes last, since it is the busiest. */
   private List<Member> blockPeers(Member leader) {
     List<Member> asked = new ArrayList<>(peers.get());
     asked.remove(leader);
@@ -143,14 +145,14 @@ final class SnapshotInstaller {
     return asked;
   }
 
-  /** The state of the last pull, once; null where there was none. */
+  /** Takes the state loaded by the last pull; null if there is none. */
   @Nullable LoadedSnapshot takeLoaded() {
     LoadedSnapshot state = loaded;
     loaded = null;
     return state;
   }
 
-  /** Breaks off a pull that is under way and waits for its end: the directory is let go then. */
+  /** Aborts a running pull and waits for it, so that the directory can be released. */
   void stop() {
     Thread thread = puller;
     if (thread != null) {
@@ -160,17 +162,17 @@ final class SnapshotInstaller {
   }
 
   /**
-   * Replaces the state of a replica that has diverged from the majority's. Its log is right, so a
-   * snapshot of the majority and the rest of the own log make the right state at the next start.
+   * Replaces the state of a replica that has diverged from the majority. Its log is correct, so a
+   * majority's snapshot plus the rest of the local log give the correct state at the next start.
    *
    * <ol>
    *   <li>The newest snapshot of a node of the majority is pulled, checked and published here.
-   *   <li>When this node's log has that snapshot's last entry, its own snapshots are deleted.
+   *   <li>Once the local log has that snapshot's last entry, the other local snapshots are deleted.
    * </ol>
    *
-   * <p>While the own log does not reach that entry, the node purges nothing and tries again. A node
-   * that dies in between starts with whichever snapshot is the newest, and the next check finds it
-   * again where that was its own. For one thread.
+   * <p>Until the log reaches that entry, the node purges nothing and retries. After a crash in
+   * between it starts from the newest snapshot; if that is its own, the next check detects the
+   * divergence again. Single-threaded.
    */
   static final class StateReplacement {
     private static final Logger LOG = LoggerFactory.getLogger(StateReplacement.class);
@@ -196,7 +198,7 @@ final class SnapshotInstaller {
       this.retry = retry;
     }
 
-    /** Does the next step; whether the next start will be right. May be called again. */
+    /** Does the next step; true once a restart will load the correct state. May be repeated. */
     boolean step(List<Member> majority) throws InterruptedException {
       if (System.nanoTime() - notBeforeNanos < 0) {
         return false;

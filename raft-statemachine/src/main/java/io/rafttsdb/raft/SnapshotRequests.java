@@ -21,8 +21,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Takes a snapshot of this replica's state right after a Freeze entry, for the consistency check
- * and for a backup that has requested it. Entries that were in the log at the start are replayed,
- * and nobody waits for them any more.
+ * and for a backup that has requested it. Freeze entries replayed at startup are ignored, since
+ * nobody waits for them.
  */
 public final class SnapshotRequests {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotRequests.class);
@@ -39,7 +39,7 @@ public final class SnapshotRequests {
     this.limiter = limiter;
   }
 
-  /** For the state after a Freeze entry that is yet to come; closing it releases the snapshot. */
+  /** A claim on the snapshot at a future Freeze entry; closing it releases the snapshot. */
   public final class Ticket implements Closeable {
     private final Ulid name;
     private final CompletableFuture<ShardSnapshot> snapshot = new CompletableFuture<>();
@@ -52,7 +52,7 @@ public final class SnapshotRequests {
       return name;
     }
 
-    /** Until this node has applied the entry; never, where it received a snapshot instead. */
+    /** Waits until the entry is applied here; times out if an installed snapshot skipped it. */
     public void await(Duration limit) throws InterruptedException, TimeoutException {
       try {
         ShardSnapshot _ = snapshot.get(limit.toNanos(), TimeUnit.NANOSECONDS);
@@ -78,12 +78,12 @@ public final class SnapshotRequests {
     }
   }
 
-  /** Sets the last entry of the log at this start. */
+  /** Sets the last index of the log at startup. */
   void replayTo(long lastIndex) {
     replayTo = lastIndex;
   }
 
-  /** Announces an entry. One at a time, so that memory is held for one state. */
+  /** Requests the snapshot at a coming Freeze entry. One at a time, to bound memory. */
   synchronized Ticket request(Ulid name) {
     if (ticket != null) {
       throw new IllegalStateException("one state of this replica is wanted already");

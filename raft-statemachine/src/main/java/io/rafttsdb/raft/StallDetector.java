@@ -6,28 +6,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects that this node's log or its apply stalls, as on a disk that hangs: no write fails then,
- * and heartbeats go on, so that nobody else would start an election. A leader then hands over, and
- * any node refuses reads and writes instead of letting them wait.
+ * Detects a stalled log or apply thread, as with a hung disk. No write fails then and heartbeats
+ * continue, so no other node would start an election. A stalled leader transfers leadership, and
+ * any stalled node refuses reads and writes instead of letting them wait.
  *
- * <p>Time is counted in checks: a process that was itself stopped, or had no processor, has not
- * waited for its disk. {@link #check} is for one thread, which must not write to the disk; the rest
- * for any.
+ * <p>Time is counted in checks, so that a paused or CPU-starved process does not blame its disk.
+ * {@link #check} is for one thread, which must not write to the disk; the rest is thread-safe.
  */
 final class StallDetector {
   private static final Logger LOG = LoggerFactory.getLogger(StallDetector.class);
 
   static final Duration INTERVAL = Duration.ofMillis(500);
 
-  /** Checks in a row without a forced entry while some wait: 4 s. */
+  /** Consecutive checks with unforced entries and no progress: 4 s. */
   static final int LOG_CHECKS = 8;
 
-  /** The same for applied entries: 10 s, since one may take longer. */
+  /** The same for unapplied entries: 10 s, since a single entry may take long. */
   static final int APPLY_CHECKS = 20;
 
   /**
-   * Whether it leads and others could instead, and the last entry that is in the log, on the disk,
-   * known to be committed, and applied.
+   * Whether this node leads and another could take over, and the last index that is appended,
+   * forced to disk, committed and applied.
    */
   record Progress(boolean mayYield, long last, long forced, long committed, long applied) {
 
@@ -48,7 +47,7 @@ final class StallDetector {
     this.stepDown = stepDown;
   }
 
-  /** Why this node can neither write nor be read; empty while nothing stalls. */
+  /** Why this node refuses reads and writes; empty while nothing stalls. */
   String reason() {
     return reason;
   }

@@ -23,14 +23,13 @@ import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A leader's question to one follower: whether it has heard of a later term. Who has not has helped
- * nobody to lead after this leader, so its answer is worth that to a heartbeat. It takes one
- * message each way, on the threads of the network alone, where a heartbeat passes four more on its
- * way.
+ * A leader's question to one follower: has it seen a later term? If not, it has not helped elect a
+ * later leader, so its answer is as good as a heartbeat reply. It takes one message each way and
+ * runs only on network threads, whereas a heartbeat passes through four more threads.
  *
- * <p>One question at a time. A follower that does not know it, of an earlier release, or can't be
- * reached gets heartbeats; it is asked again a second later. So does one that is late with an
- * answer, until it comes. For any thread.
+ * <p>One question is in flight at a time. A follower that is unreachable, or whose release lacks
+ * this service, gets heartbeats instead and is asked again a second later. A follower whose answer
+ * is late gets heartbeats until it arrives. Thread-safe.
  */
 final class TermCheck implements AutoCloseable {
   private static final String SERVICE = "rafttsdb.TermCheck";
@@ -49,14 +48,14 @@ final class TermCheck implements AutoCloseable {
               ProtoUtils.marshaller(AppendEntriesReplyProto.getDefaultInstance()))
           .build();
 
-  /** In place of a round: no answer comes, or it was no. */
+  /** Reported in place of a round number if no answer will come, or the follower refused. */
   static final long FAILED = -1;
 
-  /** What is asked in a round. */
+  /** Builds the request of a round. */
   @FunctionalInterface
   interface Question {
 
-    /** With the leader's term, and the round as call id; null where it leads no more. */
+    /** Has the leader's term, and the round as call id; null if this node no longer leads. */
     @Nullable AppendEntriesRequestProto of(long round);
   }
 
@@ -72,17 +71,14 @@ final class TermCheck implements AutoCloseable {
   private boolean isClosed;
   private long retryNanos = System.nanoTime();
 
-  /** {@code listener} is told of which round an answer confirms the leader, or {@link #FAILED}. */
+  /** {@code listener} gets the round that an answer confirms, or {@link #FAILED}. */
   TermCheck(Question question, ManagedChannel channel, LongConsumer listener) {
     this.question = question;
     this.channel = channel;
     this.listener = listener;
   }
 
-  /**
-   * Asks for a round, unless an answer to an earlier one is still to come; false where it needs
-   * heartbeats.
-   */
+  /** Sends a round's question unless an earlier one is pending; false if a heartbeat is needed. */
   synchronized boolean ask(long round) {
     if (isAsked) {
       return System.nanoTime() - askedNanos < ANSWER_NANOS_MAX;
@@ -153,9 +149,9 @@ final class TermCheck implements AutoCloseable {
   }
 
   /**
-   * Has this node answer, on the threads that read from the network.
+   * Adds the service that answers these questions, directly on the network threads.
    *
-   * @param terms that it has reached in each group; negative where it has no such group
+   * @param terms this node's current term in each group; negative for an unknown group
    */
   static NettyServerBuilder serve(NettyServerBuilder builder, ToLongFunction<RaftGroupId> terms) {
     return builder
@@ -198,7 +194,7 @@ final class TermCheck implements AutoCloseable {
 
     @Override
     public void onError(Throwable error) {
-      // The leader leads no more, or can't be reached.
+      // The leader has stepped down or is unreachable.
     }
 
     @Override

@@ -39,13 +39,11 @@ import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What Ratis calls: it applies the log to the storage engine, on one thread, entry by entry, each
- * finished when the call returns.
+ * The Ratis state machine: applies the log to the shard, synchronously and in order, on one thread.
  *
- * <p>Whatever follows from an entry's bytes is a value, and apply never fails because of it. What
- * remains is a failure of this node (an I/O error, a broken invariant, a format that this program
- * does not know): it goes to the {@link FatalHandler}, and then out of apply, so that Ratis applies
- * nothing more.
+ * <p>Apply never fails because of an entry's content: every such outcome is a result value. What
+ * remains are local failures (an I/O error, a broken invariant, an unknown format). These go to the
+ * {@link FatalHandler} and are then thrown, so that Ratis applies nothing more.
  */
 final class TsdbStateMachine extends BaseStateMachine {
 
@@ -64,10 +62,10 @@ final class TsdbStateMachine extends BaseStateMachine {
   private final Shard shard;
   private volatile boolean stopping;
 
-  /** Null once Ratis has passed it. */
+  /** Null once Ratis has caught up with the replay. */
   private volatile @Nullable LogReplay replay;
 
-  private long replayTo; // set before Ratis has this
+  private long replayTo; // set before Ratis starts
 
   final LongAdder applied = new LongAdder(); // entries of commands, since the start
   private final LongAdder applyNanos = new LongAdder();
@@ -92,7 +90,7 @@ final class TsdbStateMachine extends BaseStateMachine {
     setLastAppliedTermIndex(entryOf(storage.loaded));
   }
 
-  /** Begins to apply what is known to be committed; before Ratis has this. */
+  /** Starts replaying the known committed entries; call before Ratis gets this state machine. */
   void replay(String threadName, CommittedEntries entries) {
     long start = getLastAppliedTermIndex().getIndex();
     LogReplay begun = new LogReplay(threadName, start, entries, this::apply);
@@ -101,7 +99,7 @@ final class TsdbStateMachine extends BaseStateMachine {
     begun.start();
   }
 
-  /** From now on nothing is applied but by Ratis. */
+  /** Ends the replay; afterwards only Ratis applies entries. */
   void endReplay() {
     LogReplay present = replay;
     if (present != null) {
@@ -117,7 +115,7 @@ final class TsdbStateMachine extends BaseStateMachine {
     return shard;
   }
 
-  /** From now on the next snapshot is the last one, finished before takeSnapshot returns. */
+  /** Makes the next snapshot the final one, which is finished before takeSnapshot returns. */
   void prepareStop() {
     stopping = true;
   }
@@ -130,7 +128,7 @@ final class TsdbStateMachine extends BaseStateMachine {
     getLifeCycle().transition(LifeCycle.State.RUNNING);
   }
 
-  /** A received snapshot is about to replace the state; the present one goes on answering. */
+  /** A received snapshot is about to replace the state; the current one keeps serving queries. */
   @Override
   public void pause() {
     getLifeCycle().transition(LifeCycle.State.PAUSING);
@@ -183,7 +181,7 @@ final class TsdbStateMachine extends BaseStateMachine {
     return APPLIED;
   }
 
-  /** Apply thread: whether an entry was applied without Ratis. */
+  /** Apply thread: whether the replay has applied this entry; waits for it if necessary. */
   private boolean isReplayed(long index) {
     LogReplay present = replay;
     if (present == null) {
@@ -250,7 +248,7 @@ final class TsdbStateMachine extends BaseStateMachine {
     }
   }
 
-  /** Of an entry that changes nothing here. */
+  /** Publishes the index of an entry that has no command. */
   private void publish(long term, long index) {
     try {
       shard.publish(index);
@@ -263,7 +261,7 @@ final class TsdbStateMachine extends BaseStateMachine {
   @Override
   public long takeSnapshot() {
     if (replay != null) {
-      return SnapshotTaker.KEEP_LOG; // it would be ahead of Ratis
+      return SnapshotTaker.KEEP_LOG; // the replayed state may be ahead of Ratis
     }
     TermIndex last = getLastAppliedTermIndex();
     return stopping

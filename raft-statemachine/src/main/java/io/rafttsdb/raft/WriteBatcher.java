@@ -23,11 +23,11 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Joins requests into log entries. No timer: a request goes at once while few entries are under
- * way; else it waits until one returns or the waiting ones fill an entry. Requests keep their order
- * of arrival. One that no entry holds is refused: who wrote it sends it in parts.
+ * Batches write requests into log entries, in arrival order and without a timer. A request is sent
+ * at once while few entries are in flight; otherwise it waits until one completes or the queue
+ * fills an entry. A request too large for an entry is refused, and the caller splits it.
  *
- * <p>One thread of its own submits. Answers come on the thread that applied the entry.
+ * <p>A dedicated thread submits the entries. Results are delivered on the apply thread.
  */
 final class WriteBatcher implements AutoCloseable {
 
@@ -43,8 +43,8 @@ final class WriteBatcher implements AutoCloseable {
   /** Where entries go: Ratis, or a test. */
   interface Log {
     /**
-     * Returns when the entry's place in the log is taken or it was refused. The answer comes once,
-     * on any thread: why it failed, or null once it is applied.
+     * Returns once the entry's position in the log is fixed, or it was refused. The answer is
+     * called once, on any thread, with the failure, or with null once the entry is applied.
      */
     void submit(RaftEntry entry, Answer answer);
   }
@@ -69,7 +69,7 @@ final class WriteBatcher implements AutoCloseable {
   final LongAdder requests = new LongAdder();
   final LongAdder bytes = new LongAdder();
 
-  /** {@code died} is told when the submitting thread ends by an error. */
+  /** {@code died} is called if the submitting thread fails. */
   WriteBatcher(String name, Log log, long waitingBytesMax, Thread.UncaughtExceptionHandler died) {
     this.log = log;
     this.waitingBytesMax = waitingBytesMax;
@@ -209,7 +209,7 @@ final class WriteBatcher implements AutoCloseable {
     }
   }
 
-  /** Fails what is queued; what is under way is answered as the log ends it. */
+  /** Fails the queued requests; those in flight get their answers from the log. */
   @Override
   public void close() {
     List<PendingAppend> dropped;
@@ -231,7 +231,7 @@ final class WriteBatcher implements AutoCloseable {
     private final long deadlineNanos;
     private final CompletableFuture<AppendResult> result = new CompletableFuture<>();
 
-    /** After the deadline, by System.nanoTime, it must not be appended any more. */
+    /** The request must not be appended after its deadline, a System.nanoTime. */
     PendingAppend(SampleBatch batch, long deadlineNanos) {
       this.batch = batch;
       this.encoded = CommandCodec.encodeRequest(batch);
@@ -303,7 +303,7 @@ final class WriteBatcher implements AutoCloseable {
       applied = result;
     }
 
-    /** What apply made of it; null before, and where another node applied it. */
+    /** The result of apply; null before it, or if the entry was applied without this context. */
     @Nullable AppliedEntry applied() {
       return applied;
     }

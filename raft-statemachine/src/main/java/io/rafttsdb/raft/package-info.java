@@ -1,6 +1,7 @@
 /**
- * One replica of one shard: the Ratis server in this process, the state machine that applies its
- * log to the storage engine, and the door to both, {@link io.rafttsdb.raft.ShardReplica}.
+ * Replicates shards with Ratis. Start at {@link io.rafttsdb.raft.RaftNode}, which runs all replicas
+ * of a process, and {@link io.rafttsdb.raft.ShardReplica}, the entry point for one shard's writes
+ * and read barriers. {@code TsdbStateMachine} applies the log to the storage.
  */
 @NullMarked
 package io.rafttsdb.raft;

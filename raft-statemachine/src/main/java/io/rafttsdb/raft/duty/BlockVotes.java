@@ -8,14 +8,14 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What the voters found when they built blocks. A block counts once a majority of all voters found
- * the same, and only then may the memory, sources and log go that it replaces. One node's word
- * would not do: with damaged memory it would spread its own bytes, or veto the right ones. Votes in
- * the log would be three entries a block. The leader asks anew in each round, so that the next
- * leader lacks nothing.
+ * The voters' reports on the blocks that they have built. A block is committed once a majority of
+ * all voters reports the same facts; only then may the memory, source blocks and log that it
+ * replaces be freed. One node's report is not enough: with corrupt memory it would spread its own
+ * bytes or veto the correct ones. Voting through the log would cost three entries per block. The
+ * leader polls again in each round, so a new leader needs no state from the old one.
  *
- * @param voters how many there are, those that say nothing included
- * @param reports what each of the others, and this node, has found
+ * @param voters the number of voters, including silent ones
+ * @param reports one per voter that answered, including this node
  */
 record BlockVotes(int voters, List<Map<Ulid, BlockFacts>> reports) {
 
@@ -33,7 +33,7 @@ record BlockVotes(int voters, List<Map<Ulid, BlockFacts>> reports) {
         .findFirst();
   }
 
-  /** Whether a majority can't come about any more, since those who found something disagree. */
+  /** Whether the reports disagree so much that no majority is possible any more. */
   boolean isSplit(Ulid ulid) {
     Map<BlockFacts, Integer> counts = counts(ulid);
     int most = counts.values().stream().mapToInt(Integer::intValue).max().orElse(0);

@@ -31,9 +31,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What only the leader does: it looks at the replicated state and proposes what is to become of
- * blocks, one command at a time. It keeps nothing that the next leader would lack. For one thread,
- * but for the gauges.
+ * The leader's work on blocks: inspects the replicated state and proposes cuts, compactions and
+ * drops, one command at a time. It holds no state that the next leader would need. Single-threaded,
+ * except for the gauges and where noted.
  */
 public final class LeaderDuties {
 
@@ -41,7 +41,7 @@ public final class LeaderDuties {
 
   private static final Duration ANSWER_LIMIT = Duration.ofSeconds(10);
 
-  /** Commands of one round; the rest waits for the next one. */
+  /** Maximum commands per round. */
   private static final int ROUND_MAX = 16;
 
   private final Shard storage;
@@ -53,10 +53,10 @@ public final class LeaderDuties {
   private final OverdueCompactions overdue;
 
   private volatile boolean isEarly;
-  private volatile int splitBlocks; // found with different bytes, and no majority for any
+  private volatile int splitBlocks; // built with different bytes, none by a majority
   private volatile boolean retentionHeldBack;
 
-  /** Who waits for deletes up to a number to be carried out. */
+  /** A caller waiting until deletes up to a number have been applied to the blocks. */
   private record Cleaning(long lastDelete, CompletableFuture<CommandResult> done) {}
 
   private final Queue<Cleaning> cleanings = new ConcurrentLinkedQueue<>();
@@ -78,7 +78,7 @@ public final class LeaderDuties {
     this.overdue = new OverdueCompactions(nanoTime);
   }
 
-  /** Whether the Head is to be cut as early as can be from now on, to save memory. */
+  /** Sets whether to cut the Head as early as possible, to save memory. */
   public void cutEarly(boolean wanted) {
     isEarly = wanted;
   }
@@ -113,7 +113,7 @@ public final class LeaderDuties {
     }
   }
 
-  /** Any thread: done when no block bears an earlier delete; refused once another leads. */
+  /** Thread-safe. Done when no earlier delete is pending; refused if leadership is lost. */
   public CompletableFuture<CommandResult> cleanTombstones() {
     Cleaning cleaning = new Cleaning(storage.manifest().lastDelete(), new CompletableFuture<>());
     cleanings.add(cleaning);
@@ -171,7 +171,7 @@ public final class LeaderDuties {
     return true;
   }
 
-  /** Whether a command was carried out, so that more may be due. */
+  /** Proposes a command; true if it took effect, so that more may be due. */
   static boolean propose(Quorum quorum, LogCommand command) throws InterruptedException {
     try {
       CommandResult result =
@@ -189,21 +189,21 @@ public final class LeaderDuties {
     return splitBlocks;
   }
 
-  /** Whether retention waits since the newest block ends in the future; on the leader. */
+  /** On the leader: whether retention is paused because the newest block ends in the future. */
   public boolean isRetentionHeldBack() {
     return retentionHeldBack;
   }
 
   /**
-   * Ordered compactions that no majority has built for long, as this node has seen since it leads:
-   * the disks have no room for them, or their sources are damaged. Others don't wait for them any
-   * more. For one thread.
+   * Tracks scheduled compactions that no majority has built for a long time during this node's
+   * leadership, because disks are full or sources damaged. They no longer block other compactions.
+   * Single-threaded.
    */
   static final class OverdueCompactions {
 
     private static final Logger LOG = LoggerFactory.getLogger(OverdueCompactions.class);
 
-    /** The largest blocks take less on a disk that is not in trouble. */
+    /** Even the largest blocks take less on a healthy disk. */
     static final Duration LIMIT = Duration.ofHours(1);
 
     private final LongSupplier nanoTime;
@@ -219,7 +219,7 @@ public final class LeaderDuties {
       overdue = Set.of();
     }
 
-    /** The results' names; to be asked again and again while this node leads. */
+    /** The ULIDs of the overdue results; call regularly while this node leads. */
     Set<Ulid> in(Manifest manifest) {
       long now = nanoTime.getAsLong();
       Set<Ulid> ordered =

@@ -27,16 +27,16 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the next command about blocks from the state after one entry, what the voters found, and
- * a time; it draws names only for what it chooses. Whatever it says, apply checks it again.
+ * Chooses the next block command from the state at one log index, the voters' reports and the time.
+ * It generates ULIDs only for the chosen command. Apply validates every command again.
  *
- * @param settings null before the first
- * @param outOfOrderRanges starts of the block ranges with samples out of order, ascending
- * @param tombstones of a built block, in number of intervals
- * @param overdue ordered compactions that others don't wait for any more
- * @param cleanUpTo blocks that bear deletes up to this number are to be written anew; 0: none
- * @param isEarly whether the Head is so large that it is cut as early as apply lets it, although
- *     less of a backlog is taken then
+ * @param settings null before the first settings
+ * @param outOfOrderRanges starts of the block ranges with out-of-order samples, ascending
+ * @param tombstones the number of tombstone intervals of a built block
+ * @param overdue scheduled compactions that no longer block others
+ * @param cleanUpTo blocks with pending deletes up to this number are to be rewritten; 0 for none
+ * @param isEarly whether the Head is so large that it is cut as early as apply allows, at the cost
+ *     of accepting fewer late samples
  */
 record LeaderPlan(
     Manifest manifest,
@@ -50,10 +50,10 @@ record LeaderPlan(
     long cleanUpTo,
     boolean isEarly) {
 
-  /** From so many on, which each query pays for, blocks are written anew: the oldest go. */
+  /** Every query pays for pending deletes, so above this many the oldest is compacted away. */
   private static final int DELETES_MANY = Manifest.DELETES_MAX / 2;
 
-  /** The next command, or nothing to do. Where the clock can't be trusted nothing is dropped. */
+  /** The next command, if any. Nothing is dropped while the clock is untrusted. */
   Optional<LogCommand> next(BlockVotes votes, Supplier<Ulid> names, OptionalLong trustedNowMs) {
     Settings present = settings;
     if (present == null) {
@@ -67,7 +67,7 @@ record LeaderPlan(
         .or(() -> compact(present, names));
   }
 
-  /** Writes the next block anew that bears a delete which is to go. */
+  /** Rewrites the next block that has a pending delete which is due for cleaning. */
   private Optional<LogCommand> clean(Supplier<Ulid> names) {
     if (isCompacting() || manifest.deletes().isEmpty()) {
       return Optional.empty();
@@ -82,7 +82,7 @@ record LeaderPlan(
         .map(part -> new LogCommand.Compact(names.get(), List.of(part.ulid())));
   }
 
-  /** One at a time, but for those that are overdue. */
+  /** Only one compaction runs at a time, not counting overdue ones. */
   private boolean isCompacting() {
     return manifest.compactions().stream().anyMatch(each -> !overdue.contains(each.result()));
   }
@@ -114,7 +114,10 @@ record LeaderPlan(
         : Optional.empty();
   }
 
-  /** Ranges whose window has gone by; where the Head is large, all that are cut off. */
+  /**
+   * Cuts ranges that are already cut from the Head, once their out-of-order window has passed or
+   * the Head is large.
+   */
   private Optional<LogCommand> cutOutOfOrder(Settings present, Supplier<Ulid> names) {
     List<ImmutableHeadRange> ranges = new ArrayList<>();
     for (long fromMs : outOfOrderRanges) {
@@ -127,7 +130,7 @@ record LeaderPlan(
     return ranges.isEmpty() ? Optional.empty() : Optional.of(new LogCommand.CutOutOfOrder(ranges));
   }
 
-  /** Whether no part waits that came out of order or overlaps. */
+  /** Whether no unbuilt block is out-of-order or overlaps the range. */
   private boolean mayBeCut(long fromMs, long upToMs) {
     return manifest.parts().stream()
         .filter(part -> !part.isBuilt())
@@ -143,7 +146,7 @@ record LeaderPlan(
         : Optional.empty();
   }
 
-  /** What retention asks for, also where it is held back. */
+  /** The retention plan, even if it is held back. */
   RetentionPlan retention(long trustedNowMs) {
     Settings present = settings;
     RetentionPlanner.Limits limits =

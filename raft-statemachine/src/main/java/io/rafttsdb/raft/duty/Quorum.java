@@ -9,21 +9,21 @@ import java.util.Map;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 
-/** The shard's Raft group as the leader's duties see it. For any thread. */
+/** The shard's Raft group as the leader's duties see it. Thread-safe. */
 public interface Quorum {
 
-  /** Whether this node leads and has applied everything that earlier leaders left. */
+  /** Whether this node leads and has applied the entries of earlier terms. */
   boolean leads();
 
-  /** How many vote, this node included. */
+  /** The number of voters, including this node. */
   int voters();
 
-  /** What other voters have found of the blocks that they wait for. Waits a moment for them. */
+  /** The pending blocks that each other voter has built. Waits briefly for answers. */
   List<Map<Ulid, BlockFacts>> reports() throws InterruptedException;
 
-  /** The highest one that all members know, listeners too; empty where one does not answer. */
+  /** The highest cluster version that all members and listeners support; empty if one is silent. */
   OptionalInt knownVersion() throws InterruptedException;
 
-  /** Puts a command into the log; the future tells what apply made of it here. */
+  /** Appends a command to the log; the future gives the result of applying it here. */
   CompletableFuture<CommandResult> propose(LogCommand command);
 }

@@ -9,14 +9,14 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Raises the cluster version, one step at a time, as soon as every member knows the next one. Only
- * the leader's does anything. A new shard has its version before its first settings, and so before
- * it takes any sample: none is judged by the rules of an older program that nobody runs. For one
- * thread, but for {@link #isSettled}.
+ * On the leader, raises the cluster version one step at a time as soon as every member supports the
+ * next one. A new shard reaches its version before it gets settings, and so before it accepts
+ * samples: none is validated by the rules of an older release that no member runs. Single-threaded,
+ * except for {@link #isSettled}.
  */
 public final class VersionDuty {
 
-  /** Interval of asking the members of a shard that serves. */
+  /** Interval between polls of the members, once the shard has settings. */
   static final Duration ASK_PAUSE = Duration.ofSeconds(5);
 
   /** How long a new shard waits for a member that does not answer. */
@@ -36,12 +36,12 @@ public final class VersionDuty {
     this.askedNanos = nanoTime.getAsLong() - ASK_PAUSE.toNanos();
   }
 
-  /** Whether it is as high as it can be for now: a new shard may begin. Any thread. */
+  /** Whether the version is as high as it can be for now, so a new shard may start. Thread-safe. */
   public boolean isSettled() {
     return settled;
   }
 
-  /** Looks once, some times a second; whether it was raised, and perhaps may be once more. */
+  /** Called several times a second; true if the version was raised and may be raised again. */
   public boolean step() throws InterruptedException {
     Shard tsdb = storage;
     int next = tsdb.clusterVersion() + 1;

@@ -1,6 +1,7 @@
 /**
- * What the leader does beside the log, and the rates of every node's own work: it chooses the next
- * command about blocks, settings and versions from replicated state alone. Knows nothing of Ratis.
+ * The leader's background decisions: the next command on blocks or on the cluster version, chosen
+ * from the replicated state and the members' reports. Start at {@link
+ * io.rafttsdb.raft.duty.LeaderDuties}. Independent of Ratis.
  */
 @NullMarked
 package io.rafttsdb.raft.duty;

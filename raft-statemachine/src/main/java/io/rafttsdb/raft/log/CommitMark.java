@@ -52,7 +52,7 @@ public record CommitMark(long term, long index) {
     return Optional.of(new CommitMark(bytes.getLong(TERM_OFFSET), bytes.getLong(INDEX_OFFSET)));
   }
 
-  /** Replaces the mark of a directory, durably: two forced writes. */
+  /** Durably replaces a directory's mark, at the cost of two forced writes. */
   public void write(Path directory) throws IOException {
     byte[] content = new byte[LENGTH];
     ByteBuffer bytes = ByteBuffer.wrap(content);

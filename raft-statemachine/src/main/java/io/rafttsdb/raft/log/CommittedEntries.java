@@ -10,10 +10,10 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entries of a checked log that follow a snapshot and are known to be committed, in order. One
- * file is read after the other: each start and each election begins one, so there may be hundreds.
- * Ratis may go on with the log meanwhile. It changes no committed entry, but renames files that
- * have others: these are opened at once. For one thread.
+ * Iterates over the known committed entries after a snapshot in a checked log. Segments are opened
+ * one at a time: every start and election begins one, so there may be hundreds. Ratis may use the
+ * log meanwhile. It never changes a committed entry, but may rename segments that also hold
+ * uncommitted ones, so those are opened up front. Not thread-safe.
  */
 public final class CommittedEntries implements AutoCloseable {
   private final Deque<SegmentFile> segments = new ArrayDeque<>();
@@ -63,12 +63,12 @@ public final class CommittedEntries implements AutoCloseable {
     return reader;
   }
 
-  /** Index of the last one. */
+  /** Index of the last committed entry. */
   public long lastIndex() {
     return lastIndex;
   }
 
-  /** The next one, to be used before the one after it is asked for; null behind the last. */
+  /** The next entry, valid only until the next call; null at the end. */
   public @Nullable LogEntryProto next() throws IOException {
     while (!segments.isEmpty()) {
       SegmentFile file = segments.getFirst();

@@ -11,8 +11,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
 /**
- * Holds a directory for one replica. Ratis takes a lock of its own, but only after the log was
- * checked and perhaps cut, which must not happen to the log of a running process.
+ * Locks a directory for one replica. Ratis takes its own lock, but only after the log has been
+ * checked and perhaps truncated, which must not happen to the log of a running process.
  */
 public final class DirectoryLock implements AutoCloseable {
   public static final String FILE_NAME = "lock";
@@ -23,7 +23,7 @@ public final class DirectoryLock implements AutoCloseable {
     this.channel = channel;
   }
 
-  /** Takes a directory, which is made where it lacks. */
+  /** Locks a directory, creating it if necessary. */
   public static DirectoryLock take(Path directory) throws IOException, DirectoryRefused {
     FileChannel channel;
     try {
@@ -52,7 +52,7 @@ public final class DirectoryLock implements AutoCloseable {
     return new DirectoryLock(channel);
   }
 
-  /** Whether another process, or somebody else in this one, has a directory. */
+  /** Whether a directory is locked, by this process or another. */
   public static boolean isTaken(Path directory) {
     try (FileChannel channel =
         FileChannel.open(directory.resolve(FILE_NAME), StandardOpenOption.WRITE)) {
@@ -60,7 +60,7 @@ public final class DirectoryLock implements AutoCloseable {
     } catch (OverlappingFileLockException e) {
       return true;
     } catch (IOException e) {
-      return false; // nobody had it yet, or taking it will say what is wrong
+      return false; // never locked, or take() will report the problem
     }
   }
 

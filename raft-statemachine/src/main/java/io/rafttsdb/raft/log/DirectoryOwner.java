@@ -17,17 +17,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whose a data directory is. What root makes in it, by a start or a command at night, would be out
- * of reach of the user whom the node runs as, so it is given to him.
+ * The owner of a data directory. Files that root creates there, by starting the node or running a
+ * command, would be inaccessible to the node's own user, so they are handed to the owner.
  *
- * @param user his number; {@link #ROOT} too where the system knows none
+ * @param user the uid; {@link #ROOT} on systems without uids
  */
 public record DirectoryOwner(int user, int group) {
 
   private static final int ROOT = 0;
   private static final Logger LOG = LoggerFactory.getLogger(DirectoryOwner.class);
 
-  /** The owner of a directory, or of the nearest one above it that is there. */
+  /** The owner of a directory, or of its nearest existing ancestor. */
   public static DirectoryOwner of(Path directory) throws IOException {
     Path there = directory.toAbsolutePath();
     while (!Files.exists(there) && there.getParent() != null) {
@@ -46,8 +46,8 @@ public record DirectoryOwner(int user, int group) {
   }
 
   /**
-   * Gives the owner what this process has made in a directory, and the directory if it is new too.
-   * Nothing older: a name here may be another one of a file that is root's for good reason.
+   * Chowns what this process has created in a directory, including the directory itself if it is
+   * new. Older files are left alone: one could be a hard link to a file that root must keep.
    */
   public void takeNew(Path directory) {
     if (isServedByRoot() && Files.isDirectory(directory)) {
@@ -89,7 +89,7 @@ public record DirectoryOwner(int user, int group) {
       return FileVisitResult.CONTINUE;
     }
 
-    /** One that has just gone, or is on something that can't be read: not made here. */
+    /** A file that has just vanished or is unreadable was not created by this process. */
     @Override
     public FileVisitResult visitFileFailed(Path file, IOException failure) {
       return FileVisitResult.CONTINUE;
@@ -97,16 +97,15 @@ public record DirectoryOwner(int user, int group) {
   }
 
   /**
-   * Checks at the start that this process may read and write a replica's files. Only names that the
-   * replica gives count: whatever else people and file systems leave there (copies, lost+found,
-   * .snapshot) does not matter.
+   * Checks at startup that this process can read and write a replica's files. Only the replica's
+   * own file names count; anything else (copies, lost+found, .snapshot) is ignored.
    */
   public static final class FileAccess {
 
-    /** What is written to again after it was made: locks, and a log that is cut. */
+    /** Files that are written again after creation: locks, and log segments when truncated. */
     private static final Pattern WRITTEN_AGAIN = Pattern.compile("lock|in_use\\.lock|log_.*");
 
-    /** Snapshots, blocks and full chunks, also half made and set aside ones. */
+    /** Snapshots, blocks and head chunk files, including temporary and quarantined ones. */
     private static final Pattern DATA =
         Pattern.compile(
             "\\d+|\\d+_\\d+(\\.tmp|\\.damaged)?|[0-9A-Z]{26}(-.+|\\.tmp-for-(creation|deletion))?");
@@ -116,9 +115,8 @@ public record DirectoryOwner(int user, int group) {
     private FileAccess() {}
 
     /**
-     * Makes sure that this process may use a replica's files, before anything is changed: one that
-     * is found out of reach only when it is needed looks like a damaged one, or like a failing
-     * disk. The group names its directory in Ratis's.
+     * Checks access before anything is changed: a file found inaccessible later would look like
+     * corruption or a failing disk. {@code group} names the directory under Ratis's.
      */
     public static void check(Path directory, UUID group) throws IOException, AccessDenied {
       Path raft = directory.resolve("raft").resolve(group.toString());

@@ -10,8 +10,8 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A replica does not start on this directory. The message says what was expected, what is there,
- * and what a person can do; nothing was changed.
+ * A replica refuses to start on this directory. The message says what was expected, what was found
+ * and what the operator can do; nothing was changed.
  */
 @SuppressWarnings("serial") // never serialized
 public abstract sealed class DirectoryRefused extends Exception {
@@ -19,7 +19,7 @@ public abstract sealed class DirectoryRefused extends Exception {
     super(message);
   }
 
-  /** What helps a replica whose own files can't be trusted any more. */
+  /** The advice for a replica whose files can no longer be trusted. */
   static final String REBUILD =
       "The other members have this data: remove this node from the cluster, delete its directory,"
           + " and let it join anew.";
@@ -36,9 +36,9 @@ public abstract sealed class DirectoryRefused extends Exception {
     }
   }
 
-  /** Data that should be here would be lost, and nobody agreed to it. */
+  /** Data would be lost, and the operator has not accepted that. */
   public static final class LossNotAccepted extends DirectoryRefused {
-    /** A line for each loss; none where nothing at all can be saved. */
+    /** One line per loss; none if nothing at all can be saved. */
     public LossNotAccepted(String what, List<String> losses) {
       super(losses.isEmpty() ? what : what + ":\n  " + String.join("\n  ", losses));
     }
@@ -63,18 +63,18 @@ public abstract sealed class DirectoryRefused extends Exception {
               REBUILD));
     }
 
-    /** Without the commit mark nobody knows what may be missing. */
+    /** Without the commit mark it is unknown what may be missing. */
     DamagedLog(Path markFile, String reason) {
       super("damaged commit mark: " + markFile + ": " + reason + ". " + REBUILD);
     }
   }
 
   /**
-   * This process may not use a file of the node: most often root has made it, by a start or a
-   * command at night. No later try helps before a person has given it back.
+   * This process lacks permission for one of the node's files, usually because root created it.
+   * Retrying is useless until the operator fixes the ownership.
    */
   public static final class AccessDenied extends DirectoryRefused {
-    /** Where the file is not there, the directory that it should be in is meant. */
+    /** If the file does not exist, its nearest existing ancestor is reported. */
     public AccessDenied(Path file) {
       super(text(file));
     }
@@ -84,8 +84,8 @@ public abstract sealed class DirectoryRefused extends Exception {
     }
 
     /**
-     * A data directory can't be made. What it should be in may be the top of the file system, which
-     * is not to be given to anybody.
+     * A data directory can't be created. The message does not advise chowning the parent, which may
+     * be the file system's root.
      */
     static AccessDenied ofMissing(Path directory) {
       Path there = existing(directory);
@@ -102,7 +102,7 @@ public abstract sealed class DirectoryRefused extends Exception {
               user));
     }
 
-    /** The file that something has failed at for want of permission; null where that is not why. */
+    /** The permission error behind a failure, or null if it had another cause. */
     public static @Nullable AccessDenied of(Throwable failure) {
       for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
         if (cause instanceof AccessDeniedException denied && denied.getFile() != null) {
@@ -112,7 +112,7 @@ public abstract sealed class DirectoryRefused extends Exception {
       return null;
     }
 
-    /** The file, or what is there of the path to it. */
+    /** The file, or its nearest existing ancestor. */
     private static Path existing(Path file) {
       Path there = file.toAbsolutePath();
       while (!Files.exists(there, LinkOption.NOFOLLOW_LINKS) && there.getParent() != null) {

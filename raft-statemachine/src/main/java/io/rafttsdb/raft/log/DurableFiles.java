@@ -18,7 +18,7 @@ public final class DurableFiles {
     }
   }
 
-  /** Writes a new file and forces its bytes, not yet its name. */
+  /** Writes a new file and forces its content, but not its directory entry. */
   public static void write(Path file, byte[] bytes) throws IOException {
     try (FileChannel channel =
         FileChannel.open(

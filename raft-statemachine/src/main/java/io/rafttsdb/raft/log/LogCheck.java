@@ -21,14 +21,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the whole log before Ratis does, since Ratis refuses a torn tail like any damage: what an
- * acknowledged entry may have stood in is damage and refuses the start, what was never acknowledged
- * is cut away.
+ * Checks the whole log before Ratis opens it, since Ratis rejects a torn tail like any corruption.
+ * Damage that may affect an acknowledged entry prevents the start; a tail that was never
+ * acknowledged is truncated.
  */
 public final class LogCheck {
   private static final Logger LOG = LoggerFactory.getLogger(LogCheck.class);
 
-  /** No member's id. */
+  /** A placeholder that equals no member's id. */
   private static final String UNKNOWN_VOTER = "";
 
   private final Path directory;
@@ -38,7 +38,7 @@ public final class LogCheck {
   private final List<Repair> repairs = new ArrayList<>();
   private final Set<String> voters = new HashSet<>();
 
-  /** End of the last damaged segment that the snapshot holds all of; -1 without one. */
+  /** End of the last damaged segment that the snapshot fully covers; -1 if there is none. */
   private long coveredDamage = -1;
 
   private LogCheck(Path directory, CommitMark mark, long snapshotIndex, int entryBytesMax) {
@@ -79,7 +79,7 @@ public final class LogCheck {
   /**
    * What a check found.
    *
-   * @param voters ids of all that the log and Ratis's file of members name as such, former ones too
+   * @param voters ids of all current and former voters in the log and in Ratis's configuration file
    * @param hasTakenPart whether this node may have voted or acknowledged entries
    */
   public record Checked(List<Repair> repairs, Set<String> voters, boolean hasTakenPart) {}
@@ -92,7 +92,7 @@ public final class LogCheck {
     }
   }
 
-  /** Ratis goes on without a damaged one. Then nobody knows who has voted. */
+  /** Ratis ignores a damaged configuration file; the voters are unknown then. */
   private void noteMembersFile() throws IOException {
     try {
       HardState.configuration(directory).ifPresent(this::noteVoters);
@@ -114,7 +114,7 @@ public final class LogCheck {
     LOG.warn("{} is no file of the log; it is called {} now", foreign, hidden.getFileName());
   }
 
-  /** A log without the file that holds term and vote would vote a second time. */
+  /** Without the file of term and vote, this node could vote twice in a term. */
   private void checkVotes(boolean hasSegments) throws DamagedLog {
     boolean started = mark.index() >= 0 || snapshotIndex >= 0 || hasSegments;
     if (started && !HardState.isIn(directory)) {
@@ -128,7 +128,7 @@ public final class LogCheck {
 
   /**
    * Ratis deletes purged segments from the newest to the oldest, and a crash in between leaves a
-   * gap: what lies before it is held by the snapshot and goes.
+   * gap: the segments before it are covered by the snapshot and are deleted.
    */
   private List<SegmentFile> withoutLeftovers(List<SegmentFile> segments) {
     int first = 0;
@@ -219,10 +219,10 @@ public final class LogCheck {
   }
 
   /**
-   * Something that the log loses before Ratis opens it, because nothing of it was acknowledged or a
-   * snapshot holds it.
+   * A truncation or deletion made before Ratis opens the log, of entries that were never
+   * acknowledged or that a snapshot covers.
    *
-   * @param keptBytes length that it keeps; 0: the file goes
+   * @param keptBytes the file's new length; 0 deletes the file
    */
   public record Repair(Path file, long keptBytes, long firstIndex, String reason) {
 

@@ -19,18 +19,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * How far the log of a group can be read beyond a snapshot.
  *
- * @param lastIndex of the last sound entry; the snapshot's where the log has none beyond it
+ * @param lastIndex of the last valid entry; the snapshot's where the log has none beyond it
  * @param lastTerm of that entry
  * @param flaw why it ends there; null where the records just end
  */
 public record LogContents(long lastIndex, long lastTerm, @Nullable Flaw flaw) {
 
   /**
-   * The first thing in a log that can't be read.
+   * The first unreadable spot in a log.
    *
-   * @param file the segment, or the one before which others are missing
-   * @param offset length of the file that is sound; 0: nothing of it
-   * @param mayBeTorn whether a crash alone may have left it, if nothing here was committed
+   * @param file the damaged segment, or the one after a gap
+   * @param offset length of the file's valid prefix
+   * @param mayBeTorn whether a crash alone may have caused it, provided nothing here was committed
    */
   public record Flaw(Path file, long offset, long index, String reason, boolean mayBeTorn) {
     @Override
@@ -40,7 +40,7 @@ public record LogContents(long lastIndex, long lastTerm, @Nullable Flaw flaw) {
   }
 
   /**
-   * Reads a log from the entry after a snapshot on, and hands its sound entries over in order.
+   * Reads a log from the entry after a snapshot on, and passes on its valid entries in order.
    *
    * @param directory Ratis's {@code current} directory of the group
    * @param snapshotTerm 0 without one
@@ -108,7 +108,7 @@ public record LogContents(long lastIndex, long lastTerm, @Nullable Flaw flaw) {
     return new LogContents(last[1], last[0], flaw);
   }
 
-  /** What is lost of committed entries, a line each; the mark is null where none is sound. */
+  /** Describes lost committed entries, a line per loss; the mark is null if missing or damaged. */
   public List<String> losses(@Nullable CommitMark mark) {
     String cause = flaw == null ? "the log ends" : flaw.toString();
     if (mark == null) {
@@ -140,14 +140,14 @@ public record LogContents(long lastIndex, long lastTerm, @Nullable Flaw flaw) {
     return List.of();
   }
 
-  /** Cuts the log at its first bad record; what goes is kept in {@code aside}. May be repeated. */
+  /** Truncates the log at its first bad record, saving the rest in {@code aside}. Idempotent. */
   public void truncate(Path directory, Path aside) throws IOException {
     if (flaw == null) {
       return; // it just ends before the mark
     }
     Files.createDirectories(aside);
     List<SegmentFile> segments = SegmentFile.list(directory);
-    // The newest first, so that a log that is half cut still has its flaw.
+    // Newest first, so that an interrupted truncation still shows the flaw.
     for (SegmentFile segment : segments.reversed()) {
       if (segment.startIndex() > lastIndex && !segment.path().equals(flaw.file)) {
         move(segment.path(), aside);
@@ -204,7 +204,7 @@ public record LogContents(long lastIndex, long lastTerm, @Nullable Flaw flaw) {
       return Files.exists(directory.resolve(FILE_NAME));
     }
 
-    /** The entry of the last change of members that was applied, which the log may lack. */
+    /** The last applied configuration entry, which may have been purged from the log. */
     static Optional<LogEntryProto> configuration(Path directory) throws IOException {
       Path file = directory.resolve(MEMBERS_FILE_NAME);
       return Files.exists(file)
@@ -212,7 +212,7 @@ public record LogContents(long lastIndex, long lastTerm, @Nullable Flaw flaw) {
           : Optional.empty();
     }
 
-    /** Begins a group at a term, in which this node has voted for nobody. The directory is made. */
+    /** Creates a group's directory and starts it at a term in which this node has not voted. */
     public static void begin(Path directory, long term) throws IOException {
       Files.createDirectories(directory);
       Path temporary = directory.resolve(FILE_NAME + ".new");

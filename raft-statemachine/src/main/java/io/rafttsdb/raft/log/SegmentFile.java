@@ -23,7 +23,7 @@ record SegmentFile(Path path, long startIndex, long endIndex) {
   private static final Pattern CLOSED_NAME = Pattern.compile("log_(\\d{1,18})-(\\d{1,18})");
   private static final Pattern OPEN_NAME = Pattern.compile("log_inprogress_(\\d{1,18})");
 
-  /** Ratis writes no such file, and would read it as an open segment: a copy of one, most often. */
+  /** Names that Ratis never writes but would read as an open segment; usually a copy of one. */
   private static final Pattern FOREIGN_NAME = Pattern.compile("log_inprogress_\\d+\\..*");
 
   boolean isOpen() {

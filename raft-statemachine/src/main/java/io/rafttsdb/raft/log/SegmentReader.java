@@ -17,7 +17,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a segment file record by record, as far as it is sound. The format is Ratis's
+ * Reads a segment file record by record, as far as it is valid. The format is Ratis's
  * (SegmentedRaftLogFormat, SegmentedRaftLogOutputStream): the header {@code RaftLog1}, then for
  * each entry a varint length, the LogEntryProto, and a big-endian CRC32C over both; zeros to the
  * end of the file where space was allocated ahead.
@@ -30,9 +30,9 @@ final class SegmentReader implements AutoCloseable {
   /**
    * What a segment holds.
    *
-   * @param lastIndex of the last sound record; one below the segment's start where there is none
-   * @param soundBytes length of the file up to and with it; 0 where even the header is bad
-   * @param flaw why the next record is bad, or null where the records just end
+   * @param lastIndex of the last valid record; the segment's start minus one if there is none
+   * @param soundBytes length of the file through that record; 0 if even the header is bad
+   * @param flaw why the next record is bad, or null if the records just end
    */
   record Content(long lastIndex, long soundBytes, @Nullable String flaw) {}
 
@@ -46,7 +46,7 @@ final class SegmentReader implements AutoCloseable {
   private long lastTerm;
   private @Nullable Content end;
 
-  /** Opens a segment whose entries have at most so many bytes, as Ratis is configured. */
+  /** Opens a segment; {@code entryBytesMax} is the limit that Ratis is configured with. */
   SegmentReader(SegmentFile segment, int entryBytesMax) throws IOException {
     this.segment = segment;
     this.entryBytesMax = entryBytesMax;
@@ -54,7 +54,7 @@ final class SegmentReader implements AutoCloseable {
     this.lastIndex = segment.startIndex() - 1;
   }
 
-  /** Scans a segment and hands its sound entries over, in order, each to be used at once. */
+  /** Passes a segment's valid entries on in order; each may only be used during its callback. */
   static Content read(SegmentFile segment, int entryBytesMax, Consumer<LogEntryProto> entries)
       throws IOException {
     try (SegmentReader reader = new SegmentReader(segment, entryBytesMax)) {
@@ -65,9 +65,7 @@ final class SegmentReader implements AutoCloseable {
     }
   }
 
-  /**
-   * The next entry, whose bytes are its own until the next call; null behind the last sound one.
-   */
+  /** The next entry, whose bytes are reused by the next call; null after the last valid one. */
   @Nullable LogEntryProto next() throws IOException {
     if (end != null) {
       return null;
@@ -159,7 +157,7 @@ final class SegmentReader implements AutoCloseable {
     offset += total;
     CodedInputStream body =
         UnsafeByteOperations.unsafeWrap(record, prefix, (int) length).newCodedInput();
-    body.enableAliasing(true); // most of an entry is one run of bytes
+    body.enableAliasing(true); // avoids copying the payload
     try {
       return new Step(LogEntryProto.parseFrom(body), null);
     } catch (InvalidProtocolBufferException e) {

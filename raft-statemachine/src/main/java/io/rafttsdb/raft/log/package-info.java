@@ -1,6 +1,6 @@
 /**
- * The check, cut and repair of Ratis's log before Ratis opens it, and what a node keeps beside it:
- * the commit mark and the lock of the directory.
+ * Checks and repairs Ratis's log before Ratis opens it, and owns the files beside it: the commit
+ * mark and the directory lock. Start at {@link io.rafttsdb.raft.log.LogCheck}.
  */
 @NullMarked
 package io.rafttsdb.raft.log;
