@@ -19,7 +19,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Times, durations and nodes as arguments; docs/command-line.md has them in a table. */
+/** Converters for time, duration and URL arguments; docs/command-line.md lists the forms. */
 final class ArgumentTypes {
 
   private ArgumentTypes() {}
@@ -39,7 +39,7 @@ final class ArgumentTypes {
     return duration;
   }
 
-  /** Reads a duration, which may be none at all. */
+  /** Accepts zero, unlike the default converter for durations. */
   static final class DurationConverter implements ITypeConverter<Duration> {
     @Override
     public Duration convert(String text) {
@@ -51,7 +51,7 @@ final class ArgumentTypes {
     }
   }
 
-  /** As people write them, such as {@code 2026-01-31 12:00} or {@code 2 hours ago}; in UTC. */
+  /** Parses times such as {@code 2026-01-31 12:00} or {@code 2 hours ago}; UTC by default. */
   record TimeConverter(InstantSource clock) implements ITypeConverter<Instant> {
 
     static final String FORMS =
@@ -69,7 +69,7 @@ final class ArgumentTypes {
                 + "(?:(?:t|\\s+)(?<time>\\d{1,2}:\\d\\d(?::\\d\\d(?:[.,]\\d{1,9})?)?))?"
                 + "\\s*(?<zone>z|utc|[-+]\\d\\d:\\d\\d)?");
 
-    /** As seconds it would be in the year 5138: a greater number is of milliseconds. */
+    /** Year 5138 in seconds: numbers from here on are read as milliseconds. */
     private static final double SECONDS_MAX = 1e11;
 
     @Override
@@ -132,7 +132,7 @@ final class ArgumentTypes {
     private static final int PORT_DEFAULT = 9090;
     private static final int PORT_MAX = 65535;
 
-    /** A port alone, say. Java takes 9090 for the IP number 0.0.35.130. */
+    /** Catches a bare port, which Java would read as an IP address (9090 as 0.0.35.130). */
     private static final Pattern DIGITS = Pattern.compile("[0-9.]+");
 
     private static final Pattern IP_NUMBER = Pattern.compile("\\d{1,3}(\\.\\d{1,3}){3}");
@@ -163,7 +163,7 @@ final class ArgumentTypes {
       }
       int number = port == null ? scheme == null ? PORT_DEFAULT : -1 : Integer.parseInt(port);
       String protocol = scheme == null ? "http" : scheme.toLowerCase(Locale.ROOT);
-      String name = host.isEmpty() ? "127.0.0.1" : host; // as servers are told to listen: ":9090"
+      String name = host.isEmpty() ? "127.0.0.1" : host; // ":9090", as in a listen address
       try {
         URI url = new URI(protocol, null, name, number, null, null, null);
         if (url.getHost() == null || number == 0 || number > PORT_MAX) {

@@ -31,9 +31,10 @@ import picocli.CommandLine.Option;
 @Command(
     name = "backup",
     description = {
-      "Copies a backup of the cluster to this machine: a node that leads no shard makes it, what"
-          + " the newest backup in the directory has already is linked, everything is compared,"
-          + " and the node removes its own. The nodes run with --web.enable-admin-api."
+      "Copies a backup of the cluster to this machine. A node, if possible one that"
+          + " leads no shard, makes the backup and deletes it afterwards. Blocks that the"
+          + " newest backup in the directory already has are linked instead of copied, and"
+          + " everything is verified. The nodes need --web.enable-admin-api."
     },
     footer = "  raft-tsdb backup --to /backup --keep 14 --url http://b1:9090")
 @SuppressWarnings("NullAway.Init") // picocli sets the fields
@@ -43,19 +44,19 @@ final class BackupCommand implements Callable<Integer> {
       names = "--to",
       required = true,
       paramLabel = "DIR",
-      description = "A directory of backups, which must be there.")
+      description = "Directory for the backups; it must exist.")
   private Path to;
 
   @Option(
       names = "--keep",
       paramLabel = "NUMBER",
-      description = "Delete the oldest of this cluster beyond so many (default: all stay).")
+      description = "Keep only this many backups of this cluster (default: all).")
   private int keep = Integer.MAX_VALUE;
 
   @Option(
       names = "--keep-for",
       paramLabel = "DURATION",
-      description = "Delete older ones, but never the newest (default: all stay).")
+      description = "Delete backups older than this, except the newest (default: keep all).")
   private @Nullable Duration keepFor;
 
   @Mixin private ClusterOptions cluster;
@@ -77,20 +78,22 @@ final class BackupCommand implements Callable<Integer> {
     }
   }
 
-  /** Has a node make a backup, copies what a directory here lacks of it, and removes it there. */
+  /** Has a node make a backup, copies the blocks missing here, then deletes it on the node. */
   static final class BackupPull {
 
     private static final String SNAPSHOT = "/api/v1/admin/tsdb/snapshot";
     private static final String FILE = "/api/v1/admin/tsdb/snapshot/file";
     private static final Duration STATUS_LIMIT = Duration.ofSeconds(5);
 
-    /** To list or delete thousands of files. */
+    /** Long enough to list or delete thousands of files. */
     private static final Duration FILES_LIMIT = Duration.ofMinutes(2);
 
-    /** A large Head takes its time at the rate of background work. */
+    /** A large Head takes long, since it is written at the background I/O rate. */
     private static final Duration SNAPSHOT_LIMIT = Duration.ofHours(1);
 
-    /** As nodes have it that write to the same directory. */
+    /**
+     * A claim on the directory expires after this long without activity; nodes use the same value.
+     */
     private static final Duration SILENCE_MAX = Duration.ofMinutes(5);
 
     private static final Duration PAUSE = Duration.ofSeconds(1);
@@ -108,7 +111,7 @@ final class BackupCommand implements Callable<Integer> {
       this.copies = new BackupCopies(to, bytes -> {}, SILENCE_MAX, clock, System::nanoTime);
     }
 
-    /** Copies one, and then deletes old ones. */
+    /** Copies one backup, then prunes old ones. */
     void run(int keep, @Nullable Duration keepFor) throws IOException, InterruptedException {
       MembersReport members = cluster.members();
       URI node = choose(members);
@@ -118,7 +121,7 @@ final class BackupCommand implements Callable<Integer> {
             cluster
                 .admin(node, "POST", SNAPSHOT, Map.of("skip_head", "false"), SNAPSHOT_LIMIT)
                 .text("name");
-        // Ctrl-C must leave no backup that fills the node's disk.
+        // Ctrl-C must not leave a backup behind to fill the node's disk.
         try (ShutdownHook _ = new ShutdownHook("backup-end", () -> giveUp(turn, node, name));
             HttpClient client = cluster.client()) {
           Path made = copy(turn, new Remote(client, node, name));
@@ -138,7 +141,10 @@ final class BackupCommand implements Callable<Integer> {
       }
     }
 
-    /** One that is fit and leads no shard, or else leads; or the one that was named. */
+    /**
+     * Prefers a ready node with free disk that leads no shard, then one that leads, then the node
+     * of {@code --url}.
+     */
     private URI choose(MembersReport members) throws IOException, InterruptedException {
       URI found = cluster.url();
       try (RaftTsdbClient client = new RaftTsdbClient(cluster.clientOptions())) {
@@ -162,7 +168,7 @@ final class BackupCommand implements Callable<Integer> {
       return found;
     }
 
-    /** Waits for another one that writes to the directory, or until it has been silent for long. */
+    /** Waits until another writer to the directory has finished or its claim has expired. */
     private Turn claim(String clusterId) throws IOException, InterruptedException {
       boolean isTold = false;
       while (true) {
@@ -266,7 +272,7 @@ final class BackupCommand implements Callable<Integer> {
         }
       }
 
-      /** A file whose pieces are fetched as it is read. */
+      /** Fetches a remote file piece by piece as it is read. */
       private final class PiecewiseStream extends InputStream {
 
         private final String file;

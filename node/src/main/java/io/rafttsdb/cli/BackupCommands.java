@@ -23,9 +23,9 @@ final class BackupCommands {
   @Command(
       name = "snapshot",
       description = {
-        "Makes a backup of the cluster on the node that is asked, which runs with"
-            + " --web.enable-admin-api, and prints its name: a directory below backups/ in that"
-            + " node's data directory. See also restore."
+        "Makes a backup of the cluster on the node given by --url and prints its name, a"
+            + " directory under backups/ in that node's data directory. The node needs"
+            + " --web.enable-admin-api. See also restore."
       },
       footer = "  raft-tsdb snapshot --url http://b1:9090")
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
@@ -36,7 +36,9 @@ final class BackupCommands {
 
     @Option(
         names = "--skip-head",
-        description = "Leave out what is not in blocks yet: quick, since blocks are linked.")
+        description =
+            "Leave out samples that are not in blocks yet. This is fast, since blocks are"
+                + " only linked.")
     private boolean skipHead;
 
     @Mixin private ClusterOptions cluster;
@@ -58,9 +60,10 @@ final class BackupCommands {
   @Command(
       name = "restore",
       description = {
-        "Brings a backup into a new cluster of any size: one without samples of before the backup's"
-            + " end, whose nodes run with --web.enable-admin-api. Writes go on where the backup"
-            + " ended. May be repeated, and then goes on."
+        "Restores a backup into a new cluster of any size. The cluster must have no"
+            + " samples from before the end of the backup, and its nodes need"
+            + " --web.enable-admin-api. Writes can continue where the backup ends. If"
+            + " interrupted, run it again to resume."
       },
       footer = "  raft-tsdb restore --from /backup/20261125T081500Z-0f3a77c1d2e4b596")
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
@@ -73,8 +76,7 @@ final class BackupCommands {
         names = "--from",
         required = true,
         paramLabel = "DIR",
-        description =
-            "The backup's directory, on this machine or on that of the node that is asked.")
+        description = "The backup's directory, on this machine or on the node given by --url.")
     private Path from;
 
     @Mixin private ClusterOptions cluster;
@@ -91,7 +93,7 @@ final class BackupCommands {
                   ? BodyPublishers.ofByteArray(Files.readAllBytes(description))
                   : BodyPublishers.noBody());
       List<String> blocks = backup.texts("blocks");
-      boolean isSent = backup.has("here") && !backup.bool("here"); // older nodes read their own
+      boolean isSent = backup.has("here") && !backup.bool("here"); // older nodes: own disk only
       long bytes = 0;
       for (String block : isSent ? blocks : List.<String>of()) {
         bytes += BlockUploader.sizeOf(directory.resolve(block));

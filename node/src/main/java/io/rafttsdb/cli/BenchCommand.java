@@ -20,17 +20,17 @@ import picocli.CommandLine.Option;
 @Command(
     name = "bench",
     description = {
-      "Puts load on a server that takes remote write and answers PromQL: a cluster, or a Prometheus"
-          + " with --web.enable-remote-write-receiver. The samples are of the metric "
+      "Puts load on a server that accepts remote write and PromQL: a cluster, or"
+          + " Prometheus with --web.enable-remote-write-receiver. It writes the metric "
           + BenchLoad.METRIC
-          + " and stay there. Ctrl-C ends it early."
+          + " and does not delete it afterwards. Ctrl-C stops it early."
     },
     footer = {
       "  raft-tsdb bench --series 100000 --interval 15s --duration 10m",
-      "  raft-tsdb bench --interval 0s                   as much as it takes",
+      "  raft-tsdb bench --interval 0s                   as fast as possible",
       "  raft-tsdb bench --writers 0 --readers 8 --query 'sum(up)'"
     },
-    exitCodeList = {"0:every request succeeded", "2:wrong options", "5:some failed"})
+    exitCodeList = {"0:every request succeeded", "2:wrong options", "5:some requests failed"})
 @SuppressWarnings("NullAway.Init") // picocli sets the fields
 final class BenchCommand implements Callable<Integer> {
 
@@ -38,7 +38,10 @@ final class BenchCommand implements Callable<Integer> {
   private static final List<String> HEAD =
       List.of("LOAD", "REQUESTS", "FAILED", "RATE", "P50 ms", "P99 ms", "MAX ms");
 
-  @Option(names = "--series", defaultValue = "10000", description = "Series (${DEFAULT-VALUE}).")
+  @Option(
+      names = "--series",
+      defaultValue = "10000",
+      description = "Number of series (default: ${DEFAULT-VALUE}).")
   private int series;
 
   @Option(
@@ -46,31 +49,33 @@ final class BenchCommand implements Callable<Integer> {
       paramLabel = "DURATION",
       converter = ArgumentTypes.DurationConverter.class,
       defaultValue = "1s",
-      description = "Between two samples of a series; 0s: as soon as it goes (${DEFAULT-VALUE}).")
+      description =
+          "Time between the samples of a series; 0s for no pause (default: ${DEFAULT-VALUE}).")
   private Duration interval;
 
   @Option(
       names = "--batch",
       defaultValue = "2000",
-      description = "Samples of a request (${DEFAULT-VALUE}).")
+      description = "Samples per request (default: ${DEFAULT-VALUE}).")
   private int batch;
 
   @Option(
       names = "--writers",
       defaultValue = "4",
-      description = "Write requests at a time (${DEFAULT-VALUE}).")
+      description = "Concurrent write requests (default: ${DEFAULT-VALUE}).")
   private int writers;
 
   @Option(
       names = "--readers",
       defaultValue = "1",
-      description = "Queries at a time (${DEFAULT-VALUE}).")
+      description = "Concurrent queries (default: ${DEFAULT-VALUE}).")
   private int readers;
 
   @Option(
       names = "--query",
       paramLabel = "EXPRESSION",
-      description = "What is asked, in turn; of the last hour in 60 steps.")
+      description =
+          "Query to run over the last hour in 60 steps; repeat it to run several in turn.")
   private List<String> queries =
       new ArrayList<>(
           List.of(
@@ -81,14 +86,14 @@ final class BenchCommand implements Callable<Integer> {
       names = "--duration",
       paramLabel = "DURATION",
       defaultValue = "30s",
-      description = "How long (${DEFAULT-VALUE}).")
+      description = "How long to run (default: ${DEFAULT-VALUE}).")
   private Duration duration;
 
   @Option(
       names = "--write-path",
       paramLabel = "PATH",
       defaultValue = "/api/v1/write",
-      description = "Where the server takes remote write (${DEFAULT-VALUE}).")
+      description = "The server's remote write path (default: ${DEFAULT-VALUE}).")
   private String writePath;
 
   @Mixin private ClusterOptions cluster;
@@ -96,7 +101,7 @@ final class BenchCommand implements Callable<Integer> {
   private final InstantSource clock = InstantSource.system();
   private final CountDownLatch stop = new CountDownLatch(1);
 
-  /** Work of a thread until the latch is open. */
+  /** The loop of one thread, which runs until {@code stop} is released. */
   @FunctionalInterface
   private interface Work {
     void run(CountDownLatch stop) throws InterruptedException;
@@ -162,7 +167,7 @@ final class BenchCommand implements Callable<Integer> {
         });
   }
 
-  /** On Ctrl-C: the closing table is printed before the end. */
+  /** On Ctrl-C: delays the exit until the result table is printed. */
   private void endEarly(CountDownLatch printed) {
     stop.countDown();
     try {
@@ -200,7 +205,7 @@ final class BenchCommand implements Callable<Integer> {
     return String.format(Locale.ROOT, "%.1f", ms);
   }
 
-  /** What a bench does right now, in one line. For one thread. */
+  /** The progress line, with rates since the previous call. Not thread-safe. */
   private static final class Rates {
 
     private final BenchLoad writes;

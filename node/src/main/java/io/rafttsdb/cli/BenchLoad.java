@@ -27,7 +27,9 @@ import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Writes or queries of a bench: sends them, and counts results and latencies. For any thread. */
+/**
+ * Sends the writes or the queries of a benchmark and records results and latencies. Thread-safe.
+ */
 final class BenchLoad {
 
   static final String METRIC = "raft_tsdb_bench";
@@ -44,7 +46,6 @@ final class BenchLoad {
   private final LongAdder units = new LongAdder();
   private final AtomicReference<String> problem = new AtomicReference<>("");
 
-  /** Of requests with this header {@code Authorization}, where there is one. */
   BenchLoad(String name, String unit, HttpClient client, Optional<String> authorization) {
     this.authorization = authorization;
     this.name = name;
@@ -52,7 +53,7 @@ final class BenchLoad {
     this.client = client;
   }
 
-  /** Sends a request and waits for its answer; where it succeeds it is worth so many units. */
+  /** Sends a request and waits for the response; a success counts as {@code unitCount} units. */
   void send(HttpRequest.Builder request, long worth) throws InterruptedException {
     authorization.ifPresent(value -> request.header("Authorization", value));
     long start = System.nanoTime();
@@ -97,15 +98,15 @@ final class BenchLoad {
     return units.sum();
   }
 
-  /** What the first failure said; empty without one. */
+  /** The message of the first failure; empty if there was none. */
   String problem() {
     return problem.get();
   }
 
-  /** How long requests took, to a sixteenth of each time. For any thread. */
+  /** A latency histogram with a relative error of at most 1/16. Thread-safe. */
   static final class Latencies {
 
-    /** Buckets of each power of two. */
+    /** Buckets per power of two. */
     private static final int STEPS = 16;
 
     private static final int STEP_BITS = 4;
@@ -131,7 +132,7 @@ final class BenchLoad {
       return all.sum();
     }
 
-    /** Milliseconds that so many of a hundred did not exceed; 0 without any. */
+    /** The upper bound of the bucket that holds this percentile; 0 without observations. */
     double percentileMs(double percent) {
       long below = (long) Math.ceil(percent / 100 * all.sum());
       for (int bucket = 0; bucket < counts.length() && below > 0; bucket++) {
@@ -144,7 +145,7 @@ final class BenchLoad {
     }
   }
 
-  /** Asks queries in turn, one at a time: of the last hour, in 60 steps. */
+  /** Runs the queries round-robin, one at a time, over the last hour in 60 steps. */
   static final class Reader {
 
     private static final Duration REQUEST_LIMIT = Duration.ofMinutes(2);
@@ -177,7 +178,7 @@ final class BenchLoad {
     }
   }
 
-  /** Writes a sample of each of its series in every round, one request at a time. */
+  /** Writes one sample per series in every round, one request at a time. */
   static final class Writer {
 
     private static final Duration REQUEST_LIMIT = Duration.ofSeconds(30);
@@ -188,7 +189,7 @@ final class BenchLoad {
     private final InstantSource clock;
     private final List<BenchSeries> requests = new ArrayList<>();
 
-    /** Writes to {@code target}, with an interval between two rounds; zero: none. */
+    /** {@code interval} is the time between the starts of two rounds; zero means no pause. */
     Writer(BenchLoad load, URI target, Duration interval, InstantSource clock) {
       this.load = load;
       this.target = target;
@@ -196,7 +197,7 @@ final class BenchLoad {
       this.clock = clock;
     }
 
-    /** Gives it the series from start to end, exclusive, so many to a request. */
+    /** Assigns the series from start to end (exclusive), {@code batch} per request. */
     Writer with(int start, int end, int batch) {
       for (int at = start; at < end; at += batch) {
         requests.add(new BenchSeries(at, Math.min(end, at + batch)));
@@ -228,10 +229,12 @@ final class BenchLoad {
     }
   }
 
-  /** The same series in each request; only times and values are written anew. For one thread. */
+  /**
+   * A request that is encoded once; each round overwrites its times and values. Not thread-safe.
+   */
   private static final class BenchSeries {
 
-    /** Bytes of a time as a varint from 2004 to 2109. */
+    /** Varint length of a timestamp between 2004 and 2109. */
     private static final int TIME_BYTES = 6;
 
     private static final long TIME_PLACEHOLDER = 1L << 40;
@@ -249,7 +252,7 @@ final class BenchLoad {
         out.label("__name__", METRIC);
         out.label("host", "host-" + number % HOSTS);
         out.label("series", Integer.toString(number / HOSTS));
-        out.sample(TIME_PLACEHOLDER, 0); // at the end: value, then time
+        out.sample(TIME_PLACEHOLDER, 0); // ends with the value, then the time
         out.endSeries();
         valueOffsets[number - start] = out.length() - TIME_BYTES - 1 - Double.BYTES;
       }
@@ -260,7 +263,7 @@ final class BenchLoad {
       return valueOffsets.length;
     }
 
-    /** The body of a request; its counters grow with each round. */
+    /** The compressed request body; the counters grow with each round. */
     byte[] request(long timestampMs, long round) {
       ByteBuffer out = ByteBuffer.wrap(message).order(ByteOrder.LITTLE_ENDIAN);
       for (int i = 0; i < valueOffsets.length; i++) {

@@ -17,19 +17,17 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Imports the blocks of a directory, oldest first. One that is refused stops no other. */
+/** Imports the blocks of a directory, oldest first. A refused block does not stop the others. */
 record BlockImport(
     ClusterOptions cluster, Instant keptFrom, Map<String, String> labels, boolean isDryRun) {
 
   private static final String META = "meta.json";
   private static final String REFUSED = "refused";
 
-  /** The hint of a block that a Prometheus wrote beside another one of the same time. */
+  /** The compaction hint with which Prometheus marks a block of out-of-order samples. */
   private static final String OUT_OF_ORDER = "from-out-of-order";
 
-  /**
-   * A block on this machine; {@code isBeside} another one of the same time, it has late samples.
-   */
+  /** A local block. One with out-of-order samples is expected to overlap others. */
   private record Found(
       Path path,
       Instant start,
@@ -83,7 +81,7 @@ record BlockImport(
         && Files.exists(directory.resolve(META));
   }
 
-  /** Imports what can be; false where a block was refused. */
+  /** Imports what it can; returns false if any block was refused. */
   boolean run(Path directory) throws IOException, InterruptedException {
     List<String> unreadable = new ArrayList<>();
     List<Found> all = read(directory, unreadable);
@@ -110,7 +108,7 @@ record BlockImport(
     return totals.count(REFUSED) == 0;
   }
 
-  /** What the blocks say of themselves, the oldest first; and why some don't. */
+  /** Reads each block's metadata, oldest first, and adds failures to {@code unreadable}. */
   private List<Found> read(Path directory, List<String> unreadable) throws IOException {
     List<Found> all = new ArrayList<>();
     for (Path block : blocks(directory)) {
@@ -126,7 +124,7 @@ record BlockImport(
     return all;
   }
 
-  /** Tells what became of a block, and returns it in a word. */
+  /** Imports a block, prints the outcome and returns it as a short label. */
   private String take(BlockUploader sender, Progress progress, String place, Found found)
       throws IOException, InterruptedException {
     String result;
@@ -160,7 +158,9 @@ record BlockImport(
     }
   }
 
-  /** Overlapping blocks without labels may be of several servers, whose series would merge. */
+  /**
+   * Overlapping blocks without labels may come from different servers, whose series would merge.
+   */
   private static void warnOfStrangers(Progress progress, List<Found> byStart) {
     @Nullable Found longest = null;
     for (Found found : byStart) {

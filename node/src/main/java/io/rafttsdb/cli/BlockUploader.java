@@ -21,22 +21,22 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Sends a node what it lacks of blocks on this machine, and has the cluster take them. */
+/** Uploads local blocks to a node, resuming partial uploads, and has the cluster import them. */
 record BlockUploader(ClusterOptions cluster, Progress progress) {
 
   private static final String UPLOAD = "/api/v1/admin/tsdb/upload";
   private static final String IMPORT = "/api/v1/admin/tsdb/import";
 
-  /** A large block takes hours until a majority has it. */
+  /** Replicating a large block to a majority can take hours. */
   static final Duration IMPORT_LIMIT = Duration.ofDays(1);
 
   private static final int PIECE_BYTES = 8 << 20;
 
-  /** What a block consists of; other programs put files of their own beside these. */
+  /** The files of a block; other programs put their own files in the same directory. */
   private static final Pattern FILE =
       Pattern.compile("index|meta\\.json|tombstones|chunks/[0-9]{6}");
 
-  /** Whether the cluster has a block, or what it was merged into. */
+  /** Whether the cluster has this block, or one that it was compacted into. */
   boolean isKnown(Ulid block) throws IOException, InterruptedException {
     return state(block).bool("known");
   }
@@ -67,7 +67,7 @@ record BlockUploader(ClusterOptions cluster, Progress progress) {
     return send(block, BlockLabels.NONE);
   }
 
-  /** Sends a block and has it imported with more labels; what became of it in a word. */
+  /** Uploads and imports a block with extra labels; returns the outcome as one word. */
   String send(Path block, BlockLabels labels) throws IOException, InterruptedException {
     Ulid name = Ulid.parse(String.valueOf(block.getFileName()));
     if (isKnown(labels.nameOf(name))) {
@@ -102,7 +102,7 @@ record BlockUploader(ClusterOptions cluster, Progress progress) {
             IMPORT_LIMIT));
   }
 
-  /** What became of the only block of an import. */
+  /** The outcome of a single-block import. */
   static String result(JsonObject answer) throws IOException {
     return answer.list("blocks", block -> block.text("result")).getFirst();
   }
@@ -127,7 +127,7 @@ record BlockUploader(ClusterOptions cluster, Progress progress) {
     }
   }
 
-  /** How many blocks became what, and how many samples were in those that were made here. */
+  /** Counts blocks by outcome, and the samples of the blocks that were built locally. */
   static final class Totals {
 
     private final Map<String, Integer> results = new TreeMap<>();
@@ -153,7 +153,7 @@ record BlockUploader(ClusterOptions cluster, Progress progress) {
       return samples - refused;
     }
 
-    /** Samples that are not, since there is another value at their time. */
+    /** Samples dropped because their series has another value at the same time. */
     long refused() {
       return refused;
     }

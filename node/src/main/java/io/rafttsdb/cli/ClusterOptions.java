@@ -32,7 +32,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** Options of the commands that ask a cluster: its URL, and the credentials of a user. */
+/** The options of commands that talk to a cluster (URL, credentials), and their HTTP requests. */
 @SuppressWarnings("NullAway.Init") // picocli sets the fields
 final class ClusterOptions {
 
@@ -45,7 +45,7 @@ final class ClusterOptions {
   private static final Duration ANSWER_LIMIT = Duration.ofMinutes(2);
   private static final int ANSWER_BYTES_MAX = 64 << 20;
   private static final int DONE = 200;
-  private static final int UNDERWAY = 202; // or taken
+  private static final int UNDERWAY = 202; // in progress, or accepted
   private static final int REFUSED = 422;
 
   @Option(
@@ -59,23 +59,23 @@ final class ClusterOptions {
       names = "--secret-file",
       paramLabel = "FILE",
       description =
-          "File with a user's secret, for a cluster that has users (default: what "
+          "File with a user's secret, sent only over HTTPS (default: the environment variable "
               + SECRET
-              + " says).")
+              + ").")
   private @Nullable Path secretFile;
 
   @Option(
       names = "--authorities",
       paramLabel = "FILE",
       description =
-          "PEM file with the authorities of the nodes' certificates (default: those that Java"
-              + " knows).")
+          "PEM file with the CAs that sign the nodes' certificates (default: the JVM's"
+              + " trust store).")
   private @Nullable Path authorities;
 
   @Spec(Spec.Target.MIXEE)
   private CommandSpec command;
 
-  /** The cluster does not do what it was asked for, however often it is asked. */
+  /** A permanent refusal: retrying does not help. */
   static final class Refused extends IOException {
     private static final long serialVersionUID = 1;
 
@@ -88,7 +88,7 @@ final class ClusterOptions {
     return MEMBERS + "/" + escaped(name);
   }
 
-  /** A path with a parameter of several values, before all others. */
+  /** Appends a query parameter to a path, once for each value. */
   static String with(String path, String name, List<String> values) {
     StringBuilder query = new StringBuilder(path);
     for (String value : values) {
@@ -101,12 +101,12 @@ final class ClusterOptions {
     return path.toString().indexOf('?') < 0 ? '?' : '&';
   }
 
-  /** As part of a path or a parameter. */
+  /** Encodes a path segment or a query parameter. */
   static String escaped(String text) {
     return URLEncoder.encode(text, UTF_8).replace("+", "%20");
   }
 
-  /** Asks for a change and prints how it goes, until it is done. Gives the exit code. */
+  /** Repeats a request for a change until it is over, printing progress. Returns the exit code. */
   int change(String method, String path, Map<String, String> parameters)
       throws IOException, InterruptedException {
     PrintWriter out = out();
@@ -134,7 +134,10 @@ final class ClusterOptions {
     return url;
   }
 
-  /** The Java client waits for a node to come back; who has mistyped a port is told at once. */
+  /**
+   * Probes the node first: the Java client would keep retrying, and a mistyped port should fail at
+   * once.
+   */
   ClientOptions clientOptions() throws IOException, InterruptedException {
     try (HttpClient client = client()) {
       var _ = send(client, url, "GET", HEALTHY, Map.of(), noBody(), ANSWER_LIMIT);
@@ -182,7 +185,7 @@ final class ClusterOptions {
     }
   }
 
-  /** Has the node take something, or delete it, and says why where it does not. */
+  /** Sends a request that the node must answer with 202; otherwise throws with its message. */
   void give(String method, String path, BodyPublisher body)
       throws IOException, InterruptedException {
     try (HttpClient client = client()) {
@@ -193,7 +196,7 @@ final class ClusterOptions {
     }
   }
 
-  /** Has the admin API do something, or says why it was not done. */
+  /** Calls the admin API and returns the response's {@code data}, or throws with its error. */
   JsonObject admin(String method, String path, Map<String, String> parameters, BodyPublisher body)
       throws IOException, InterruptedException {
     return admin(method, path, parameters, body, ANSWER_LIMIT);
@@ -211,7 +214,7 @@ final class ClusterOptions {
     }
   }
 
-  /** Has the admin API of one node do something, which another one would not know of. */
+  /** Calls the admin API of a specific node, for things that are local to it. */
   JsonObject admin(
       URI node, String method, String path, Map<String, String> parameters, Duration limit)
       throws IOException, InterruptedException {
@@ -259,19 +262,19 @@ final class ClusterOptions {
             });
   }
 
-  /** To be closed. */
+  /** The caller closes it. */
   HttpClient client() throws IOException {
     HttpClient.Builder client =
         HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(CONNECT_LIMIT);
     return tls().map(client::sslContext).orElse(client).build();
   }
 
-  /** Empty: as the Java machine is set up. */
+  /** Empty means the JVM's default trust store. */
   private Optional<SSLContext> tls() throws IOException {
     return authorities == null ? Optional.empty() : Optional.of(Authorities.client(authorities));
   }
 
-  /** Empty: nobody in particular. A secret that was sent without TLS is none any more. */
+  /** Empty means anonymous. A secret is never sent without TLS, which would disclose it. */
   private Optional<String> secret() throws IOException {
     if (!"https".equals(url.getScheme())) {
       return Optional.empty();

@@ -28,14 +28,14 @@ import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.RunLast;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/** Says why a command was not run or not done, what a user can do, and by which exit code. */
+/** Turns a command's failure into a message, a hint for the user and an exit code. */
 final class CommandErrors
     implements IParameterExceptionHandler, IExecutionStrategy, IExecutionExceptionHandler {
 
-  /** Its options are those of Prometheus, of which some may be empty. */
+  /** The one command whose options may be empty, because they are Prometheus's. */
   static final String SERVER = "server";
 
-  /** What picocli says of a value that a type of Java's does not take. */
+  /** Picocli's message for a value that can't be converted to a Java type. */
   private static final Pattern JAVA_ERROR =
       Pattern.compile(
           "cannot convert ('.*') to [\\w. ]+ \\((?:[a-z]+\\.)+[A-Za-z]+: (.*)\\)$", Pattern.DOTALL);
@@ -107,7 +107,7 @@ final class CommandErrors
     }
   }
 
-  /** An empty value is mostly that of a variable that the shell does not know. */
+  /** Rejects empty values, which usually come from an unset shell variable, and repeated keys. */
   private static void check(CommandLine command, ArgSpec argument) {
     Set<String> names = new HashSet<>();
     for (String value : argument.originalStringValues()) {
@@ -135,7 +135,9 @@ final class CommandErrors
         : argument.paramLabel();
   }
 
-  /** Of a configuration, a data directory or a cluster; all else is a defect. */
+  /**
+   * Handles configuration, data directory and cluster failures; rethrows anything else as a bug.
+   */
   @Override
   public int handleExecutionException(
       Exception failure, CommandLine command, @Nullable ParseResult parsed) throws Exception {
@@ -166,7 +168,7 @@ final class CommandErrors
     return ExitCode.NOT_DONE;
   }
 
-  /** What a person can do, beside what programs read on the output; empty: nothing is known. */
+  /** Advice for stderr, kept apart from the output that scripts parse; empty if there is none. */
   private static String hint(Exception failure, CommandLine command, ClusterOptions cluster) {
     if (failure instanceof ConnectException) {
       return ("Expected a running node at " + cluster.url() + ": start one (" + RaftTsdb.calledAs())
@@ -181,7 +183,7 @@ final class CommandErrors
         : "";
   }
 
-  /** For a user: messages of Java have no more than the name of the file. */
+  /** A readable message: Java's file exceptions carry only the file name. */
   static String text(IOException e) {
     return switch (e) {
       case NoSuchFileException file -> file.getFile() + ": no such file or directory";

@@ -36,14 +36,14 @@ import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The demo: starts the nodes, waits for them, shows what to do with them, and stops them. */
+/** Runs the demo: starts the nodes, waits for them, shows how to use them, and stops them. */
 final class Demo {
 
   private static final Logger log = LoggerFactory.getLogger(Demo.class);
   private static final Duration POLL = Duration.ofMillis(200);
   private static final Duration REDRAW = Duration.ofSeconds(1);
 
-  /** After this long without a ready cluster the reasons are shown, again and again. */
+  /** While the cluster is not ready, the reasons are printed at this interval. */
   private static final Duration PATIENCE = Duration.ofSeconds(15);
 
   private static final Duration ANSWER_LIMIT = Duration.ofSeconds(5);
@@ -59,7 +59,9 @@ final class Demo {
   private final CountDownLatch ended;
   private boolean stopping;
 
-  /** Set before the exit code is returned; else it is a signal that ends the Java machine. */
+  /**
+   * Set before the exit code is returned; if it is unset at shutdown, a signal is ending the JVM.
+   */
   private volatile boolean endedByItself;
 
   Demo(
@@ -78,7 +80,7 @@ final class Demo {
     this.ended = new CountDownLatch(layout.members().size());
   }
 
-  /** Runs until all nodes have ended; Ctrl-C and SIGTERM end them first. */
+  /** Runs until all nodes have exited; Ctrl-C and SIGTERM stop them first. */
   int run() throws ConfigError, IOException, InterruptedException {
     checkPorts();
     screen.opening(keepsData);
@@ -139,7 +141,7 @@ final class Demo {
     ended.countDown();
   }
 
-  /** Returns when all nodes have ended; once they are ready, and nobody looks, at once. */
+  /** On a terminal, returns when all nodes have exited; otherwise as soon as they are ready. */
   private void show() throws InterruptedException {
     try (RaftTsdbClient client = new RaftTsdbClient(ClientOptions.of(urls(layout)))) {
       if (!awaitReady(client)) {
@@ -155,14 +157,14 @@ final class Demo {
     }
   }
 
-  /** What has become of the pair; the table has it as long as it holds. */
+  /** Prints an event of the HA pair, unless the live table already shows the pair's state. */
   private void tell(String event) {
     if (!screen.isLive()) {
       screen.say("HA pair: " + event);
     }
   }
 
-  /** Whether every living node became ready and one of them leads; else none lives. */
+  /** Waits until all live nodes are ready and one leads; returns false if all have exited. */
   private boolean awaitReady(RaftTsdbClient client) throws InterruptedException {
     long start = System.nanoTime();
     long nextReasons = start + PATIENCE.toNanos();
@@ -196,7 +198,7 @@ final class Demo {
     try (HttpClient http = HttpClient.newHttpClient()) {
       boolean isLast;
       do {
-        isLast = ended.getCount() == 0; // the table that stays shows the end, too
+        isLast = ended.getCount() == 0; // draw once more, to show the final state
         List<DemoTable.Row> rows = ask(client);
         for (DemoTable.Row row : rows) {
           if (row.leads()) {
@@ -253,7 +255,7 @@ final class Demo {
     return nodes().stream().filter(NodeProcess::isAlive).count();
   }
 
-  /** On the thread that the Java machine runs at its end. */
+  /** Runs in the shutdown hook. */
   private void stopAll() {
     pair.ifPresent(DemoPair::stop);
     List<NodeProcess> running;
@@ -279,7 +281,7 @@ final class Demo {
     }
     screen.stopped(keepsData);
     if (!endedByItself) {
-      Runtime.getRuntime().halt(ExitCode.OK); // instead of 128 and the signal's number
+      Runtime.getRuntime().halt(ExitCode.OK); // instead of 128 + signal number
     }
   }
 
@@ -291,10 +293,10 @@ final class Demo {
     }
   }
 
-  /** Samples that a cluster stores in a second, by its nodes' metrics. For one thread. */
+  /** Samples stored per second, computed from the nodes' metrics. Not thread-safe. */
   static final class SampleRate {
 
-    /** Senders write every some seconds: in less time it would jump between nothing and much. */
+    /** Senders write every few seconds, so a shorter window would make the rate jump. */
     private static final long STRETCH_NANOS = 20_000_000_000L;
 
     private static final Pattern STORED =
@@ -305,7 +307,7 @@ final class Demo {
 
     private record Count(long nanos, double samples) {}
 
-    /** Takes what a node answers at {@code /metrics}; all nodes count the same. */
+    /** Takes the {@code /metrics} response of any node; all nodes count the same samples. */
     void add(long nanos, String metrics) {
       double samples = 0;
       Matcher shard = STORED.matcher(metrics);
@@ -313,7 +315,7 @@ final class Demo {
         samples += Double.parseDouble(shard.group(1));
       }
       if (!counts.isEmpty() && samples < counts.getLast().samples) {
-        return; // of a node that is behind
+        return; // from a node that lags behind
       }
       counts.add(new Count(nanos, samples));
       while (nanos - counts.getFirst().nanos > STRETCH_NANOS) {
@@ -321,7 +323,7 @@ final class Demo {
       }
     }
 
-    /** In the last 20 s; 0 before there are two counts. */
+    /** Over the last 20 s; 0 until there are two readings. */
     double perSecond() {
       if (counts.size() < 2) {
         return 0;
@@ -332,7 +334,7 @@ final class Demo {
     }
   }
 
-  /** One node of the demo: a process of this same program on the same Java machine. */
+  /** One node of the demo: a child process with the same JVM, options and class path. */
   static final class NodeProcess {
 
     private static final int TAIL_BYTES = 16 << 10;
@@ -347,7 +349,7 @@ final class Demo {
       this.process = process;
     }
 
-    /** Starts it with its configuration; what it prints goes to the end of the log. */
+    /** Starts the node and appends its output to {@code log}. */
     static NodeProcess start(MemberAddress member, Path configuration, Path log)
         throws IOException {
       List<String> command = new ArrayList<>();
@@ -394,12 +396,12 @@ final class Demo {
       return process.onExit().thenRun(() -> {});
     }
 
-    /** Asks it to end, as SIGTERM does. */
+    /** Requests a graceful stop (SIGTERM). */
     void stop() {
       process.destroy();
     }
 
-    /** Waits for its end; ends it by force when the limit has passed. */
+    /** Waits for the process to exit, and kills it after {@code limit}. */
     void awaitEnd(Duration limit) throws InterruptedException {
       if (!process.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS)) {
         process.destroyForcibly().waitFor();

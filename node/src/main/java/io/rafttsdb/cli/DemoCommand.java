@@ -15,13 +15,13 @@ import picocli.CommandLine.Spec;
 
 @Command(
     name = "demo",
-    description = "Starts a cluster on this machine, with live data, and stops it at Ctrl-C.",
+    description = "Runs a cluster with live data on this machine until Ctrl-C.",
     footer = {
       "  raft-tsdb demo",
       "  raft-tsdb demo --nodes 5 --port 19090",
       "  raft-tsdb demo --shards 4            four Raft groups, each with a leader",
       "  raft-tsdb demo --data ./demo-data    keeps its data for the next start",
-      "  raft-tsdb demo --ha-pair             an HA pair, of which one pauses"
+      "  raft-tsdb demo --ha-pair             shows the failover of an HA pair"
     })
 @SuppressWarnings("NullAway.Init") // picocli sets the fields
 final class DemoCommand implements Callable<Integer> {
@@ -53,20 +53,20 @@ final class DemoCommand implements Callable<Integer> {
       names = "--data",
       paramLabel = "DIR",
       description =
-          "Directory for all files, kept at the end; the next start goes on with it. Without it a"
-              + " temporary directory, removed at the end.")
+          "Directory for all files, kept for the next start (default: a temporary"
+              + " directory, removed at the end).")
   private @Nullable Path data;
 
   @Option(
       names = "--no-self-monitoring",
-      description = "The nodes do not write their own and the host's metrics into the cluster.")
+      description = "Do not write the nodes' and the host's metrics into the cluster.")
   private boolean noSelfMonitoring;
 
   @Option(
       names = "--ha-pair",
       description =
-          "Two senders of the same targets write, too. In turns one of them pauses, and no scrape"
-              + " is missing.")
+          "Also run two senders that scrape the same targets. They take turns pausing, and"
+              + " no scrape is lost.")
   private boolean haPair;
 
   @Spec private CommandSpec spec;

@@ -18,8 +18,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Node i of a demo serves HTTP on port P+i-1 of loopback and Raft on P+1000+i-1, and has all its
- * files in {@code nodeI} of the directory.
+ * The ports and files of a demo. Node i serves HTTP on loopback port P+i-1 and Raft on P+1000+i-1,
+ * and keeps its files in the subdirectory {@code nodeI}.
  */
 record DemoLayout(Path directory, List<MemberAddress> members, int shards) {
 
@@ -31,7 +31,7 @@ record DemoLayout(Path directory, List<MemberAddress> members, int shards) {
     members = List.copyOf(members);
   }
 
-  /** Of nodes that have this port and the next ones. */
+  /** A layout with consecutive HTTP ports from {@code port} on. */
   static DemoLayout of(Path directory, int nodes, int shards, int port) throws ConfigError {
     if (nodes < 1 || nodes > NodeConfig.MEMBERS_MAX) {
       throw new ConfigError(
@@ -55,7 +55,7 @@ record DemoLayout(Path directory, List<MemberAddress> members, int shards) {
     return new DemoLayout(directory, members, shards);
   }
 
-  /** The layout that a directory has from an earlier demo, or null where it has none. */
+  /** The layout that an earlier demo left in a directory; null if there is none. */
   static @Nullable DemoLayout existing(Path directory) throws ConfigError {
     Path file = directory.resolve("node1").resolve("node.conf");
     if (!Files.exists(file)) {
@@ -82,7 +82,7 @@ record DemoLayout(Path directory, List<MemberAddress> members, int shards) {
     return nodeDirectory(member).resolve("node.log");
   }
 
-  /** Writes each node's configuration; a file is there whole or not at all. */
+  /** Writes each node's configuration file atomically. */
   void writeConfigurations(boolean selfMonitoring) throws IOException {
     for (MemberAddress member : members) {
       Files.createDirectories(nodeDirectory(member));
@@ -100,7 +100,7 @@ record DemoLayout(Path directory, List<MemberAddress> members, int shards) {
     return nodeDirectory(member).resolve("alerts.yaml");
   }
 
-  /** Those of deploy/prometheus, which are about the nodes' own metrics. */
+  /** The alerts of deploy/prometheus, which watch the nodes' own metrics. */
   private void writeAlerts(MemberAddress member) throws IOException {
     try (InputStream in = DemoLayout.class.getResourceAsStream("/demo/alerts.yaml")) {
       if (in == null) {

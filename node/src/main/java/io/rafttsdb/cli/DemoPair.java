@@ -21,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Two senders of the same targets, as two Prometheus servers are. After a while the one that writes
- * pauses, as though it were restarted, and later the other one.
+ * Simulates an HA pair of Prometheus servers that scrape the same targets. They take turns: the one
+ * whose samples are stored pauses, as if restarted, and the other takes over.
  */
 final class DemoPair {
 
@@ -30,8 +30,8 @@ final class DemoPair {
   static final long SCRAPES_A_MINUTE = 60 / SCRAPE.toSeconds();
 
   /**
-   * How many scrapes of a target each minute has. A moment ago, since the other sender takes over
-   * with the second scrape that is missing, and then brings both.
+   * Scrapes per target and minute. The offset is needed because the other sender takes over only at
+   * the second missed scrape, and then delivers both.
    */
   static final String QUERY = "count_over_time(shop_orders_total[1m] offset 15s)";
 
@@ -42,12 +42,12 @@ final class DemoPair {
   private static final Duration WRITE_LIMIT = Duration.ofSeconds(30);
   private static final List<String> REPLICAS = List.of("a", "b");
 
-  /** Both write for half of a turn, and one of them for the rest. */
+  /** Both senders run for the first half of a turn, and only one for the second. */
   private static final int TURN_SCRAPES = 12;
 
   /**
-   * Real servers are any part of a scrape apart. Here it is little, and no whole second lies
-   * between: so each minute has as many scrapes, whoever writes.
+   * Offset between the two senders' scrapes. It is arbitrary for real servers; here it is small and
+   * crosses no whole second, so a minute has the same number of scrapes whoever writes.
    */
   private static final long APART_MS = 250;
 
@@ -61,7 +61,7 @@ final class DemoPair {
   private final Thread thread = new Thread(this::run, "ha-pair");
   private volatile String state = "a and b begin.";
 
-  /** Tells what happens to the senders as lines for people, on a thread of its own. */
+  /** {@code events} receives a sentence for each change of state, on the pair's own thread. */
   DemoPair(List<URI> nodes, InstantSource clock, Consumer<String> events) {
     this.nodes = nodes;
     this.clock = clock;
@@ -92,7 +92,7 @@ final class DemoPair {
     }
   }
 
-  /** Has those who do not pause write what they find at their targets. */
+  /** Writes one scrape for each sender that is not paused. */
   void scrape(RaftTsdbClient client, long startMs, int scrape) throws InterruptedException {
     int turn = scrape / TURN_SCRAPES;
     boolean isPause = scrape % TURN_SCRAPES >= TURN_SCRAPES / 2;
@@ -135,7 +135,7 @@ final class DemoPair {
     return RemoteWriteRequest.of(series);
   }
 
-  /** As long as it takes, while no node leads: what comes next has to wait. */
+  /** Retries for as long as there is no leader; later scrapes have to wait. */
   private void write(RaftTsdbClient client, RemoteWriteRequest request)
       throws InterruptedException {
     WriteOutcome outcome;
@@ -147,7 +147,7 @@ final class DemoPair {
     }
   }
 
-  /** What the senders do now, as a sentence. */
+  /** The current state, as a sentence. */
   @Override
   public String toString() {
     return state;

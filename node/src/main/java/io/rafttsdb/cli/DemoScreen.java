@@ -15,7 +15,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Help.Ansi;
 
-/** In a terminal a table at its end that is written anew, elsewhere lines. Thread-safe. */
+/**
+ * The demo's output: on a terminal it ends in a live table, elsewhere it is plain lines.
+ * Thread-safe.
+ */
 final class DemoScreen {
 
   private static final Set<Integer> ENDED_BY_SIGNAL = Set.of(128 + 9, 128 + 15);
@@ -61,14 +64,14 @@ final class DemoScreen {
     }
   }
 
-  /** Has the lines that come next stand above the table. */
+  /** Erases the table, so that the next lines appear above it. */
   private void makeRoom() {
     if (isLive && !isLeft) {
       out.print(table.clear(RedrawnLines.Size.now()));
     }
   }
 
-  /** The table stays as it is, and all that comes stands below it. */
+  /** Stops redrawing; later output appears below the table. */
   synchronized void leave() {
     isLeft = true;
   }
@@ -95,7 +98,7 @@ final class DemoScreen {
     howToUse(selfMonitoring);
   }
 
-  /** Shown when it takes long: why each node is not ready. */
+  /** Shown when the start takes long: why each node is not ready. */
   synchronized void waiting(List<DemoTable.Row> nodes) {
     say("Still waiting:");
     table(nodes);
@@ -164,7 +167,7 @@ final class DemoScreen {
 
   synchronized void nodeEnded(NodeProcess node, List<String> lastLines) {
     makeRoom();
-    boolean isTold = isLive && ENDED_BY_SIGNAL.contains(node.exitCode()); // its log knows nothing
+    boolean isTold = isLive && ENDED_BY_SIGNAL.contains(node.exitCode()); // nothing in its log
     if (!isLive) {
       say("");
     }
@@ -186,7 +189,7 @@ final class DemoScreen {
     say(keepsData ? "Stopped; the data is kept in " + layout.directory() : "Stopped.");
   }
 
-  /** Lines that are written anew in place. The cursor stays below them. For one thread. */
+  /** Lines that are redrawn in place, with the cursor below them. Not thread-safe. */
   static final class RedrawnLines {
 
     private static final String ESCAPE = "\u001b[";
@@ -195,7 +198,10 @@ final class DemoScreen {
 
     private List<Line> drawn = List.of();
 
-    /** Styled by picocli's markup. A narrow terminal folds whole lines and cuts the others. */
+    /**
+     * The style is picocli markup. A line too wide for the terminal wraps if {@code isWhole}, and
+     * is truncated otherwise.
+     */
     record Line(String text, String style, boolean isWhole) {
 
       static Line of(String text) {
@@ -217,13 +223,15 @@ final class DemoScreen {
       }
     }
 
-    /** Of the terminal, in characters. */
+    /** The size of the terminal, in characters. */
     record Size(int rows, int columns) {
 
       private static final Size USUAL = new Size(24, 80);
       private static final Pattern ANSWER = Pattern.compile("([1-9][0-9]*) ([1-9][0-9]*)\\s*");
 
-      /** As it is now: people resize windows. Java does not know it, and every Unix has stty. */
+      /**
+       * Queried each time, since windows get resized. Java has no API for it, so this runs stty.
+       */
       static Size now() {
         try {
           Process stty =
@@ -255,14 +263,14 @@ final class DemoScreen {
       return text.append(CLEAR_BELOW).toString();
     }
 
-    /** Removes the lines, for others that stay; {@link #draw} then writes below those. */
+    /** Erases the lines to make room for permanent output; {@link #draw} then writes below it. */
     String clear(Size size) {
       String text = toStart(size) + CLEAR_BELOW;
       drawn = List.of();
       return text;
     }
 
-    /** No more than can be reached again: what has left the screen at its top stays as it is. */
+    /** The lines that fit on the screen: the cursor can't reach what has scrolled off the top. */
     private static List<Line> fitting(List<Line> lines, Size size) {
       List<Line> cut = lines.stream().map(line -> line.within(size)).toList();
       int rows = 0;
@@ -274,7 +282,7 @@ final class DemoScreen {
       return cut.subList(0, count);
     }
 
-    /** A terminal that became narrower has folded the lines. */
+    /** Moves the cursor to the first line, allowing for lines that wrapped after a resize. */
     private String toStart(Size size) {
       int rows = Math.min(size.rows - 1, drawn.stream().mapToInt(line -> line.rows(size)).sum());
       return rows == 0 ? "\r" : String.format(Locale.ROOT, "\r%s%dA", ESCAPE, rows);

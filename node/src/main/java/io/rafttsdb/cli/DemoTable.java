@@ -9,7 +9,7 @@ import java.util.Locale;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The nodes of a demo at one moment, as lines, and what its user may try then. */
+/** The state of the demo's nodes as lines of text, with a suggestion of what to try next. */
 record DemoTable(List<Row> nodes) {
 
   static final String HEAD = row("NODE", "ADDRESS", "ROLE", "TERM", "READY", "PID");
@@ -18,7 +18,10 @@ record DemoTable(List<Row> nodes) {
     nodes = List.copyOf(nodes);
   }
 
-  /** Where the demo's process has ended, the node may run again in another. Null: no answer. */
+  /**
+   * {@code isAlive} refers to the demo's own child process; the node may have been restarted by
+   * hand. {@code status} is null if the node did not answer.
+   */
   record Row(MemberAddress member, long pid, boolean isAlive, @Nullable NodeStatus status) {
 
     boolean isReady() {
@@ -46,7 +49,10 @@ record DemoTable(List<Row> nodes) {
       return text(role(), Long.toString(pid));
     }
 
-    /** As it is written anew; {@code silent} is a node that runs and does not answer. */
+    /**
+     * A row of the live table; {@code silent} is the role shown for a running node that does not
+     * answer.
+     */
     private Line line(String silent) {
       boolean isDown = status == null && !isAlive;
       String text =
@@ -72,7 +78,7 @@ record DemoTable(List<Row> nodes) {
         .stripTrailing();
   }
 
-  /** While the nodes start: with what each of them waits for. */
+  /** The table during start-up, with what each node is waiting for. */
   List<Line> starting() {
     List<Line> lines = table("starting");
     for (Row node : nodes) {

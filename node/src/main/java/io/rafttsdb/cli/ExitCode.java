@@ -5,19 +5,21 @@ final class ExitCode {
 
   static final int OK = 0;
 
-  /** A defect: an exception that nothing expected. */
+  /** A bug: an unexpected exception. */
   static final int DEFECT = 1;
 
   /** Wrong options or configuration. */
   static final int USAGE = 2;
 
-  /** The data directory is in use, damaged or another node's. */
+  /** The data directory is in use, is damaged or belongs to another node. */
   static final int START_REFUSED = 3;
 
-  /** Stopped by a failure: the log could not be written, say, or a snapshot not be loaded. */
+  /**
+   * Stopped by a failure, such as a log that can't be written or a snapshot that can't be loaded.
+   */
   static final int FAILED = 4;
 
-  /** Of a command that asks a cluster: it refused, or did not answer. */
+  /** The cluster refused a command's request or did not answer. */
   static final int NOT_DONE = 5;
 
   /** Stopped cleanly because the disk was nearly full. */

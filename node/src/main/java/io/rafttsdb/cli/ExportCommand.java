@@ -39,8 +39,8 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "export",
     description = {
-      "Writes stored samples as they are: as a text, or as blocks for a Prometheus. All are of one"
-          + " state of each shard. raft-tsdb import takes back each format. For everything at once"
+      "Exports raw samples as text or as Prometheus blocks, from one consistent state"
+          + " of each shard. raft-tsdb import reads all of these formats. To copy everything,"
           + " see also snapshot."
     },
     footer = {
@@ -51,13 +51,13 @@ import picocli.CommandLine.Parameters;
 @SuppressWarnings("NullAway.Init") // picocli sets the fields
 final class ExportCommand implements Callable<Integer> {
 
-  /** Between two updates of what is shown. */
+  /** Samples between two progress updates. */
   private static final int COUNTED_AT_ONCE = 10_000;
 
   @Parameters(
       arity = "0..1",
       paramLabel = "SELECTOR",
-      description = "Which series, as in PromQL; quote it for the shell (default: all).")
+      description = "PromQL series selector; quote it for the shell (default: all series).")
   private String selector = "{__name__=~\".+\"}";
 
   @Option(
@@ -70,35 +70,37 @@ final class ExportCommand implements Callable<Integer> {
   @Option(
       names = "--out",
       paramLabel = "PATH",
-      description = "The file of a text (default: the output), or the directory of blocks.")
+      description = "Output file (default: standard output), or the directory for blocks.")
   private @Nullable Path path;
 
   @Option(
       names = "--start",
       paramLabel = "TIME",
-      description = "Not what is before: " + ArgumentTypes.TimeConverter.FORMS + ".")
+      description = "Earliest time to export: " + ArgumentTypes.TimeConverter.FORMS + ".")
   private @Nullable Instant start;
 
-  @Option(names = "--end", paramLabel = "TIME", description = "Not what is after.")
+  @Option(names = "--end", paramLabel = "TIME", description = "Latest time to export.")
   private @Nullable Instant end;
 
   @Option(
       names = "--last",
       paramLabel = "DURATION",
-      description = "Only what is so old at most, such as 1h or 7d.")
+      description = "Export only this much recent data, such as 1h or 7d.")
   private @Nullable Duration last;
 
   @Option(
       names = "--scratch",
       paramLabel = "DIR",
-      description = "Where blocks are made: 20 bytes a sample (default: the system's place).")
+      description =
+          "Scratch directory for building blocks, 20 bytes per sample (default: the"
+              + " system's temporary directory).")
   private Path scratchParent = TemporaryDirectory.defaultParent();
 
   @Option(
       names = "--exact",
       description =
-          "In a csv for other programs: labels as they are. Else a spreadsheet gets one such as"
-              + " =1+1 as text, '=1+1, and raft-tsdb import as it was.")
+          "Write labels to CSV unchanged. By default a value such as =1+1 becomes '=1+1, so"
+              + " that spreadsheets show it as text; raft-tsdb import undoes this.")
   private boolean exact;
 
   @Mixin private ClusterOptions cluster;
@@ -241,7 +243,7 @@ final class ExportCommand implements Callable<Integer> {
     }
   }
 
-  /** Fails when nothing more is taken, which a PrintWriter hides. Flushes with each write. */
+  /** Throws the write errors that a PrintWriter hides. Flushes on each write. */
   private static final class CheckedOutput extends Writer {
 
     private final PrintWriter out;

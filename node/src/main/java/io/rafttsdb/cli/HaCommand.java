@@ -24,17 +24,17 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code raft-tsdb ha}: who sends the series of an HA pair, and who of them shall write. */
+/** {@code raft-tsdb ha}: lists the replicas of HA pairs, and lets an operator prefer one. */
 @Command(
     name = "ha",
     description = {
-      "Lists the Prometheus servers that scrape the same targets and all write here (HA pairs), and"
-          + " how many series each of them writes."
+      "Lists the replicas of HA pairs (Prometheus servers that scrape the same targets"
+          + " and write here), and how many series each one writes."
     },
     footer = {
       "  raft-tsdb ha",
       "  raft-tsdb ha prefer b --cluster eu --for 1h    b writes for an hour",
-      "  raft-tsdb ha prefer b --cluster eu --for 0s    ends that"
+      "  raft-tsdb ha prefer b --cluster eu --for 0s    ends the preference"
     },
     subcommands = HaCommand.Prefer.class)
 @SuppressWarnings("NullAway.Init") // picocli sets the fields
@@ -44,10 +44,10 @@ final class HaCommand implements Callable<Integer> {
 
   @Mixin private ClusterOptions cluster;
 
-  @Option(names = "--json", description = "Prints the node's answer as it is.")
+  @Option(names = "--json", description = "Print the node's JSON response.")
   private boolean json;
 
-  /** A line of the table; an operator's choice stands below it. */
+  /** A table row; an operator's preference is printed below the table. */
   private record Line(Replica replica, List<String> cells, String preferredFor) {}
 
   @Override
@@ -122,7 +122,7 @@ final class HaCommand implements Callable<Integer> {
         .collect(Collectors.joining(", "));
   }
 
-  /** With the names of the labels that are in force. */
+  /** Explains how to set up an HA pair, using the cluster's current label names. */
   private void howToBegin(PrintWriter out) throws IOException, InterruptedException {
     Map<String, String> settings =
         JsonObject.parse(cluster.get(ClusterOptions.SETTINGS).getBytes(UTF_8))
@@ -157,23 +157,26 @@ final class HaCommand implements Callable<Integer> {
   @Command(
       name = "prefer",
       description = {
-        "Has one replica write all series that it sends, even if the others are not late: while one"
-            + " of them does not reach some targets, or is to be stopped."
+        "Makes one replica the writer of all series that it sends, even if the others are"
+            + " on time. Use it while another replica can't reach some targets, or before"
+            + " stopping one."
       },
       footer = {
         "  raft-tsdb ha prefer b --cluster eu --for 1h",
-        "  raft-tsdb ha prefer b --cluster eu --for 0s    ends that"
+        "  raft-tsdb ha prefer b --cluster eu --for 0s    ends the preference"
       })
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class Prefer implements Callable<Integer> {
 
-    @Parameters(paramLabel = "REPLICA", description = "Its name, as `raft-tsdb ha` shows it.")
+    @Parameters(
+        paramLabel = "REPLICA",
+        description = "The replica's name, as `raft-tsdb ha` shows it.")
     private String replica;
 
     @Option(
         names = "--cluster",
         paramLabel = "C",
-        description = "Its cluster; left out where `raft-tsdb ha` shows none.",
+        description = "The replica's cluster; omit it if `raft-tsdb ha` shows none.",
         defaultValue = "")
     private String group;
 
@@ -181,7 +184,7 @@ final class HaCommand implements Callable<Integer> {
         names = "--for",
         required = true,
         paramLabel = "TIME",
-        description = "How long, at most 7d; 0s ends it.",
+        description = "How long to prefer it, at most 7d; 0s ends the preference.",
         converter = ArgumentTypes.DurationConverter.class)
     private Duration length;
 

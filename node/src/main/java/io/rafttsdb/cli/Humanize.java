@@ -3,7 +3,7 @@ package io.rafttsdb.cli;
 import java.time.Duration;
 import java.util.Locale;
 
-/** Numbers as people read them, as the functions of that name in templates of Prometheus do. */
+/** Formats numbers for people, like the {@code humanize} template functions of Prometheus. */
 final class Humanize {
 
   private static final String[] SIZES = {"B", "KiB", "MiB", "GiB", "TiB"};

@@ -38,42 +38,42 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "import",
     description = {
-      "Brings samples of any age into a running cluster, from this machine: the blocks of a"
-          + " Prometheus (its data directory or, complete, a snapshot of it), or a text with"
-          + " times.",
-      "Broken off, run it again: blocks that are there are passed over. The asked node runs with"
-          + " --web.enable-admin-api, and so do all others."
+      "Imports samples of any age from this machine into a running cluster: Prometheus"
+          + " blocks (a data directory or, to include the newest samples, a snapshot), or a"
+          + " text file with timestamps.",
+      "If interrupted, run it again: blocks that are already imported are skipped. All"
+          + " nodes need --web.enable-admin-api."
     },
     footer = {
       "  raft-tsdb import /var/lib/prometheus/snapshots/20260131T120000Z-1f2e3d4c",
       "  raft-tsdb import year.om --url http://b1:9090",
-      "  raft-tsdb import --format csv --label __name__=room_celsius -   of a pipe"
+      "  raft-tsdb import --format csv --label __name__=room_celsius -   from a pipe"
     },
     exitCodeList = {
-      "0:all is imported",
+      "0:everything was imported",
       "2:wrong options",
-      "5:not all is imported, and the text says why"
+      "5:not everything was imported; the output says why"
     })
 @SuppressWarnings("NullAway.Init") // picocli sets the fields
 final class ImportCommand implements Callable<Integer> {
 
   private static final String STDIN = "-";
 
-  /** A node takes nothing that is further in the future. */
+  /** Nodes refuse samples that are further in the future. */
   private static final Duration AHEAD_MAX = Duration.ofMinutes(10);
 
   @Parameters(
       paramLabel = "PATH",
-      description = "A directory of blocks, a block, or a file with a text; - is the input.")
+      description = "A directory of blocks, a block, or a text file; - for standard input.")
   private String path;
 
   @Option(
       names = "--format",
       paramLabel = "FORMAT",
       description = {
-        "Of a text: openmetrics (times in seconds), text (as Prometheus scrapes, times in"
-            + " milliseconds), csv (labels, time, value), jsonl (as VictoriaMetrics exports). Where"
-            + " left out, by its name (.om, .prom, .csv) or how it begins."
+        "Text format: openmetrics (times in seconds), text (Prometheus's, times in"
+            + " milliseconds), csv (labels, time, value) or jsonl (VictoriaMetrics's export)."
+            + " By default it is detected from the file name (.om, .prom, .csv) or the content."
       })
   private TextFile.@Nullable Format format;
 
@@ -81,28 +81,29 @@ final class ImportCommand implements Callable<Integer> {
       names = "--label",
       paramLabel = "NAME=VALUE",
       description =
-          "A label of every series, in place of what it has under that name; NAME= takes it away.")
+          "Set this label on every series, replacing any existing value; NAME= removes it.")
   private Map<String, String> labels = new LinkedHashMap<>();
 
   @Option(
       names = "--encoding",
       paramLabel = "CHARSET",
-      description = "Of a text without a byte order mark, as windows-1252 (UTF-8).")
+      description =
+          "Encoding of a text without a byte order mark, such as windows-1252 (default: UTF-8).")
   private @Nullable Charset encoding;
 
   @Option(
       names = "--time-format",
       paramLabel = "FORMAT",
       description = {
-        "Of times: s, ms, us or ns since 1970, days (of a spreadsheet), or in CSV a pattern as"
-            + " 'd/M/yyyy H:mm'. Else by the text."
+        "Format of timestamps: s, ms, us or ns since 1970, days (as in spreadsheets) or,"
+            + " for CSV, a pattern such as 'd/M/yyyy H:mm' (default: inferred from the text)."
       })
   private @Nullable String timeFormat;
 
   @Option(
       names = "--time-zone",
       paramLabel = "ZONE",
-      description = "Of dates in CSV that say none, as Europe/Berlin (UTC).")
+      description = "Time zone of CSV dates that have none, such as Europe/Berlin (default: UTC).")
   private @Nullable ZoneId timeZone;
 
   @Option(
@@ -110,8 +111,8 @@ final class ImportCommand implements Callable<Integer> {
       paramLabel = "NAMES",
       split = ",",
       description = {
-        "What the columns of CSV are, in place of their titles: time, value, and names of labels;"
-            + " one without a name is left out."
+        "Names of the CSV columns, overriding their titles: time, value or a label name."
+            + " A column with an empty name is skipped."
       })
   private List<String> columns = new ArrayList<>();
 
@@ -119,31 +120,34 @@ final class ImportCommand implements Callable<Integer> {
       names = "--series-label",
       paramLabel = "NAME",
       description = {
-        "Of CSV with a series in each column: the label that the titles are values of, or __name__."
+        "For CSV with one series per column: the label that gets the column's title as"
+            + " its value, which may be __name__."
       })
   private @Nullable String seriesLabel;
 
   @Option(
       names = "--decimal-mark",
       paramLabel = "MARK",
-      description = "Of numbers in CSV: . or , (else by the text).")
+      description = "Decimal mark in CSV: . or , (default: inferred from the text).")
   private @Nullable Character decimalMark;
 
   @Option(
       names = "--unit",
       paramLabel = "TEXT",
-      description = "What stands after each value in CSV, and is left out.")
+      description = "Unit suffix to strip from each CSV value.")
   private String unit = "";
 
   @Option(
       names = "--dry-run",
-      description = "Show which blocks there are, or how a text is understood; send nothing.")
+      description = "List the blocks, or show how a text is parsed, without sending anything.")
   private boolean isDryRun;
 
   @Option(
       names = "--scratch",
       paramLabel = "DIR",
-      description = "Where blocks are made of a text: 20 bytes a sample (the system's place).")
+      description =
+          "Scratch directory for building blocks from text, 20 bytes per sample (default:"
+              + " the system's temporary directory).")
   private Path scratch = TemporaryDirectory.defaultParent();
 
   @Mixin private ClusterOptions cluster;
@@ -222,7 +226,9 @@ final class ImportCommand implements Callable<Integer> {
     return new ExpositionSamples(of, stated, labels, clock.millis());
   }
 
-  /** By the cluster's retention: what is older would go as soon as it has come. */
+  /**
+   * The start of the cluster's retention period; older data would be deleted right after import.
+   */
   private Instant keptFrom() throws IOException, InterruptedException {
     String retention =
         JsonObject.parse(cluster.get(ClusterOptions.SETTINGS).getBytes(UTF_8))

@@ -23,10 +23,12 @@ import java.util.logging.SimpleFormatter;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
-/** Log lines as text or, for collectors, as JSON objects. Set up by logback.xml; thread-safe. */
+/**
+ * Encodes log lines as text or, for log collectors, as JSON. Set up by logback.xml; thread-safe.
+ */
 public final class LogLines extends PatternLayoutEncoder {
 
-  /** Environment variable, beside that of the level. */
+  /** The environment variable that selects the format. */
   private static final String FORMAT = "RAFT_TSDB_LOG_FORMAT";
 
   private static final String JSON = "json";
@@ -39,7 +41,7 @@ public final class LogLines extends PatternLayoutEncoder {
   private final ThrowableProxyConverter stacks = new ThrowableProxyConverter();
   private String format = TEXT;
 
-  /** What is wrong with the environment's choice; null where nothing is. */
+  /** A warning if the chosen format is unknown; otherwise null. */
   static @Nullable String mistake(@Nullable String chosen) {
     return chosen == null
             || chosen.isEmpty()
@@ -53,12 +55,12 @@ public final class LogLines extends PatternLayoutEncoder {
     return mistake(System.getenv(FORMAT));
   }
 
-  /** {@code json}, or else plain lines: a mistyped word is no reason to log nothing. */
+  /** Anything but {@code json} means text: a typo must not turn off logging. */
   public void setFormat(String format) {
     this.format = format;
   }
 
-  /** How much of an error's stack is shown, as after {@code %ex}. */
+  /** The depth of stack traces, as the option of logback's {@code %ex}. */
   public void setFrames(String frames) {
     stacks.setOptionList(List.of(frames));
   }
@@ -75,8 +77,8 @@ public final class LogLines extends PatternLayoutEncoder {
   }
 
   private byte[] json(ILoggingEvent event) {
-    // By way of a text: half a surrogate pair, which a client may have sent, becomes a question
-    // mark there, and would be an error to a generator of bytes.
+    // Goes through a String: a lone surrogate, which a client may have sent, becomes a question
+    // mark there, whereas a byte generator would throw.
     StringWriter line = new StringWriter();
     try (JsonGenerator json = FACTORY.createGenerator(line)) {
       json.writeStartObject();
@@ -95,14 +97,14 @@ public final class LogLines extends PatternLayoutEncoder {
     return line.append('\n').toString().getBytes(UTF_8);
   }
 
-  /** Sends what libraries log by java.util.logging, gRPC among them, the way of all other lines. */
+  /** Forwards java.util.logging, which gRPC and other libraries use, to SLF4J. */
   static final class JulBridge extends Handler {
 
     private final SimpleFormatter formatter = new SimpleFormatter();
 
     private JulBridge() {}
 
-    /** Takes the place of whatever the JDK would do with these lines. */
+    /** Replaces the JDK's default handlers. */
     static void handOn() {
       LogManager.getLogManager().reset();
       java.util.logging.Logger.getLogger("").addHandler(new JulBridge());

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 import org.slf4j.Marker;
 
-/** Limits the lines of each logger in a stretch of time, and counts the rest. Thread-safe. */
+/** Limits the lines per logger and time window, and counts the dropped ones. Thread-safe. */
 public final class LogThrottle extends TurboFilter {
 
   private final LongSupplier nanoTime;
@@ -50,7 +50,7 @@ public final class LogThrottle extends TurboFilter {
       @Nullable String format,
       Object @Nullable [] arguments,
       @Nullable Throwable thrown) {
-    // Called for lines below the logger's level too, and by isWarnEnabled() without a line.
+    // Also called for lines below the logger's level, and by isWarnEnabled() with no format.
     if (format == null
         || !logger.getName().startsWith(prefix)
         || !level.isGreaterOrEqual(logger.getEffectiveLevel())) {
@@ -70,7 +70,10 @@ public final class LogThrottle extends TurboFilter {
     private int printed;
     private long lost;
 
-    /** Counts a line. Negative: not to be printed; else how many were lost in the last stretch. */
+    /**
+     * Counts a line. Returns -1 to drop it; otherwise the number of drops to report from the
+     * previous window.
+     */
     synchronized long take(long now) {
       long told = 0;
       if (now - startNanos >= stretchNanos) {

@@ -22,8 +22,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code raft-tsdb members}, and beside it the commands that change them. */
-@Command(name = "members", description = "Lists who belongs to the cluster, and how they stand.")
+/**
+ * {@code raft-tsdb members}. The nested classes are the other commands that administer a cluster.
+ */
+@Command(name = "members", description = "Lists the members of the cluster and their state.")
 @SuppressWarnings("NullAway.Init") // picocli sets the fields
 final class MembersCommand implements Callable<Integer> {
 
@@ -31,7 +33,7 @@ final class MembersCommand implements Callable<Integer> {
 
   @Mixin private ClusterOptions cluster;
 
-  @Option(names = "--json", description = "Prints the node's answer as it is.")
+  @Option(names = "--json", description = "Print the node's JSON response.")
   private boolean json;
 
   @Override
@@ -76,8 +78,8 @@ final class MembersCommand implements Callable<Integer> {
   @Command(
       name = "status",
       description = {
-        "Shows how the cluster stands: a line a node, from what each says of itself.",
-        "Exit code 0 if all serve, 5 if any does not."
+        "Shows the status that each node reports, one line per node.",
+        "The exit code is 0 if all nodes are ready, otherwise 5."
       },
       footer = "  raft-tsdb status --url http://b1:9090")
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
@@ -137,7 +139,10 @@ final class MembersCommand implements Callable<Integer> {
       return row;
     }
 
-    /** By way of the asked node: a pod's address, say, means nothing outside of its cluster. */
+    /**
+     * Goes through the node of {@code --url}: a member's address, such as a pod's, may be
+     * unreachable from here.
+     */
     private Map<String, String> status(Member member, Map<String, String> own)
         throws IOException, InterruptedException {
       if (member.incarnation().equals(own.get("incarnation"))) {
@@ -149,7 +154,7 @@ final class MembersCommand implements Callable<Integer> {
                 ClusterOptions.memberPath(member.name())
                     + "/status?incarnation="
                     + member.incarnation()));
-      } catch (IOException e) { // an older node does not do that, or it is cut off from the other
+      } catch (IOException e) { // the node is too old to forward, or can't reach the member
         return fields(cluster.ask("GET", cluster.member(member.httpAddress()), STATUS, Map.of()));
       }
     }
@@ -178,27 +183,30 @@ final class MembersCommand implements Callable<Integer> {
   @Command(
       name = "add-node",
       description = {
-        "Makes a node a member: one that runs with join = true and an empty data directory. It"
-            + " first receives the data and then votes. May be repeated."
+        "Adds a node to the cluster. The node must be running with join = true and an"
+            + " empty data directory. It receives the data first and then becomes a voter. Safe"
+            + " to repeat."
       },
       footer = "  raft-tsdb add-node node4 --http b4:9090 --url http://b1:9090")
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class AddNode implements Callable<Integer> {
 
-    @Parameters(paramLabel = "NAME", description = "The node's name, as its configuration has it.")
+    @Parameters(paramLabel = "NAME", description = "The node's name, as in its configuration.")
     private String name;
 
     @Option(
         names = "--http",
         required = true,
         paramLabel = "HOST:PORT",
-        description = "Where the other nodes reach its HTTP port.")
+        description = "HTTP address at which the other nodes reach it.")
     private String http;
 
     @Option(
         names = "--raft",
         paramLabel = "HOST:PORT",
-        description = "Where they reach its Raft port (default: that of --http, its port + 1000).")
+        description =
+            "Raft address at which the other nodes reach it (default: the --http address,"
+                + " port + 1000).")
     private @Nullable String raft;
 
     @Mixin private ClusterOptions cluster;
@@ -216,8 +224,8 @@ final class MembersCommand implements Callable<Integer> {
   @Command(
       name = "remove-node",
       description = {
-        "Removes a member for good, running or not. It stops taking part and says so; its data stay"
-            + " in its directory."
+        "Permanently removes a member, running or not. A running node stops taking part"
+            + " and reports that; its data directory is kept."
       })
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class RemoveNode implements Callable<Integer> {
@@ -227,7 +235,8 @@ final class MembersCommand implements Callable<Integer> {
 
     @Option(
         names = "--force",
-        description = "Even if those who are left have no majority that runs: writes stop then.")
+        description =
+            "Remove it even if no majority of the remaining members is running; writes then stop.")
     private boolean force;
 
     @Mixin private ClusterOptions cluster;
@@ -242,12 +251,13 @@ final class MembersCommand implements Callable<Integer> {
   @Command(
       name = "replace-node",
       description = {
-        "Puts a node with an empty data directory in the place of a member whose data are lost. The"
-            + " node runs under the same name, here or elsewhere. May be repeated."
+        "Replaces a member whose data is lost. The new node must be running under the"
+            + " same name with an empty data directory, at the same or another address. Safe to"
+            + " repeat."
       },
       footer = {
-        "  raft-tsdb replace-node node3                  at the lost one's addresses",
-        "  raft-tsdb replace-node node3 --http b9:9090   at others"
+        "  raft-tsdb replace-node node3                  at the same addresses",
+        "  raft-tsdb replace-node node3 --http b9:9090   at new addresses"
       })
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class ReplaceNode implements Callable<Integer> {
@@ -258,14 +268,16 @@ final class MembersCommand implements Callable<Integer> {
     @Option(
         names = "--http",
         paramLabel = "HOST:PORT",
-        description = "Where the other nodes reach the new node's HTTP port (default: as before).")
+        description =
+            "HTTP address at which the other nodes reach the new node (default: unchanged).")
     private @Nullable String http;
 
     @Option(
         names = "--raft",
         paramLabel = "HOST:PORT",
         description =
-            "Where they reach its Raft port (default: as before; with --http its port + 1000).")
+            "Raft address at which they reach it (default: unchanged, or the --http address,"
+                + " port + 1000).")
     private @Nullable String raft;
 
     @Mixin private ClusterOptions cluster;
@@ -285,20 +297,20 @@ final class MembersCommand implements Callable<Integer> {
 
   @Command(
       name = "move-leader",
-      description = "Hands leadership to another voter, which has applied its log.")
+      description = "Transfers leadership to another voter that is up to date.")
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class MoveLeader implements Callable<Integer> {
 
     @Parameters(
         arity = "0..1",
         paramLabel = "NAME",
-        description = "The voter that shall lead (default: whichever has applied the most).")
+        description = "The new leader (default: the voter that has applied the most entries).")
     private @Nullable String name;
 
     @Option(
         names = "--shard",
         paramLabel = "N",
-        description = "Of which shard, where the cluster has several (default: 0).")
+        description = "The shard, if the cluster has several (default: 0).")
     private int shard;
 
     @Mixin private ClusterOptions cluster;
@@ -316,8 +328,14 @@ final class MembersCommand implements Callable<Integer> {
   @Command(
       name = "settings",
       description = {
-        "Shows the settings that the cluster has in common, or changes some of them on all nodes:",
-        "out_of_order_window, retention_time, retention_size, block_range_factor."
+        "Shows the cluster-wide settings, or changes some of them on all nodes. See Settings in"
+            + " docs/http-api.md.",
+        "Storage: out_of_order_window, retention_time, retention_size, block_range_factor.",
+        "Ingestion: ha_replica_label, ha_cluster_label, ha_failover_timeout,"
+            + " ha_max_clusters, receive_relabel_configs, max_global_series_per_user,"
+            + " max_global_series_per_metric.",
+        "Rules: evaluation_interval, rule_query_offset, rules_catch_up, external_url,"
+            + " external_labels, alert_relabel_configs, alertmanagers."
       },
       footer = {
         "  raft-tsdb settings",
@@ -328,7 +346,7 @@ final class MembersCommand implements Callable<Integer> {
 
     @Mixin private ClusterOptions cluster;
 
-    @Option(names = "--json", description = "Prints the node's answer as it is.")
+    @Option(names = "--json", description = "Print the node's JSON response.")
     private boolean json;
 
     @Parameters(paramLabel = "NAME=VALUE", arity = "0..*", description = "Settings to change.")

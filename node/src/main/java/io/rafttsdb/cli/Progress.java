@@ -10,7 +10,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** Shows on the error stream how far long work is. Results go to the output. For any thread. */
+/** Shows the progress of long work on stderr; results go to stdout. Thread-safe. */
 final class Progress implements AutoCloseable {
 
   private static final Duration TERMINAL_PAUSE = Duration.ofMillis(250);
@@ -35,7 +35,7 @@ final class Progress implements AutoCloseable {
     BYTES,
     SAMPLES,
     BLOCKS,
-    /** Nothing: only time goes by. */
+    /** Only the elapsed time is shown. */
     TIME
   }
 
@@ -49,7 +49,7 @@ final class Progress implements AutoCloseable {
         total);
   }
 
-  /** Work that tells by itself how it stands. */
+  /** For work that supplies its own progress line. */
   static Progress of(CommandSpec spec, Supplier<String> text) {
     return new Progress(
         spec.commandLine().getOut(),
@@ -62,7 +62,7 @@ final class Progress implements AutoCloseable {
         Terminal.isInteractive() ? TERMINAL_PAUSE : PLAIN_PAUSE);
   }
 
-  /** Work whose results fill the terminal: nothing is shown between them. */
+  /** For work whose results go to the terminal: prints notes only, and no progress line. */
   static Progress ofNotes(CommandSpec spec) {
     return new Progress(
         new PrintWriter(Writer.nullWriter()),
@@ -75,13 +75,13 @@ final class Progress implements AutoCloseable {
         NEVER);
   }
 
-  /** Work that another display tells of. */
+  /** Prints nothing; for work that another progress display covers. */
   static Progress silent(CommandSpec spec) {
     PrintWriter nowhere = new PrintWriter(Writer.nullWriter());
     return new Progress(nowhere, nowhere, false, spec.name(), Unit.BYTES, 0);
   }
 
-  /** Work that begins now; a total of 0 means that it is not known. */
+  /** Starts the clock and the display; a total of 0 means unknown. */
   Progress(
       PrintWriter out, PrintWriter err, boolean isTerminal, String work, Unit unit, long total) {
     this(out, err, isTerminal, work, unit, total, null, isTerminal ? TERMINAL_PAUSE : PLAIN_PAUSE);
@@ -141,7 +141,7 @@ final class Progress implements AutoCloseable {
     out.flush();
   }
 
-  /** Prints a line beside the results, which may be a file. */
+  /** Prints a line to stderr, since stdout may be redirected to a file. */
   synchronized void note(String line) {
     err.println((isTerminal ? CLEAR_LINE : "") + Terminal.escaped(line));
     err.flush();

@@ -26,7 +26,8 @@ import picocli.CommandLine.Parameters;
     name = "query",
     description = {
       "Evaluates a PromQL expression: now, at a time, or over a range.",
-      "Of a range each series is a line: its course, least, greatest and last value."
+      "A range query prints one line per series: a sparkline, and the minimum, maximum"
+          + " and last value."
     },
     footer = {
       "  raft-tsdb query 'topk(5,rate(node_cpu_seconds_total[1m]))'",
@@ -38,43 +39,46 @@ final class QueryCommand implements Callable<Integer> {
 
   private static final int STEPS_DEFAULT = 60;
 
-  /** Line and column, as Prometheus says them. */
+  /** Line and column, in Prometheus's format. */
   private static final Pattern PARSE_ERROR =
       Pattern.compile("\\b([0-9]{1,6}):([0-9]{1,6}): parse error");
 
   @Mixin private ClusterOptions cluster;
 
-  @Parameters(paramLabel = "EXPRESSION", description = "In PromQL; quote it for the shell.")
+  @Parameters(paramLabel = "EXPRESSION", description = "PromQL expression; quote it for the shell.")
   private String expression;
 
   @Option(
       names = "--time",
       paramLabel = "TIME",
-      description = "When (now): " + ArgumentTypes.TimeConverter.FORMS + ".")
+      description = "Evaluation time (default: now): " + ArgumentTypes.TimeConverter.FORMS + ".")
   private @Nullable Instant time;
 
   @Option(
       names = "--last",
       paramLabel = "DURATION",
-      description = "A range of this length, such as 1h or 7d; it ends now.")
+      description = "Length of the range, such as 1h or 7d; by default it ends now.")
   private @Nullable Duration last;
 
   @Option(
       names = "--start",
       paramLabel = "TIME",
-      description = "Where the range begins: with --end, or with --last its length.")
+      description = "Start of the range, which runs until --end, for --last, or until now.")
   private @Nullable Instant start;
 
-  @Option(names = "--end", paramLabel = "TIME", description = "Where the range ends.")
+  @Option(names = "--end", paramLabel = "TIME", description = "End of the range.")
   private @Nullable Instant end;
 
   @Option(
       names = "--step",
       paramLabel = "DURATION",
-      description = "Between two values of a range (a 60th of it).")
+      description = "Step of a range query (default: 1/60 of the range).")
   private @Nullable Duration step;
 
-  @Option(names = "--stale", description = "Ask the node for what it has, without a majority.")
+  @Option(
+      names = "--stale",
+      description =
+          "Read the node's local state without asking a majority; the result may be stale.")
   private boolean stale;
 
   @ArgGroup private Form form = new Form();
@@ -82,18 +86,18 @@ final class QueryCommand implements Callable<Integer> {
   @Option(
       names = "--exact",
       description =
-          "With --csv, for programs: labels as they are. Else a spreadsheet gets one such as =1+1"
-              + " as text, '=1+1.")
+          "With --csv, print labels unchanged. By default a value such as =1+1 becomes"
+              + " '=1+1, so that spreadsheets show it as text.")
   private boolean exact;
 
   private final InstantSource clock = InstantSource.system();
 
-  /** How the answer is printed; as a table where nothing is said. */
+  /** The output format; a table by default. */
   static final class Form {
-    @Option(names = "--json", description = "Print the node's answer as it is.")
+    @Option(names = "--json", description = "Print the node's JSON response.")
     private boolean json;
 
-    @Option(names = "--csv", description = "Print a line a value: labels, time, value.")
+    @Option(names = "--csv", description = "Print CSV, one line per value: labels, time, value.")
     private boolean csv;
 
     Form() {}
@@ -188,7 +192,7 @@ final class QueryCommand implements Callable<Integer> {
     return parameters;
   }
 
-  /** The expression, with a mark where an answer finds a mistake; empty where it names no place. */
+  /** The expression with a caret under the parse error; empty if the response has no position. */
   String mistake(String answer) {
     return mistake(expression, answer);
   }
@@ -207,7 +211,7 @@ final class QueryCommand implements Callable<Integer> {
         || column > lines.get(line - 1).length() + 1) {
       return "";
     }
-    // Characters that the terminal obeys are shown longer than they are.
+    // Escaped control characters take more than one column.
     String before = Terminal.escaped(lines.get(line - 1).substring(0, column - 1));
     return "  " + lines.get(line - 1) + "\n  " + before.replaceAll("[^\t]", " ") + "^";
   }

@@ -25,7 +25,7 @@ final class QueryOutput {
 
   private QueryOutput() {}
 
-  /** For a person. Start and step are those of a range; null: the query was of one time. */
+  /** Human-readable output. {@code start} and {@code step} are null for an instant query. */
   record Table(PrintWriter out, @Nullable Instant start, @Nullable Duration step) {
 
     void print(QueryResult.Value value) {
@@ -50,7 +50,7 @@ final class QueryOutput {
       end(table, vector.series().size() + vector.histograms().size());
     }
 
-    /** Of a native histogram the course is that of its count. */
+    /** The sparkline of a native histogram shows its count. */
     private void matrix(QueryResult.Matrix matrix) {
       TextTable table = new TextTable(List.of("SERIES", "COURSE", "LEAST", "GREATEST", "LAST"));
       for (TimeSeries each : matrix.series()) {
@@ -79,7 +79,7 @@ final class QueryOutput {
               last));
     }
 
-    /** The values by step, NaN where there is none; without a range those that there are. */
+    /** One value per step, NaN for a gap; for an instant query, simply the series' values. */
     private double[] course(TimeSeries series) {
       if (start == null || step == null) {
         return series.samples().stream().mapToDouble(Sample::value).toArray();
@@ -166,7 +166,7 @@ final class QueryOutput {
     }
   }
 
-  /** A course of values as a line of bars, in at most {@link #WIDTH_MAX} characters. */
+  /** Values drawn as a line of bars, at most {@link #WIDTH_MAX} characters wide. */
   static final class Sparkline {
 
     static final int WIDTH_MAX = 60;
@@ -176,7 +176,7 @@ final class QueryOutput {
 
     private Sparkline() {}
 
-    /** The greatest value of each place decides; a blank where there is none. */
+    /** Each character shows the largest value that it covers, or a space if there is none. */
     static String of(double[] values) {
       return of(values, isUnicode() ? BARS : PLAIN);
     }
@@ -216,10 +216,10 @@ final class QueryOutput {
     }
   }
 
-  /** Series and values as PromQL writes them, for people: a very long text is cut. */
+  /** Series and values in PromQL notation, for people: very long names and values are truncated. */
   static final class SeriesText {
 
-    /** Characters of a name or value; all of it is in the answer's JSON and CSV. */
+    /** Characters of a label name or value; JSON and CSV output is not truncated. */
     private static final int TEXT_MAX = 100;
 
     private static final String CUT = "...";
@@ -262,7 +262,7 @@ final class QueryOutput {
       return "{count:" + of(histogram.count()) + ", sum:" + of(histogram.sum()) + "}";
     }
 
-    /** All digits that tell the value from others. */
+    /** With enough digits to identify the double. */
     static String of(double value) {
       if (Double.isNaN(value)) {
         return "NaN";

@@ -18,19 +18,19 @@ import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** The program: reads the command line and hands over to a command. */
+/** The entry point: parses the command line and runs a command. */
 @Command(
     name = "raft-tsdb",
     description = "A replicated time series database for Prometheus metrics.",
     versionProvider = RaftTsdb.Version.class,
     footer = {
-      "  raft-tsdb demo                       three nodes here, with live data",
-      "  raft-tsdb server                     one node, a cluster of its own",
+      "  raft-tsdb demo                       three local nodes with live data",
+      "  raft-tsdb server                     a single-node cluster",
       "  raft-tsdb server --config node.conf  one member of a cluster",
       "  raft-tsdb server --help              its options and exit codes",
-      "  raft-tsdb status                     how the cluster stands",
+      "  raft-tsdb status                     the status of each node",
       "  raft-tsdb query 'up' --last 1h       a query, drawn in the terminal",
-      "  raft-tsdb import DIR                 what a Prometheus has"
+      "  raft-tsdb import DIR                 import Prometheus's data"
     },
     subcommands = {
       DemoCommand.class,
@@ -67,9 +67,7 @@ public final class RaftTsdb implements Runnable {
 
   @Spec private CommandSpec spec;
 
-  /**
-   * Whether Netty has events for Java's flight recorder, all of which its first buffer would load.
-   */
+  /** Enables Netty's Flight Recorder events; its first buffer would then load all of JFR. */
   private static final String NETTY_EVENTS = "io.netty.jfr.enabled";
 
   public static void main(String[] arguments) {
@@ -82,7 +80,7 @@ public final class RaftTsdb implements Runnable {
     }
   }
 
-  /** What reads these arguments. Without any it has all commands. */
+  /** The parser for these arguments; without arguments it knows all commands. */
   static CommandLine commandLine(String... arguments) {
     CommandErrors errors = new CommandErrors();
     CommandLine program = commands(arguments).setCommandName(RaftTsdb.calledAs());
@@ -96,7 +94,7 @@ public final class RaftTsdb implements Runnable {
             e -> e instanceof ParameterException ? ExitCode.USAGE : ExitCode.DEFECT);
   }
 
-  /** A server begins sooner without the others, whose options picocli collects by reflection. */
+  /** {@code server} starts faster without the other commands, which picocli scans by reflection. */
   private static CommandLine commands(String... arguments) {
     return arguments.length > 0 && arguments[0].equals(CommandErrors.SERVER)
         ? new CommandLine(CommandSpec.create()).addSubcommand(ServerCommand.class)
@@ -109,7 +107,7 @@ public final class RaftTsdb implements Runnable {
     if (help.footer().length > 0) {
       help.footerHeading("%nExamples:%n");
       String[] examples = Stream.of(help.footer()).map(RaftTsdb::example).toArray(String[]::new);
-      // Not folded at 80 characters, as all else is: who copies an example needs it whole.
+      // Not wrapped at 80 columns like the rest, so that examples can be copied.
       command
           .getHelpSectionMap()
           .put(
@@ -127,18 +125,21 @@ public final class RaftTsdb implements Runnable {
     throw new NoCommand(spec.commandLine());
   }
 
-  /** The user's name for this program, so that a hint can be typed; the launcher hands it on. */
+  /** The name by which the user called the program, for hints; the launcher passes it in. */
   static String calledAs() {
     return System.getProperty("rafttsdb.command", NAME);
   }
 
-  /** An example as {@code " raft-tsdb status"}, with the name by which it works here. */
+  /** Replaces the program's name in an example line with {@link #calledAs}. */
   static String example(String line) {
     String start = "  " + NAME + " ";
     return line.startsWith(start) ? "  " + calledAs() + " " + line.substring(start.length()) : line;
   }
 
-  /** Nothing was asked for: a first visit, mostly, which needs a beginning and no list. */
+  /**
+   * No command was given. This is usually a new user, so show how to begin instead of the full
+   * list.
+   */
   static final class NoCommand extends ParameterException {
     private static final long serialVersionUID = 1;
 
@@ -185,7 +186,9 @@ public final class RaftTsdb implements Runnable {
       };
     }
 
-    /** Of the sources; from this jar's own manifest, since each library has one, too. */
+    /**
+     * The Git commit, from this jar's own manifest: every library on the class path has one too.
+     */
     private static String commit() throws IOException {
       URL here = RaftTsdb.class.getResource("RaftTsdb.class");
       if (here != null && here.openConnection() instanceof JarURLConnection jar) {
@@ -198,7 +201,7 @@ public final class RaftTsdb implements Runnable {
 
   @Command(
       name = "completion",
-      description = "Prints a script by which bash and zsh complete the commands and options.",
+      description = "Prints a completion script for bash and zsh.",
       footer = "  raft-tsdb completion                 for /etc/bash_completion.d/raft-tsdb")
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class CompletionCommand implements Runnable {

@@ -38,30 +38,30 @@ final class RecoveryCommands {
     return ExitCode.START_REFUSED;
   }
 
-  /** How a command that works on a stopped node's directory learns which node that is. */
+  /** The options that identify the stopped node. */
   static final class OfflineOptions {
 
     @Option(
         names = "--config",
         paramLabel = "FILE",
-        description = "Configuration file of the node, as server takes it.")
+        description = "The node's configuration file, as for server.")
     private @Nullable Path config;
 
     @Option(
         names = "--storage.tsdb.path",
         paramLabel = "DIR",
-        description = "Its data directory (default: data/).")
+        description = "The node's data directory (default: data/).")
     private @Nullable String storagePath;
 
     @Option(
         names = "--web.listen-address",
         paramLabel = "HOST:PORT",
-        description = "Where it listens for HTTP (default: 127.0.0.1:9090).")
+        description = "The node's HTTP listen address (default: 127.0.0.1:9090).")
     private @Nullable String listenAddress;
 
     @Option(
         names = "--accept-loss",
-        description = "Goes on without data that should be there and can't be read.")
+        description = "Continue even if some data is missing or unreadable, and accept its loss.")
     private boolean acceptLoss;
 
     NodeConfig config() throws ConfigError {
@@ -83,19 +83,20 @@ final class RecoveryCommands {
   @Command(
       name = "repair",
       description = {
-        "Shows where the log of a stopped node is damaged, and with --accept-loss cuts it there, so"
-            + " that the node starts with what is before. For a cluster of one node; of more,"
-            + " replace the node (replace-node) as long as a majority of the others runs."
+        "Shows where the log of a stopped node is damaged. With --accept-loss, truncates"
+            + " the log there, so that the node starts with the entries before the damage."
+            + " Meant for a single-node cluster: in a larger one, use replace-node as long as"
+            + " the other nodes form a majority."
       },
       footer = {
-        "  raft-tsdb repair --config node.conf                what is damaged",
-        "  raft-tsdb repair --config node.conf --accept-loss  cuts it away"
+        "  raft-tsdb repair --config node.conf                shows the damage",
+        "  raft-tsdb repair --config node.conf --accept-loss  truncates the log"
       },
       exitCodeList = {
-        "0:the log is sound, or was cut",
-        "1:a defect",
+        "0:the log is intact, or was truncated",
+        "1:a bug",
         "2:wrong options or configuration",
-        "3:the log is damaged, and --accept-loss was not given; or it can't be repaired so"
+        "3:the log is damaged and --accept-loss was not given, or truncating can't repair it"
       })
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class Repair implements Callable<Integer> {
@@ -155,16 +156,17 @@ final class RecoveryCommands {
   @Command(
       name = "recover",
       description = {
-        "Makes a new cluster of one node from the data directory of one member, when the majority"
-            + " of the others is lost for good. The directory is only read. Never while another"
-            + " member may come back: then there would be two clusters."
+        "Creates a new single-node cluster from one member's data directory, after a"
+            + " majority has been lost for good. The old directory is only read. Never use it"
+            + " if another member might come back: there would be two clusters."
       },
       footer = "  raft-tsdb recover --from /data/old --config node.conf",
       exitCodeList = {
-        "0:recovered; the text says what may be missing",
-        "1:a defect",
+        "0:recovered; the output says what may be missing",
+        "1:a bug",
         "2:wrong options or configuration",
-        "3:a directory is in use, not empty, or lacks data that --accept-loss was not given for"
+        "3:a directory is in use or not empty, or data is missing and --accept-loss was"
+            + " not given"
       })
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class Recover implements Callable<Integer> {
@@ -173,7 +175,7 @@ final class RecoveryCommands {
         names = "--from",
         required = true,
         paramLabel = "DIR",
-        description = "Data directory of the member that survived; no process may run on it.")
+        description = "Data directory of the surviving member, which must be stopped.")
     private Path from;
 
     @Mixin private OfflineOptions options;
@@ -194,7 +196,7 @@ final class RecoveryCommands {
       }
     }
 
-    /** Whoever has the old directory runs the node on the new one, if that is nobody's yet. */
+    /** If the new directory has no non-root owner yet, it goes to the owner of the old one. */
     private Recovered recover(NodeConfig config, PrintWriter err)
         throws IOException, StartRefused, DirectoryRefused {
       DirectoryOwner ofOld = DirectoryOwner.of(from);

@@ -32,20 +32,22 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code raft-tsdb rules backfill}. */
 @Command(
     name = "backfill",
     description = {
-      "Gives new recording rules a past: evaluates those of a group for each slot since a time, and"
-          + " imports what they give. Native histograms are left out.",
-      "It may be repeated. The asked node runs with --web.enable-admin-api, and so do all others."
+      "Backfills new recording rules: evaluates a group's rules at each past evaluation"
+          + " time since --start, and imports the results. Native histograms are left out.",
+      "Safe to repeat. All nodes need --web.enable-admin-api."
     },
     footer = "  raft-tsdb rules backfill node cpu --start 30d",
-    exitCodeList = {"0:all is there", "5:not all is there, and the text says why"})
+    exitCodeList = {
+      "0:everything was imported",
+      "5:not everything was imported; the output says why"
+    })
 @SuppressWarnings("NullAway.Init") // picocli sets the fields
 final class RulesBackfillCommand implements Callable<Integer> {
 
-  /** Steps that are asked for at once. */
+  /** Steps per range query. */
   private static final int STEPS_MAX = 1_000;
 
   private static final Duration QUERY_MAX = Duration.ofMinutes(2);
@@ -53,10 +55,10 @@ final class RulesBackfillCommand implements Callable<Integer> {
   @Parameters(
       index = "0",
       paramLabel = "NAMESPACE",
-      description = "As `raft-tsdb rules list` shows it.")
+      description = "The namespace, as `raft-tsdb rules list` shows it.")
   private String namespace;
 
-  @Parameters(index = "1", paramLabel = "GROUP", description = "Likewise.")
+  @Parameters(index = "1", paramLabel = "GROUP", description = "The group's name.")
   private String name;
 
   @Option(
@@ -64,16 +66,18 @@ final class RulesBackfillCommand implements Callable<Integer> {
       paramLabel = "TIME",
       required = true,
       description =
-          "Since when: how long ago, as 30d; or " + ArgumentTypes.TimeConverter.FORMS + ".")
+          "Start time: a duration ago, such as 30d, or " + ArgumentTypes.TimeConverter.FORMS + ".")
   private String start;
 
-  @Option(names = "--end", paramLabel = "TIME", description = "Until when (now).")
+  @Option(names = "--end", paramLabel = "TIME", description = "End time (default: now).")
   private @Nullable Instant end;
 
   @Option(
       names = "--scratch",
       paramLabel = "DIR",
-      description = "Where blocks are made: 20 bytes a sample (the system's place).")
+      description =
+          "Scratch directory for building blocks, 20 bytes per sample (default: the"
+              + " system's temporary directory).")
   private Path scratch = TemporaryDirectory.defaultParent();
 
   @Mixin private ClusterOptions cluster;
@@ -98,7 +102,7 @@ final class RulesBackfillCommand implements Callable<Integer> {
     ReadOptions options = new ReadOptions(Consistency.LINEARIZABLE, QUERY_MAX);
     Slots slots = slots(group);
     try (RaftTsdbClient client = new RaftTsdbClient(cluster.clientOptions())) {
-      for (Rule rule : group.rules()) { // a rule may read what one before it gives
+      for (Rule rule : group.rules()) { // in order: a rule may read earlier results
         if (!rule.isAlert()) {
           cluster.out().println(rule.name());
           cluster.out().flush();

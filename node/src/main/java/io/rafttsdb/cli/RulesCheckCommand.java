@@ -19,15 +19,14 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code raft-tsdb rules check}. */
 @Command(
     name = "check",
     description = {
-      "Reads rule files, and prints how many rules each has, or all that is wrong in it. Needs no"
-          + " running node."
+      "Checks rule files, and prints each one's number of rules or all its errors."
+          + " Needs no running node."
     },
     footer = "  raft-tsdb rules check alerts.yaml recording.yaml",
-    exitCodeList = {"0:all files are good", "5:a file has a fault, or can't be read"})
+    exitCodeList = {"0:all files are valid", "5:a file is invalid or unreadable"})
 @SuppressWarnings("NullAway.Init") // picocli sets the fields
 final class RulesCheckCommand implements Callable<Integer> {
 

@@ -36,18 +36,20 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code raft-tsdb rules}: the recording and alerting rules of a cluster, and files of them. */
+/**
+ * {@code raft-tsdb rules}: checks rule files and manages a cluster's recording and alerting rules.
+ */
 @Command(
     name = "rules",
-    description = "Recording and alerting rules, which the cluster evaluates.",
+    description = "Manages the recording and alerting rules that the cluster evaluates.",
     footer = {
-      "  raft-tsdb rules check node.yml       what is wrong in a file, without a node",
-      "  raft-tsdb rules load node.yml        the groups of a file, as namespace node",
-      "  raft-tsdb rules list                 what the cluster has, and how it fares",
-      "  raft-tsdb rules diff rules/          what the next command would change",
-      "  raft-tsdb rules sync rules/          the rules of these files, no others",
-      "  raft-tsdb rules delete node          a namespace, or some of its groups",
-      "  raft-tsdb rules backfill node cpu --start 30d     a past for new rules"
+      "  raft-tsdb rules check node.yml       validate a file, without a node",
+      "  raft-tsdb rules load node.yml        load a file as namespace node",
+      "  raft-tsdb rules list                 the cluster's groups and their health",
+      "  raft-tsdb rules diff rules/          what sync would change",
+      "  raft-tsdb rules sync rules/          replace all rules with these files",
+      "  raft-tsdb rules delete node          delete a namespace or its groups",
+      "  raft-tsdb rules backfill node cpu --start 30d     history for new rules"
     },
     subcommands = {
       RulesCheckCommand.class,
@@ -84,7 +86,7 @@ final class RulesCommand implements Runnable {
     return PATH + "/" + ClusterOptions.escaped(namespace);
   }
 
-  /** Makes the namespaces with changes as they are wanted; those that nobody wants go last. */
+  /** Uploads the changed namespaces first, then deletes those that are no longer wanted. */
   private static void make(
       ClusterOptions cluster, List<RuleChange> changes, SortedMap<String, List<RuleGroup>> wanted)
       throws IOException, InterruptedException {
@@ -140,21 +142,20 @@ final class RulesCommand implements Runnable {
     return kind.name().toLowerCase(Locale.ROOT);
   }
 
-  /** Files, directories and patterns. */
   private static final String FILES =
-      "Files of rules as Prometheus has them, or directories with .yml and .yaml files. Each is a"
-          + " namespace, called as the file without its ending.";
+      "Prometheus rule files, or directories of .yml and .yaml files. Each file is a"
+          + " namespace, named after the file without its extension.";
 
   @Command(
       name = "list",
-      description = "Lists the groups of the cluster.",
+      description = "Lists the cluster's rule groups.",
       footer = "  raft-tsdb rules list")
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class ListRules implements Callable<Integer> {
 
     @Mixin private ClusterOptions cluster;
 
-    @Option(names = "--json", description = "Prints the node's answer as it is.")
+    @Option(names = "--json", description = "Print the node's JSON response.")
     private boolean json;
 
     @Override
@@ -201,7 +202,7 @@ final class RulesCommand implements Runnable {
           : Humanize.duration(Duration.between(last, now())) + " ago";
     }
 
-    /** The first error stands for all: {@code --json} has the others. */
+    /** Shows only the first error; {@code --json} has the others. */
     private static String health(List<JsonObject> rules) throws IOException {
       List<String> errors = new ArrayList<>();
       Set<String> healths = new LinkedHashSet<>();
@@ -227,19 +228,19 @@ final class RulesCommand implements Runnable {
     }
   }
 
-  /** What the next three have in common: they compare the cluster with files. */
+  /** The base of load, diff and sync, which compare the cluster's rules with files. */
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
   abstract static class OfFiles implements Callable<Integer> {
 
     @Parameters(paramLabel = "FILE", arity = "1..*", description = FILES)
     private List<String> files;
 
-    @Option(names = "--json", description = "Prints the changes as JSON.")
+    @Option(names = "--json", description = "Print the changes as JSON.")
     private boolean json;
 
     @Mixin private ClusterOptions cluster;
 
-    /** Whether namespaces without a file stay. */
+    /** Whether namespaces without a file are kept. */
     boolean keepsOthers() {
       return false;
     }
@@ -267,8 +268,8 @@ final class RulesCommand implements Runnable {
   @Command(
       name = "load",
       description =
-          "Makes the rules of some namespaces those of files, all groups of a file at once. Other"
-              + " namespaces stay.",
+          "Loads rule files. Each file replaces all groups of its namespace at once; other"
+              + " namespaces are kept.",
       footer = "  raft-tsdb rules load rules/node.yml")
   static final class Load extends OfFiles {
     @Override
@@ -291,8 +292,8 @@ final class RulesCommand implements Runnable {
   @Command(
       name = "sync",
       description =
-          "Makes the rules of the cluster those of files: all others are deleted. Shows what it has"
-              + " changed.",
+          "Makes the cluster's rules match the files, deleting all others, and prints the"
+              + " changes.",
       footer = "  raft-tsdb rules sync rules/")
   static final class Sync extends OfFiles {}
 
@@ -309,17 +310,17 @@ final class RulesCommand implements Runnable {
     @Parameters(
         index = "0",
         paramLabel = "NAMESPACE",
-        description = "As `raft-tsdb rules list` shows it.")
+        description = "The namespace, as `raft-tsdb rules list` shows it.")
     private String namespace;
 
     @Parameters(
         index = "1..*",
         arity = "0..*",
         paramLabel = "GROUP",
-        description = "Left out: all of them.")
+        description = "Groups to delete (default: all).")
     private List<String> groups = List.of();
 
-    @Option(names = "--json", description = "Prints the changes as JSON.")
+    @Option(names = "--json", description = "Print the changes as JSON.")
     private boolean json;
 
     @Mixin private ClusterOptions cluster;

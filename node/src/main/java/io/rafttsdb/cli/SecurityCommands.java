@@ -28,7 +28,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** What docs/security.md needs: certificates of nodes, and secrets of users. */
+/** The commands that create node certificates and user secrets; see docs/security.md. */
 final class SecurityCommands {
 
   private SecurityCommands() {}
@@ -54,9 +54,9 @@ final class SecurityCommands {
   @Command(
       name = "certificates",
       description = {
-        "Makes the certificates by which the nodes of a cluster are known, each good for two years,"
-            + " and at the first time the authority that signs them. Run it again with the same"
-            + " --out to add a node or to renew."
+        "Creates node certificates, valid for two years, and on the first run the CA that"
+            + " signs them. Run it again with the same --out to add a node or renew a"
+            + " certificate."
       },
       footer = {
         "  raft-tsdb certificates node1=b1.example.org,10.0.0.1 node2=b2.example.org",
@@ -68,14 +68,14 @@ final class SecurityCommands {
     @Parameters(
         paramLabel = "NODE=HOST[,HOST]",
         arity = "1..*",
-        description = "A node, and the names and IP numbers at which others reach it.")
+        description = "A node, and the host names and IP addresses at which others reach it.")
     private Map<String, String> nodes = new LinkedHashMap<>();
 
     @Option(
         names = "--out",
         paramLabel = "DIR",
         defaultValue = "certificates",
-        description = "Directory of the files (default: ${DEFAULT-VALUE}).")
+        description = "Output directory (default: ${DEFAULT-VALUE}).")
     private Path directory;
 
     @Spec private CommandSpec spec;
@@ -104,10 +104,10 @@ final class SecurityCommands {
   @Command(
       name = "user",
       description = {
-        "Adds a user to the file that security.users names on each node, and prints the new secret:"
-            + " a password for basic authentication, or a bearer token. The file has no more than"
-            + " its hash. Nodes read the file again by themselves; to dismiss a user, delete his"
-            + " line."
+        "Adds a user to the file that security.users names on each node, and prints the"
+            + " new secret, which serves as a basic authentication password or a bearer token."
+            + " The file stores only its hash. Nodes reload the file automatically; to remove a"
+            + " user, delete the line."
       },
       footer = {
         "  raft-tsdb user grafana --may read",
@@ -117,7 +117,7 @@ final class SecurityCommands {
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class AddUser implements Callable<Integer> {
 
-    @Parameters(paramLabel = "NAME", description = "Who it is.")
+    @Parameters(paramLabel = "NAME", description = "The user's name.")
     private String name;
 
     @Option(
@@ -126,16 +126,16 @@ final class SecurityCommands {
         split = ",",
         required = true,
         description =
-            "read: data and how the cluster stands; write: samples, and nothing else; admin:"
-                + " everything.")
+            "read: query data and the cluster's status; write: write samples and change"
+                + " rules; admin: everything.")
     private Set<Role> roles;
 
     @Option(
         names = "--label",
         paramLabel = "NAME=VALUE",
         description = {
-          "Restricts the user to the series that have this label, and gives it to what he writes."
-              + " Each node has to know labels of users: older ones refuse the file."
+          "Restrict the user to series with this label, and add it to everything the user"
+              + " writes. Upgrade all nodes first: older ones refuse a file with labels."
         })
     private @Nullable String label;
 
@@ -143,7 +143,7 @@ final class SecurityCommands {
         names = "--users",
         paramLabel = "FILE",
         defaultValue = "users",
-        description = "The file (default: ${DEFAULT-VALUE}).")
+        description = "The users file (default: ${DEFAULT-VALUE}).")
     private Path file;
 
     @Spec private CommandSpec spec;

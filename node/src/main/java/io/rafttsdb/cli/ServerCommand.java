@@ -37,12 +37,14 @@ import org.slf4j.event.Level;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code raft-tsdb server}: one node, in the foreground until a signal or a failure ends it. */
+/**
+ * {@code raft-tsdb server}: runs one node in the foreground until a signal or a failure stops it.
+ */
 @Command(
     name = "server",
     description = {
-      "Runs one node: without a configuration a cluster of its own on loopback, with one a member"
-          + " of the cluster that the configuration lists."
+      "Runs one node: a single-node cluster on loopback by default, or a member of the"
+          + " cluster that the configuration lists."
     },
     abbreviateSynopsis = true,
     footer = {
@@ -51,8 +53,8 @@ import picocli.CommandLine.Option;
       "  raft-tsdb server --config /etc/raft-tsdb/node.conf"
     },
     exitCodeList = {
-      "0:stopped as asked",
-      "1:a defect, or out of memory",
+      "0:stopped on request",
+      "1:a bug, or out of memory",
       "2:wrong options or configuration",
       "3:the data directory or an address can't be used",
       "4:stopped by a failure while running",
@@ -63,20 +65,20 @@ final class ServerCommand implements Callable<Integer> {
 
   private static final Logger log = LoggerFactory.getLogger(ServerCommand.class);
 
-  /** How long a host name's number is remembered: read by the Java machine, and by gRPC. */
+  /** The DNS cache lifetime: a security property for the JVM, a system property for gRPC. */
   private static final String NAMES_HOLD = "networkaddress.cache.ttl";
 
   private static final String NAMES_HOLD_S = "5";
 
   private static final String PATIENCE = "30s";
 
-  /** A node that has not stopped by then is ended as it is; its data bear it, as a crash. */
+  /** After this the process exits even if the node has not stopped; its data is crash-safe. */
   private static final Duration STOP_LIMIT = Duration.ofSeconds(20);
 
   @Option(
       names = "--config",
       paramLabel = "FILE",
-      description = "Configuration file (HOCON); every key is in reference.conf.")
+      description = "Configuration file (HOCON); reference.conf describes every key.")
   private @Nullable Path config;
 
   @Option(
@@ -89,7 +91,8 @@ final class ServerCommand implements Callable<Integer> {
       names = "--storage.tsdb.min-block-duration",
       paramLabel = "DURATION",
       description =
-          "Range of a block, as 2h or 30m, fixed when the cluster comes into being (default: 2h).")
+          "Time range of a block, such as 2h or 30m; fixed when the cluster is created"
+              + " (default: 2h).")
   private @Nullable String minBlockDuration;
 
   @Option(
@@ -101,13 +104,15 @@ final class ServerCommand implements Callable<Integer> {
   @Option(
       names = "--storage.tsdb.retention.time",
       paramLabel = "DURATION",
-      description = "Age at which blocks are deleted, as 15d (default: 15d, or none with a size).")
+      description =
+          "Age at which blocks are deleted (default: 15d, or no limit if a retention size"
+              + " is set).")
   private @Nullable String retentionTime;
 
   @Option(
       names = "--storage.tsdb.retention.size",
       paramLabel = "SIZE",
-      description = "Size of all blocks from which the oldest are deleted, as 20GB.")
+      description = "Maximum total size of the blocks, such as 20GB; the oldest are deleted first.")
   private @Nullable String retentionSize;
 
   @Option(
@@ -115,36 +120,43 @@ final class ServerCommand implements Callable<Integer> {
       arity = "0..1",
       fallbackValue = "true",
       paramLabel = "true|false",
-      description = "Opens the endpoints that delete series (default: false).")
+      description =
+          "Enable the admin API, which deleting series, backup, snapshot, import, restore"
+              + " and rules backfill need (default: false).")
   private @Nullable String adminApi;
 
   @Option(
       names = "--enable-feature",
       paramLabel = "NAME[,NAME]",
       description =
-          "Turns on what is off otherwise: promql-experimental-functions,"
+          "Enable optional features: promql-experimental-functions,"
               + " promql-binop-fill-modifiers, promql-extended-range-selectors,"
               + " promql-delayed-name-removal, type-and-unit-labels.")
   private @Nullable String enableFeature;
 
-  /** At a quick restart the node before this one needs some seconds to end. */
+  /** On a quick restart, the previous process may need a few seconds to exit. */
   @Option(
       names = "--patience",
       hidden = true,
       defaultValue = PATIENCE,
-      description = "How long to wait for an address or a directory that another process has.")
+      description = "How long to wait for an address or directory that another process holds.")
   private Duration patience;
 
-  @Option(names = "--parent", hidden = true, description = "Ends when this process has ended.")
+  @Option(
+      names = "--parent",
+      hidden = true,
+      description = "Exit when the process with this ID exits.")
   private @Nullable Long parent;
 
-  /** Set before the exit code is returned; else it is a signal that ends the Java machine. */
+  /**
+   * Set before the exit code is returned; if it is unset at shutdown, a signal is ending the JVM.
+   */
   private volatile boolean endedByItself;
 
   /**
-   * Reads the arguments of a service and of the demo, {@code --config} and {@code --parent} alone;
-   * null for any others. A seventh of the time until a node listens would go by in picocli, whose
-   * classes are too old for the cache that {@code train} makes.
+   * Parses the arguments without picocli if they are only {@code --config} and {@code --parent}, as
+   * for a service or the demo; otherwise returns null. Picocli would take a seventh of the start-up
+   * time, because its class files are too old for the AOT cache that {@code train} builds.
    */
   static @Nullable ServerCommand plain(String... arguments) {
     if (arguments.length == 0 || !arguments[0].equals(CommandErrors.SERVER)) {
@@ -169,7 +181,7 @@ final class ServerCommand implements Callable<Integer> {
     return server;
   }
 
-  /** The same as picocli's run of this command; an exit code. */
+  /** Runs the command as picocli would, and returns the exit code. */
   int runPlain() {
     try {
       return call();
@@ -206,12 +218,13 @@ final class ServerCommand implements Callable<Integer> {
   }
 
   /**
-   * For the whole process, since Ratis's gRPC can be told in no other way: it would use the proxy
-   * of https.proxyHost, and call a member at its old number for a minute after a change.
+   * Disables proxies and shortens DNS caching for the whole process, the only way to configure
+   * Ratis's gRPC. It would otherwise use https.proxyHost, and keep a member's old IP address for a
+   * minute after a change.
    */
   private static void reachMembersDirectly() {
     ProxySelector.setDefault(ProxySelector.of(null));
-    if (Security.getProperty(NAMES_HOLD) == null) { // the operator has not said otherwise
+    if (Security.getProperty(NAMES_HOLD) == null) { // unless the operator has set it
       Security.setProperty(NAMES_HOLD, NAMES_HOLD_S);
     }
     if (System.getProperty(NAMES_HOLD) == null) {
@@ -236,13 +249,13 @@ final class ServerCommand implements Callable<Integer> {
                 .completeOnTimeout(Optional.empty(), STOP_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
                 .join()
                 .ifPresent(node -> stop(node, () -> owner.takeNew(directory)));
-    Runtime.getRuntime().addShutdownHook(new Thread(end, "stop")); // a signal may meet the start
+    Runtime.getRuntime().addShutdownHook(new Thread(end, "stop")); // may run during start
     Node node;
     try {
       node = start(settings, owner);
       started.complete(Optional.of(node));
     } finally {
-      started.complete(Optional.empty()); // changes nothing where it has started
+      started.complete(Optional.empty()); // no effect after a successful start
     }
     Long watched = parent;
     if (watched != null) {
@@ -262,13 +275,13 @@ final class ServerCommand implements Callable<Integer> {
     return code;
   }
 
-  /** An exit code where another process keeps one of them. */
+  /** Returns {@link ExitCode#OK}, or the exit code if an address stays in use. */
   private static int awaitAddresses(NodeConfig settings, PreviousProcess before)
       throws InterruptedException {
     for (Address address : List.of(settings.httpBind(), settings.raftBind())) {
       String taken = before.awaitAddress(address);
       if (!taken.isEmpty()) {
-        // That of the other members has always ended with a code after which systemd tries again.
+        // A busy Raft address has always given a code after which systemd restarts the node.
         int code = address.equals(settings.httpBind()) ? ExitCode.START_REFUSED : ExitCode.FAILED;
         log.error(
             "{}. Expected a free address of this machine: end what has it, or choose another by {}"
@@ -328,20 +341,20 @@ final class ServerCommand implements Callable<Integer> {
     return flags;
   }
 
-  /** Where the commands get their random numbers; here alone, as other code is handed them. */
+  /** The only source of randomness; all other code takes it as an argument. */
   static RandomGenerator chance() {
     return new SecureRandom();
   }
 
-  /** On the thread that met the failure. Nothing more is promised to anybody from here on. */
+  /** Halts the process from the failing thread, so that nothing more is acknowledged. */
   static void fatal(String reason, @Nullable Throwable cause) {
     log.error("stopped by a failure: {} (exit code {})", reason, ExitCode.FAILED, cause);
     Runtime.getRuntime().halt(ExitCode.FAILED);
   }
 
-  /** When the Java machine ends. {@code afterwards} runs once nothing is written any more. */
+  /** Runs in the shutdown hook. {@code afterwards} runs once the node has stopped writing. */
   private void stop(Node node, Runnable afterwards) {
-    boolean bySignal = !endedByItself; // what ends while it is closed is no end by itself
+    boolean bySignal = !endedByItself; // read first: closing the node sets it too
     CountDownLatch closed = new CountDownLatch(1);
     Thread.ofPlatform()
         .daemon()
@@ -355,7 +368,7 @@ final class ServerCommand implements Callable<Integer> {
       if (closed.await(STOP_LIMIT.toMillis(), TimeUnit.MILLISECONDS)) {
         log.info("stopped");
         if (bySignal) {
-          Runtime.getRuntime().halt(ExitCode.OK); // instead of 128 and the signal's number
+          Runtime.getRuntime().halt(ExitCode.OK); // instead of 128 + signal number
         }
       } else {
         log.warn("not stopped within {}; ended as it is", STOP_LIMIT);
@@ -365,7 +378,7 @@ final class ServerCommand implements Callable<Integer> {
     }
   }
 
-  /** At a quick restart the node before this one needs seconds to end. For one thread. */
+  /** Waits for the previous process to release its addresses and directory. Not thread-safe. */
   static final class PreviousProcess {
 
     private static final Duration PAUSE = Duration.ofMillis(250);
@@ -374,18 +387,18 @@ final class ServerCommand implements Callable<Integer> {
     private final Duration patience;
     private final long endNanos;
 
-    /** The patience is for the addresses and the directory together, from now on. */
+    /** One timeout, starting now, covers the addresses and the directory together. */
     PreviousProcess(Duration patience) {
       this.patience = patience;
       this.endNanos = System.nanoTime() + patience.toNanos();
     }
 
-    /** Why an address can't be listened on in the end; empty where it can. */
+    /** Empty once the address is free; after the timeout, the reason why it is not. */
     String awaitAddress(Address address) throws InterruptedException {
       return await(() -> whyTaken(address));
     }
 
-    /** Returns when no other process has a directory, or when it is time to say so. */
+    /** Returns when the directory is unlocked, or after the timeout; the start then reports it. */
     void awaitDirectory(Path directory) throws InterruptedException {
       String _ =
           await(() ->
@@ -406,10 +419,10 @@ final class ServerCommand implements Callable<Integer> {
       return reason;
     }
 
-    /** Takes the address without listening, so that no client comes meanwhile. */
+    /** Binds without listening, so that no client connects meanwhile. */
     private static String whyTaken(Address address) {
       try (Socket socket = new Socket()) {
-        socket.setReuseAddress(true); // connections of before that have ended are in nobody's way
+        socket.setReuseAddress(true); // ignore old connections in TIME_WAIT
         socket.bind(address.resolve());
         return "";
       } catch (IOException e) {

@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs an action if the program is ended, by Ctrl-C for example, before this is closed. */
+/** Runs an action if the JVM shuts down, on Ctrl-C for example, before this is closed. */
 final class ShutdownHook implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(ShutdownHook.class);
@@ -34,7 +34,7 @@ final class ShutdownHook implements AutoCloseable {
     }
   }
 
-  /** A directory for files of a command, which is gone when that ends, by Ctrl-C too. */
+  /** A scratch directory that is deleted when the command ends, even by Ctrl-C. */
   static final class TemporaryDirectory implements AutoCloseable {
 
     private final Path directory;

@@ -10,8 +10,8 @@ import java.util.HexFormat;
 import java.util.List;
 
 /**
- * A terminal obeys control characters, and labels come from anywhere: these, and those that turn
- * the direction of writing, are printed as PromQL reads them, {@code \x1b} or {@code \u202e}.
+ * Makes untrusted text, such as labels, safe for a terminal. Control characters and bidirectional
+ * overrides are printed as PromQL escapes, such as {@code \x1b}.
  */
 final class Terminal extends FilterWriter {
 
@@ -19,14 +19,14 @@ final class Terminal extends FilterWriter {
     super(out);
   }
 
-  /** Whether somebody looks at the output, and no file or program takes it. */
-  @SuppressWarnings("SystemConsoleNull") // that depends on the Java machine's own console
+  /** Whether the output goes to a terminal rather than to a file or a pipe. */
+  @SuppressWarnings("SystemConsoleNull") // whether it is null depends on the JVM's console
   static boolean isInteractive() {
     Console console = System.console();
     return console != null && console.isTerminal();
   }
 
-  /** The output as data go to it: exactly, unless a terminal would obey them. */
+  /** The writer for data: escaped on a terminal, exact otherwise. */
   static PrintWriter data(PrintWriter out) {
     return isInteractive() ? new PrintWriter(new Terminal(out), true) : out;
   }
@@ -72,12 +72,12 @@ final class Terminal extends FilterWriter {
     out.write(escaped(text.substring(from, from + length)));
   }
 
-  /** Rows of text in columns as wide as their widest cell; a very long one stands out alone. */
+  /** A table whose columns are as wide as their widest cell, ignoring very long cells. */
   static final class TextTable {
 
     private static final String GAP = "  ";
 
-    /** Cells are not lined up with one that is longer. */
+    /** A longer cell does not widen its column. */
     private static final int WIDTH_MAX = 200;
 
     private final List<List<String>> rows = new ArrayList<>();
@@ -90,7 +90,7 @@ final class Terminal extends FilterWriter {
       rows.add(cells.stream().map(cell -> Terminal.escaped(cell.replace('\n', ' '))).toList());
     }
 
-    /** Prints all of it; numbers stand to the right. */
+    /** Prints the table, with numeric columns right-aligned. */
     void print(PrintWriter out) {
       int columns = rows.getFirst().size();
       int[] widths = new int[columns];

@@ -28,9 +28,9 @@ import java.util.concurrent.atomic.LongAdder;
 import picocli.CommandLine.Model.CommandSpec;
 
 /**
- * Makes blocks of a text's samples, one at a time in memory, which the cluster then takes. What is
- * before {@code keptFrom} it would not keep, and after {@code newest} refuse. The scratch directory
- * needs 20 bytes a sample, and room for a block.
+ * Builds blocks from the samples of a text, one block in memory at a time, and imports them. The
+ * cluster would not retain samples before {@code keptFrom}, and would refuse those after {@code
+ * newest}. The scratch directory needs 20 bytes per sample, plus room for one block.
  */
 record TextImport(ClusterOptions cluster, Instant keptFrom, Instant newest, Path scratchParent) {
 
@@ -38,7 +38,7 @@ record TextImport(ClusterOptions cluster, Instant keptFrom, Instant newest, Path
   private static final Duration FAMILIES_LIMIT = Duration.ofMinutes(2);
   private static final int FAMILIES_TAKEN = 204;
 
-  /** Samples whose times can't be right: how many, and what is wrong with the first. */
+  /** Counts samples with implausible timestamps, and keeps the first problem. */
   private static final class WrongTimes {
     private long count;
     private String first = "";
@@ -49,7 +49,7 @@ record TextImport(ClusterOptions cluster, Instant keptFrom, Instant newest, Path
     }
   }
 
-  /** Whether all of it was right. A size of 0 means that it is not known. */
+  /** Returns whether the whole text was valid. A size of 0 means unknown. */
   boolean run(InputStream in, long sizeBytes, SampleReader text)
       throws IOException, InterruptedException {
     try (TemporaryDirectory scratch = new TemporaryDirectory(scratchParent)) {
@@ -162,7 +162,7 @@ record TextImport(ClusterOptions cluster, Instant keptFrom, Instant newest, Path
 
     private static final int SHOWN_MAX = 10;
 
-    /** Reads the text to its end. Whether an import would take all of it. */
+    /** Reads the whole text, and returns whether an import would accept all of it. */
     boolean run(InputStream in, long sizeBytes, SampleReader text) throws IOException {
       ReadingReport report = new ReadingReport();
       LongAdder count = new LongAdder();
@@ -219,7 +219,7 @@ record TextImport(ClusterOptions cluster, Instant keptFrom, Instant newest, Path
     }
   }
 
-  /** Types, units and help of metrics, for which blocks have no place. */
+  /** Sends the metrics' types, units and help texts, which blocks can't hold. */
   private void sendFamilies(List<Family> families) throws IOException, InterruptedException {
     if (families.isEmpty()) {
       return;

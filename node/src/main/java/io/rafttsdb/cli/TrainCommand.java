@@ -37,20 +37,20 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code raft-tsdb train}. What the Java machine learns meanwhile the launcher has it keep beside
- * the program's jar, and gives it to each later start (JEP 483, 514, 515).
+ * {@code raft-tsdb train}: a training run for the JVM's AOT cache (JEP 483, 514, 515). The launcher
+ * stores the cache next to the jar and passes it to every later start.
  */
 @Command(
     name = "train",
     description = {
-      "Makes later starts on this machine faster: runs a small cluster for some seconds, and keeps"
-          + " what the Java machine learns from it beside the program's jar."
+      "Speeds up later starts on this machine: runs a small cluster for a few seconds,"
+          + " and stores the JVM's ahead-of-time cache next to the program's jar."
     },
     footer = "  raft-tsdb train                      once after an installation or an update")
 @SuppressWarnings("NullAway.Init") // picocli sets the fields
 final class TrainCommand implements Callable<Integer> {
 
-  /** After this, a training on a busy machine ends with what there is. */
+  /** On a busy machine, training stops after this long with what it has so far. */
   private static final Duration TRAINING_MAX = Duration.ofSeconds(40);
 
   @Spec private CommandSpec spec;
@@ -69,7 +69,7 @@ final class TrainCommand implements Callable<Integer> {
                 Pause.of(TRAINING_MAX);
                 training.interrupt();
               } catch (InterruptedException e) {
-                // the training has ended
+                // training finished in time
               }
             });
     try (TrainingRun run = new TrainingRun(directory, InstantSource.system())) {
@@ -84,7 +84,7 @@ final class TrainCommand implements Callable<Integer> {
     return ExitCode.OK;
   }
 
-  /** Three nodes in this process do what nodes do: take samples, answer, stop, and start again. */
+  /** Exercises three in-process nodes: writes, a restart, then queries. */
   private static final class TrainingRun implements AutoCloseable {
 
     private static final int NODES = 3;
@@ -92,12 +92,12 @@ final class TrainCommand implements Callable<Integer> {
     private static final int SERIES_A_REQUEST = 1_000;
     private static final int STEP_MS = 15_000;
 
-    /** So that the newest sample is of now and the oldest lies within what a new cluster takes. */
+    /** The samples end now and begin within the range that a new cluster accepts. */
     private static final int STEPS = 200;
 
     private static final Duration LIMIT = Duration.ofSeconds(60);
 
-    /** Of writing, and of asking: so that a slow machine learns something of each. */
+    /** Limits the write and query phases separately, so that a slow machine trains on both. */
     private static final Duration PHASE_MAX = Duration.ofSeconds(12);
 
     private static final int QUERY_ROUNDS = 20;
@@ -164,7 +164,9 @@ final class TrainCommand implements Callable<Integer> {
       nodes.clear();
     }
 
-    /** So that one node starts by its snapshot, and the others by the log, as after a crash. */
+    /**
+     * Makes all nodes but the first replay the log, as after a crash; the first loads its snapshot.
+     */
     private void deleteSnapshots() throws IOException {
       for (MemberAddress member : layout.members().subList(1, NODES)) {
         Path data = layout.nodeDirectory(member).resolve("data");
@@ -172,7 +174,7 @@ final class TrainCommand implements Callable<Integer> {
       }
     }
 
-    /** Gives the time of the last samples that it came to. */
+    /** Returns the timestamp of the last samples written. */
     private static long write(RaftTsdbClient client, long newestMs)
         throws IOException, InterruptedException {
       List<Map<String, String>> labels =

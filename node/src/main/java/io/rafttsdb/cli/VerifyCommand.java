@@ -28,18 +28,18 @@ import picocli.CommandLine.Option;
 @Command(
     name = "verify",
     description = {
-      "Has every node read all its blocks and compute the hash of its state after one and the same"
-          + " entry of the log, and compares these. The nodes do both by themselves too, once a day"
-          + " and every 10 minutes."
+      "Makes every node read all its blocks and hash its state at the same log entry,"
+          + " then compares the hashes. Nodes also do this on their own: blocks once a day,"
+          + " hashes every 10 minutes."
     },
     footer = {
       "  raft-tsdb verify --url http://b1:9090",
-      "  raft-tsdb verify --states-only       reads no blocks, which takes long"
+      "  raft-tsdb verify --states-only       skips the slow reading of blocks"
     },
     exitCodeList = {
-      "0:all nodes have the same state, and all blocks are sound",
+      "0:all nodes have the same state, and all blocks are intact",
       "2:wrong options",
-      "5:they are not, or some node did not answer"
+      "5:states differ, a block is damaged, or a node did not answer"
     })
 @SuppressWarnings("NullAway.Init") // picocli sets the fields
 final class VerifyCommand implements Callable<Integer> {
@@ -50,7 +50,7 @@ final class VerifyCommand implements Callable<Integer> {
   private static final List<String> HEAD =
       List.of("NODE", "SHARD", "ENTRY", "STATE", "BLOCKS READ", "DAMAGED", "RESULT");
 
-  @Option(names = "--states-only", description = "Compare the states; read no blocks.")
+  @Option(names = "--states-only", description = "Only compare the states; do not read blocks.")
   private boolean statesOnly;
 
   @Option(
@@ -151,7 +151,7 @@ final class VerifyCommand implements Callable<Integer> {
     return isAllWell;
   }
 
-  /** What one node finds of its state of one shard, and of its blocks. For one thread. */
+  /** The state hash and block scrub of one shard on one node. Not thread-safe. */
   private static final class ShardCheck {
 
     static final String SAME = "same";
@@ -175,7 +175,7 @@ final class VerifyCommand implements Callable<Integer> {
     private String hash = "";
     private String failure = "";
 
-    /** States are compared after the entry of this name. */
+    /** {@code name} identifies the log entry after which the states are compared. */
     ShardCheck(ClusterOptions cluster, Member node, int shard, Ulid name) {
       this.cluster = cluster;
       this.node = node.name();
@@ -191,7 +191,7 @@ final class VerifyCommand implements Callable<Integer> {
       return JsonObject.parse(answer.getBytes(UTF_8)).texts();
     }
 
-    /** Has the node begin. Whether it leads the shard, and so has put the entry into its log. */
+    /** Starts the check. Returns true if the node leads the shard and so has appended the entry. */
     boolean begin(boolean readsBlocks) throws InterruptedException {
       try {
         if (readsBlocks) {
@@ -212,7 +212,7 @@ final class VerifyCommand implements Callable<Integer> {
       }
     }
 
-    /** Asks the node; whether it has found what it is to find, or fails. */
+    /** Polls the node; returns true once the check has finished or failed. */
     boolean isOver() throws InterruptedException {
       if (!failure.isEmpty()) {
         return true;
@@ -240,7 +240,9 @@ final class VerifyCommand implements Callable<Integer> {
       return Long.parseLong(fields.getOrDefault(name, "0"));
     }
 
-    /** Compared with the hashes of all nodes, its own included; empty: there is none. */
+    /**
+     * {@code hashes} has those of all nodes, including this one; an empty string is a missing hash.
+     */
     String result(List<String> hashes) {
       if (!failure.isEmpty()) {
         return failure;

@@ -39,35 +39,40 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "write",
     description = {
-      "Writes samples, each as a line of the text that Prometheus scrapes: NAME{LABEL=\"VALUE\"}"
-          + " NUMBER, and the time in milliseconds if it is not now. Without any they are read from"
-          + " the input. Says what became of them. For many or old ones see import."
+      "Writes samples in the Prometheus text format, NAME{LABEL=\"VALUE\"} NUMBER with"
+          + " an optional timestamp in milliseconds, and reports the outcome. Without"
+          + " arguments it reads standard input. For many or old samples, use import."
     },
     footer = {
       "  raft-tsdb write 'room_celsius{room=\"b\"} 21.5'",
-      "  raft-tsdb write < samples.txt        a line each"
+      "  raft-tsdb write < samples.txt        one sample per line"
     },
     exitCodeList = {
-      "0:all samples are on the disks of a majority",
+      "0:a majority of the nodes has all samples on disk",
       "2:wrong options",
-      "5:some are not, or nobody knows, and the text says which"
+      "5:some were not written or their outcome is unknown; the output says which"
     })
 @SuppressWarnings("NullAway.Init") // picocli sets the fields
 final class WriteCommand implements Callable<Integer> {
 
   private static final int PROBLEMS_MAX = 10;
 
-  /** A few samples that are typed do not wait for others. */
+  /** No batching delay, so that a few typed samples are sent at once. */
   private static final WriterOptions OPTIONS =
       new WriterOptions(1, 2000, Duration.ZERO, 20_000, WhenFull.BLOCK, Duration.ofSeconds(30));
 
-  @Parameters(arity = "0..*", paramLabel = "SAMPLE", description = "Quote it for the shell.")
+  @Parameters(
+      arity = "0..*",
+      paramLabel = "SAMPLE",
+      description = "A sample; quote it for the shell.")
   private List<String> lines = new ArrayList<>();
 
   @Option(
       names = "--time",
       paramLabel = "TIME",
-      description = "Of samples that say none: seconds since 1970 or 2026-01-31T12:00:00Z (now).")
+      description =
+          "Time of samples that have none: seconds since 1970 or 2026-01-31T12:00:00Z"
+              + " (default: now).")
   private @Nullable Instant time;
 
   @Mixin private ClusterOptions cluster;

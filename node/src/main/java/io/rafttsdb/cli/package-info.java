@@ -1,4 +1,7 @@
-/** The command line: a class a command; {@link io.rafttsdb.cli.RaftTsdb} has the list. */
+/**
+ * The command line. Start at {@link io.rafttsdb.cli.RaftTsdb}, which lists the commands; those that
+ * talk to a cluster do so through {@code ClusterOptions}.
+ */
 @NullMarked
 package io.rafttsdb.cli;
 

@@ -25,9 +25,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * What the columns of a CSV text are, by their places. The date may stand apart from the time of
- * day, InfluxDB makes a metric's name of two columns, and in a table as of a dashboard several have
- * values, each of a series with labels of its own.
+ * The role of each CSV column, by index. Date and time of day may be separate columns, InfluxDB
+ * spreads the metric name over two, and a dashboard export has several value columns, each a series
+ * with its own labels.
  */
 record CsvColumns(
     int count,
@@ -53,7 +53,7 @@ record CsvColumns(
   private static final Pattern CLOCK = Pattern.compile("\\d{1,2}:\\d\\d(:\\d\\d)?.*");
   private static final Set<String> VALUE = Set.of("value", "_value", "__value__", "wert");
 
-  /** Of InfluxDB: which answer a record is of, and what was asked. */
+  /** InfluxDB's bookkeeping columns: the result a record belongs to, and the queried range. */
   private static final Set<String> INFLUXDB_OWN = Set.of("result", "table", "_start", "_stop");
 
   private static final String INFLUXDB_MEASUREMENT = "_measurement";
@@ -61,7 +61,7 @@ record CsvColumns(
 
   static boolean areTitles(List<String> cells) {
     return cells.size() > 1
-        && !cells.getFirst().startsWith("#") // a comment, maybe with a text on time
+        && !cells.getFirst().startsWith("#") // a comment may contain the word "time"
         && cells.stream().anyMatch(cell -> isOf(TIME, cell))
         && cells.stream().noneMatch(CsvColumns::isTime);
   }
@@ -75,7 +75,7 @@ record CsvColumns(
     return cells.contains("_time") && cells.contains("_value");
   }
 
-  /** Where the time is: in one column or, with the time of day beside it, two; else none. */
+  /** The time column, or the date and time-of-day columns; empty if absent or ambiguous. */
   static List<Integer> timesOf(List<String> titles) {
     List<Integer> times =
         IntStream.range(0, titles.size()).filter(i -> isOf(TIME, titles.get(i))).boxed().toList();
@@ -103,7 +103,7 @@ record CsvColumns(
     return titles.contains(cell.strip().toLowerCase(Locale.ROOT));
   }
 
-  /** By their titles or else the first records; an exception says what the user has to say. */
+  /** Infers the roles from the titles and the first records, or throws with the option to give. */
   static CsvColumns of(
       List<String> titles, List<List<String>> records, CsvSamples.Options options) {
     refuseTwice(titles);
@@ -168,7 +168,7 @@ record CsvColumns(
     }
   }
 
-  /** As a label it would be missing in the time. */
+  /** Read as a label, the time of day would be missing from the timestamp. */
   private static void refuseTimeOfDay(String title, int column, List<List<String>> records) {
     if (!records.isEmpty()
         && records.stream().allMatch(record -> CLOCK.matcher(record.get(column)).matches())) {
@@ -179,7 +179,7 @@ record CsvColumns(
     }
   }
 
-  /** Whether most of a column's cells are numbers: the others are wrong then, and no label. */
+  /** Whether most cells of a column are numbers; the rest then count as errors, not labels. */
   private static boolean isNumeric(String title, List<List<String>> records, int column) {
     int balance = 0;
     for (List<String> record : records) {
@@ -219,7 +219,7 @@ record CsvColumns(
     return values;
   }
 
-  /** Of a title as {@code up{job="node"}}, with the name or without. */
+  /** Parses a title such as {@code up{job="node"}}, with or without the metric name. */
   private static Labels selected(String title) {
     boolean hasName = !title.startsWith("{") || title.contains(Labels.METRIC_NAME);
     String line = (hasName ? "" : "_") + title + " 0\n";

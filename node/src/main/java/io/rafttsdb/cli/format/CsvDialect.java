@@ -15,8 +15,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a CSV text is written, by its first records and what the user says. Titles, and what stands
- * above them, are passed.
+ * The dialect of a CSV text, inferred from its first records and the user's options. {@code passed}
+ * is the number of records to skip: the titles and anything above them.
  */
 record CsvDialect(
     char separator,
@@ -26,7 +26,7 @@ record CsvDialect(
     CsvTimes times,
     CsvNumbers numbers) {
 
-  /** Titles stand in one of the first so many records. */
+  /** The titles must be within this many records of the start. */
   static final int ABOVE_MAX = 32;
 
   private static final int SHOWN_RECORDS = 1000;
@@ -40,7 +40,7 @@ record CsvDialect(
     }
   }
 
-  /** By the first bytes. An exception says what the user has to say. */
+  /** Infers the dialect from the first bytes, or throws with the option that the user must give. */
   static CsvDialect of(byte[] start, CsvSamples.Options options) throws IOException {
     Table table = new Table(',', CsvReader.first(start, ',', SHOWN_RECORDS), -1);
     String line = new String(start, 0, Math.min(start.length, 6), UTF_8).replace("\"", "");
@@ -62,7 +62,7 @@ record CsvDialect(
     return of(table, options);
   }
 
-  /** Where the titles are; -1 where nothing is known as such. */
+  /** The index of the title record; -1 if none is recognized. */
   private static int titlesOf(List<List<String>> records, CsvSamples.Options options) {
     int count = options.columns().size();
     for (int i = 0; i < Math.min(ABOVE_MAX, records.size()); i++) {
@@ -124,7 +124,7 @@ record CsvDialect(
         numbers);
   }
 
-  /** Whether a record has a time where the user says, and so is none of titles. */
+  /** Whether a record has a time in the column that the user named, and so is data. */
   private static boolean hasTime(List<String> cells, CsvSamples.Options options) {
     String time = CsvColumns.time(CsvColumns.timesOf(options.columns()), cells).replace(',', '.');
     try {
@@ -135,12 +135,12 @@ record CsvDialect(
     }
   }
 
-  /** A record's cells as titles, which blanks in quotes change as little as others. */
+  /** A record's cells as titles, stripped of white space even inside quotes. */
   static List<String> titles(List<String> cells) {
     return withoutEnd(cells).stream().map(String::strip).toList();
   }
 
-  /** Without the empty cells that a comma at the end of lines makes. */
+  /** Without the empty cells that trailing separators produce. */
   static List<String> withoutEnd(List<String> cells) {
     int size = cells.size();
     while (size > 1 && cells.get(size - 1).isEmpty()) {
@@ -149,7 +149,7 @@ record CsvDialect(
     return cells.subList(0, size);
   }
 
-  /** Whether this is what {@code export} writes, and needs no word. */
+  /** Whether this is what {@code export} writes, which needs no explanation. */
   private boolean isPlain() {
     int count = titles.size();
     return separator == ','
@@ -178,22 +178,22 @@ record CsvDialect(
     }
   }
 
-  /** Decimal numbers without marks between thousands; a unit may stand after each. */
+  /** Decimal numbers without thousands separators, optionally followed by a unit. */
   record CsvNumbers(char mark, String unit) {
 
     private static final Pattern POINT =
         Pattern.compile("[+-]?(\\d+(\\.\\d*)?|\\.\\d+)([eE][+-]?\\d+)?");
 
-    /** One mark with three digits after it: it may stand before decimals or thousands. */
+    /** Ambiguous: one mark followed by three digits may be a decimal or a thousands separator. */
     private static final Pattern UNSURE = Pattern.compile("[+-]?[1-9]\\d{0,2}[.,]\\d{3}");
 
-    /** A number in some country, with any unit after it; no IP address. */
+    /** A number in any locale, with any unit after it, but not an IP address. */
     private static final Pattern ANY =
         Pattern.compile(
             "(?!\\d+\\.\\d+\\.\\d+\\.\\d+$)[+-]?[.,]?[0-9][0-9.,]*+([eE][+-]?\\d+)?"
                 + "(\\s?[^0-9.,:/-]{1,12})?");
 
-    /** As the user says or the first values show; an exception says that they don't. */
+    /** Uses the user's decimal mark or infers it from the first values; throws if ambiguous. */
     static CsvNumbers of(List<String> first, char separator, CsvSamples.Options options) {
       Character said = options.decimalMark();
       if (said != null) {

@@ -17,9 +17,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads records of CSV (RFC 4180) in UTF-8: cells in quotes may have line ends, blanks around cells
- * are left out, and lines end as on any system. A record with a quote that nothing closes ends with
- * its line, and so costs no other one. In memory for one record. For one thread.
+ * Reads CSV records (RFC 4180) in UTF-8, holding one in memory. Quoted cells may contain line
+ * breaks, white space around cells is dropped, and LF, CRLF and CR all end a line. An unclosed
+ * quote spoils only its own line. Not thread-safe.
  */
 final class CsvReader {
 
@@ -35,17 +35,17 @@ final class CsvReader {
   private int end;
   private boolean isOver;
 
-  /** From 1 on, of the record that was read last; how many lines it has. */
+  /** The first line (from 1) of the record read last; {@link #lines} is how many it spans. */
   private long line = 1;
 
   private long lines;
 
   private final ByteArrayOutputStream quoted = new ByteArrayOutputStream();
 
-  /** Where the record's first line ends: where to go on if there is no record. */
+  /** The offset of the end of the record's first line, where reading resumes if it is malformed. */
   private int firstLineEnd;
 
-  /** A record that is none; the next one can be read. Has no stack trace. */
+  /** A malformed record; the next one can still be read. Has no stack trace. */
   static final class WrongRecord extends Exception {
     private static final long serialVersionUID = 1L;
 
@@ -55,8 +55,8 @@ final class CsvReader {
   }
 
   /**
-   * {@code isRecord} tells whether cells are surely a record: where those of two lines are, a quote
-   * that joins them was not closed, and the lines up to the next quote are records.
+   * {@code isRecord} says whether cells are certainly a complete record. If it holds for two lines
+   * that a quote joins, the quote counts as unclosed and the lines as separate records.
    */
   CsvReader(InputStream in, char separator, Predicate<List<String>> isRecord) {
     this.in = in;
@@ -64,7 +64,7 @@ final class CsvReader {
     this.isRecord = isRecord;
   }
 
-  /** Null at the end. Other bytes than UTF-8 end the reading: the rest may only look right. */
+  /** Returns null at the end. Invalid UTF-8 aborts reading, since the rest may only look right. */
   @Nullable List<String> next() throws IOException, WrongRecord {
     line += lines;
     lines = 1;
@@ -126,7 +126,7 @@ final class CsvReader {
     return at;
   }
 
-  /** Reads on after a quote; goes to what follows the cell. */
+  /** Reads a cell from just after its opening quote, and returns the offset after the cell. */
   private int quoted(int from, List<String> cells) throws IOException, WrongRecord {
     quoted.reset();
     int at = from;
@@ -196,7 +196,7 @@ final class CsvReader {
     }
   }
 
-  /** A byte of this record, or its end's; {@link #END} after all. */
+  /** The byte at an offset from the record's start; {@link #END} past the end of the input. */
   private int at(int offset) throws IOException, WrongRecord {
     while (start + offset >= end) {
       if (offset > RECORD_BYTES_MAX) {
@@ -249,7 +249,10 @@ final class CsvReader {
     return line;
   }
 
-  /** Where the text may go on, what follows the last line end is left out. */
+  /**
+   * The first records of a text's start. If the text may continue, its last partial line is
+   * dropped.
+   */
   static List<List<String>> first(byte[] start, char separator, int records) throws IOException {
     CsvReader reader =
         new CsvReader(new ByteArrayInputStream(start, 0, wholeLines(start)), separator, _ -> false);

@@ -18,20 +18,19 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a record with the columns' names, then one a sample. {@code export} writes a column for
- * each label, empty where a series has none, {@code time} in seconds since 1970 and {@code value};
- * what others write is read too, where there is one way to understand it. Extra labels replace
- * those of the same name.
+ * Reads CSV: a title record, then the samples. {@code export} writes one column per label (empty if
+ * a series lacks it), {@code time} in Unix seconds and {@code value}; other layouts are accepted if
+ * they are unambiguous. Extra labels replace those of the same name.
  */
 public record CsvSamples(Map<String, String> extra, Options options) implements SampleReader {
 
   /** Names of the last two columns. */
   public static final List<String> TAIL = List.of("time", "value");
 
-  /** In place of a value: the series has ended. */
+  /** The value of a staleness marker. */
   public static final String STALE = "stale";
 
-  /** Of InfluxDB: what stands above the titles of each of its tables. */
+  /** InfluxDB's annotation rows, above the titles of each table. */
   private static final List<String> ANNOTATIONS = List.of("#group", "#datatype", "#default");
 
   public CsvSamples {
@@ -80,7 +79,7 @@ public record CsvSamples(Map<String, String> extra, Options options) implements 
         }
         List<String> titles = CsvDialect.titles(cells);
         if (titles.equals(dialect.titles())) {
-          columns = dialect.columns(); // texts were joined
+          columns = dialect.columns(); // concatenated files
         } else if (CsvColumns.areInfluxDbTitles(titles)) {
           columns = newTable(titles);
         } else {
@@ -171,9 +170,9 @@ public record CsvSamples(Map<String, String> extra, Options options) implements 
   }
 
   /**
-   * What a user says of a CSV text; null, or empty, where it says that itself. The titles of
-   * columns may be values of the label of series. A format of times is an {@link
-   * io.rafttsdb.node.text.EpochUnit}'s word or a pattern of dates, which are in UTC without a zone.
+   * The user's options for a CSV text; null or empty means inferred. With {@code seriesLabel}, the
+   * titles of value columns become values of that label. {@code timeFormat} is the word of an
+   * {@link io.rafttsdb.node.text.EpochUnit} or a date pattern; the zone defaults to UTC.
    */
   public record Options(
       List<String> columns,

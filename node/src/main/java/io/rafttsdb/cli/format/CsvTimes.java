@@ -20,7 +20,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Numbers since 1970, dates whose order is sure, as 31.1.2026 12:00, or the user's pattern. */
+/** Parses epoch numbers, dates with an unambiguous field order, or the user's pattern. */
 record CsvTimes(EpochUnit unit, @Nullable DateTimeFormatter pattern, ZoneId zone) {
 
   private static final Pattern NUMBER = Pattern.compile("[+-]?[0-9]+(\\.[0-9]*)?([eE][+-]?\\d+)?");
@@ -44,7 +44,7 @@ record CsvTimes(EpochUnit unit, @Nullable DateTimeFormatter pattern, ZoneId zone
 
   private static final int NANO_DIGITS = 9;
 
-  /** As the user says or else the first times of a text show. */
+  /** Uses the user's format, or infers the unit from the first times of the text. */
   static CsvTimes of(List<String> first, @Nullable String format, ZoneId zone) {
     if (format != null) {
       Optional<EpochUnit> said = EpochUnit.of(format);
@@ -71,12 +71,12 @@ record CsvTimes(EpochUnit unit, @Nullable DateTimeFormatter pattern, ZoneId zone
     return new CsvTimes(unit, null, zone);
   }
 
-  /** Whether this is a date that needs no explanation. */
+  /** Whether this is a date with an unambiguous field order, such as 31.1.2026 12:00. */
   static boolean isDate(String text) {
     return SURE.stream().anyMatch(sure -> sure.matcher(text).matches());
   }
 
-  /** Whether a date says no zone. */
+  /** Whether this is a date without a zone. */
   static boolean isLocal(String text) {
     return SURE.stream()
         .map(sure -> sure.matcher(text))
@@ -155,7 +155,7 @@ record CsvTimes(EpochUnit unit, @Nullable DateTimeFormatter pattern, ZoneId zone
     return text == null ? 0 : Integer.parseInt(text);
   }
 
-  /** An hour that a change of the clocks leaves out or repeats is no time. */
+  /** Rejects a local time that a daylight-saving change skips or repeats. */
   private long ms(LocalDateTime local) {
     List<ZoneOffset> offsets = zone.getRules().getValidOffsets(local);
     if (offsets.size() != 1) {

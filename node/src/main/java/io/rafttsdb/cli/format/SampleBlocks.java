@@ -27,20 +27,20 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.LongPredicate;
 
-/** Divides samples by time, on disk, and makes one block after the other. For one thread. */
+/** Partitions samples by time on disk, then builds one block at a time. Not thread-safe. */
 public final class SampleBlocks implements SampleReader.Sink {
 
   private static final long WINDOW_MS = Settings.BLOCK_RANGE_DEFAULT_MS;
 
-  /** Windows that a block has at most: a range to which a cluster and Prometheus merge blocks. */
+  /** Most windows per block: a range to which both a cluster and Prometheus compact. */
   private static final int WINDOWS_MAX = 16;
 
-  /** Samples that a block of several windows has at most: it is in memory while it is made. */
+  /** Most samples in a block of several windows, since it is built in memory. */
   private static final long SAMPLES_MAX = 10_000_000;
 
   private final SampleSpill spill;
 
-  /** The scratch directory is there and empty; the caller deletes it. */
+  /** The scratch directory must exist and be empty; the caller deletes it. */
   public SampleBlocks(Path scratch) {
     this.spill = new SampleSpill(scratch);
   }
@@ -63,12 +63,15 @@ public final class SampleBlocks implements SampleReader.Sink {
     return spill.counts().values().stream().mapToLong(Long::longValue).sum();
   }
 
-  /** Forgets all windows that end at a time or before, and tells how many samples they had. */
+  /** Drops the windows that end at or before a time, and returns their number of samples. */
   public long dropBefore(long timeMs) throws IOException {
     return drop(start -> start + WINDOW_MS <= timeMs);
   }
 
-  /** Forgets the windows that have a time within some others, both inclusive. */
+  /**
+   * Drops the windows that overlap a range (both ends inclusive), and returns their number of
+   * samples.
+   */
   public long dropWithin(long oldestMs, long newestMs) throws IOException {
     return drop(start -> start + WINDOW_MS > oldestMs && start <= newestMs);
   }
@@ -113,7 +116,10 @@ public final class SampleBlocks implements SampleReader.Sink {
     return groups;
   }
 
-  /** The same samples give it the same name, by which a cluster knows it. For one thread. */
+  /**
+   * A block named by a hash of its samples, so that a cluster recognizes a repeated import. Not
+   * thread-safe.
+   */
   public static final class NamedBlock implements AutoCloseable {
 
     private static final int BATCH_SAMPLES = 5000;
@@ -171,13 +177,13 @@ public final class SampleBlocks implements SampleReader.Sink {
       return samples;
     }
 
-    /** Those of them that it does not have: the same series has another value at that time. */
+    /** Samples dropped because their series has another value at the same time. */
     public long refused() {
       flush();
       return refused;
     }
 
-    /** Its name, when it has all samples. */
+    /** The block's name; final only once all samples have been added. */
     public Ulid name() {
       try {
         ByteBuffer hash = ByteBuffer.wrap(((MessageDigest) digest.clone()).digest());
@@ -188,7 +194,7 @@ public final class SampleBlocks implements SampleReader.Sink {
       }
     }
 
-    /** Writes it into a directory, and tells where it is; empty without samples. */
+    /** Writes the block into a directory and returns its path; empty if it has no samples. */
     public Optional<Path> writeTo(Path directory) throws IOException, InterruptedException {
       Ulid name = name();
       flush();
@@ -212,18 +218,19 @@ public final class SampleBlocks implements SampleReader.Sink {
   }
 
   /**
-   * Samples in any order, divided by time into files: of any number of them the label sets and 64
-   * MiB are in memory. A float takes 20 bytes of the directory. For one thread.
+   * Spills samples, in any order, to one file per time window. Memory holds only the label sets and
+   * 64 MiB of samples; a float takes 20 bytes on disk. Not thread-safe.
    *
-   * <p>A record is the number of the series (32 bits) and the time; then the float's bits or, where
-   * the number is negative, as {@code ~number}, the length (32 bits) and the bytes of a histogram.
+   * <p>A record is the series number (32 bits), the time and the float's bits. For a histogram the
+   * number is stored as {@code ~number}, and the time is followed by a length (32 bits) and the
+   * encoded histogram.
    */
   private static final class SampleSpill {
 
-    /** Of a float; of a histogram without its bytes. */
+    /** The size of a float record; an upper bound for a histogram's without its encoded bytes. */
     private static final int RECORD_BYTES = Integer.BYTES + 2 * Long.BYTES;
 
-    /** Bytes of samples in memory, of all windows; then all go to their files. */
+    /** Once this many bytes are buffered in total, all windows are flushed. */
     private static final int BUFFERED_MAX = 64 << 20;
 
     private static final int READ_BYTES = 1 << 16;
@@ -234,7 +241,7 @@ public final class SampleBlocks implements SampleReader.Sink {
     private final Map<Long, Window> windows = new TreeMap<>();
     private int bufferedBytes;
 
-    /** There may be as many windows as samples: an empty one takes next to nothing. */
+    /** There may be as many windows as samples, so a buffer starts tiny. */
     private static final class Window {
       ByteBuffer recent = ByteBuffer.allocate(RECORD_BYTES);
       long count;
@@ -316,7 +323,7 @@ public final class SampleBlocks implements SampleReader.Sink {
       return counts;
     }
 
-    /** Gives all samples of a window, in the order in which they came, and forgets them. */
+    /** Passes on a window's samples in arrival order, and deletes the window. */
     void drain(long startMs, NamedBlock to) throws IOException {
       if (bufferedBytes > 0) {
         flush();

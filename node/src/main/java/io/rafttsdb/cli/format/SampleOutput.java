@@ -22,28 +22,28 @@ import java.util.StringJoiner;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Where an export goes: series by series, each with its samples in order of time. */
+/** The destination of an export: series by series, each with its samples in time order. */
 public interface SampleOutput {
 
   void series(Map<String, String> labels) throws IOException;
 
   void sample(long timestampMs, long valueBits) throws IOException;
 
-  /** Takes a native histogram; false where the format has no place for one. */
+  /** Writes a native histogram; returns false if the format can't hold one. */
   default boolean histogram(long timestampMs, NativeHistogram histogram) throws IOException {
     return false;
   }
 
   void end() throws IOException, InterruptedException;
 
-  /** Writes blocks that a Prometheus or promtool opens. */
+  /** Writes blocks that Prometheus and promtool can open. */
   final class Blocks implements SampleOutput {
 
     private final SampleBlocks blocks;
     private final BlockSink sink;
     private Labels series = Labels.EMPTY;
 
-    /** Gives the blocks when all samples were given; the scratch directory is there and empty. */
+    /** The sink gets the blocks in {@link #end}. The scratch directory must exist and be empty. */
     public Blocks(Path scratch, BlockSink sink) {
       this.blocks = new SampleBlocks(scratch);
       this.sink = sink;
@@ -81,7 +81,9 @@ public interface SampleOutput {
     private final boolean exact;
     private String series = "";
 
-    /** Writes the titles. Labels that are not {@code exact} are as {@link CsvLine} has them. */
+    /**
+     * Writes the titles. Unless {@code exact}, labels go through {@link CsvLine#spreadsheetCell}.
+     */
     public Csv(Writer out, List<String> names, boolean exact) throws IOException {
       this.out = out;
       this.exact = exact;
@@ -126,7 +128,7 @@ public interface SampleOutput {
     }
   }
 
-  /** As promtool reads it too. It has no place for the marks that a series has ended. */
+  /** Writes OpenMetrics, which promtool reads too. Staleness markers are left out. */
   final class OpenMetrics implements SampleOutput {
 
     private final Writer out;
@@ -175,10 +177,10 @@ public interface SampleOutput {
     }
   }
 
-  /** Numbers of samples as texts that are read back as the same; quick, since there are many. */
+  /** Formats values and times so that they parse back exactly. On the hot path of an export. */
   final class ExactText {
 
-    /** Below it every whole number is a double of its own. */
+    /** Every integer below this is exactly representable as a double. */
     private static final double WHOLE_END = 1L << 53;
 
     private static final int SECOND_MS = 1000;
@@ -209,7 +211,7 @@ public interface SampleOutput {
     }
   }
 
-  /** A native histogram as the client reads it, made one that is stored. */
+  /** Converts the client's native histogram to the storage's. */
   final class StreamedHistogram {
 
     private StreamedHistogram() {}
@@ -283,24 +285,24 @@ public interface SampleOutput {
     }
 
     private static String quoted(String cell) {
-      boolean isPlain = cell.equals(cell.strip()); // blanks around cells mean nothing
+      boolean isPlain = cell.equals(cell.strip()); // readers strip unquoted white space
       for (int i = 0; i < cell.length() && isPlain; i++) {
         isPlain = ",\"\r\n".indexOf(cell.charAt(i)) < 0;
       }
       return isPlain ? cell : '"' + cell.replace("\"", "\"\"") + '"';
     }
 
-    /** Numbers are no formulas: {@code -5}, {@code +Inf}. */
+    /** Numbers such as {@code -5} and {@code +Inf} are not formulas. */
     private static final Pattern NUMBER = Pattern.compile("[-+]?(\\d[\\d.]*(e[-+]?\\d+)?|Inf)|-");
 
-    /** What would be computed, or looks as if it had been protected before. */
+    /** A formula, or text that looks like an already escaped one. */
     private static final Pattern FORMULA = Pattern.compile("(?s)'*[-=+@\t\r].*");
 
     private static final String MARK = "'";
 
     /**
-     * A label's value as a cell of text. A spreadsheet would compute {@code =1+1}, and whoever can
-     * write a label could have it run a formula; with an apostrophe in front it is text.
+     * Guards against CSV injection: a spreadsheet would evaluate a label value such as {@code
+     * =1+1}, but shows it as text after a leading apostrophe.
      */
     public static String spreadsheetCell(String value) {
       return FORMULA.matcher(value).matches() && !NUMBER.matcher(value).matches()

@@ -31,22 +31,22 @@ public interface SampleReader {
     void take(Labels series, long timestampMs, long valueBits) throws IOException;
   }
 
-  /** Reads what is right of a text in UTF-8, and tells what is wrong. */
+  /** Passes the valid samples of a UTF-8 text to the sink, and reports the rest. */
   void read(InputStream in, Sink sink, ReadingReport report) throws IOException;
 
-  /** How a text was understood, and what may be wrong with it. For one thread. */
+  /** How a text was interpreted, and what may be wrong with it. Not thread-safe. */
   public static final class ReadingReport {
 
     private static final int TOLD_MAX = 10;
     private static final int LENGTH_MAX = 1 << 10;
 
-    /** The seconds of our days, read as milliseconds, end before. */
+    /** Present-day seconds, misread as milliseconds, fall before this (February 1970). */
     private static final long WEEKS_END_MS = 4_300_000_000L;
 
-    /** In 1973: from then on numbers of each unit have another size. */
+    /** March 1973. From here on, a number's magnitude identifies its unit. */
     private static final long UNSURE_END_MS = 100_000_000_000L;
 
-    /** Descriptions of metrics that are kept; there are few, whatever the number of samples. */
+    /** Most metric descriptions kept; their number does not grow with that of the samples. */
     private static final int FAMILIES_MAX = 20_000;
 
     private final List<String> wrong = new ArrayList<>();
@@ -59,7 +59,7 @@ public interface SampleReader {
     private long oldestMs = Long.MAX_VALUE;
     private long newestMs = Long.MIN_VALUE;
 
-    /** Something was understood in a way that the user may want to know. */
+    /** Records an interpretation that the user may want to know about. */
     void note(String note) {
       notes.add(printable(note));
     }
@@ -71,7 +71,7 @@ public interface SampleReader {
       }
     }
 
-    /** Times are numbers, and nobody said of which unit. */
+    /** Records that timestamps are numbers whose unit the user did not give. */
     void assume(EpochUnit unit) {
       assumedUnit = unit;
     }
@@ -82,12 +82,12 @@ public interface SampleReader {
       }
     }
 
-    /** The last description of each. */
+    /** The last description of each metric family. */
     public List<Family> families() {
       return List.copyOf(families.values());
     }
 
-    /** Null where nothing had to be assumed. */
+    /** Null if no unit had to be assumed. */
     public @Nullable EpochUnit assumedUnit() {
       return assumedUnit;
     }
@@ -106,8 +106,8 @@ public interface SampleReader {
     }
 
     /**
-     * Seconds read as milliseconds are from the first weeks of 1970; where the text has other times
-     * from around these weeks, they may be right.
+     * Checks a timestamp for a wrong unit. Seconds misread as milliseconds fall in the first weeks
+     * of 1970; such times may be right only if the text has others from around those weeks.
      */
     public void see(long timestampMs, long nowMs) {
       EpochUnit unit = assumedUnit;
@@ -124,7 +124,7 @@ public interface SampleReader {
       }
     }
 
-    /** What is wrong with the first of them; empty where all may be right. */
+    /** The problem with the first suspect timestamp; empty if all are plausible. */
     public Optional<String> doubt() {
       return hasNeighbours ? Optional.empty() : Optional.ofNullable(doubt);
     }
@@ -137,7 +137,7 @@ public interface SampleReader {
       return newestMs;
     }
 
-    /** A text from anywhere must not steer a terminal, nor fill it. */
+    /** Escapes and truncates untrusted text, so that it can't control or flood a terminal. */
     public static String printable(String text) {
       String cut = text.length() > LENGTH_MAX ? text.substring(0, LENGTH_MAX) + "..." : text;
       StringBuilder printable = new StringBuilder(cut.length());
@@ -153,7 +153,9 @@ public interface SampleReader {
     }
   }
 
-  /** Reads what Prometheus could scrape; samples without a time get the default. */
+  /**
+   * Reads the Prometheus text format or OpenMetrics; samples without a time get {@code defaultMs}.
+   */
   public record ExpositionSamples(
       ExpositionFormat format, @Nullable EpochUnit unit, Map<String, String> extra, long defaultMs)
       implements SampleReader {
@@ -198,9 +200,9 @@ public interface SampleReader {
       }
     }
 
-    /** A name that two labels have; null for none. */
+    /** A duplicate label name; null if there is none. */
     private static @Nullable String twice(List<Label> labels) {
-      for (int i = 1; i < labels.size(); i++) { // there are few
+      for (int i = 1; i < labels.size(); i++) { // quadratic, but labels are few
         for (int j = 0; j < i; j++) {
           if (labels.get(i).name().equals(labels.get(j).name())) {
             return labels.get(i).name();
@@ -211,7 +213,7 @@ public interface SampleReader {
     }
   }
 
-  /** Reads VictoriaMetrics's export, an object a line with times in ms. In memory for one line. */
+  /** Reads VictoriaMetrics's export: one object per line, times in ms. Holds one line in memory. */
   public record JsonLineSamples(Map<String, String> extra) implements SampleReader {
 
     private static final int SAMPLES_MAX = 1 << 22;
@@ -237,7 +239,7 @@ public interface SampleReader {
       }
     }
 
-    /** An object that is no series; what follows can't be read either. */
+    /** An object that is not a valid series; reading stops there. */
     private static final class WrongObject extends IOException {
       private static final long serialVersionUID = 1L;
 
@@ -320,7 +322,7 @@ public interface SampleReader {
       }
     }
 
-    /** What is no number is null or a text. */
+    /** NaN and the infinities are written as null or as strings. */
     private static double value(JsonParser json) throws IOException {
       return switch (json.currentToken()) {
         case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> json.getDoubleValue();

@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 import java.util.zip.GZIPInputStream;
 import org.jspecify.annotations.Nullable;
 
-/** A text of samples as people keep it in a file: packed by gzip or not, in some encoding. */
+/** Opens a file of samples, gzipped or not and in any encoding, and detects its format. */
 public final class TextFile {
 
   public enum Format {
@@ -25,17 +25,17 @@ public final class TextFile {
     JSONL
   }
 
-  /** Bytes from the beginning of a text that show what it is. */
+  /** The number of leading bytes used to detect the format. */
   public static final int SHOWN_BYTES = 1 << 16;
 
-  /** What OpenMetrics has and the text format has not: an end, units, exemplars, more types. */
+  /** What only OpenMetrics has: {@code # EOF}, units, exemplars and additional types. */
   private static final Pattern OF_OPENMETRICS =
       Pattern.compile(
           "^# EOF\\s*$|^# UNIT |^# TYPE \\S+ (unknown|info|stateset|gaugehistogram)\\s*$"
               + "|^[^#\\s].* # \\{",
           Pattern.MULTILINE);
 
-  /** A time of seconds: of ten digits and, maybe, decimals. */
+  /** A sample with a timestamp in seconds: nine or ten digits, optionally with decimals. */
   private static final Pattern HAS_SECONDS =
       Pattern.compile("^[^#\\s].*\\s[-+.\\w]+\\s+-?\\d{9,10}(\\.\\d*)?\\s*$", Pattern.MULTILINE);
 
@@ -47,7 +47,10 @@ public final class TextFile {
 
   private TextFile() {}
 
-  /** The text in UTF-8. Its encoding is stated where it has no byte order mark; null: UTF-8. */
+  /**
+   * Returns the text as UTF-8. {@code stated} applies if there is no byte order mark; null means
+   * UTF-8.
+   */
   public static InputStream open(InputStream in, @Nullable Charset stated) throws IOException {
     BufferedInputStream file = new BufferedInputStream(in, BUFFER_BYTES);
     file.mark(Integer.BYTES);
@@ -68,7 +71,7 @@ public final class TextFile {
     return TextInput.of(isGzip ? new GZIPInputStream(file, BUFFER_BYTES) : file, stated);
   }
 
-  /** By a file's name or, where that says nothing, how the text begins, in UTF-8. */
+  /** Detects the format from the file name or, failing that, from the first bytes (in UTF-8). */
   public static Format formatOf(String fileName, byte[] start) throws IOException {
     String name = fileName.toLowerCase(Locale.ROOT).replaceFirst("\\.gz$", "");
     if (name.endsWith(".csv") || name.endsWith(".tsv")) {

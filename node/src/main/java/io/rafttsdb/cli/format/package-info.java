@@ -1,4 +1,8 @@
-/** The formats of files: what import reads, what export writes, and the blocks both make. */
+/**
+ * File formats for import and export. {@link io.rafttsdb.cli.format.SampleReader} reads samples,
+ * {@link io.rafttsdb.cli.format.SampleOutput} writes them, and {@link
+ * io.rafttsdb.cli.format.SampleBlocks} builds blocks from them.
+ */
 @NullMarked
 package io.rafttsdb.cli.format;
 

@@ -3,7 +3,7 @@ package io.rafttsdb.node.config;
 import java.net.InetSocketAddress;
 import java.util.regex.Pattern;
 
-/** A host and a TCP port. The host is resolved at each use, so that its name may move. */
+/** A host and a TCP port. The host is resolved at each use, so its IP address may change. */
 public record Address(String host, int port) {
 
   private static final int PORT_MAX = 65_535;
@@ -40,7 +40,7 @@ public record Address(String host, int port) {
     return new Address(host.isEmpty() ? "0.0.0.0" : host, Integer.parseInt(port));
   }
 
-  /** Whether this listens on every interface, so that no other node can reach it by this host. */
+  /** Whether this means all interfaces, and so is no address that another node can connect to. */
   public boolean isWildcard() {
     return host.equals("0.0.0.0") || host.equals("::");
   }
@@ -53,7 +53,7 @@ public record Address(String host, int port) {
     return new InetSocketAddress(host, port);
   }
 
-  /** {@code host:port}, with brackets around an IPv6 number: {@link #parse} reads it again. */
+  /** {@code host:port}, with brackets around an IPv6 address; the inverse of {@link #parse}. */
   @Override
   public String toString() {
     return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;

@@ -24,7 +24,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Reads a configuration file as editors save it: in UTF-8 or, by its mark, UTF-16. */
+/** Reads a configuration file in UTF-8 or, with a byte order mark, UTF-16. */
 final class ConfigFile {
 
   private static final int BYTES_MAX = 4 << 20;
@@ -57,12 +57,12 @@ final class ConfigFile {
         throw new IOException(file + ": expected at most " + BYTES_MAX + " bytes, found more");
       }
       String text = UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
-      // Where no line ended, the first comment would be all there is.
+      // HOCON does not end a line at CR, so the first comment would swallow the whole file.
       return text.replace("\r\n", "\n").replace('\r', '\n');
     }
   }
 
-  /** {@code include "FILE"} means one beside the file that says so. */
+  /** Resolves {@code include "FILE"} relative to the configuration file's directory. */
   private record Beside(Path directory) implements ConfigIncluder {
 
     @Override
@@ -84,7 +84,7 @@ final class ConfigFile {
     private static final String MEMBERS = "raft-tsdb.members";
     private static final Set<String> MEMBER_KEYS = Set.of("name", "http", "raft");
 
-    /** A key farther away than this from each known one gets no suggestion. */
+    /** Largest edit distance at which a known key is suggested. */
     private static final int SUGGESTED_DISTANCE_MAX = 12;
 
     private final Set<String> keys = new TreeSet<>();
@@ -110,7 +110,7 @@ final class ConfigFile {
       }
     }
 
-    /** Throws for the first key that is not known, with its place and the closest known one. */
+    /** Throws for the first unknown key, with its location and the closest known key. */
     void check(Config config) throws ConfigError {
       check("", config.root());
     }

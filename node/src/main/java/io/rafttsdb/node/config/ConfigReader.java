@@ -27,10 +27,12 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a node's configuration: flags before the file, the file before {@code reference.conf}. */
+/**
+ * Reads a node's configuration: flags override the file, which overrides {@code reference.conf}.
+ */
 public final class ConfigReader {
 
-  /** The keys that flags of the command line stand for. */
+  /** The configuration key of each command-line flag. */
   public static final Map<String, String> FLAGS =
       Map.of(
           "--web.listen-address", "http-address",
@@ -53,7 +55,9 @@ public final class ConfigReader {
     this.config = config;
   }
 
-  /** Reads and checks all of it. Flags have the names of {@link #FLAGS}. */
+  /**
+   * Reads and validates the configuration. The keys of {@code flags} are those of {@link #FLAGS}.
+   */
   public static NodeConfig read(@Nullable Path file, Map<String, String> flags) throws ConfigError {
     Config reference =
         ConfigFactory.parseResources(ConfigReader.class.getClassLoader(), "reference.conf");
@@ -70,7 +74,7 @@ public final class ConfigReader {
     return new ConfigReader(all).node();
   }
 
-  /** A word processor makes them of others, and they would be part of the value. */
+  /** Word processors substitute curly quotes, which HOCON would keep as part of the value. */
   private static void refuseTypographicQuotes(Config config) throws ConfigError {
     for (Map.Entry<String, ConfigValue> entry : config.entrySet()) {
       String text = String.valueOf(entry.getValue().unwrapped());
@@ -164,7 +168,7 @@ public final class ConfigReader {
         optional("backup.keep-for", PrometheusDuration::parse));
   }
 
-  /** One that is forgotten would leave open what looks closed. */
+  /** All four files or none: a forgotten one would leave open a node that looks secured. */
   private @Nullable SecurityFiles security() throws ConfigError {
     List<Path> files = new ArrayList<>();
     List<String> missing = new ArrayList<>();
@@ -187,7 +191,7 @@ public final class ConfigReader {
     return new SecurityFiles(files.get(0), files.get(1), files.get(2), files.get(3));
   }
 
-  /** Only what the configuration names: the rest is the cluster's. */
+  /** Only the settings that the configuration names; the cluster keeps the others. */
   private SettingsChange settings() throws ConfigError {
     Duration window = optional("storage.out-of-order-window", PrometheusDuration::parse);
     Duration time = optional("storage.retention-time", PrometheusDuration::parse);
@@ -202,7 +206,9 @@ public final class ConfigReader {
     return new BlockPolicy(bytes("storage.background-bytes-per-second"), 1);
   }
 
-  /** Of files that are wanted long after the start, when nobody looks. */
+  /**
+   * Checks at start-up a file that is first needed much later, when a failure would go unnoticed.
+   */
   private static Path readable(String text) {
     Path file = path(text);
     if (!Files.isReadable(file) || Files.isDirectory(file)) {
@@ -211,7 +217,9 @@ public final class ConfigReader {
     return file;
   }
 
-  /** As a shell reads it, which does not see all of them. */
+  /**
+   * Expands a leading {@code ~}, since paths in files and in {@code --flag=~/x} bypass the shell.
+   */
   private static Path path(String text) {
     if (!text.startsWith("~")) {
       return Path.of(text);
@@ -223,7 +231,7 @@ public final class ConfigReader {
     return Path.of(System.getProperty("user.home") + text.substring(1));
   }
 
-  /** Names with commas between them; none in an empty text. */
+  /** Parses comma-separated names; a blank string means none. */
   private static Set<Feature> features(String names) {
     Set<Feature> features = EnumSet.noneOf(Feature.class);
     for (String name : names.isBlank() ? new String[0] : names.split(",", -1)) {
@@ -244,7 +252,7 @@ public final class ConfigReader {
     }
   }
 
-  /** One node that is the whole cluster; it finds itself by loopback if it listens everywhere. */
+  /** The only member of a single-node cluster; wildcard addresses become loopback. */
   private MemberAddress alone(String name, Address http, Address raft) throws ConfigError {
     try {
       return new MemberAddress(name, reachable(http), reachable(raft));
@@ -295,7 +303,7 @@ public final class ConfigReader {
     return bytes("storage.head-bytes-max");
   }
 
-  /** A number alone is one of bytes. */
+  /** A number without a unit is in bytes. */
   private long bytes(String key) throws ConfigError {
     return value(
         key, text -> text.matches("\\d{1,18}") ? Long.parseLong(text) : PrometheusSize.parse(text));

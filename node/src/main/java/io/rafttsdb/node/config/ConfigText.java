@@ -20,17 +20,17 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** A node's configuration as people read it. */
+/** Formats a node's configuration for display. */
 public final class ConfigText {
 
-  /** Text that means itself in YAML without quotes. */
+  /** Strings that need no quotes in YAML. */
   private static final Pattern PLAIN = Pattern.compile("[a-z][a-zA-Z0-9_./-]*|[0-9]+[a-zA-Z]*");
 
   private static final String NOTHING = "null";
 
   private ConfigText() {}
 
-  /** Each key of {@code reference.conf} but the members, with its value as it is in force. */
+  /** The effective value of each key of {@code reference.conf}, except the members. */
   static Map<String, String> of(NodeConfig config) {
     Map<String, String> texts = new LinkedHashMap<>();
     texts.put("name", config.name());
@@ -98,7 +98,7 @@ public final class ConfigText {
     return PrometheusDuration.format(Duration.ofMillis(ms));
   }
 
-  /** All of it as YAML, with the cluster's settings if the node knows them already. */
+  /** The configuration as YAML, with the cluster's settings if the node already knows them. */
   public static String yaml(NodeConfig config, @Nullable Settings settings) {
     StringBuilder yaml = new StringBuilder("raft-tsdb:\n");
     String object = "";
@@ -135,7 +135,7 @@ public final class ConfigText {
     return '"' + text.replace("\\", "\\\\").replace("\"", "\\\"") + '"';
   }
 
-  /** The flags of a server that name a key, without their dashes, with what is in force. */
+  /** The effective values of the server flags that map to keys, by name without the dashes. */
   public static Map<String, String> flags(NodeConfig config, @Nullable Settings settings) {
     Map<String, String> texts = of(config);
     Map<String, String> flags = new TreeMap<>();
@@ -153,7 +153,7 @@ public final class ConfigText {
     return range == null ? Settings.BLOCK_RANGE_DEFAULT_MS : range.toMillis();
   }
 
-  /** How long and how much is kept, as {@code 15d or 10GB}; empty where everything is. */
+  /** The retention, such as {@code 15d or 10GB}; empty if it is unlimited. */
   public static String retention(Settings settings) {
     String time = retentionTime(settings, "");
     String size = retentionSize(settings, "");
@@ -173,8 +173,8 @@ public final class ConfigText {
   }
 
   /**
-   * Sizes as Prometheus writes them: {@code 512MB}, where a KB has 1,024 bytes, a KiB as well; and
-   * so whatever a size is of, however it is written: {@code 64mb}, {@code 1.5 GiB}, {@code 2G}.
+   * Sizes in Prometheus's notation, {@code 512MB}, where both KB and KiB are 1,024 bytes. All sizes
+   * in the configuration use it. Also accepts {@code 64mb}, {@code 1.5 GiB} and {@code 2G}.
    */
   public static final class PrometheusSize {
 
@@ -188,7 +188,7 @@ public final class ConfigText {
 
     private PrometheusSize() {}
 
-    /** Reads a number and a unit; less than 8 EB. */
+    /** Parses a number and a unit; the size must be below 8 EB. */
     public static long parse(String text) {
       Matcher matcher = FORM.matcher(text.strip().toUpperCase(Locale.ROOT));
       if (!matcher.matches()) {

@@ -15,7 +15,7 @@ public record MemberAddress(String name, Address http, Address raft) {
     }
   }
 
-  /** Throws where no node may be called so. */
+  /** Throws if this is not a valid node name. */
   public static void checkName(String name) {
     if (!NAME.matcher(name).matches()) {
       throw new IllegalArgumentException(

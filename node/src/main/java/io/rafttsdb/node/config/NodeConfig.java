@@ -13,19 +13,19 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings of one node, checked. {@code reference.conf} explains each, and {@link ConfigReader}
- * reads them; nobody but the wiring of the node is handed the whole.
+ * The validated configuration of one node. {@code reference.conf} explains each value and {@link
+ * ConfigReader} reads them. Only the code that wires up the node gets the whole record.
  *
- * @param members with the addresses at which others reach them; the first one coordinates the
- *     bootstrap. Of a node that waits to be added: itself
- * @param blockRange null: whatever the cluster has, two hours in a new one
- * @param shards null: whatever the cluster has, one in a new one
- * @param leaderLease accepted, as earlier releases had it, and without effect
- * @param selfMonitoringInterval null: never
- * @param slowQueryThreshold zero: none is logged
- * @param queryCacheBytesMax for results of range queries; 0: none is kept
+ * @param members with the addresses at which other nodes reach them; the first coordinates the
+ *     bootstrap. A node that waits to be added lists only itself
+ * @param blockRange null: the cluster's value, two hours in a new cluster
+ * @param shards null: the cluster's value, one in a new cluster
+ * @param leaderLease has no effect; accepted for compatibility with earlier releases
+ * @param selfMonitoringInterval null: no self-monitoring
+ * @param slowQueryThreshold zero: no query is logged
+ * @param queryCacheBytesMax for results of range queries; 0 disables the cache
  * @param ruleFiles files, directories and patterns
- * @param security null: no TLS, and whoever reaches this node may do everything
+ * @param security null: no TLS, and anyone who can reach this node may do anything
  */
 public record NodeConfig(
     String name,
@@ -53,7 +53,7 @@ public record NodeConfig(
     BackupPolicy backups,
     @Nullable SecurityFiles security) {
 
-  /** A group of more voters gains nothing and slows each write. */
+  /** More voters gain nothing and slow down every write. */
   public static final int MEMBERS_MAX = 9;
 
   public static final int LEADER_PRIORITY_DEFAULT = 1;
@@ -150,7 +150,7 @@ public record NodeConfig(
     }
   }
 
-  /** The settings of a new cluster. With a limit of size alone there is none of age. */
+  /** The settings of a new cluster. A size limit alone disables the default time limit. */
   public Settings firstSettings(long blockRangeMs) {
     Settings defaults = new Settings(blockRangeMs, 0);
     SettingsChange ageless = new SettingsChange(null, Settings.UNLIMITED, null, null);
@@ -161,7 +161,7 @@ public record NodeConfig(
     return members.stream().filter(member -> member.name().equals(name)).findFirst().orElseThrow();
   }
 
-  /** Backups that are made by themselves; none without a directory. */
+  /** Scheduled backups; disabled if there is no directory. */
   public record BackupPolicy(
       @Nullable Path directory, Duration interval, int keep, @Nullable Duration keepFor) {
 
@@ -187,11 +187,11 @@ public record NodeConfig(
   }
 
   /**
-   * What a node shows Alertmanagers, and knows them by.
+   * The credentials that a node presents to Alertmanagers, and the CAs that it trusts for them.
    *
    * @param user null: the secret is a bearer token
-   * @param secretFile null: none is shown
-   * @param authorities that sign their certificates, PEM; null: those that Java knows
+   * @param secretFile null: no credentials
+   * @param authorities CA certificates in PEM; null: the JVM's trust store
    */
   public record AlertmanagerAccess(
       @Nullable String user, @Nullable Path secretFile, @Nullable Path authorities) {
@@ -210,12 +210,12 @@ public record NodeConfig(
   }
 
   /**
-   * Where a node has what makes its connections safe. All of them are there, or none.
+   * The files for TLS and authentication; a node has all of them or none.
    *
-   * @param certificate of this node, then those between it and its authority; PEM
-   * @param privateKey of that certificate; PEM
-   * @param nodeAuthorities whose certificates are those of nodes; PEM
-   * @param users who may use the HTTP API; written by {@code raft-tsdb user}
+   * @param certificate this node's certificate, then any intermediates; PEM
+   * @param privateKey the key of that certificate; PEM
+   * @param nodeAuthorities the CAs whose certificates identify nodes; PEM
+   * @param users the users of the HTTP API; written by {@code raft-tsdb user}
    */
   public record SecurityFiles(
       Path certificate, Path privateKey, Path nodeAuthorities, Path users) {}

@@ -6,13 +6,13 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Durations as Prometheus writes them, {@code 1h30m}, and as people do, {@code 15 days}. */
+/** Durations in Prometheus's notation, {@code 1h30m}, or in words, {@code 15 days}. */
 public final class PrometheusDuration {
 
   private static final Pattern PART =
       Pattern.compile("\\s*(?<count>\\d{1,18}(?:\\.\\d{1,9})?)\\s*(?<unit>[a-zA-Z]+)\\s*");
 
-  /** A month is as long as it is, and M may mean it. */
+  /** Months have no fixed length and are not accepted; nor is M, which might mean them. */
   private static final List<Pattern> WORDS =
       List.of(
           Pattern.compile("(?i)y|years?"),
@@ -30,7 +30,7 @@ public final class PrometheusDuration {
 
   private PrometheusDuration() {}
 
-  /** Reads units in falling order, each at most once. */
+  /** Units must be in descending order, each at most once. */
   public static Duration parse(String text) {
     Matcher part = PART.matcher(text);
     BigDecimal ms = BigDecimal.ZERO;
@@ -54,7 +54,7 @@ public final class PrometheusDuration {
     return Duration.ofMillis(ms.longValue());
   }
 
-  /** Place in the units, or -1 where there is none of that name. */
+  /** The index in {@link #UNITS}; -1 for an unknown unit. */
   private static int unit(String word) {
     for (int i = 0; i < WORDS.size(); i++) {
       if (WORDS.get(i).matcher(word).matches()) {
@@ -71,7 +71,7 @@ public final class PrometheusDuration {
       return "0s";
     }
     StringBuilder text = new StringBuilder();
-    for (int i = 2; i < UNITS.length; i++) { // days are the largest unit that needs no thought
+    for (int i = 2; i < UNITS.length; i++) { // days at most: easier to read
       long count = rest / UNIT_MS[i];
       rest -= count * UNIT_MS[i];
       if (count > 0) {

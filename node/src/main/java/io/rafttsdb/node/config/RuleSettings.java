@@ -15,15 +15,15 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The settings of the cluster for rules and alerts.
+ * The cluster's settings for rules and alerts.
  *
- * @param interval between two evaluations of a group that names none
- * @param queryOffset how long before its time a slot is evaluated for, as senders deliver late
- * @param catchUp slots that nobody could evaluate for so long are left out
- * @param externalUrl where users find the cluster; empty: nobody said
- * @param externalLabels of all alerts, where they have none of the name
- * @param alertRelabeling of the labels with which Alertmanagers know an alert
- * @param alertmanagers without the path of their API
+ * @param interval the evaluation interval of groups that set none
+ * @param queryOffset how far before its slot a rule is evaluated, to allow for late senders
+ * @param catchUp missed slots older than this are skipped
+ * @param externalUrl the URL at which users reach the cluster; empty if not set
+ * @param externalLabels added to every alert that has no label of the same name
+ * @param alertRelabeling applied to an alert's labels before it is sent to Alertmanagers
+ * @param alertmanagers base URLs, without the API path
  */
 public record RuleSettings(
     Duration interval,
@@ -72,7 +72,7 @@ public record RuleSettings(
     alertmanagers = List.copyOf(alertmanagers);
   }
 
-  /** These settings with other values for some names, as people write them. */
+  /** A copy with the named settings replaced by values parsed from text. */
   public RuleSettings with(Map<String, String> texts) {
     String url = texts.get(EXTERNAL_URL);
     String labels = texts.get(EXTERNAL_LABELS);
@@ -147,7 +147,7 @@ public record RuleSettings(
         return address;
       }
     } catch (IllegalArgumentException e) {
-      // told below
+      // reported below
     }
     throw new IllegalArgumentException(
         name + ": expected an address such as http://alerts.example:9093, got " + text);

@@ -23,7 +23,7 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** The replicated settings as people name and write them. */
+/** Parses and formats the replicated settings, under the names that users see. */
 public final class SettingsText {
 
   private static final String OUT_OF_ORDER_WINDOW = "out_of_order_window";
@@ -46,7 +46,7 @@ public final class SettingsText {
           SERIES_MAX,
           SERIES_OF_METRIC_MAX);
 
-  /** How people write those of {@link IngestSettings}, made into what these have. */
+  /** Converts user input to the form that {@link IngestSettings} stores. */
   private static final Map<String, UnaryOperator<String>> INGEST =
       Map.of(
           REPLICA_LABEL,
@@ -64,12 +64,11 @@ public final class SettingsText {
           SERIES_OF_METRIC_MAX,
           SettingsText::count);
 
-  /** In place of a limit: there is none. */
   private static final String NO_LIMIT = "none";
 
   private SettingsText() {}
 
-  /** Reads new values of some settings; an exception says what was expected. */
+  /** Parses new values for some settings; the exception says what was expected. */
   public static SettingsChange parse(Map<String, List<String>> values) {
     TreeSet<String> unknown = new TreeSet<>(values.keySet());
     CHANGEABLE.forEach(unknown::remove);
@@ -114,7 +113,7 @@ public final class SettingsText {
     return yaml;
   }
 
-  /** Of series; 0 stands for any number. */
+  /** A series limit; stored as 0 if there is none. */
   private static String count(String text) {
     try {
       return text.equals(NO_LIMIT) ? "0" : Long.toString(Long.parseLong(text));

@@ -14,12 +14,12 @@ import javax.net.ssl.X509ExtendedTrustManager;
 /** Trust in the certificate authorities of a PEM file. */
 public final class Authorities {
 
-  /** Of a key store that never leaves memory. */
+  /** For key stores that never leave memory. */
   static final char[] NO_PASSWORD = {};
 
   private Authorities() {}
 
-  /** For a client that knows servers by the authorities in a PEM file, and shows no certificate. */
+  /** A client context that trusts the CAs in a PEM file and presents no certificate. */
   public static SSLContext client(Path file) throws IOException {
     try {
       SSLContext context = SSLContext.getInstance("TLS");
@@ -33,7 +33,7 @@ public final class Authorities {
   static X509ExtendedTrustManager trust(Path file) throws IOException, GeneralSecurityException {
     KeyStore authorities = emptyStore();
     for (X509Certificate authority : Pem.certificates(file)) {
-      // Not by its name, which an old and a new one may have in common.
+      // Not keyed by subject, which an old and a new CA may share.
       authorities.setCertificateEntry(Integer.toString(authorities.size()), authority);
     }
     TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
@@ -41,7 +41,7 @@ public final class Authorities {
     return only(factory.getTrustManagers(), X509ExtendedTrustManager.class);
   }
 
-  /** The JDK's factories make one of a kind. */
+  /** The JDK's factories return one manager of each type. */
   static <T> T only(Object[] managers, Class<T> kind) {
     return Arrays.stream(managers)
         .filter(kind::isInstance)

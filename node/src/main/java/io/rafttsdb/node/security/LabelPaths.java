@@ -9,7 +9,10 @@ import java.util.regex.Pattern;
  */
 final class LabelPaths {
 
-  /** They read by the request's own view of the storage, or add the label to what is asked. */
+  /**
+   * These read through the request's restricted view of the storage, or add the label to the
+   * selector.
+   */
   private static final Set<String> OF_HIS_SERIES =
       Set.of(
           "/api/v1/query",
@@ -27,7 +30,7 @@ final class LabelPaths {
 
   private static final Pattern LABEL_VALUES = Pattern.compile("/api/v1/label/[^/]+/values");
 
-  /** They answer everybody the same, whatever is stored. */
+  /** These give every such user the same response, whatever is stored. */
   private static final Set<String> WITHOUT_DATA =
       Set.of(
           "/",

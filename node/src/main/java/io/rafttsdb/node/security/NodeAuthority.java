@@ -22,10 +22,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * The authority that signs the certificates of a cluster's nodes. A directory has all of it: {@code
- * authority.p12} with its private key, {@code authority.crt} for nodes and clients, and two files
- * for each node. It works through keytool, which every Java machine has beside it, since the JDK
- * has no other way to make a certificate. For one thread.
+ * The CA that signs the certificates of a cluster's nodes. Its directory holds {@code
+ * authority.p12} with the private key, {@code authority.crt} for nodes and clients, and two files
+ * per node. It runs keytool, which ships with every JVM, because the JDK has no API to issue
+ * certificates. Not thread-safe.
  */
 public final class NodeAuthority {
 
@@ -33,7 +33,7 @@ public final class NodeAuthority {
   private static final int AUTHORITY_DAYS = 3650;
   private static final int NODE_DAYS = 730;
 
-  /** keytool wants one; what keeps the file is who may read it. */
+  /** keytool requires a password; what protects the store is its file permissions. */
   private static final String PASSWORD = "raft-tsdb";
 
   private static final List<String> HERE = List.of("localhost", "127.0.0.1");
@@ -46,7 +46,7 @@ public final class NodeAuthority {
     this.directory = directory;
   }
 
-  /** That of a directory; a new one where there is none. */
+  /** Opens the CA in a directory, creating it if there is none. */
   public static NodeAuthority in(Path directory) throws IOException, InterruptedException {
     Files.createDirectories(directory);
     NodeAuthority authority = new NodeAuthority(directory);
@@ -63,12 +63,12 @@ public final class NodeAuthority {
     return authority;
   }
 
-  /** With the private key: whoever has this file can make himself a node. */
+  /** Holds the CA's private key: anyone with this file can impersonate a node. */
   public Path store() {
     return directory.resolve(NAME + ".p12");
   }
 
-  /** What nodes and clients know the nodes by. */
+  /** The CA certificate, with which nodes and clients verify nodes. */
   public Path certificate() {
     return directory.resolve(NAME + ".crt");
   }
@@ -101,9 +101,9 @@ public final class NodeAuthority {
   }
 
   /**
-   * Writes a new certificate of a node and its private key, in place of those that are there, and
-   * tells until when it is good. Hosts are names and numbers at which the node is reached; on its
-   * own machine it always is.
+   * Writes a new certificate and private key for a node, replacing any existing ones, and returns
+   * the expiry. {@code hosts} are the node's DNS names and IP addresses; localhost and 127.0.0.1
+   * are always added.
    */
   public Instant certify(String node, List<String> hosts) throws IOException, InterruptedException {
     MemberAddress.checkName(node);
@@ -161,7 +161,7 @@ public final class NodeAuthority {
       throws IOException, InterruptedException {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "keytool").toString());
-    command.add("-J-XX:TieredStopAtLevel=1"); // it is done before the optimizing compiler pays
+    command.add("-J-XX:TieredStopAtLevel=1"); // too short-lived to gain from C2
     command.addAll(List.of("-genkeypair", "-alias", name, "-dname", "CN=" + name));
     command.addAll(List.of("-keyalg", "EC", "-groupname", "secp256r1"));
     command.addAll(List.of("-validity", Integer.toString(days)));
@@ -177,7 +177,7 @@ public final class NodeAuthority {
     }
   }
 
-  /** In text form, a private key readable by its owner alone. */
+  /** Writes PEM; a private key is readable only by its owner. */
   private void write(Path file, String type, byte[] der) throws IOException {
     Path written = Files.createTempFile(directory, file.getFileName().toString(), ".tmp");
     Files.writeString(written, Pem.text(type, der), US_ASCII);

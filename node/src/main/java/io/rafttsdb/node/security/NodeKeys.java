@@ -26,8 +26,8 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The certificate that a node shows to all, and the authorities by which it knows the other nodes.
- * New connections use what the files say by then. For any number of threads.
+ * A node's own certificate, and the CAs with which it verifies other nodes. New connections use the
+ * current contents of the files. Thread-safe.
  */
 final class NodeKeys {
 
@@ -68,7 +68,7 @@ final class NodeKeys {
     }
   }
 
-  /** Else every handshake would fail, and nobody would say why. */
+  /** With a mismatched key, every handshake would fail without a useful message. */
   private static void requirePair(SecurityFiles where, PrivateKey key, PublicKey certified)
       throws GeneralSecurityException, IOException {
     String algorithm =
@@ -116,7 +116,7 @@ final class NodeKeys {
     }
   }
 
-  /** Delegates to the key of now, so that new connections use a renewed certificate. */
+  /** Delegates to the current key, so that new connections use a renewed certificate. */
   static final class ReloadedKey extends X509ExtendedKeyManager {
 
     private final Supplier<X509ExtendedKeyManager> present;
@@ -170,7 +170,7 @@ final class NodeKeys {
     }
   }
 
-  /** Delegates to the authorities of now. */
+  /** Delegates to the current CAs. */
   static final class ReloadedTrust extends X509ExtendedTrustManager {
 
     private final Supplier<X509ExtendedTrustManager> present;

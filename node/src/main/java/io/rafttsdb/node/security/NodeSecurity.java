@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** All that makes a node's connections safe, of one set of files. For any number of threads. */
+/** A node's TLS and access control, built from its security files. Thread-safe. */
 public final class NodeSecurity implements MetricSource {
 
   private static final Logger log = LoggerFactory.getLogger(NodeSecurity.class);
@@ -33,7 +33,7 @@ public final class NodeSecurity implements MetricSource {
   private final NodeKeys keys;
   private final ServerSecurity ofServer;
 
-  /** Reads the files, which are looked at again from time to time. */
+  /** Reads the files now; they are reloaded when they change. */
   public NodeSecurity(SecurityFiles files, LongSupplier nanos) throws IOException {
     this.keys = new NodeKeys(files, nanos);
     ReloadedFiles<Users> users =
@@ -46,7 +46,10 @@ public final class NodeSecurity implements MetricSource {
                 users.get().check(method, path, authorization, isNode));
   }
 
-  /** That of a configuration; null where it has none, which is warned of. */
+  /**
+   * Returns null if security is not configured, with a warning unless the node listens only on
+   * loopback.
+   */
   public static @Nullable NodeSecurity of(NodeConfig config) throws ConfigError {
     SecurityFiles files = config.security();
     if (files == null) {
@@ -97,8 +100,8 @@ public final class NodeSecurity implements MetricSource {
   }
 
   /**
-   * What some files say: read again, when somebody asks, if one of them has changed. While they
-   * can't be read, what they said before holds. For any number of threads.
+   * A value read from files, and reloaded on access if one of them has changed. While they are
+   * unreadable, the previous value stays in force. Thread-safe.
    */
   static final class ReloadedFiles<T> implements Supplier<T> {
 
@@ -116,7 +119,7 @@ public final class NodeSecurity implements MetricSource {
     private volatile T value;
     private volatile long checkedNanos;
     private List<FileTime> times; // under the lock
-    private String problem = ""; // under the lock; the last one that was told
+    private String problem = ""; // under the lock; the last one logged
 
     ReloadedFiles(List<Path> files, Reading<T> reading, LongSupplier nanos) throws IOException {
       this.files = List.copyOf(files);
@@ -144,7 +147,7 @@ public final class NodeSecurity implements MetricSource {
       try {
         List<FileTime> now = times();
         if (!now.equals(times)) {
-          times = now; // before they are read: what changes meanwhile is read once more
+          times = now; // before reading, so that a concurrent change is not missed
           value = reading.read();
           log.info("read anew: {}", files);
         }

@@ -23,8 +23,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Certificates and private keys in text form (RFC 7468), as openssl, cert-manager and {@code
- * raft-tsdb certificates} write them.
+ * Certificates and private keys in PEM (RFC 7468), as openssl, cert-manager and {@code raft-tsdb
+ * certificates} write them.
  */
 final class Pem {
 
@@ -47,13 +47,13 @@ final class Pem {
 
   private Pem() {}
 
-  /** Of a type such as CERTIFICATE or PRIVATE KEY. */
+  /** Encodes DER as PEM, with a type such as CERTIFICATE or PRIVATE KEY. */
   static String text(String type, byte[] der) {
     String body = Base64.getMimeEncoder(LINE_CHARACTERS, new byte[] {'\n'}).encodeToString(der);
     return "-----BEGIN " + type + "-----\n" + body + "\n-----END " + type + "-----\n";
   }
 
-  /** In their order; at least one. */
+  /** In file order; never empty. */
   static List<X509Certificate> certificates(Path file) throws IOException {
     try {
       CertificateFactory factory = CertificateFactory.getInstance("X.509");
@@ -99,7 +99,7 @@ final class Pem {
     }
   }
 
-  /** Of its PKCS #8 form (RFC 5958), which does not tell the JDK what kind it is. */
+  /** Decodes PKCS #8 (RFC 5958). The JDK must be told the algorithm, so each is tried in turn. */
   private static PrivateKey privateKey(byte[] pkcs8)
       throws NoSuchAlgorithmException, InvalidKeySpecException {
     InvalidKeySpecException failure = new InvalidKeySpecException("expected one of EC, RSA, EdDSA");
@@ -113,7 +113,7 @@ final class Pem {
     throw failure;
   }
 
-  /** Which curve a key of RFC 5915 is of: version, key, then [0] with the curve's name. */
+  /** Extracts the curve from an RFC 5915 key: version, key, then [0] with the curve's OID. */
   private static byte[] curve(byte[] key) throws InvalidKeySpecException {
     int at = content(key, 0, SEQUENCE);
     at = end(key, at, INTEGER);

@@ -19,17 +19,17 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Somebody who may use the HTTP API. In the file of the users a line: the name, the roles with
- * commas between them, the SHA-256 of the secret, and perhaps the label of his series. Programs
- * from before there were labels refuse a file that has one, so that none lets him see all.
+ * A user of the HTTP API, one line of the users file: name, comma-separated roles, SHA-256 of the
+ * secret and, optionally, a label that restricts the user to some series. Releases from before
+ * labels refuse a file that has one, so they never give such a user full access.
  *
- * <p>Secrets are drawn, not chosen: nobody can try out 192 random bits, so that a hash which is
- * quick to compute keeps them. A slow one such as bcrypt, which Prometheus has for chosen
- * passwords, would let anybody keep the processors busy with wrong ones, on a machine that has to
- * send heartbeats. The price: nobody can bring a password, or Prometheus's web.yml.
+ * <p>Secrets are generated, not chosen: 192 random bits can't be guessed, so a fast hash is safe. A
+ * slow one such as bcrypt, which Prometheus uses for chosen passwords, would let anyone exhaust the
+ * CPU with wrong passwords, on a machine that has to send heartbeats. The price is that users can't
+ * bring their own passwords or Prometheus's web.yml.
  *
- * @param secretHash in hexadecimal digits, lower case
- * @param label null: all series are his
+ * @param secretHash in lower-case hexadecimal
+ * @param label null: all series
  */
 public record User(String name, Set<Role> roles, String secretHash, @Nullable UserLabel label) {
 
@@ -102,11 +102,11 @@ public record User(String name, Set<Role> roles, String secretHash, @Nullable Us
   }
 
   public enum Role {
-    /** Ask for data and for how the cluster stands. */
+    /** Query data and the cluster's status. */
     READ,
-    /** Write samples, and nothing else. */
+    /** Write samples, and change rules. */
     WRITE,
-    /** Everything, as a node. */
+    /** Everything that a node may do. */
     ADMIN;
 
     public String word() {

@@ -21,8 +21,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Those whom a file of users names. Nodes show each other certificates and are none of them: a file
- * that is wrong or empty locks out users, never nodes. Immutable.
+ * The users of a users file, and what each may request. Nodes authenticate with certificates and
+ * are not users, so a wrong or empty file locks out users but never nodes. Immutable.
  */
 public final class Users {
 
@@ -32,7 +32,7 @@ public final class Users {
   private static final String ADMIN_API = "/api/v1/admin/";
   private static final String CLUSTER = "/api/v1/cluster/";
 
-  /** What of the cluster a reader may see, beside its data. */
+  /** The cluster endpoints that the read role may GET. */
   private static final Set<String> CLUSTER_STATE =
       Set.of(
           "/api/v1/cluster/status",
@@ -41,7 +41,7 @@ public final class Users {
           "/api/v1/cluster/ha",
           "/api/v1/cluster/blocks");
 
-  /** A member, and below it what it says of itself. */
+  /** The prefix of single members and their status. */
   private static final String MEMBER = CLUSTER + "members/";
 
   private static final Set<String> WRITES =
@@ -53,10 +53,10 @@ public final class Users {
           "/api/v2/write",
           "/query");
 
-  /** Rules of the cluster, and below these paths single ones. */
+  /** The prefixes of the rule configuration API. */
   private static final List<String> RULES = List.of("/config/v1/rules", "/rules");
 
-  /** What clients of an InfluxDB ask before they say who they are. */
+  /** InfluxDB clients call these without credentials. */
   private static final Set<String> PROBES = Set.of("/ping", "/health");
 
   private final Map<String, User> byHash;
@@ -65,7 +65,7 @@ public final class Users {
     this.byHash = byHash;
   }
 
-  /** A user a line; empty lines and those that begin with # are for people. */
+  /** One user per line; empty lines and lines that start with # are ignored. */
   public static Users read(Path file) throws IOException {
     if (Files.size(file) > FILE_BYTES_MAX) {
       throw new IOException(file + " has more than " + FILE_BYTES_MAX + " bytes");
@@ -95,8 +95,8 @@ public final class Users {
   }
 
   /**
-   * Whom the header {@code Authorization} proves: by a name and its secret (Basic, RFC 7617), or by
-   * the secret alone (Bearer, RFC 6750; Token, as clients of InfluxDB say it). Null: nobody.
+   * The user that an {@code Authorization} header authenticates, or null: by name and secret
+   * (Basic, RFC 7617) or by the secret alone (Bearer, RFC 6750; Token, for InfluxDB clients).
    */
   @Nullable User of(@Nullable String authorization) {
     String[] parts = authorization == null ? new String[0] : authorization.split(" ", 2);
@@ -123,14 +123,14 @@ public final class Users {
     return user != null && colon >= 0 && user.name().equals(pair.substring(0, colon)) ? user : null;
   }
 
-  /** How long the look-up takes tells of hashes only, which nobody can aim at. */
+  /** The look-up's timing leaks only something about hashes, which an attacker can't choose. */
   private @Nullable User bySecret(String secret) {
     return byHash.get(User.hash(secret));
   }
 
   /**
-   * Lets nodes do everything, users what their roles allow, and others ask for a node's health;
-   * gives the reason why somebody may not. As {@link ServerSecurity.AccessCheck}.
+   * Implements {@link ServerSecurity.AccessCheck}: nodes may do anything, users what their roles
+   * allow, and anyone may probe a node's health.
    */
   Decision check(String method, String path, @Nullable String authorization, boolean isNode) {
     Role needed = needed(method, path);
@@ -162,12 +162,12 @@ public final class Users {
   }
 
   /**
-   * What somebody needs who asks this; null: nothing. A path is compared as it was sent, as the
-   * router does it: another spelling of it finds no handler.
+   * The role that a request needs; null if none. The path is compared as sent, as the router does,
+   * so another spelling of it reaches no handler.
    */
   static @Nullable Role needed(String method, String path) {
     if (path.startsWith(HEALTH) || PROBES.contains(path) || method.equals("OPTIONS")) {
-      return null; // a browser sends no credentials when it asks what it may ask
+      return null; // a CORS preflight carries no credentials
     }
     if (WRITES.contains(path)) {
       return Role.WRITE;

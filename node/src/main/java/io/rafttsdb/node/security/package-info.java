@@ -1,6 +1,7 @@
 /**
- * Who may reach a node, and by what it is known: certificates of nodes, users with their secrets
- * and roles. All of it stands in files, which are read again when they change.
+ * TLS and access control: node certificates, and users with their secrets and roles. All of it
+ * lives in files, which are reloaded when they change. Start at {@link
+ * io.rafttsdb.node.security.NodeSecurity}.
  */
 @NullMarked
 package io.rafttsdb.node.security;

@@ -7,16 +7,16 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Unit of a time that is written as a number since 1970. */
+/** The unit of a timestamp that is written as a number. */
 public enum EpochUnit {
   SECONDS("s", "seconds", 1_000),
   MILLISECONDS("ms", "milliseconds", 1),
   MICROSECONDS("us", "microseconds", 1e-3),
   NANOSECONDS("ns", "nanoseconds", 1e-6),
-  /** Days since the last of 1899, as spreadsheets have them. */
+  /** Days since 1899-12-30, as spreadsheets count them. */
   SPREADSHEET_DAYS("days", "days of a spreadsheet", 86_400_000);
 
-  /** In seconds, from the year 1973 on: numbers of each unit are then of another size. */
+  /** March 1973 in seconds. From then on, a number's magnitude identifies its unit. */
   private static final double SECONDS_MIN = 1e8;
 
   private static final double STEP = 1e3;
@@ -49,7 +49,10 @@ public enum EpochUnit {
     return plural;
   }
 
-  /** What is finer is cut off. An ArithmeticException where it is too much for a long. */
+  /**
+   * Rounds down to milliseconds (days: to the nearest second). Throws ArithmeticException on
+   * overflow.
+   */
   public long toMs(BigDecimal count) {
     if (this == SPREADSHEET_DAYS) {
       return count
@@ -62,7 +65,7 @@ public enum EpochUnit {
     return count.multiply(BigDecimal.valueOf(ms)).setScale(0, RoundingMode.FLOOR).longValueExact();
   }
 
-  /** The unit in which a number is a time of our days; empty where it is none in any. */
+  /** The unit in which a number is a plausible present-day time; empty if there is none. */
   public static Optional<EpochUnit> likely(double count) {
     double size = Math.abs(count);
     if (size < SECONDS_MIN) {
@@ -81,8 +84,8 @@ public enum EpochUnit {
   }
 
   /**
-   * The unit that was meant by a time that was read in this one: where it is no time of our days in
-   * this one, and would be a time before now in the other.
+   * The unit probably intended for a timestamp that was read in this one: another unit in which the
+   * number is plausible and at most a day in the future.
    */
   public Optional<EpochUnit> meant(long timestampMs, long nowMs) {
     double count = timestampMs / ms;
@@ -91,7 +94,9 @@ public enum EpochUnit {
         .filter(other -> other.toMs(BigDecimal.valueOf(count)) <= nowMs + AHEAD_MAX.toMillis());
   }
 
-  /** What to say of such a time; empty where the unit may be right. */
+  /**
+   * A message for a timestamp that seems to be in another unit; empty if this unit is plausible.
+   */
   public Optional<String> doubt(long timestampMs, long nowMs) {
     return meant(timestampMs, nowMs)
         .map(other ->

@@ -15,8 +15,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A small JSON object, whole in memory, with its fields in their order: what nodes tell each other,
- * operators and their own disks. Answers to queries are streamed instead. For one thread.
+ * A small in-memory JSON object that keeps its field order, for messages between nodes, responses
+ * to operators and small files. Query results are streamed instead. Not thread-safe.
  */
 public final class JsonObject {
 
@@ -34,7 +34,7 @@ public final class JsonObject {
     return this;
   }
 
-  /** Indented, with a line end. */
+  /** Indented, with a trailing newline. */
   public byte[] toBytes() {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (JsonGenerator json = JSON.createGenerator(bytes)) {
@@ -47,7 +47,6 @@ public final class JsonObject {
     return bytes.toByteArray();
   }
 
-  /** In one line. */
   public String toLine() {
     StringWriter text = new StringWriter();
     try (JsonGenerator json = JSON.createGenerator(text)) {
@@ -92,7 +91,10 @@ public final class JsonObject {
     }
   }
 
-  /** Reads an object's values, and may refuse them as records do. */
+  /**
+   * Converts an object; an IllegalArgumentException, as from a record's constructor, becomes an
+   * IOException.
+   */
   @FunctionalInterface
   public interface Reader<T> {
     T read(JsonObject object) throws IOException;
@@ -138,7 +140,7 @@ public final class JsonObject {
     };
   }
 
-  /** Whether there is a field, and it is not null. */
+  /** Whether the field is present and not null. */
   public boolean has(String name) {
     return fields.get(name) != null;
   }
@@ -187,7 +189,7 @@ public final class JsonObject {
     return type.cast(value);
   }
 
-  /** The plain values as text, by name; objects and lists are left out. */
+  /** The scalar fields as strings, by name; objects and lists are left out. */
   public Map<String, String> texts() {
     Map<String, String> texts = new LinkedHashMap<>();
     fields.forEach((name, value) -> {

@@ -4,12 +4,12 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.TreeSet;
 
-/** Finds the word that somebody meant. */
+/** Suggests the word that a typo was meant to be. */
 public final class Spelling {
 
   private Spelling() {}
 
-  /** The closest of the known words; empty where each differs in more characters than that. */
+  /** The closest known word; empty if its edit distance exceeds {@code distanceMax}. */
   public static String closest(String word, Collection<String> known, int distanceMax) {
     return new TreeSet<>(known)
         .stream()
@@ -18,7 +18,7 @@ public final class Spelling {
             .orElse("");
   }
 
-  /** Levenshtein's distance: single characters put in, taken out or changed. */
+  /** Levenshtein distance. */
   private static int distance(String left, String right) {
     int[] previous = new int[right.length() + 1];
     int[] current = new int[right.length() + 1];

@@ -18,9 +18,9 @@ import java.nio.charset.CharsetEncoder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A text as UTF-8 without a byte order mark, whatever it came in. By its mark or, since no text has
- * zeros, by its first two bytes it is UTF-8 or UTF-16; else it is what the sender states, or UTF-8,
- * which the reader has to check.
+ * Transcodes a text to UTF-8 without a byte order mark. A mark identifies UTF-8 or UTF-16; a zero
+ * in the first two bytes means UTF-16, since text has no NULs. Otherwise the stated charset
+ * applies, or else UTF-8, which is passed through for the reader to validate.
  */
 public final class TextInput extends InputStream {
 
@@ -34,7 +34,7 @@ public final class TextInput extends InputStream {
   private ByteBuffer bytes = ByteBuffer.allocate(0);
   private boolean isOver;
 
-  /** Nothing of a text can be read before its sender does what the message says. */
+  /** The whole text is unreadable; the message tells the sender what to change. */
   public static final class UnreadableText extends IOException {
     private static final long serialVersionUID = 1L;
 
@@ -52,7 +52,7 @@ public final class TextInput extends InputStream {
     this.text = new InputStreamReader(in, charset.newDecoder());
   }
 
-  /** The same text; what is stated counts where it has no mark. */
+  /** Returns the text as UTF-8; {@code stated} applies if the encoding can't be detected. */
   public static InputStream of(InputStream in, @Nullable Charset stated) throws IOException {
     byte[] start = in.readNBytes(MARK_BYTES_MAX);
     int mark = 0;

@@ -1,4 +1,7 @@
-/** How texts of people and their programs are written: encodings, JSON, and units of times. */
+/**
+ * Text handling shared by the server and the command line: encodings, small JSON objects, timestamp
+ * units and spelling suggestions.
+ */
 @NullMarked
 package io.rafttsdb.node.text;
 
