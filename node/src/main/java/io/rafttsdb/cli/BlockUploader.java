@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 record BlockUploader(ClusterOptions cluster, Progress progress) {
 
   private static final String UPLOAD = "/api/v1/admin/tsdb/upload";
-  private static final String IMPORT = "/api/v1/admin/tsdb/import";
+  static final String IMPORT = "/api/v1/admin/tsdb/import";
 
   /** Replicating a large block to a majority can take hours. */
   static final Duration IMPORT_LIMIT = Duration.ofDays(1);

@@ -2,6 +2,7 @@ package io.rafttsdb.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rafttsdb.cli.DemoScreen.DemoTable;
 import io.rafttsdb.cli.DemoScreen.RedrawnLines.Line;
 import io.rafttsdb.cli.ShutdownHook.TemporaryDirectory;
 import io.rafttsdb.client.ClientOptions;

@@ -8,14 +8,20 @@ import io.rafttsdb.node.config.ConfigError;
 import io.rafttsdb.node.config.PrometheusDuration;
 import io.rafttsdb.node.rules.RuleChange;
 import io.rafttsdb.node.rules.RuleChange.Kind;
+import io.rafttsdb.node.rules.RuleError;
+import io.rafttsdb.node.rules.RuleError.Fault;
 import io.rafttsdb.node.rules.RuleFile;
+import io.rafttsdb.node.rules.RuleFile.Checked;
 import io.rafttsdb.node.rules.RuleFiles;
 import io.rafttsdb.node.rules.RuleGroup;
 import io.rafttsdb.node.rules.RuleNamespaces;
 import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.promql.parse.Feature;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.http.HttpRequest.BodyPublishers;
+import java.nio.charset.CharacterCodingException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -52,7 +58,7 @@ import picocli.CommandLine.Spec;
       "  raft-tsdb rules backfill node cpu --start 30d     history for new rules"
     },
     subcommands = {
-      RulesCheckCommand.class,
+      RulesCommand.Check.class,
       RulesCommand.ListRules.class,
       RulesCommand.Load.class,
       RulesCommand.Diff.class,
@@ -363,6 +369,72 @@ final class RulesCommand implements Runnable {
               + (known.isEmpty()
                   ? ": it has no rules"
                   : ", expected one of " + String.join(", ", known)));
+    }
+  }
+
+  @Command(
+      name = "check",
+      description = {
+        "Checks rule files, and prints each one's number of rules or all its errors."
+            + " Needs no running node."
+      },
+      footer = "  raft-tsdb rules check alerts.yaml recording.yaml",
+      exitCodeList = {"0:all files are valid", "5:a file is invalid or unreadable"})
+  @SuppressWarnings("NullAway.Init") // picocli sets the fields
+  static final class Check implements Callable<Integer> {
+
+    @Spec private CommandSpec spec;
+
+    @Parameters(
+        paramLabel = "FILE",
+        arity = "1..*",
+        description = "Rule files, or directories of them.")
+    private List<String> places;
+
+    @Override
+    public Integer call() {
+      PrintWriter out = spec.commandLine().getOut();
+      boolean good = true;
+      for (String place : places) {
+        try {
+          for (Path file : RuleFiles.files(place)) {
+            good &= check(file, out);
+          }
+        } catch (ConfigError e) {
+          out.println(Terminal.escaped(String.valueOf(e.getMessage())));
+          good = false;
+        } catch (IOException e) {
+          out.println(Terminal.escaped(CommandErrors.text(e)));
+          good = false;
+        }
+      }
+      return good ? ExitCode.OK : ExitCode.NOT_DONE;
+    }
+
+    private static boolean check(Path file, PrintWriter out) {
+      try {
+        Checked checked = RuleFile.check(RuleFiles.text(file), Feature.none());
+        for (Fault warning : checked.warnings()) {
+          out.println(Terminal.escaped(file + ":" + warning + " (only a warning)"));
+        }
+        List<RuleGroup> groups = checked.groups();
+        long rules = groups.stream().mapToLong(group -> group.rules().size()).sum();
+        out.println(
+            Terminal.escaped(
+                file + ": " + count(groups.size(), "group") + ", " + count(rules, "rule")));
+        return true;
+      } catch (RuleError e) {
+        e.faults().forEach(fault -> out.println(Terminal.escaped(file + ":" + fault)));
+      } catch (CharacterCodingException e) {
+        out.println(Terminal.escaped(file + ": expected a text in UTF-8"));
+      } catch (IOException e) {
+        out.println(Terminal.escaped(CommandErrors.text(e)));
+      }
+      return false;
+    }
+
+    private static String count(long number, String word) {
+      return Humanize.count(number) + " " + word + (number == 1 ? "" : "s");
     }
   }
 }

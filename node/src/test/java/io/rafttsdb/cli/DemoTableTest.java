@@ -3,6 +3,7 @@ package io.rafttsdb.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.cli.Demo.SampleRate;
+import io.rafttsdb.cli.DemoScreen.DemoTable;
 import io.rafttsdb.cli.DemoScreen.RedrawnLines;
 import io.rafttsdb.client.NodeStatus;
 import io.rafttsdb.node.config.MemberAddress;

@@ -250,8 +250,8 @@ final class UserLabelTest {
   }
 
   /**
-   * A new route belongs into one of the sets above. Users with a label are refused it unless
-   * LabelPaths has it.
+   * A new route belongs into one of the sets above. Users with a label are refused it unless Users
+   * lists it.
    */
   @Test
   void ofEachRouteItIsKnownWhatSuchAUserGets() {

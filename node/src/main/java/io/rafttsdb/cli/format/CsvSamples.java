@@ -1,6 +1,7 @@
 package io.rafttsdb.cli.format;
 
 import io.rafttsdb.cli.format.CsvDialect.CsvNumbers;
+import io.rafttsdb.cli.format.CsvDialect.CsvTimes;
 import io.rafttsdb.cli.format.CsvReader.WrongRecord;
 import io.rafttsdb.cli.format.SampleOutput.CsvLine;
 import io.rafttsdb.cli.format.SampleReader.ReadingReport;

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,6 +59,52 @@ public final class Users {
 
   /** InfluxDB clients call these without credentials. */
   private static final Set<String> PROBES = Set.of("/ping", "/health");
+
+  /**
+   * Open to a user with a label: these read through the request's restricted view of the storage,
+   * or add the label to the selector.
+   */
+  private static final Set<String> LABEL_SCOPED =
+      Set.of(
+          "/api/v1/query",
+          "/api/v1/query_range",
+          "/api/v1/query_exemplars",
+          "/api/v1/series",
+          "/api/v1/labels",
+          "/api/v1/metadata",
+          "/api/v1/read",
+          "/api/v1/search/metric_names",
+          "/api/v1/search/label_names",
+          "/api/v1/search/label_values",
+          "/federate",
+          "/api/v1/admin/tsdb/delete_series");
+
+  private static final Pattern LABEL_VALUES = Pattern.compile("/api/v1/label/[^/]+/values");
+
+  /** Also open to such a user: the response is the same, whatever is stored. */
+  private static final Set<String> WITHOUT_DATA =
+      Set.of(
+          "/",
+          "/graph",
+          "/index.html",
+          "/page.css",
+          "/page.js",
+          "/editor.js",
+          "/worker.js",
+          "/icon.svg",
+          "/licenses.txt",
+          "/api/v1/format_query",
+          "/api/v1/parse_query",
+          "/api/v1/features",
+          "/api/v1/rules",
+          "/api/v1/alerts",
+          "/api/v1/alertmanagers",
+          "/api/v1/notifications",
+          "/api/v1/scrape_pools",
+          "/api/v1/targets",
+          "/api/v1/targets/metadata",
+          "/api/v1/status/buildinfo",
+          "/api/v1/status/walreplay");
 
   private final Map<String, User> byHash;
 
@@ -148,13 +195,20 @@ public final class Users {
     if (!user.may(needed)) {
       return new Refusal(403, "user " + user.name() + " lacks the role " + needed.word());
     }
-    if (user.label() != null && !WRITES.contains(path) && !LabelPaths.contains(path)) {
+    if (user.label() != null && !WRITES.contains(path) && !isOpenToLabeledUsers(path)) {
       return new Refusal(
           403,
           ("user " + user.name() + " is restricted to series with " + user.label())
               + ", and this path is not: expected a user without a label");
     }
     return new Pass(user.label());
+  }
+
+  /** An allow list, so that a new endpoint is closed to users with a label until it is added. */
+  private static boolean isOpenToLabeledUsers(String path) {
+    return LABEL_SCOPED.contains(path)
+        || WITHOUT_DATA.contains(path)
+        || LABEL_VALUES.matcher(path).matches();
   }
 
   private static boolean isState(String path) {
