@@ -175,19 +175,19 @@ final class BackupCommand implements Callable<Integer> {
 
     /** Waits until another writer to the directory has finished or its claim has expired. */
     private Turn claim(String clusterId) throws IOException, InterruptedException {
-      boolean isTold = false;
+      boolean isReported = false;
       while (true) {
         Optional<Turn> turn = copies.claim(clusterId);
         if (turn.isPresent()) {
           return turn.get();
         }
-        if (!isTold) {
+        if (!isReported) {
           progress.note(
               ("another backup is being copied to "
                       + to
                       + ": waiting until it is done, or has shown")
                   + (" no sign of life for " + SILENCE_MAX.toMinutes() + " minutes"));
-          isTold = true;
+          isReported = true;
         }
         Pause.of(PAUSE);
       }

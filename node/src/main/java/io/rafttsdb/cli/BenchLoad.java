@@ -54,7 +54,7 @@ final class BenchLoad {
   }
 
   /** Sends a request and waits for the response; a success counts as {@code unitCount} units. */
-  void send(HttpRequest.Builder request, long worth) throws InterruptedException {
+  void send(HttpRequest.Builder request, long unitCount) throws InterruptedException {
     authorization.ifPresent(value -> request.header("Authorization", value));
     long start = System.nanoTime();
     try {
@@ -63,7 +63,7 @@ final class BenchLoad {
               request.build(), BodyHandlers.limiting(BodyHandlers.ofByteArray(), ANSWER_BYTES_MAX));
       if (answer.statusCode() / 100 == 2) {
         latencies.add(System.nanoTime() - start);
-        units.add(worth);
+        units.add(unitCount);
       } else {
         String text = new String(answer.body(), StandardCharsets.UTF_8).strip();
         fail(answer.statusCode() + ": " + text);

@@ -110,7 +110,7 @@ final class ClusterOptions {
   int change(String method, String path, Map<String, String> parameters)
       throws IOException, InterruptedException {
     PrintWriter out = out();
-    String told = "";
+    String printed = "";
     try (HttpClient client = client()) {
       while (true) {
         HttpResponse<String> answer =
@@ -121,10 +121,10 @@ final class ClusterOptions {
           out.flush();
           return answer.statusCode() == DONE ? ExitCode.OK : ExitCode.NOT_DONE;
         }
-        if (!text.equals(told)) {
+        if (!text.equals(printed)) {
           out.println(Terminal.escaped(text));
           out.flush();
-          told = text;
+          printed = text;
         }
       }
     }
@@ -157,6 +157,10 @@ final class ClusterOptions {
     return MembersReport.parse(get(MEMBERS).getBytes(UTF_8));
   }
 
+  JsonObject settings() throws IOException, InterruptedException {
+    return JsonObject.parse(get(SETTINGS).getBytes(UTF_8)).object("settings");
+  }
+
   CommandSpec command() {
     return command;
   }
@@ -186,7 +190,7 @@ final class ClusterOptions {
   }
 
   /** Sends a request that the node must answer with 202; otherwise throws with its message. */
-  void give(String method, String path, BodyPublisher body)
+  void submit(String method, String path, BodyPublisher body)
       throws IOException, InterruptedException {
     try (HttpClient client = client()) {
       HttpResponse<String> answer = send(client, url, method, path, Map.of(), body, ANSWER_LIMIT);

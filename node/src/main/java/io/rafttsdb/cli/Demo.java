@@ -17,7 +17,6 @@ import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
-import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -45,7 +44,7 @@ final class Demo {
   private static final Duration REDRAW = Duration.ofSeconds(1);
 
   /** While the cluster is not ready, the reasons are printed at this interval. */
-  private static final Duration PATIENCE = Duration.ofSeconds(15);
+  private static final Duration WAITING_REPORT_INTERVAL = Duration.ofSeconds(15);
 
   private static final Duration ANSWER_LIMIT = Duration.ofSeconds(5);
   private static final Duration STOP_LIMIT = Duration.ofSeconds(25);
@@ -76,7 +75,9 @@ final class Demo {
     this.keepsData = keepsData;
     this.selfMonitoring = selfMonitoring;
     this.pair =
-        hasPair ? Optional.of(new DemoPair(urls(layout), clock, this::tell)) : Optional.empty();
+        hasPair
+            ? Optional.of(new DemoPair(layout.urls(), clock, this::printEvent))
+            : Optional.empty();
     this.screen = new DemoScreen(layout, out);
     this.ended = new CountDownLatch(layout.members().size());
   }
@@ -144,7 +145,7 @@ final class Demo {
 
   /** On a terminal, returns when all nodes have exited; otherwise as soon as they are ready. */
   private void show() throws InterruptedException {
-    try (RaftTsdbClient client = new RaftTsdbClient(ClientOptions.of(urls(layout)))) {
+    try (RaftTsdbClient client = new RaftTsdbClient(ClientOptions.of(layout.urls()))) {
       if (!awaitReady(client)) {
         return;
       }
@@ -159,7 +160,7 @@ final class Demo {
   }
 
   /** Prints an event of the HA pair, unless the live table already shows the pair's state. */
-  private void tell(String event) {
+  private void printEvent(String event) {
     if (!screen.isLive()) {
       screen.say("HA pair: " + event);
     }
@@ -168,7 +169,7 @@ final class Demo {
   /** Waits until all live nodes are ready and one leads; returns false if all have exited. */
   private boolean awaitReady(RaftTsdbClient client) throws InterruptedException {
     long start = System.nanoTime();
-    long nextReasons = start + PATIENCE.toNanos();
+    long nextReasons = start + WAITING_REPORT_INTERVAL.toNanos();
     while (true) {
       List<DemoTable.Row> rows = ask(client);
       long living = living();
@@ -186,7 +187,7 @@ final class Demo {
         screen.redraw(new DemoTable(rows).starting());
       } else if (System.nanoTime() >= nextReasons) {
         screen.waiting(rows);
-        nextReasons += PATIENCE.toNanos();
+        nextReasons += WAITING_REPORT_INTERVAL.toNanos();
       }
       if (ended.await(POLL.toMillis(), TimeUnit.MILLISECONDS)) {
         return false;
@@ -217,7 +218,9 @@ final class Demo {
 
   private static String metrics(HttpClient http, MemberAddress member) throws InterruptedException {
     HttpRequest request =
-        HttpRequest.newBuilder(url(member).resolve("/metrics")).timeout(ANSWER_LIMIT).build();
+        HttpRequest.newBuilder(DemoLayout.url(member).resolve("/metrics"))
+            .timeout(ANSWER_LIMIT)
+            .build();
     try {
       return http.send(request, HttpResponse.BodyHandlers.ofString()).body();
     } catch (IOException e) {
@@ -231,21 +234,13 @@ final class Demo {
     for (NodeProcess node : nodes()) {
       NodeStatus status = null;
       try {
-        status = client.admin().status(url(node.member()), ANSWER_LIMIT);
+        status = client.admin().status(DemoLayout.url(node.member()), ANSWER_LIMIT);
       } catch (IOException e) {
         log.debug("{} is not up yet, or no more", node.member().name(), e);
       }
       rows.add(new DemoTable.Row(node.member(), node.pid(), node.isAlive(), status));
     }
     return rows;
-  }
-
-  private static List<URI> urls(DemoLayout layout) {
-    return layout.members().stream().map(Demo::url).toList();
-  }
-
-  private static URI url(MemberAddress member) {
-    return URI.create("http://" + member.http());
   }
 
   private synchronized List<NodeProcess> nodes() {
@@ -298,7 +293,7 @@ final class Demo {
   static final class SampleRate {
 
     /** Senders write every few seconds, so a shorter window would make the rate jump. */
-    private static final long STRETCH_NANOS = 20_000_000_000L;
+    private static final long WINDOW_NANOS = 20_000_000_000L;
 
     private static final Pattern STORED =
         Pattern.compile(
@@ -319,7 +314,7 @@ final class Demo {
         return; // from a node that lags behind
       }
       counts.add(new Count(nanos, samples));
-      while (nanos - counts.getFirst().nanos > STRETCH_NANOS) {
+      while (nanos - counts.getFirst().nanos > WINDOW_NANOS) {
         counts.removeFirst();
       }
     }

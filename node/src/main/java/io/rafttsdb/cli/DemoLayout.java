@@ -9,6 +9,7 @@ import io.rafttsdb.raft.ReplicaConfig;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -68,6 +69,14 @@ record DemoLayout(Path directory, List<MemberAddress> members, int shards) {
 
   int port() {
     return members.getFirst().http().port();
+  }
+
+  List<URI> urls() {
+    return members.stream().map(DemoLayout::url).toList();
+  }
+
+  static URI url(MemberAddress member) {
+    return URI.create("http://" + member.http());
   }
 
   Path nodeDirectory(MemberAddress member) {

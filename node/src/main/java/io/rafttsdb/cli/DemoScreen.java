@@ -33,7 +33,7 @@ final class DemoScreen {
   private final boolean isLive = Terminal.isInteractive() && canMove(System.getenv("TERM"));
   private final RedrawnLines table = new RedrawnLines();
   private List<RedrawnLines.Line> lines = List.of();
-  private boolean isLeft;
+  private boolean isFrozen;
 
   DemoScreen(DemoLayout layout, PrintWriter out) {
     this.layout = layout;
@@ -63,7 +63,7 @@ final class DemoScreen {
   }
 
   private void draw() {
-    if (!isLeft) {
+    if (!isFrozen) {
       out.print(table.draw(lines, RedrawnLines.Size.now()));
       out.flush();
     }
@@ -71,14 +71,14 @@ final class DemoScreen {
 
   /** Erases the table, so that the next lines appear above it. */
   private void makeRoom() {
-    if (isLive && !isLeft) {
+    if (isLive && !isFrozen) {
       out.print(table.clear(RedrawnLines.Size.now()));
     }
   }
 
   /** Stops redrawing; later output appears below the table. */
   synchronized void leave() {
-    isLeft = true;
+    isFrozen = true;
   }
 
   private synchronized void styled(String markup) {
@@ -172,14 +172,14 @@ final class DemoScreen {
 
   synchronized void nodeEnded(NodeProcess node, List<String> lastLines) {
     makeRoom();
-    boolean isTold = isLive && ENDED_BY_SIGNAL.contains(node.exitCode()); // nothing in its log
+    boolean isSignaled = isLive && ENDED_BY_SIGNAL.contains(node.exitCode()); // nothing in its log
     if (!isLive) {
       say("");
     }
     styled(
         ("@|bold,red " + node.member().name() + " has ended|@ with exit code " + node.exitCode())
-            + (isTold ? ", by a signal" : "; the last lines of " + node.log() + ":"));
-    if (!isTold) {
+            + (isSignaled ? ", by a signal" : "; the last lines of " + node.log() + ":"));
+    if (!isSignaled) {
       lastLines.forEach(line -> say("  | " + line));
     }
     if (isLive) {

@@ -124,10 +124,7 @@ final class HaCommand implements Callable<Integer> {
 
   /** Explains how to set up an HA pair, using the cluster's current label names. */
   private void howToBegin(PrintWriter out) throws IOException, InterruptedException {
-    Map<String, String> settings =
-        JsonObject.parse(cluster.get(ClusterOptions.SETTINGS).getBytes(UTF_8))
-            .object("settings")
-            .texts();
+    Map<String, String> settings = cluster.settings().texts();
     String label = settings.getOrDefault(IngestSettings.REPLICA_LABEL, "");
     boolean isOff = label.isEmpty();
     if (isOff) {

@@ -1,7 +1,5 @@
 package io.rafttsdb.cli;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.rafttsdb.cli.ShutdownHook.TemporaryDirectory;
 import io.rafttsdb.cli.format.CsvSamples;
 import io.rafttsdb.cli.format.SampleReader;
@@ -237,10 +235,7 @@ final class ImportCommand implements Callable<Integer> {
    * The start of the cluster's retention period; older data would be deleted right after import.
    */
   private Instant keptFrom() throws IOException, InterruptedException {
-    String retention =
-        JsonObject.parse(cluster.get(ClusterOptions.SETTINGS).getBytes(UTF_8))
-            .object("settings")
-            .text("retention_time");
+    String retention = cluster.settings().text("retention_time");
     return retention.equals("none")
         ? Instant.ofEpochMilli(Long.MIN_VALUE)
         : clock.instant().minus(PrometheusDuration.parse(retention));
@@ -261,7 +256,7 @@ final class ImportCommand implements Callable<Integer> {
         Path path,
         Instant start,
         Instant end,
-        boolean isBeside,
+        boolean isOutOfOrder,
         ThanosMeta thanos,
         BlockLabels labels) {
 
@@ -325,14 +320,14 @@ final class ImportCommand implements Callable<Integer> {
           progress.say(problem);
           totals.add(REFUSED);
         });
-        warnOfStrangers(progress, kept);
+        warnOfOverlaps(progress, kept);
         BlockUploader sender = new BlockUploader(cluster, progress);
         for (int i = 0; i < kept.size(); i++) {
           String place = "block " + (i + 1) + " of " + kept.size();
           totals.add(take(sender, progress, place, kept.get(i)));
         }
         progress.say(totals.toString());
-        tellWhatIsMissing(progress, directory, all, kept.size());
+        reportOmissions(progress, directory, all, kept.size());
       }
       return totals.count(REFUSED) == 0;
     }
@@ -393,10 +388,10 @@ final class ImportCommand implements Callable<Integer> {
     /**
      * Overlapping blocks without labels may come from different servers, whose series would merge.
      */
-    private static void warnOfStrangers(Progress progress, List<Found> byStart) {
+    private static void warnOfOverlaps(Progress progress, List<Found> byStart) {
       @Nullable Found longest = null;
       for (Found found : byStart) {
-        if (!found.labels().isEmpty() || found.isBeside() || found.thanos().isDownsampled()) {
+        if (!found.labels().isEmpty() || found.isOutOfOrder() || found.thanos().isDownsampled()) {
           continue;
         }
         if (longest != null && longest.overlaps(found)) {
@@ -415,7 +410,7 @@ final class ImportCommand implements Callable<Integer> {
       }
     }
 
-    private void tellWhatIsMissing(Progress progress, Path directory, List<Found> all, int kept) {
+    private void reportOmissions(Progress progress, Path directory, List<Found> all, int kept) {
       if (kept < all.size()) {
         progress.say(
             ((all.size() - kept) + " blocks were left out: they end before " + keptFrom)

@@ -16,10 +16,10 @@ import org.slf4j.Marker;
 public final class LogThrottle extends TurboFilter {
 
   private final LongSupplier nanoTime;
-  private final Map<String, Stretch> stretches = new ConcurrentHashMap<>();
+  private final Map<String, Window> windows = new ConcurrentHashMap<>();
   private String prefix = "";
   private int lines = Integer.MAX_VALUE;
-  private long stretchNanos;
+  private long windowNanos;
 
   /** Used by logback. */
   public LogThrottle() {
@@ -39,7 +39,7 @@ public final class LogThrottle extends TurboFilter {
   }
 
   public void setSeconds(int seconds) {
-    this.stretchNanos = TimeUnit.SECONDS.toNanos(seconds);
+    this.windowNanos = TimeUnit.SECONDS.toNanos(seconds);
   }
 
   @Override
@@ -56,8 +56,8 @@ public final class LogThrottle extends TurboFilter {
         || !level.isGreaterOrEqual(logger.getEffectiveLevel())) {
       return FilterReply.NEUTRAL;
     }
-    Stretch stretch = stretches.computeIfAbsent(logger.getName(), name -> new Stretch());
-    long lost = stretch.take(nanoTime.getAsLong());
+    Window window = windows.computeIfAbsent(logger.getName(), name -> new Window());
+    long lost = window.take(nanoTime.getAsLong());
     if (lost > 0) {
       LoggerFactory.getLogger(LogThrottle.class)
           .warn("{} more lines of {} were not printed", lost, logger.getName());
@@ -65,7 +65,7 @@ public final class LogThrottle extends TurboFilter {
     return lost < 0 ? FilterReply.DENY : FilterReply.NEUTRAL;
   }
 
-  private final class Stretch {
+  private final class Window {
     private long startNanos = nanoTime.getAsLong();
     private int printed;
     private long lost;
@@ -75,16 +75,16 @@ public final class LogThrottle extends TurboFilter {
      * previous window.
      */
     synchronized long take(long now) {
-      long told = 0;
-      if (now - startNanos >= stretchNanos) {
+      long toReport = 0;
+      if (now - startNanos >= windowNanos) {
         startNanos = now;
         printed = 0;
-        told = lost;
+        toReport = lost;
         lost = 0;
       }
       if (printed < lines) {
         printed++;
-        return told;
+        return toReport;
       }
       lost++;
       return -1;

@@ -73,14 +73,14 @@ final class QueryOutput {
       table.add(
           List.of(
               SeriesText.of(series.labels()),
-              Sparkline.of(course(series)),
+              Sparkline.of(valuesByStep(series)),
               isEmpty ? "NaN" : SeriesText.of(all.getMin()),
               isEmpty ? "NaN" : SeriesText.of(all.getMax()),
               last));
     }
 
     /** One value per step, NaN for a gap; for an instant query, simply the series' values. */
-    private double[] course(TimeSeries series) {
+    private double[] valuesByStep(TimeSeries series) {
       if (start == null || step == null) {
         return series.samples().stream().mapToDouble(Sample::value).toArray();
       }

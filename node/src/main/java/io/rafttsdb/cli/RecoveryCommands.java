@@ -114,7 +114,7 @@ final class RecoveryCommands {
           out.println("The log is sound: nothing to do.");
           return ExitCode.OK;
         }
-        tell(out, logs);
+        print(out, logs);
         if (!options.acceptsLoss()) {
           out.println("Nothing was changed. --accept-loss cuts the log there.");
           return ExitCode.START_REFUSED;
@@ -135,7 +135,7 @@ final class RecoveryCommands {
       }
     }
 
-    private void tell(PrintWriter out, List<Optional<LogRepair>> logs) {
+    private void print(PrintWriter out, List<Optional<LogRepair>> logs) {
       for (int shard = 0; shard < logs.size(); shard++) {
         if (logs.size() > 1) {
           out.print("Shard " + shard + ": ");
@@ -189,7 +189,7 @@ final class RecoveryCommands {
       try {
         NodeConfig config = options.config();
         Recovered recovered = recover(config, err);
-        tell(out, recovered, config);
+        print(out, recovered, config);
         return ExitCode.OK;
       } catch (IOException e) {
         return RecoveryCommands.refuse(err, "not recovered: ", e);
@@ -206,7 +206,7 @@ final class RecoveryCommands {
             from,
             config,
             options.acceptsLoss(),
-            ServerCommand.chance(),
+            ServerCommand.secureRandom(),
             line -> {
               err.println(line);
               err.flush();
@@ -217,7 +217,7 @@ final class RecoveryCommands {
       }
     }
 
-    private static void tell(PrintWriter out, Recovered recovered, NodeConfig config) {
+    private static void print(PrintWriter out, Recovered recovered, NodeConfig config) {
       List<Report> shards = recovered.shards();
       out.println("Recovered the cluster " + recovered.oldClusterId());
       out.println("as the cluster        " + recovered.clusterId());
@@ -226,7 +226,7 @@ final class RecoveryCommands {
         if (shards.size() > 1) {
           out.println("Shard " + shard + ":");
         }
-        tell(out, shards.get(shard));
+        print(out, shards.get(shard));
       }
       out.println();
       out.println(
@@ -248,7 +248,7 @@ final class RecoveryCommands {
       out.println("The lost members must never start again on their old directories.");
     }
 
-    private static void tell(PrintWriter out, Report report) {
+    private static void print(PrintWriter out, Report report) {
       out.println("series in the Head    " + report.series() + ", blocks " + report.blocks());
       out.println("last entry            " + report.lastIndex());
       out.println(

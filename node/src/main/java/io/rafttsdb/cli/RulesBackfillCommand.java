@@ -1,7 +1,5 @@
 package io.rafttsdb.cli;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.rafttsdb.cli.ShutdownHook.TemporaryDirectory;
 import io.rafttsdb.cli.format.SampleReader;
 import io.rafttsdb.client.Consistency;
@@ -129,8 +127,7 @@ final class RulesBackfillCommand implements Callable<Integer> {
 
   /** The same times as those at which the cluster evaluates the group. */
   private Slots slots(RuleGroup group) throws IOException, InterruptedException {
-    JsonObject settings =
-        JsonObject.parse(cluster.get(ClusterOptions.SETTINGS).getBytes(UTF_8)).object("settings");
+    JsonObject settings = cluster.settings();
     RuleGroup.SampleTimes times =
         group.sampleTimes(
             namespace, RuleSettings.DEFAULT.with(settings.texts()), now().toEpochMilli());

@@ -101,12 +101,12 @@ final class RulesCommand implements Runnable {
     for (String namespace : namespaces) {
       List<RuleGroup> groups = wanted.get(namespace);
       if (groups != null) {
-        cluster.give("PUT", path(namespace), BodyPublishers.ofString(RuleFile.write(groups)));
+        cluster.submit("PUT", path(namespace), BodyPublishers.ofString(RuleFile.write(groups)));
       }
     }
     for (String namespace : namespaces) {
       if (!wanted.containsKey(namespace)) {
-        cluster.give("DELETE", path(namespace), noBody());
+        cluster.submit("DELETE", path(namespace), noBody());
       }
     }
   }
@@ -349,10 +349,10 @@ final class RulesCommand implements Runnable {
               .filter(group -> !groups.isEmpty() && !groups.contains(group.name()))
               .toList();
       for (String group : groups) {
-        cluster.give("DELETE", path(namespace) + "/" + ClusterOptions.escaped(group), noBody());
+        cluster.submit("DELETE", path(namespace) + "/" + ClusterOptions.escaped(group), noBody());
       }
       if (groups.isEmpty()) {
-        cluster.give("DELETE", path(namespace), noBody());
+        cluster.submit("DELETE", path(namespace), noBody());
       }
       print(
           cluster,

@@ -158,7 +158,7 @@ final class SecurityCommands {
         throw new IOException(
             file + " has a user " + name + " already; delete the line to give a new secret");
       }
-      String secret = User.newSecret(ServerCommand.chance());
+      String secret = User.newSecret(ServerCommand.secureRandom());
       User user =
           new User(name, roles, User.hash(secret), label == null ? null : UserLabel.parse(label));
       boolean isWithinLine = Files.exists(file) && !Files.readString(file).endsWith("\n");

@@ -66,9 +66,9 @@ final class ServerCommand implements Callable<Integer> {
   private static final Logger log = LoggerFactory.getLogger(ServerCommand.class);
 
   /** The DNS cache lifetime: a security property for the JVM, a system property for gRPC. */
-  private static final String NAMES_HOLD = "networkaddress.cache.ttl";
+  private static final String DNS_TTL = "networkaddress.cache.ttl";
 
-  private static final String NAMES_HOLD_S = "5";
+  private static final String DNS_TTL_S = "5";
 
   private static final String PATIENCE = "30s";
 
@@ -224,11 +224,11 @@ final class ServerCommand implements Callable<Integer> {
    */
   private static void reachMembersDirectly() {
     ProxySelector.setDefault(ProxySelector.of(null));
-    if (Security.getProperty(NAMES_HOLD) == null) { // unless the operator has set it
-      Security.setProperty(NAMES_HOLD, NAMES_HOLD_S);
+    if (Security.getProperty(DNS_TTL) == null) { // unless the operator has set it
+      Security.setProperty(DNS_TTL, DNS_TTL_S);
     }
-    if (System.getProperty(NAMES_HOLD) == null) {
-      System.setProperty(NAMES_HOLD, NAMES_HOLD_S);
+    if (System.getProperty(DNS_TTL) == null) {
+      System.setProperty(DNS_TTL, DNS_TTL_S);
     }
   }
 
@@ -307,7 +307,7 @@ final class ServerCommand implements Callable<Integer> {
           directory.toAbsolutePath());
     }
     try {
-      return Node.start(settings, InstantSource.system(), chance(), ServerCommand::fatal);
+      return Node.start(settings, InstantSource.system(), secureRandom(), ServerCommand::fatal);
     } catch (ConfigError | StartRefused | IOException | RuntimeException e) {
       owner.takeNew(directory);
       throw e;
@@ -342,7 +342,7 @@ final class ServerCommand implements Callable<Integer> {
   }
 
   /** The only source of randomness; all other code takes it as an argument. */
-  static RandomGenerator chance() {
+  static RandomGenerator secureRandom() {
     return new SecureRandom();
   }
 

@@ -35,18 +35,18 @@ final class Terminal extends FilterWriter {
     StringBuilder plain = null;
     for (int i = 0; i < text.length(); i++) {
       char c = text.charAt(i);
-      boolean obeyed = isObeyed(c);
-      if (obeyed && plain == null) {
+      boolean control = isControl(c);
+      if (control && plain == null) {
         plain = new StringBuilder(text.substring(0, i));
       }
       if (plain != null) {
-        plain.append(obeyed ? escaped(c) : String.valueOf(c));
+        plain.append(control ? escaped(c) : String.valueOf(c));
       }
     }
     return plain == null ? text : plain.toString();
   }
 
-  private static boolean isObeyed(char c) {
+  private static boolean isControl(char c) {
     return (Character.isISOControl(c) && c != '\n' && c != '\t')
         || (c >= '\u202a' && c <= '\u202e')
         || (c >= '\u2066' && c <= '\u2069');

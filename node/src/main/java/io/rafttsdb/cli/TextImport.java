@@ -59,7 +59,7 @@ record TextImport(ClusterOptions cluster, Instant keptFrom, Instant newest, Path
       try (Progress reading = Progress.of(cluster.command(), Progress.Unit.BYTES, sizeBytes)) {
         reading.step("reading");
         read(new CountedInput(in, reading), text, blocks, report, wrong);
-        tell(reading, report);
+        printReport(reading, report);
         if (wrong.count > 0) {
           reading.say(
               (Humanize.samples(wrong.count) + " left out: " + wrong.first)
@@ -112,7 +112,7 @@ record TextImport(ClusterOptions cluster, Instant keptFrom, Instant newest, Path
         .orElse("they are from after " + newest);
   }
 
-  private static void tell(Progress progress, ReadingReport report) {
+  private static void printReport(Progress progress, ReadingReport report) {
     report.notes().forEach(progress::say);
     report.wrong().forEach(progress::say);
     if (report.wrongCount() > 0) {

@@ -21,7 +21,6 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -140,9 +139,7 @@ final class TrainCommand implements Callable<Integer> {
     }
 
     void run() throws ConfigError, StartRefused, IOException, InterruptedException {
-      List<URI> addresses =
-          layout.members().stream().map(member -> URI.create("http://" + member.http())).toList();
-      try (RaftTsdbClient client = new RaftTsdbClient(ClientOptions.of(addresses))) {
+      try (RaftTsdbClient client = new RaftTsdbClient(ClientOptions.of(layout.urls()))) {
         startAll();
         long newestMs = write(client, clock.millis());
         stopAll();
@@ -155,7 +152,7 @@ final class TrainCommand implements Callable<Integer> {
     private void startAll() throws ConfigError, StartRefused, IOException {
       for (MemberAddress member : layout.members()) {
         NodeConfig config = ConfigReader.read(layout.configuration(member), Map.of());
-        nodes.add(Node.start(config, clock, ServerCommand.chance(), ServerCommand::fatal));
+        nodes.add(Node.start(config, clock, ServerCommand.secureRandom(), ServerCommand::fatal));
       }
     }
 

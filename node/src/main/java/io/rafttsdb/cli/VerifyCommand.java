@@ -78,7 +78,7 @@ final class VerifyCommand implements Callable<Integer> {
   }
 
   private List<ShardCheck> begin() throws IOException, InterruptedException {
-    MembersReport report = MembersReport.parse(cluster.get(ClusterOptions.MEMBERS).getBytes(UTF_8));
+    MembersReport report = cluster.members();
     List<ShardCheck> checks = new ArrayList<>();
     int shards = shards();
     for (int shard = 0; shard < shards; shard++) {

@@ -58,10 +58,10 @@ record CsvDialect(
   static CsvDialect of(byte[] start, CsvSamples.Options options) throws IOException {
     Table table = new Table(',', CsvReader.first(start, ',', SHOWN_RECORDS), -1);
     String line = new String(start, 0, Math.min(start.length, 6), UTF_8).replace("\"", "");
-    boolean isSaid = line.startsWith(SEPARATOR_LINE) && line.length() > SEPARATOR_LINE.length();
-    char said = isSaid ? line.charAt(SEPARATOR_LINE.length()) : 0;
+    boolean isStated = line.startsWith(SEPARATOR_LINE) && line.length() > SEPARATOR_LINE.length();
+    char said = isStated ? line.charAt(SEPARATOR_LINE.length()) : 0;
     for (char separator : SEPARATORS) {
-      if (!isSaid || separator == said) {
+      if (!isStated || separator == said) {
         List<List<String>> records = CsvReader.first(start, separator, SHOWN_RECORDS);
         Table other = new Table(separator, records, titlesOf(records, options));
         table = other.columns() > table.columns() ? other : table;
@@ -173,7 +173,7 @@ record CsvDialect(
         && titles.subList(Math.max(0, count - 2), count).equals(CsvSamples.TAIL);
   }
 
-  void tell(ReadingReport report, List<String> firstTimes, CsvSamples.Options options) {
+  void describe(ReadingReport report, List<String> firstTimes, CsvSamples.Options options) {
     if (!isPlain()) {
       report.note(
           "read as: "
@@ -199,7 +199,7 @@ record CsvDialect(
         Pattern.compile("[+-]?(\\d+(\\.\\d*)?|\\.\\d+)([eE][+-]?\\d+)?");
 
     /** Ambiguous: one mark followed by three digits may be a decimal or a thousands separator. */
-    private static final Pattern UNSURE = Pattern.compile("[+-]?[1-9]\\d{0,2}[.,]\\d{3}");
+    private static final Pattern AMBIGUOUS = Pattern.compile("[+-]?[1-9]\\d{0,2}[.,]\\d{3}");
 
     /** A number in any locale, with any unit after it, but not an IP address. */
     private static final Pattern ANY =
@@ -213,13 +213,13 @@ record CsvDialect(
       if (said != null) {
         return new CsvNumbers(said, options.unit());
       }
-      String unsure = null;
+      String ambiguous = null;
       boolean hasPoint = false;
       boolean hasComma = false;
       for (String each : first) {
         String text = withoutUnit(each, options.unit());
-        if (UNSURE.matcher(text).matches()) {
-          unsure = unsure == null || text.contains(",") ? text : unsure;
+        if (AMBIGUOUS.matcher(text).matches()) {
+          ambiguous = ambiguous == null || text.contains(",") ? text : ambiguous;
         } else {
           hasPoint |= POINT.matcher(text).matches() && text.contains(".");
           hasComma |=
@@ -228,11 +228,11 @@ record CsvDialect(
                   && text.contains(",");
         }
       }
-      boolean isEnglish = separator == ',' && (unsure == null || unsure.contains("."));
-      if (hasPoint == hasComma && unsure != null && !isEnglish) {
+      boolean isEnglish = separator == ',' && (ambiguous == null || ambiguous.contains("."));
+      if (hasPoint == hasComma && ambiguous != null && !isEnglish) {
         throw new IllegalArgumentException(
             "\""
-                + unsure
+                + ambiguous
                 + "\" may have decimals or thousands: say --decimal-mark . or --decimal-mark ,");
       }
       return new CsvNumbers(hasComma && !hasPoint ? ',' : '.', options.unit());
@@ -311,7 +311,7 @@ record CsvDialect(
 
     private static final String ZONE = " *(?<zone>Z|UTC|GMT|[+-]\\d\\d(?::?\\d\\d)?)?";
 
-    private static final List<Pattern> SURE =
+    private static final List<Pattern> UNAMBIGUOUS =
         List.of(
             Pattern.compile(
                 "(?<year>-?\\d{4,6})(?<mark>[-/])(?<month>\\d{1,2})\\k<mark>(?<day>\\d{1,2})"
@@ -353,13 +353,13 @@ record CsvDialect(
 
     /** Whether this is a date with an unambiguous field order, such as 31.1.2026 12:00. */
     static boolean isDate(String text) {
-      return SURE.stream().anyMatch(sure -> sure.matcher(text).matches());
+      return UNAMBIGUOUS.stream().anyMatch(form -> form.matcher(text).matches());
     }
 
     /** Whether this is a date without a zone. */
     static boolean isLocal(String text) {
-      return SURE.stream()
-          .map(sure -> sure.matcher(text))
+      return UNAMBIGUOUS.stream()
+          .map(form -> form.matcher(text))
           .anyMatch(date -> date.matches() && date.group("zone") == null);
     }
 
@@ -376,8 +376,8 @@ record CsvDialect(
         if (NUMBER.matcher(text).matches()) {
           return number(text);
         }
-        for (Pattern sure : SURE) {
-          Matcher date = sure.matcher(text);
+        for (Pattern form : UNAMBIGUOUS) {
+          Matcher date = form.matcher(text);
           if (date.matches()) {
             return date(date);
           }

@@ -80,13 +80,13 @@ final class CsvReader {
         at = at(at) == '"' ? quoted(at + 1, cells) : plain(at, cells);
       } while (at(at++) == separator);
     } catch (WrongRecord e) {
-      passFirstLine();
+      skipFirstLine();
       throw e;
     }
     at = lineEnd(at - 1);
     if (lines > 1 && isOpenQuote(at)) {
       lines = 1;
-      passFirstLine();
+      skipFirstLine();
       throw openQuote();
     }
     start += at;
@@ -172,7 +172,7 @@ final class CsvReader {
     return c == END ? at : c == '\r' && at(at + 1) == '\n' ? at + 2 : at + 1;
   }
 
-  private void passFirstLine() throws IOException {
+  private void skipFirstLine() throws IOException {
     lines = 1;
     int at = 0;
     while (true) {

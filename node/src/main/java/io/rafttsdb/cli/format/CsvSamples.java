@@ -47,7 +47,7 @@ public record CsvSamples(Map<String, String> extra, Options options) implements 
         throw unnamed();
       }
       List<String> times = timesOf(start, dialect);
-      dialect.tell(report, times, options);
+      dialect.describe(report, times, options);
       if (options.timeFormat() == null && times.stream().anyMatch(CsvTimes::isNumber)) {
         report.assume(dialect.times().unit());
       }

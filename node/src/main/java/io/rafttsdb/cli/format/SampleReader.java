@@ -37,7 +37,7 @@ public interface SampleReader {
   /** How a text was interpreted, and what may be wrong with it. Not thread-safe. */
   public static final class ReadingReport {
 
-    private static final int TOLD_MAX = 10;
+    private static final int REPORTED_MAX = 10;
     private static final int LENGTH_MAX = 1 << 10;
 
     /** Present-day seconds, misread as milliseconds, fall before this (February 1970). */
@@ -66,7 +66,7 @@ public interface SampleReader {
 
     void wrong(String problem) {
       wrongCount++;
-      if (wrong.size() < TOLD_MAX) {
+      if (wrong.size() < REPORTED_MAX) {
         wrong.add(printable(problem));
       }
     }

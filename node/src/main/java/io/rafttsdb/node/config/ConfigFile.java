@@ -40,7 +40,7 @@ final class ConfigFile {
           text(file),
           ConfigParseOptions.defaults()
               .setOriginDescription(file.toString())
-              .setIncluder(new Beside(file.toAbsolutePath().resolveSibling(""))));
+              .setIncluder(new RelativeIncluder(file.toAbsolutePath().resolveSibling(""))));
     } catch (CharacterCodingException e) {
       throw new ConfigError(
           "configuration file " + file + " is not in UTF-8: save it as that, not in a code page",
@@ -63,7 +63,7 @@ final class ConfigFile {
   }
 
   /** Resolves {@code include "FILE"} relative to the configuration file's directory. */
-  private record Beside(Path directory) implements ConfigIncluder {
+  private record RelativeIncluder(Path directory) implements ConfigIncluder {
 
     @Override
     public ConfigObject include(ConfigIncludeContext context, String what) {

@@ -119,105 +119,105 @@ final class NodeKeys {
   /** Delegates to the current key, so that new connections use a renewed certificate. */
   static final class ReloadedKey extends X509ExtendedKeyManager {
 
-    private final Supplier<X509ExtendedKeyManager> present;
+    private final Supplier<X509ExtendedKeyManager> current;
 
-    ReloadedKey(Supplier<X509ExtendedKeyManager> present) {
-      this.present = present;
+    ReloadedKey(Supplier<X509ExtendedKeyManager> current) {
+      this.current = current;
     }
 
     @Override
     public String @Nullable [] getClientAliases(String type, Principal @Nullable [] issuers) {
-      return present.get().getClientAliases(type, issuers);
+      return current.get().getClientAliases(type, issuers);
     }
 
     @Override
     public @Nullable String chooseClientAlias(
         String[] types, Principal @Nullable [] issuers, @Nullable Socket socket) {
-      return present.get().chooseClientAlias(types, issuers, socket);
+      return current.get().chooseClientAlias(types, issuers, socket);
     }
 
     @Override
     public @Nullable String chooseEngineClientAlias(
         String[] types, Principal @Nullable [] issuers, @Nullable SSLEngine engine) {
-      return present.get().chooseEngineClientAlias(types, issuers, engine);
+      return current.get().chooseEngineClientAlias(types, issuers, engine);
     }
 
     @Override
     public String @Nullable [] getServerAliases(String type, Principal @Nullable [] issuers) {
-      return present.get().getServerAliases(type, issuers);
+      return current.get().getServerAliases(type, issuers);
     }
 
     @Override
     public @Nullable String chooseServerAlias(
         String type, Principal @Nullable [] issuers, @Nullable Socket socket) {
-      return present.get().chooseServerAlias(type, issuers, socket);
+      return current.get().chooseServerAlias(type, issuers, socket);
     }
 
     @Override
     public @Nullable String chooseEngineServerAlias(
         String type, Principal @Nullable [] issuers, @Nullable SSLEngine engine) {
-      return present.get().chooseEngineServerAlias(type, issuers, engine);
+      return current.get().chooseEngineServerAlias(type, issuers, engine);
     }
 
     @Override
     public X509Certificate @Nullable [] getCertificateChain(String alias) {
-      return present.get().getCertificateChain(alias);
+      return current.get().getCertificateChain(alias);
     }
 
     @Override
     public @Nullable PrivateKey getPrivateKey(String alias) {
-      return present.get().getPrivateKey(alias);
+      return current.get().getPrivateKey(alias);
     }
   }
 
   /** Delegates to the current CAs. */
   static final class ReloadedTrust extends X509ExtendedTrustManager {
 
-    private final Supplier<X509ExtendedTrustManager> present;
+    private final Supplier<X509ExtendedTrustManager> current;
 
-    ReloadedTrust(Supplier<X509ExtendedTrustManager> present) {
-      this.present = present;
+    ReloadedTrust(Supplier<X509ExtendedTrustManager> current) {
+      this.current = current;
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type)
         throws CertificateException {
-      present.get().checkClientTrusted(chain, type);
+      current.get().checkClientTrusted(chain, type);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket)
         throws CertificateException {
-      present.get().checkClientTrusted(chain, type, socket);
+      current.get().checkClientTrusted(chain, type, socket);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
         throws CertificateException {
-      present.get().checkClientTrusted(chain, type, engine);
+      current.get().checkClientTrusted(chain, type, engine);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type)
         throws CertificateException {
-      present.get().checkServerTrusted(chain, type);
+      current.get().checkServerTrusted(chain, type);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket)
         throws CertificateException {
-      present.get().checkServerTrusted(chain, type, socket);
+      current.get().checkServerTrusted(chain, type, socket);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine)
         throws CertificateException {
-      present.get().checkServerTrusted(chain, type, engine);
+      current.get().checkServerTrusted(chain, type, engine);
     }
 
     @Override
     public X509Certificate[] getAcceptedIssuers() {
-      return present.get().getAcceptedIssuers();
+      return current.get().getAcceptedIssuers();
     }
   }
 }
