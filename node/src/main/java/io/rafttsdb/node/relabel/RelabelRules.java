@@ -1,16 +1,23 @@
 package io.rafttsdb.node.relabel;
 
+import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
-import io.rafttsdb.node.relabel.RelabelRule.Action;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.RegexLimits;
+import io.rafttsdb.storage.model.RegexTemplate;
+import java.math.BigInteger;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
@@ -45,10 +52,32 @@ public final class RelabelRules {
 
   public static final RelabelRules NONE = new RelabelRules("", List.of());
 
-  private final String text;
-  private final List<RelabelRule> rules;
+  /** By their names in lower case. */
+  private enum Action {
+    REPLACE,
+    KEEP,
+    DROP,
+    KEEPEQUAL,
+    DROPEQUAL,
+    HASHMOD,
+    LABELMAP,
+    LABELDROP,
+    LABELKEEP,
+    LOWERCASE,
+    UPPERCASE;
 
-  private RelabelRules(String text, List<RelabelRule> rules) {
+    boolean needsTarget() {
+      return switch (this) {
+        case REPLACE, KEEPEQUAL, DROPEQUAL, HASHMOD, LOWERCASE, UPPERCASE -> true;
+        case KEEP, DROP, LABELMAP, LABELDROP, LABELKEEP -> false;
+      };
+    }
+  }
+
+  private final String text;
+  private final List<Rule> rules;
+
+  private RelabelRules(String text, List<Rule> rules) {
     this.text = text;
     this.rules = List.copyOf(rules);
   }
@@ -76,7 +105,7 @@ public final class RelabelRules {
       throw new IllegalArgumentException(
           "expected a list of at most " + RULES_MAX + " rules, each beginning with \"- \"");
     }
-    List<RelabelRule> rules = new ArrayList<>();
+    List<Rule> rules = new ArrayList<>();
     for (Object each : list) {
       try {
         rules.add(rule(each));
@@ -87,7 +116,7 @@ public final class RelabelRules {
     return new RelabelRules(yaml, rules);
   }
 
-  private static RelabelRule rule(Object read) {
+  private static Rule rule(Object read) {
     if (!(read instanceof Map<?, ?> fields)) {
       throw new IllegalArgumentException("expected names and values, got " + read);
     }
@@ -106,7 +135,7 @@ public final class RelabelRules {
     if (action == Action.HASHMOD && modulus <= 0) {
       throw new IllegalArgumentException("hashmod needs a modulus above 0");
     }
-    return new RelabelRule(
+    return new Rule(
         action,
         sources(fields.get("source_labels")),
         text(fields, "separator", ";"),
@@ -185,7 +214,7 @@ public final class RelabelRules {
   public @Nullable Labels apply(Labels labels) {
     Map<String, String> changed = new TreeMap<>();
     labels.forEach(changed::put);
-    for (RelabelRule rule : rules) {
+    for (Rule rule : rules) {
       if (!rule.apply(changed)) {
         return null;
       }
@@ -194,5 +223,103 @@ public final class RelabelRules {
     changed.forEach(built::set);
     Labels left = built.build();
     return left.isEmpty() ? null : left;
+  }
+
+  /**
+   * One rule, with the defaults of <a
+   * href="https://prometheus.io/docs/prometheus/latest/configuration/configuration/#relabel_config">
+   * Prometheus</a>.
+   *
+   * @param sources labels whose values are joined and compared with the pattern
+   * @param pattern matches a whole value
+   * @param modulus of {@link Action#HASHMOD} alone
+   */
+  private record Rule(
+      Action action,
+      List<String> sources,
+      String separator,
+      Pattern pattern,
+      long modulus,
+      String target,
+      String replacement) {
+
+    Rule {
+      sources = List.copyOf(sources);
+    }
+
+    /**
+     * Changes labels; a label without a value is none.
+     *
+     * @return false where the series is dropped
+     */
+    boolean apply(Map<String, String> labels) {
+      String value =
+          sources.stream()
+              .map(name -> labels.getOrDefault(name, ""))
+              .collect(Collectors.joining(separator));
+      switch (action) {
+        case REPLACE -> replace(value, labels);
+        case KEEP -> {
+          return pattern.matcher(value).matches();
+        }
+        case DROP -> {
+          return !pattern.matcher(value).matches();
+        }
+        case KEEPEQUAL -> {
+          return labels.getOrDefault(target, "").equals(value);
+        }
+        case DROPEQUAL -> {
+          return !labels.getOrDefault(target, "").equals(value);
+        }
+        case HASHMOD -> set(labels, target, Long.toUnsignedString(remainder(value)));
+        case LABELMAP -> map(labels);
+        case LABELDROP -> labels.keySet().removeIf(name -> pattern.matcher(name).matches());
+        case LABELKEEP -> labels.keySet().removeIf(name -> !pattern.matcher(name).matches());
+        case LOWERCASE -> set(labels, target, value.toLowerCase(Locale.ROOT));
+        case UPPERCASE -> set(labels, target, value.toUpperCase(Locale.ROOT));
+      }
+      return true;
+    }
+
+    private void replace(String value, Map<String, String> labels) {
+      Matcher match = pattern.matcher(value);
+      if (match.matches()) {
+        String name = new RegexTemplate(target).expand(match, pattern);
+        set(labels, name, new RegexTemplate(replacement).expand(match, pattern));
+      }
+    }
+
+    private void map(Map<String, String> labels) {
+      for (Map.Entry<String, String> label : new TreeMap<>(labels).entrySet()) {
+        Matcher match = pattern.matcher(label.getKey());
+        if (match.matches()) {
+          set(labels, new RegexTemplate(replacement).expand(match, pattern), label.getValue());
+        }
+      }
+    }
+
+    private static void set(Map<String, String> labels, String name, String value) {
+      if (name.isEmpty()) {
+        return;
+      }
+      if (value.isEmpty()) {
+        labels.remove(name);
+      } else {
+        labels.put(name, value);
+      }
+    }
+
+    /** The last eight bytes of the MD5 as a number, as Prometheus has it. */
+    private long remainder(String value) {
+      try {
+        byte[] hash =
+            MessageDigest.getInstance("MD5").digest(value.getBytes(StandardCharsets.UTF_8));
+        return new BigInteger(1, Arrays.copyOfRange(hash, hash.length - Long.BYTES, hash.length))
+            .mod(new BigInteger(Long.toUnsignedString(modulus)))
+            .longValue();
+      } catch (NoSuchAlgorithmException e) {
+        throw new IllegalStateException("every Java platform has MD5", e);
+      }
+    }
   }
 }
