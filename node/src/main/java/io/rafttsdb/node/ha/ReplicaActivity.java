@@ -1,6 +1,7 @@
 package io.rafttsdb.node.ha;
 
 import io.rafttsdb.storage.model.Replica;
+import java.util.Comparator;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -10,6 +11,8 @@ import java.util.function.LongSupplier;
 
 /** When each replica was heard by this node, and how much of it was left out. For any threads. */
 public final class ReplicaActivity {
+  static final Comparator<Replica> ORDER =
+      Comparator.comparing(Replica::cluster).thenComparing(Replica::name);
 
   /** Whoever sends more names is counted no more. */
   private static final int REPLICAS_MAX = 10_000;
@@ -54,9 +57,7 @@ public final class ReplicaActivity {
 
   /** By cluster, then name. */
   public Map<Replica, Activity> present() {
-    Map<Replica, Activity> present =
-        new TreeMap<>(
-            java.util.Comparator.comparing(Replica::cluster).thenComparing(Replica::name));
+    Map<Replica, Activity> present = new TreeMap<>(ORDER);
     long now = nanos.getAsLong();
     replicas.forEach((replica, heard) ->
         present.put(

@@ -23,7 +23,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -32,6 +31,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * {@code /api/v1/cluster/ha}: who sends the series of which cluster, and an operator's preference.
@@ -41,9 +41,6 @@ import java.util.TreeMap;
 public final class ReplicaEndpoint implements MetricSource {
 
   public static final String PATH = "/api/v1/cluster/ha";
-
-  private static final Comparator<Replica> ORDER =
-      Comparator.comparing(Replica::cluster).thenComparing(Replica::name);
 
   private static final Duration PREFERENCE_MAX = Duration.ofDays(7);
 
@@ -91,7 +88,7 @@ public final class ReplicaEndpoint implements MetricSource {
 
   /** Of this node alone. */
   private Map<Replica, Known> local() {
-    Map<Replica, Known> known = new TreeMap<>(ORDER);
+    Map<Replica, Known> known = new TreeMap<>(ReplicaActivity.ORDER);
     for (Map.Entry<Replica, Activity> each : activity.present().entrySet()) {
       Activity heard = each.getValue();
       known.merge(
@@ -126,9 +123,13 @@ public final class ReplicaEndpoint implements MetricSource {
     return HttpReply.json(new JsonObject().with("clusters", clusters(known, preferredForMs)));
   }
 
+  private @Nullable Settings currentSettings() {
+    return slot.replica().map(replica -> replica.storage().settings()).orElse(null);
+  }
+
   /** How much longer an operator's choices hold. */
   private Map<Replica, Long> preferredForMs() {
-    Settings present = slot.replica().map(replica -> replica.storage().settings()).orElse(null);
+    Settings present = currentSettings();
     Map<Replica, Long> preferred = new HashMap<>();
     long now = clock.millis();
     for (Preference each :
@@ -164,7 +165,7 @@ public final class ReplicaEndpoint implements MetricSource {
   }
 
   private static Map<Replica, Known> read(JsonObject answer) throws IOException {
-    Map<Replica, Known> known = new TreeMap<>(ORDER);
+    Map<Replica, Known> known = new TreeMap<>(ReplicaActivity.ORDER);
     for (JsonObject cluster : answer.list("clusters", each -> each)) {
       for (JsonObject replica : cluster.list("replicas", each -> each)) {
         Map<Takeover, Long> takeovers = new TreeMap<>();
@@ -207,7 +208,7 @@ public final class ReplicaEndpoint implements MetricSource {
     if (length.compareTo(PREFERENCE_MAX) > 0) {
       return HttpReply.text(400, "for: expected at most 7d, got " + time);
     }
-    Settings present = slot.replica().map(replica -> replica.storage().settings()).orElse(null);
+    Settings present = currentSettings();
     if (present == null) {
       return HttpReply.text(503, "this node is not ready: " + slot.notReadyReason());
     }
@@ -234,11 +235,11 @@ public final class ReplicaEndpoint implements MetricSource {
   @Override
   public void collect(MetricSink sink) {
     Map<Replica, Known> known = local();
-    Settings present = slot.replica().map(replica -> replica.storage().settings()).orElse(null);
-    Set<String> told = new HashSet<>();
+    Settings present = currentSettings();
+    Set<String> clusters = new HashSet<>();
     known.forEach((replica, each) -> {
-      told.add(replica.cluster());
-      if (present != null && told.size() <= present.ingest().clustersMax()) {
+      clusters.add(replica.cluster());
+      if (present != null && clusters.size() <= present.ingest().clustersMax()) {
         MetricSink of = sink.with("cluster", replica.cluster(), "replica", replica.name());
         of.counter(
             "raft_tsdb_ha_deduplicated_samples_total",

@@ -1,14 +1,14 @@
 package io.rafttsdb.node.ha;
 
-import io.rafttsdb.node.ha.TurnedAway.Sample;
-import io.rafttsdb.node.ha.TurnedAway.Sent;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.Replica;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleBatch.Sender;
 import io.rafttsdb.storage.model.Samples;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +28,7 @@ public final class ReplicaFilter {
   /** The label {@code __name__="up"} in canonical bytes. */
   private static final byte[] UP_NAME = {8, '_', '_', 'n', 'a', 'm', 'e', '_', '_', 2, 'u', 'p'};
 
-  private final ConcurrentMap<Shard, TurnedAway> turnedAway = new ConcurrentHashMap<>();
+  private final ConcurrentMap<Shard, RecentDuplicates> recentDuplicates = new ConcurrentHashMap<>();
   private final ReplicaActivity activity;
 
   public ReplicaFilter(ReplicaActivity activity) {
@@ -40,15 +40,21 @@ public final class ReplicaFilter {
     /** It goes into the log. */
     APPEND,
     /** It goes there after those that {@link #addTurnedAway} adds. */
-    APPEND_ALL,
+    TAKE_OVER,
     /** Another replica has sent it. */
-    LEAVE_OUT,
+    DROP,
     /** The owner has lost the target, and another replica has it: see {@link #addStandIn}. */
-    LEAVE_TO_OTHER
+    USE_STAND_IN
   }
 
-  private TurnedAway of(Shard storage) {
-    return turnedAway.computeIfAbsent(storage, _ -> new TurnedAway());
+  /** A sample; a float has no histogram. */
+  private record Sample(long timestampMs, long valueBits, @Nullable NativeHistogram histogram) {}
+
+  /** What one replica sent of a series, in order. */
+  private record Sent(Replica replica, List<Sample> samples) {}
+
+  private RecentDuplicates of(Shard storage) {
+    return recentDuplicates.computeIfAbsent(storage, _ -> new RecentDuplicates());
   }
 
   /**
@@ -68,22 +74,22 @@ public final class ReplicaFilter {
       case TAKEN -> {
         boolean isLost = isStale || (histogram == null && valueBits == DOWN && isUp(storage, ref));
         yield isLost && standIn(storage, ref, replica, timestampMs) != null
-            ? Step.LEAVE_TO_OTHER
+            ? Step.USE_STAND_IN
             : Step.APPEND;
       }
       case TAKES_OVER -> {
         if (isStale) {
           of(storage).add(ref, replica, new Sample(timestampMs, valueBits, histogram));
-          yield Step.LEAVE_OUT; // neither has it
+          yield Step.DROP; // neither has it
         }
-        yield Step.APPEND_ALL;
+        yield Step.TAKE_OVER;
       }
       case DUPLICATE -> {
         of(storage).add(ref, replica, new Sample(timestampMs, valueBits, histogram));
         activity.duplicate(replica);
         yield histogram == null && valueBits == UP && isUp(storage, ref) && storage.isZero(ref)
             ? Step.APPEND
-            : Step.LEAVE_OUT;
+            : Step.DROP;
       }
     };
   }
@@ -106,7 +112,7 @@ public final class ReplicaFilter {
   }
 
   /** Adds to the row begun last what was turned away of a replica that takes over now. */
-  public void addTurnedAway(
+  public void addRecentDuplicates(
       Shard storage, long ref, Replica replica, long beforeMs, SampleBatch.Builder batch) {
     Sent sent = of(storage).after(ref, storage.newestMsOf(ref));
     if (sent != null && sent.replica().equals(replica)) {
@@ -139,5 +145,85 @@ public final class ReplicaFilter {
   /** Notes that a replica has sent something. */
   public void heard(Replica replica) {
     activity.heard(replica);
+  }
+
+  /**
+   * The last two samples of each series that were duplicates: where their replica takes over, they
+   * were none, and are stored with the one that shows it. Takes 42 bytes a series, of the last
+   * minutes. Only this node has it: where a leader dies in the same moment as an owner, one scrape
+   * of its series is missing.
+   *
+   * <p>For any number of threads.
+   */
+  private static final class RecentDuplicates {
+
+    private static final int PAGE_BITS = 12;
+    private static final int PAGE_SERIES = 1 << PAGE_BITS;
+
+    /** A page without samples for so long goes when another one comes. */
+    private static final long KEPT_MS = 10 * 60 * 1000L;
+
+    private final ConcurrentMap<Long, Page> pages = new ConcurrentHashMap<>();
+
+    /** The series of 4,096 refs that follow each other: two samples each, the older one first. */
+    private static final class Page {
+      final @Nullable Replica[] replicas = new Replica[PAGE_SERIES];
+      final long[] timesMs = new long[2 * PAGE_SERIES];
+      final long[] values = new long[2 * PAGE_SERIES];
+      @Nullable NativeHistogram @Nullable [] histograms;
+      volatile long newestMs = Long.MIN_VALUE;
+
+      synchronized void add(int series, Replica replica, Sample sample) {
+        int newer = 2 * series + 1;
+        Replica before = replicas[series];
+        if (before == null || !before.equals(replica)) {
+          replicas[series] = replica;
+          timesMs[newer] = Long.MIN_VALUE;
+        } else if (sample.timestampMs <= timesMs[newer]) {
+          return; // a repeat
+        }
+        timesMs[newer - 1] = timesMs[newer];
+        values[newer - 1] = values[newer];
+        timesMs[newer] = sample.timestampMs;
+        values[newer] = sample.valueBits;
+        newestMs = Math.max(newestMs, sample.timestampMs);
+        if (histograms == null && sample.histogram != null) {
+          histograms = new NativeHistogram[2 * PAGE_SERIES];
+        }
+        if (histograms != null) {
+          histograms[newer - 1] = histograms[newer];
+          histograms[newer] = sample.histogram;
+        }
+      }
+
+      synchronized @Nullable Sent after(int series, long afterMs) {
+        Replica replica = replicas[series];
+        if (replica == null) {
+          return null;
+        }
+        List<Sample> found = new ArrayList<>(2);
+        for (int i = 2 * series; i < 2 * series + 2; i++) {
+          if (timesMs[i] > afterMs) {
+            found.add(new Sample(timesMs[i], values[i], histograms == null ? null : histograms[i]));
+          }
+        }
+        return new Sent(replica, found);
+      }
+    }
+
+    void add(long ref, Replica replica, Sample sample) {
+      Page page = pages.get(ref >>> PAGE_BITS);
+      if (page == null) {
+        pages.values().removeIf(old -> old.newestMs < sample.timestampMs - KEPT_MS);
+        page = pages.computeIfAbsent(ref >>> PAGE_BITS, _ -> new Page());
+      }
+      page.add((int) ref & PAGE_SERIES - 1, replica, sample);
+    }
+
+    /** What was turned away of a series, after a time; null where nothing ever was. */
+    @Nullable Sent after(long ref, long afterMs) {
+      Page page = pages.get(ref >>> PAGE_BITS);
+      return page == null ? null : page.after((int) ref & PAGE_SERIES - 1, afterMs);
+    }
   }
 }

@@ -449,12 +449,12 @@ final class RequestDecoder {
         default -> sample.skip(tag);
       }
     }
-    if (isOfAnother(timestampMs, valueBits, null, terms)) {
+    if (isDuplicate(timestampMs, valueBits, null, terms)) {
       terms.refusals.duplicates().addFloat();
       return;
     }
-    if (isTaken(timestampMs, terms)) {
-      if (mayBegin(startMs, timestampMs, terms) && valueBits != Samples.STALE) {
+    if (isAccepted(timestampMs, terms)) {
+      if (needsStartSample(startMs, timestampMs, terms) && valueBits != Samples.STALE) {
         batch.sample(startMs, 0).asStart();
       }
       noteOrder(timestampMs);
@@ -467,12 +467,12 @@ final class RequestDecoder {
     long timestampMs = histogram.timestampMs();
     try {
       NativeHistogram decoded = histogram.histogram();
-      if (isOfAnother(timestampMs, 0, decoded, terms)) {
+      if (isDuplicate(timestampMs, 0, decoded, terms)) {
         terms.refusals.duplicates().addHistogram();
         return;
       }
-      if (isTaken(timestampMs, terms)) {
-        if (mayBegin(histogram.startMs(), timestampMs, terms) && !decoded.isStale()) {
+      if (isAccepted(timestampMs, terms)) {
+        if (needsStartSample(histogram.startMs(), timestampMs, terms) && !decoded.isStale()) {
           batch.histogram(histogram.startMs(), decoded.empty()).asStart();
         }
         noteOrder(timestampMs);
@@ -487,7 +487,7 @@ final class RequestDecoder {
    * Whether another replica writes the series at hand, so that the log need not see a sample. Nor
    * may it where the cache has lost the series: what the log turns away nobody remembers.
    */
-  private boolean isOfAnother(
+  private boolean isDuplicate(
       long timestampMs, long valueBits, @Nullable NativeHistogram value, Terms terms)
       throws MalformedMessage, BadRequest {
     if (sender == null || isTakingOver || terms.naming == Naming.BY_LABELS || isFull) {
@@ -503,15 +503,15 @@ final class RequestDecoder {
     Replica replica = sender.replica();
     return switch (replicas.judge(terms.storage, known, replica, timestampMs, valueBits, value)) {
       case APPEND -> false;
-      case LEAVE_OUT -> true;
-      case APPEND_ALL -> {
+      case DROP -> true;
+      case TAKE_OVER -> {
         isTakingOver = true;
-        if (isBegun(2 * SAMPLE_BYTES, terms)) {
-          replicas.addTurnedAway(terms.storage, known, replica, timestampMs, batch);
+        if (reserveInRow(2 * SAMPLE_BYTES, terms)) {
+          replicas.addRecentDuplicates(terms.storage, known, replica, timestampMs, batch);
         }
         yield false;
       }
-      case LEAVE_TO_OTHER -> {
+      case USE_STAND_IN -> {
         replicas.addStandIn(terms.storage, known, replica, timestampMs, batch);
         row = RowState.NOT_BEGUN; // what follows has a row of its own again
         yield true;
@@ -543,7 +543,7 @@ final class RequestDecoder {
    * Whether the log is to judge if the series at hand began at a time, which most samples say: not
    * where it has newer samples already, as it will have then.
    */
-  private boolean mayBegin(long startMs, long timestampMs, Terms terms) {
+  private boolean needsStartSample(long startMs, long timestampMs, Terms terms) {
     if (startMs <= 0 || startMs >= timestampMs || !terms.takesStarts) {
       return false;
     }
@@ -567,7 +567,7 @@ final class RequestDecoder {
       } else if (decoded.labels().canonical().length
           > ExemplarAndMetadataDecoder.EXEMPLAR_BYTES_MAX) {
         refused.addExemplar(ExemplarsAndMetadata.Reason.TOO_LONG);
-      } else if (isBegun(SAMPLE_BYTES + decoded.labels().canonical().length, terms)) {
+      } else if (reserveInRow(SAMPLE_BYTES + decoded.labels().canonical().length, terms)) {
         isSorted &= decoded.timestampMs() >= exemplarMs;
         exemplarMs = decoded.timestampMs();
         batch.exemplar(decoded);
@@ -609,12 +609,12 @@ final class RequestDecoder {
   }
 
   /** Begins the series' row where that is to be done; tells what is refused, not what is full. */
-  private boolean isTaken(long timestampMs, Terms terms) throws MalformedMessage, BadRequest {
+  private boolean isAccepted(long timestampMs, Terms terms) throws MalformedMessage, BadRequest {
     if (timestampMs > terms.maxMs) {
       refuse(timestampMs, Reason.OUT_OF_BOUNDS.words(), terms);
       return false;
     }
-    if (isBegun(SAMPLE_BYTES, terms)) {
+    if (reserveInRow(SAMPLE_BYTES, terms)) {
       return true;
     }
     if (!isFull) {
@@ -636,7 +636,7 @@ final class RequestDecoder {
     }
   }
 
-  private boolean isBegun(int more, Terms terms) throws MalformedMessage, BadRequest {
+  private boolean reserveInRow(int more, Terms terms) throws MalformedMessage, BadRequest {
     if (row == RowState.NOT_BEGUN) {
       row = begin(more, terms);
       return row == RowState.OPEN;
