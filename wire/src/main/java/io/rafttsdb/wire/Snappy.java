@@ -25,7 +25,7 @@ public final class Snappy {
   private static final int HASH_BITS = 14;
 
   /** After so many bytes without a match two steps are taken at once, and so on. */
-  private static final int PATIENCE = 32;
+  private static final int MISSES_PER_STEP = 32;
 
   private static final int LITERAL = 0;
   private static final int COPY_1 = 1; // with an offset of 11 bits, of 4 to 11 bytes
@@ -64,7 +64,7 @@ public final class Snappy {
   private void fragment(byte[] from, int start, int end) {
     Arrays.fill(table, start);
     int written = start;
-    int misses = PATIENCE;
+    int misses = MISSES_PER_STEP;
     int at = start + 1;
     while (at <= end - MATCH_MIN) {
       int bytes = (int) INT.get(from, at);
@@ -79,9 +79,9 @@ public final class Snappy {
         copy(at - before, length);
         at += length;
         written = at;
-        misses = PATIENCE;
+        misses = MISSES_PER_STEP;
       } else {
-        at += misses++ / PATIENCE;
+        at += misses++ / MISSES_PER_STEP;
       }
     }
     literal(from, written, end);
@@ -92,16 +92,16 @@ public final class Snappy {
     if (length == 0) {
       return;
     }
-    int told = length - 1;
-    if (told < LITERAL_INLINE_MAX) {
-      to[out++] = (byte) (told << 2 | LITERAL);
-    } else if (told <= 0xff) {
+    int lengthCode = length - 1;
+    if (lengthCode < LITERAL_INLINE_MAX) {
+      to[out++] = (byte) (lengthCode << 2 | LITERAL);
+    } else if (lengthCode <= 0xff) {
       to[out++] = (byte) (LITERAL_INLINE_MAX << 2 | LITERAL);
-      to[out++] = (byte) told;
+      to[out++] = (byte) lengthCode;
     } else {
       to[out++] = (byte) ((LITERAL_INLINE_MAX + 1) << 2 | LITERAL);
-      to[out++] = (byte) told;
-      to[out++] = (byte) (told >>> 8);
+      to[out++] = (byte) lengthCode;
+      to[out++] = (byte) (lengthCode >>> 8);
     }
     System.arraycopy(from, start, to, out, length);
     out += length;
@@ -174,11 +174,11 @@ public final class Snappy {
     while (at < block.length) {
       int tag = block[at++] & 0xff;
       int kind = tag & 3;
-      int told = tag >>> 2;
+      int lengthCode = tag >>> 2;
       if (kind == LITERAL) {
-        long count = told + 1L;
-        if (told >= LITERAL_INLINE_MAX) {
-          int width = told - LITERAL_INLINE_MAX + 1;
+        long count = lengthCode + 1L;
+        if (lengthCode >= LITERAL_INLINE_MAX) {
+          int width = lengthCode - LITERAL_INLINE_MAX + 1;
           count = number(block, at, width, start) + 1;
           at += width;
         }
@@ -192,10 +192,10 @@ public final class Snappy {
         int width = kind == COPY_4 ? 4 : kind;
         long offset = number(block, at, width, start);
         at += width;
-        int count = 1 + told;
+        int count = 1 + lengthCode;
         if (kind == COPY_1) {
-          count = COPY_1_MIN + (told & 7);
-          offset |= (long) (told >>> 3) << 8;
+          count = COPY_1_MIN + (lengthCode & 7);
+          offset |= (long) (lengthCode >>> 3) << 8;
         }
         if (offset == 0 || offset > out || count > length - out) {
           throw malformed("Malformed input", at - start);

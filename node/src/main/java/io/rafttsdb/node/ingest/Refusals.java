@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Refusals {
 
-  static final int TOLD_MAX = 10;
+  static final int MESSAGES_MAX = 10;
 
   /** Characters: labels may be long, and another node takes an answer of limited length. */
   static final int LINE_MAX = 1 << 10;
@@ -33,7 +33,7 @@ public final class Refusals {
 
   private static final Pattern MORE = Pattern.compile("and (\\d{1,18}) more");
 
-  private final List<String> told = new ArrayList<>(0);
+  private final List<String> messages = new ArrayList<>(0);
   private long count;
   private boolean hasNewSeries;
   private final Duplicates duplicates = new Duplicates();
@@ -46,7 +46,7 @@ public final class Refusals {
   /** Told once; {@link #addMore} counts each sample of the series. */
   void addBadSeries(String reason) {
     if (!isFull()) {
-      told.add(
+      messages.add(
           reason.length() <= LINE_MAX
               ? reason
               : reason.substring(0, LINE_MAX - CUT.length()) + CUT);
@@ -63,7 +63,7 @@ public final class Refusals {
   }
 
   boolean isFull() {
-    return told.size() == TOLD_MAX;
+    return messages.size() == MESSAGES_MAX;
   }
 
   public void addMore(long more) {
@@ -94,9 +94,9 @@ public final class Refusals {
   }
 
   public String text() {
-    StringBuilder text = new StringBuilder(String.join("\n", told));
-    if (count > told.size()) {
-      text.append("\nand ").append(count - told.size()).append(" more");
+    StringBuilder text = new StringBuilder(String.join("\n", messages));
+    if (count > messages.size()) {
+      text.append("\nand ").append(count - messages.size()).append(" more");
     }
     return text.append('\n').append(END).toString();
   }
@@ -134,7 +134,8 @@ public final class Refusals {
   }
 
   void addAll(Refusals part) {
-    told.addAll(part.told.subList(0, Math.min(part.told.size(), TOLD_MAX - told.size())));
+    messages.addAll(
+        part.messages.subList(0, Math.min(part.messages.size(), MESSAGES_MAX - messages.size())));
     count += part.count;
     duplicates.addAll(part.duplicates);
     attachments.addAll(part.attachments);
@@ -179,7 +180,7 @@ public final class Refusals {
     }
 
     /** Those that another node's answer tells. */
-    void addTold(@Nullable String header) {
+    void addFromHeader(@Nullable String header) {
       judged += header == null ? 0 : Long.parseLong(header);
     }
 

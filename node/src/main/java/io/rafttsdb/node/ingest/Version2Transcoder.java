@@ -181,10 +181,9 @@ final class Version2Transcoder {
           in, symbolStarts[name], symbolEnds[name], in, symbolStarts[value], symbolEnds[value]);
     }
     if (samples + exemplars == 0 && !hasMetadata) {
-      refusals.addBadSeries(
+      refusals.addOne(
           "expected at least one sample or histogram of a series, found none: series="
               + labelsText());
-      refusals.addMore(1);
       return;
     }
     int nameSymbol = nameSymbol();
@@ -302,8 +301,7 @@ final class Version2Transcoder {
     }
     String wrong = wrongRefs();
     if (wrong != null) {
-      refusals.addBadSeries(wrong + " for the labels of an exemplar");
-      refusals.addMore(1);
+      refusals.addOne(wrong + " for the labels of an exemplar");
       return;
     }
     out.beginExemplar();

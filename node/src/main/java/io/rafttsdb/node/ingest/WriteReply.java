@@ -69,7 +69,7 @@ public record WriteReply(HttpReply http, Refusals refusals, Written written) {
   static WriteReply of(HttpReply http, Written written) {
     Refusals refusals = new Refusals();
     boolean _ = http.status() == 400 && refusals.addAll(text(http));
-    refusals.duplicates().addTold(http.headers().get(Refusals.Duplicates.HEADER));
+    refusals.duplicates().addFromHeader(http.headers().get(Refusals.Duplicates.HEADER));
     return new WriteReply(http, refusals, written);
   }
 

@@ -185,8 +185,9 @@ public final class ImportEndpoint {
       for (ExpositionParser.Entry entry = parser.next(); entry != null; entry = parser.next()) {
         switch (entry) {
           case SAMPLE -> {
-            Long said = parser.timestampMs();
-            Optional<String> doubt = said == null ? Optional.empty() : unit.doubt(said, nowMs);
+            Long statedMs = parser.timestampMs();
+            Optional<String> doubt =
+                statedMs == null ? Optional.empty() : unit.doubt(statedMs, nowMs);
             if (doubt.isPresent()) {
               refusals.addOne("line " + parser.lineNumber() + ": " + doubt.get());
             } else {
@@ -215,8 +216,8 @@ public final class ImportEndpoint {
       for (Label label : labels) {
         out.label(label.name(), label.value());
       }
-      Long said = parser.timestampMs();
-      long timestampMs = said == null ? defaultMs : said;
+      Long statedMs = parser.timestampMs();
+      long timestampMs = statedMs == null ? defaultMs : statedMs;
       out.sample(timestampMs, parser.valueBits());
       Exemplar exemplar = parser.exemplar();
       if (exemplar != null) {

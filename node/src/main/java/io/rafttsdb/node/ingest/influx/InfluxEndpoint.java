@@ -195,13 +195,13 @@ public final class InfluxEndpoint {
           && Arrays.compareUnsigned(tags.get(before).name(), METRIC_NAME) < 0) {
         before++;
       }
-      Long saidMs = point.timestampMs();
+      Long statedMs = point.timestampMs();
       for (Field field : point.fields()) {
         out.beginSeries();
         labels(tags.subList(0, before));
         out.label(METRIC_NAME, metric(point.measurement(), field.name()));
         labels(tags.subList(before, tags.size()));
-        out.sample(saidMs == null ? nowMs : saidMs, Double.doubleToRawLongBits(field.value()));
+        out.sample(statedMs == null ? nowMs : statedMs, Double.doubleToRawLongBits(field.value()));
         out.endSeries();
         sink.takeFull(out);
       }

@@ -28,7 +28,7 @@ final class LineParser {
   static final int KEY_BYTES_MAX = 65_535;
 
   /** Characters of a wrong value that are told. */
-  private static final int TOLD_MAX = 40;
+  private static final int EXCERPT_MAX = 40;
 
   /** What PowerShell and Windows' editors begin a text with. */
   private static final byte[] BYTE_ORDER_MARK = {(byte) 0xef, (byte) 0xbb, (byte) 0xbf};
@@ -81,7 +81,7 @@ final class LineParser {
     List<Tag> tags = new ArrayList<>();
     while (isNext(',')) {
       byte[] name = name("the name of a tag", true);
-      expect('=', "after the name of the tag " + told(name));
+      expect('=', "after the name of the tag " + excerpt(name));
       byte[] value = word(false);
       if (value.length > 0) {
         tags.add(new Tag(name, value));
@@ -94,12 +94,12 @@ final class LineParser {
               + " bytes, found "
               + (at - start));
     }
-    expect(' ', "and fields after " + told(measurement) + " and its tags");
+    expect(' ', "and fields after " + excerpt(measurement) + " and its tags");
     skipBlanks();
     List<Field> fields = new ArrayList<>();
     do {
       byte[] name = name("the name of a field", true);
-      expect('=', "after the name of the field " + told(name));
+      expect('=', "after the name of the field " + excerpt(name));
       Double value = value(name);
       if (value != null) {
         fields.add(new Field(name, value));
@@ -122,7 +122,7 @@ final class LineParser {
     } catch (NumberFormatException e) {
       // told below
     }
-    throw new WrongLine("expected a whole number as time at the end, found " + told(time));
+    throw new WrongLine("expected a whole number as time at the end, found " + excerpt(time));
   }
 
   /** A field's number, or null where it is a text. Agents send numbers as texts, too. */
@@ -153,9 +153,9 @@ final class LineParser {
     }
     throw new WrongLine(
         "expected a number, true, false or a text in quotes for the field "
-            + told(name)
+            + excerpt(name)
             + ", found "
-            + told(word));
+            + excerpt(word));
   }
 
   private static boolean isNumber(String word) {
@@ -180,7 +180,7 @@ final class LineParser {
       lines += text[i] == '\n' ? 1 : 0;
       i += text[i] == '\\' ? 1 : 0; // of the next byte nothing is meant
     }
-    throw new WrongLine("expected a quote at the end of the field " + told(name));
+    throw new WrongLine("expected a quote at the end of the field " + excerpt(name));
   }
 
   /** What stands up to a comma, a blank or the line's end, without escapes. */
@@ -262,12 +262,14 @@ final class LineParser {
     line++;
   }
 
-  private static String told(byte[] name) {
-    return told(new String(name, UTF_8));
+  private static String excerpt(byte[] name) {
+    return excerpt(new String(name, UTF_8));
   }
 
-  private static String told(String found) {
-    return '"' + (found.length() <= TOLD_MAX ? found : found.substring(0, TOLD_MAX) + "...") + '"';
+  private static String excerpt(String found) {
+    return '"'
+        + (found.length() <= EXCERPT_MAX ? found : found.substring(0, EXCERPT_MAX) + "...")
+        + '"';
   }
 
   /**
@@ -296,13 +298,13 @@ final class LineParser {
      * Nothing is said: nanoseconds by the protocol, but many a device sends seconds. The number
      * tells which, from 1973 to 5138.
      */
-    UNSAID;
+    UNSPECIFIED;
 
     private static final long MILLISECONDS_MIN = 100_000_000_000L;
 
     static Precision of(@Nullable String parameter) throws BadRequest {
       return switch (parameter == null ? "" : parameter) {
-        case "" -> UNSAID;
+        case "" -> UNSPECIFIED;
         case "ns", "n" -> NANOSECONDS;
         case "us", "u", "µ", "µs" -> MICROSECONDS;
         case "ms" -> MILLISECONDS;
@@ -320,7 +322,7 @@ final class LineParser {
      */
     @Nullable Long millis(long time) {
       return switch (this) {
-        case UNSAID -> time == 0 ? null : likely(time).millis(time);
+        case UNSPECIFIED -> time == 0 ? null : likely(time).millis(time);
         case NANOSECONDS -> Math.floorDiv(time, 1_000_000L);
         case MICROSECONDS -> Math.floorDiv(time, 1_000L);
         case MILLISECONDS -> time;

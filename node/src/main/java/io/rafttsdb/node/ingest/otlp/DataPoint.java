@@ -290,7 +290,6 @@ final class DataPoint {
     private static final int TRACE = 0x2a;
     private static final int INT = 0x31;
     private static final int ATTRIBUTE = 0x3a;
-    private static final long NANOS_PER_MS = 1_000_000;
 
     static Exemplar read(ProtoReader field) throws MalformedMessage {
       ProtoReader cursor = field.message();

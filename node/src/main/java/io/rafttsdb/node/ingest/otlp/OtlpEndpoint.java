@@ -130,8 +130,8 @@ public final class OtlpEndpoint {
       } else {
         int code = status / 100 == 5 ? UNAVAILABLE : INVALID_ARGUMENT;
         String message = reply.text();
-        String told = message.substring(0, Math.min(message.length(), BYTES_MAX / 4));
-        answer = HttpReply.of(status, format.contentType(), status(code, told, format));
+        String truncated = message.substring(0, Math.min(message.length(), BYTES_MAX / 4));
+        answer = HttpReply.of(status, format.contentType(), status(code, truncated, format));
       }
       return answer.withHeaders(reply.http().headers());
     }

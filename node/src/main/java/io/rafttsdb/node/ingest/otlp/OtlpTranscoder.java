@@ -252,8 +252,6 @@ final class OtlpTranscoder {
      */
     static final int SAMPLES_MAX = 1_000;
 
-    private static final long NANOS_PER_MS = 1_000_000;
-
     private record Times(long earliestNanos, long latestNanos) {
 
       /** Samples before the last one. */
