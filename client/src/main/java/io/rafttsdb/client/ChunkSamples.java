@@ -225,8 +225,8 @@ sealed interface ChunkSamples permits ChunkSamples.Floats, HistogramChunk {
         } else { // 11: a new window, 5 bits of leading zeros and 6 of width
           in.skip(13);
           int leading = (int) (ahead >>> 57) & 0x1f;
-          int told = (int) (ahead >>> 51) & 0x3f;
-          width = told == 0 ? Long.SIZE : told;
+          int widthCode = (int) (ahead >>> 51) & 0x3f;
+          width = widthCode == 0 ? Long.SIZE : widthCode;
           trailing = Long.SIZE - leading - width;
           if (trailing < 0) {
             throw new IOException(

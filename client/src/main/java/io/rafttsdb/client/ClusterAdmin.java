@@ -1,5 +1,7 @@
 package io.rafttsdb.client;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpRequest;
@@ -198,10 +200,18 @@ public final class ClusterAdmin {
 
   static HttpResponse<byte[]> good(HttpResponse<byte[]> response) {
     if (response.statusCode() / 100 != 2) {
-      throw new RequestRefused(
-          response.statusCode(), QueryAnswer.error(NodeCalls.text(response.body())));
+      throw new RequestRefused(response.statusCode(), errorText(NodeCalls.text(response.body())));
     }
     return response;
+  }
+
+  /** What an error says: the field {@code error} of its answer, or the text where it has none. */
+  private static String errorText(String text) {
+    try {
+      return Json.parse(text.getBytes(UTF_8)).get("error").text();
+    } catch (IOException e) {
+      return text;
+    }
   }
 
   List<Meter> meters() {

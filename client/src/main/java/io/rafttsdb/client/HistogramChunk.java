@@ -111,13 +111,13 @@ final class HistogramChunk implements ChunkSamples {
   }
 
   /** A count of things that have a bit or more each in what is left. */
-  private long length(long told) throws IOException {
-    if (told < 0 || told > in.remaining()) {
+  private long length(long stated) throws IOException {
+    if (stated < 0 || stated > in.remaining()) {
       throw new IOException(
           "a damaged chunk: "
-              + (Long.toUnsignedString(told) + " buckets in " + in.remaining() + " bits"));
+              + (Long.toUnsignedString(stated) + " buckets in " + in.remaining() + " bits"));
     }
-    return told;
+    return stated;
   }
 
   /** The numbers of the present histogram of a chunk, and how they changed. For one thread. */

@@ -37,7 +37,7 @@ final class NodeTransport implements AutoCloseable {
   private final CountDownLatch closed = new CountDownLatch(1);
 
   /** Ends each request under way, and each body that is read while it comes. */
-  private final Set<Runnable> endings = ConcurrentHashMap.newKeySet();
+  private final Set<Runnable> cancellations = ConcurrentHashMap.newKeySet();
 
   NodeTransport(ClientOptions options) {
     this.nodes = options.nodes();
@@ -69,15 +69,15 @@ final class NodeTransport implements AutoCloseable {
     request.header("User-Agent", AGENT);
     credentials.header().ifPresent(header -> request.header("Authorization", header));
     CompletableFuture<HttpResponse<B>> answer = http.sendAsync(request.build(), form);
-    Runnable ending = () -> answer.cancel(true);
-    add(ending);
+    Runnable cancellation = () -> answer.cancel(true);
+    add(cancellation);
     try {
       // HttpRequest's own time-out ends with the headers.
       HttpResponse<B> response = answer.get(timeoutNanos, TimeUnit.NANOSECONDS);
       if (response.body() instanceof OpenedBody.Good good) {
         BodyStream body = good.body();
         Runnable abort = body::abort;
-        body.whenDone(() -> endings.remove(abort));
+        body.whenDone(() -> cancellations.remove(abort));
         add(abort);
       }
       return response;
@@ -94,14 +94,14 @@ final class NodeTransport implements AutoCloseable {
       answer.cancel(true);
       throw e;
     } finally {
-      endings.remove(ending);
+      cancellations.remove(cancellation);
     }
   }
 
-  private void add(Runnable ending) {
-    endings.add(ending);
+  private void add(Runnable cancellation) {
+    cancellations.add(cancellation);
     if (closed.getCount() == 0) { // perhaps just before it was added
-      ending.run();
+      cancellation.run();
     }
   }
 
@@ -109,7 +109,7 @@ final class NodeTransport implements AutoCloseable {
   @Override
   public void close() {
     closed.countDown();
-    endings.forEach(Runnable::run);
+    cancellations.forEach(Runnable::run);
     endIdleConnections();
   }
 

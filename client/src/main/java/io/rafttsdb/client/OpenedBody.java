@@ -32,10 +32,10 @@ sealed interface OpenedBody {
   int ERROR_BYTES_MAX = 1 << 20;
 
   /** A stream may stand still for so long. */
-  static BodyHandler<OpenedBody> handler(Duration stillMax) {
+  static BodyHandler<OpenedBody> handler(Duration idleMax) {
     return answer ->
         answer.statusCode() / 100 == 2
-            ? BodySubscribers.mapping(new BodyStream(stillMax), Good::new)
+            ? BodySubscribers.mapping(new BodyStream(idleMax), Good::new)
             : BodySubscribers.mapping(new Whole(ERROR_BYTES_MAX), Bad::new);
   }
 
@@ -112,7 +112,7 @@ sealed interface OpenedBody {
      */
     private record Part(List<ByteBuffer> buffers, boolean isLast, @Nullable Throwable failure) {}
 
-    private final Duration stillMax;
+    private final Duration idleMax;
     private final CompletableFuture<Flow.Subscription> subscription = new CompletableFuture<>();
     private final BlockingQueue<Part> parts = new ArrayBlockingQueue<>(AHEAD_MAX + 1);
     private final Queue<ByteBuffer> buffers = new ArrayDeque<>();
@@ -120,8 +120,8 @@ sealed interface OpenedBody {
     private volatile Runnable done = () -> {};
 
     /** An answer may stand still for so long while a byte is waited for. */
-    BodyStream(Duration stillMax) {
-      this.stillMax = stillMax;
+    BodyStream(Duration idleMax) {
+      this.idleMax = idleMax;
     }
 
     @Override
@@ -186,9 +186,9 @@ sealed interface OpenedBody {
     }
 
     private void take() throws IOException, InterruptedException {
-      Part part = parts.poll(stillMax.toNanos(), TimeUnit.NANOSECONDS);
+      Part part = parts.poll(idleMax.toNanos(), TimeUnit.NANOSECONDS);
       if (part == null) {
-        throw new IOException("the answer stood still for " + stillMax);
+        throw new IOException("the answer stood still for " + idleMax);
       }
       if (part.failure() != null) {
         throw new IOException(

@@ -120,10 +120,10 @@ sealed interface Pending {
       boolean isUnderstood = !lines.isEmpty() && lines.get(lines.size() - 1).equals(END);
       long more = 0;
       for (String line : lines) {
-        Matcher told = LINE.matcher(line);
+        Matcher refusal = LINE.matcher(line);
         Matcher rest = MORE.matcher(line);
-        if (told.matches()) {
-          reasons.put(told.group(2), told.group(1));
+        if (refusal.matches()) {
+          reasons.put(refusal.group(2), refusal.group(1));
         } else if (rest.matches()) {
           more = Long.parseLong(rest.group(1));
         } else if (!line.equals(END)) {

@@ -1,6 +1,9 @@
 package io.rafttsdb.client;
 
+import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
 /**
  * The answer of a PromQL query.
@@ -10,6 +13,11 @@ import java.util.List;
  */
 public record QueryResult(
     Value value, List<String> warnings, List<String> infos, List<Long> indexes) {
+
+  // Which ends of a bucket belong to it.
+  private static final int UPPER_ONLY = 0;
+  private static final int LOWER_ONLY = 1;
+  private static final int BOTH = 3;
 
   public QueryResult {
     warnings = List.copyOf(warnings);
@@ -75,5 +83,114 @@ public record QueryResult(
     public Matrix(List<TimeSeries> series) {
       this(series, List.of());
     }
+  }
+
+  /** Of query and query_range. */
+  static QueryResult parse(byte[] body, List<Long> indexes) throws IOException {
+    Json answer = Json.parse(body);
+    Json data = answer.get("data");
+    return new QueryResult(
+        readValue(data.get("resultType").text(), data.get("result")),
+        answer.get("warnings").list(Json::text),
+        answer.get("infos").list(Json::text),
+        indexes);
+  }
+
+  private static Value readValue(String type, Json result) throws IOException {
+    return switch (type) {
+      case "scalar" -> new Scalar(sample(result));
+      case "string" -> {
+        List<Json> pair = pair(result);
+        yield new Text(timeMs(pair.get(0)), pair.get(1).text());
+      }
+      case "vector", "matrix" -> {
+        boolean isVector = type.equals("vector");
+        List<TimeSeries> series = new ArrayList<>();
+        List<HistogramSeries> histograms = new ArrayList<>();
+        for (Json element : result.items()) {
+          Map<String, String> labels = element.get("metric").texts();
+          List<Sample> samples = new ArrayList<>();
+          for (Json pair : points(element, isVector, "value")) {
+            samples.add(sample(pair));
+          }
+          if (!samples.isEmpty()) {
+            series.add(new TimeSeries(labels, samples));
+          }
+          List<HistogramSeries.Point> points = new ArrayList<>();
+          for (Json pair : points(element, isVector, "histogram")) {
+            points.add(histogram(pair));
+          }
+          if (!points.isEmpty()) {
+            histograms.add(new HistogramSeries(labels, points));
+          }
+        }
+        yield isVector ? new Vector(series, histograms) : new Matrix(series, histograms);
+      }
+      default -> throw new IOException("result of unknown type " + type);
+    };
+  }
+
+  /** A vector has one point, a matrix a list of them, in a field of the plural. */
+  private static List<Json> points(Json element, boolean isVector, String field)
+      throws IOException {
+    if (!isVector) {
+      return element.get(field + "s").items();
+    }
+    Json point = element.get(field);
+    return point.isNull() ? List.of() : List.of(point);
+  }
+
+  private static Sample sample(Json json) throws IOException {
+    List<Json> pair = pair(json);
+    return Sample.of(timeMs(pair.get(0)), number(pair.get(1).text()));
+  }
+
+  private static HistogramSeries.Point histogram(Json json) throws IOException {
+    List<Json> pair = pair(json);
+    Json histogram = pair.get(1);
+    List<HistogramSeries.Bucket> buckets = new ArrayList<>();
+    for (Json bucket : histogram.get("buckets").items()) {
+      List<Json> parts = bucket.items();
+      if (parts.size() != 4) {
+        throw new IOException("expected ends, two bounds and a count, got " + bucket.value());
+      }
+      int ends = parts.get(0).number().intValue();
+      buckets.add(
+          new HistogramSeries.Bucket(
+              number(parts.get(1).text()),
+              number(parts.get(2).text()),
+              ends == LOWER_ONLY || ends == BOTH,
+              ends == UPPER_ONLY || ends == BOTH,
+              number(parts.get(3).text())));
+    }
+    return new HistogramSeries.Point(
+        timeMs(pair.get(0)),
+        number(histogram.get("count").text()),
+        number(histogram.get("sum").text()),
+        buckets);
+  }
+
+  private static double number(String text) throws IOException {
+    try {
+      return switch (text) {
+        case "+Inf" -> Double.POSITIVE_INFINITY;
+        case "-Inf" -> Double.NEGATIVE_INFINITY;
+        default -> Double.parseDouble(text);
+      };
+    } catch (NumberFormatException e) {
+      throw new IOException("expected a sample value, got " + text, e);
+    }
+  }
+
+  private static long timeMs(Json seconds) throws IOException {
+    return seconds.number().movePointRight(3).longValue();
+  }
+
+  private static List<Json> pair(Json json) throws IOException {
+    List<Json> items = json.items();
+    if (items.size() != 2) {
+      throw new IOException("expected a time and a value, got " + json.value());
+    }
+    return items;
   }
 }

@@ -93,7 +93,7 @@ public final class RaftTsdbClient implements AutoCloseable {
                     .header(RemoteWriteRequest.VERSION_HEADER, RemoteWriteRequest.VERSION)
                     .POST(BodyPublishers.ofByteArray(body)),
             deadline);
-    see(ended.response());
+    recordToken(ended.response());
     return ended;
   }
 
@@ -165,10 +165,10 @@ public final class RaftTsdbClient implements AutoCloseable {
       throws IOException, InterruptedException {
     NodeCalls.Ended<OpenedBody> ended =
         reads.open(
-            bearing(options, readRequest(query.toChunksMessage(), options)), options.deadline());
+            withToken(options, readRequest(query.toChunksMessage(), options)), options.deadline());
     HttpResponse<OpenedBody> response = answered(ended, options);
     if (response.body() instanceof OpenedBody.Good good) {
-      return new SampleStream(new ReadFrames(good.body()), query, indexes(response));
+      return new SampleStream(good.body(), query, indexes(response));
     }
     throw new RequestRefused(
         response.statusCode(), NodeCalls.text(OpenedBody.error(response.body())));
@@ -215,7 +215,7 @@ public final class RaftTsdbClient implements AutoCloseable {
   private QueryResult evaluate(String path, Parameters form, ReadOptions options)
       throws IOException, InterruptedException {
     HttpResponse<byte[]> response = post(path, form, options);
-    return QueryAnswer.parse(response.body(), indexes(response));
+    return QueryResult.parse(response.body(), indexes(response));
   }
 
   private Json form(String path, Parameters form, ReadOptions options)
@@ -232,11 +232,11 @@ public final class RaftTsdbClient implements AutoCloseable {
   private HttpResponse<byte[]> read(Function<URI, HttpRequest.Builder> request, ReadOptions options)
       throws IOException, InterruptedException {
     return ClusterAdmin.good(
-        answered(reads.call(bearing(options, request), options.deadline()), options));
+        answered(reads.call(withToken(options, request), options.deadline()), options));
   }
 
   /** A request that says what has been seen before. */
-  private static Function<URI, HttpRequest.Builder> bearing(
+  private static Function<URI, HttpRequest.Builder> withToken(
       ReadOptions options, Function<URI, HttpRequest.Builder> request) {
     String seen = options.token().toString();
     return seen.isEmpty() ? request : node -> request.apply(node).header(ReadToken.HEADER, seen);
@@ -245,17 +245,17 @@ public final class RaftTsdbClient implements AutoCloseable {
   private <B> HttpResponse<B> answered(NodeCalls.Ended<B> ended, ReadOptions options)
       throws ClusterUnavailable {
     HttpResponse<B> response = ClusterUnavailable.answerOf(ended, options.deadline());
-    see(response);
+    recordToken(response);
     return response;
   }
 
-  private void see(@Nullable HttpResponse<?> response) {
-    String told =
+  private void recordToken(@Nullable HttpResponse<?> response) {
+    String header =
         response == null ? "" : response.headers().firstValue(ReadToken.HEADER).orElse("");
-    if (!told.isEmpty()) {
+    if (!header.isEmpty()) {
       ReadToken seen;
       try {
-        seen = ReadToken.parse(told);
+        seen = ReadToken.parse(header);
       } catch (IllegalArgumentException e) {
         return; // told by something else than a node
       }

@@ -126,7 +126,7 @@ public final class SampleWriter implements AutoCloseable {
 
   /** Waits until everything that was written before is settled. */
   public void flush() throws InterruptedException {
-    List<Long> targets = lanes.stream().map(WriterLane::hurry).toList();
+    List<Long> targets = lanes.stream().map(WriterLane::requestFlush).toList();
     for (int i = 0; i < lanes.size(); i++) {
       lanes.get(i).awaitSettled(targets.get(i));
     }

@@ -42,7 +42,7 @@ final class WriterLane {
   private boolean isClosed; // guarded by this
   private long taken; // guarded by this
   private long settled; // guarded by this
-  private long hurried; // of those taken, how many wait for no others; guarded by this
+  private long flushTarget; // of those taken, how many wait for no others; guarded by this
 
   /**
    * @param settle told what became of each sample
@@ -81,8 +81,8 @@ final class WriterLane {
   }
 
   /** Has all samples sent that were added before, and tells how many those are. */
-  synchronized long hurry() {
-    hurried = taken;
+  synchronized long requestFlush() {
+    flushTarget = taken;
     notifyAll();
     return taken;
   }
@@ -131,7 +131,7 @@ final class WriterLane {
     }
     long end = System.nanoTime() + options.linger().toNanos();
     for (long left = options.linger().toNanos();
-        left > 0 && queue.size() < options.batchSamplesMax() && taken - queue.size() >= hurried;
+        left > 0 && queue.size() < options.batchSamplesMax() && taken - queue.size() >= flushTarget;
         left = end - System.nanoTime()) {
       TimeUnit.NANOSECONDS.timedWait(this, left);
     }
@@ -168,7 +168,7 @@ final class WriterLane {
     String text = new String(response.body(), UTF_8).strip();
     if (status / 100 == 2) {
       settleAll(batch, new Acknowledged());
-    } else if (status == BAD_REQUEST && settleTold(batch, RefusalText.parse(text), doubt)) {
+    } else if (status == BAD_REQUEST && settleByReasons(batch, RefusalText.parse(text), doubt)) {
       return;
     } else if (batch.size() > 1 && (status == BAD_REQUEST || status == TOO_LARGE)) {
       int half = batch.size() / 2;
@@ -180,7 +180,7 @@ final class WriterLane {
   }
 
   /** Settles all, where the text tells every refused one of them, or that all are. */
-  private boolean settleTold(List<Pending> batch, RefusalText text, boolean doubt) {
+  private boolean settleByReasons(List<Pending> batch, RefusalText text, boolean doubt) {
     String common = text.reasonOfAll(batch.size());
     if (!common.isEmpty() && !(doubt && RaftTsdbClient.mayBeRepeat(common))) {
       settleAll(batch, new Refused(common));
@@ -190,8 +190,8 @@ final class WriterLane {
       return false;
     }
     List<String> names = batch.stream().map(Pending::refusalName).toList();
-    for (String told : text.reasons().keySet()) {
-      if (Collections.frequency(names, told) != 1) {
+    for (String name : text.reasons().keySet()) {
+      if (Collections.frequency(names, name) != 1) {
         return false; // of two samples of one time it may be either
       }
     }
