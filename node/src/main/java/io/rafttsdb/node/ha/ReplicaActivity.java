@@ -9,12 +9,12 @@ import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 
-/** When each replica was heard by this node, and how much of it was left out. For any threads. */
+/** When this node last heard from each replica, and how many duplicates it sent. Thread-safe. */
 public final class ReplicaActivity {
   static final Comparator<Replica> ORDER =
       Comparator.comparing(Replica::cluster).thenComparing(Replica::name);
 
-  /** Whoever sends more names is counted no more. */
+  /** Replicas beyond this number are not tracked. */
   private static final int REPLICAS_MAX = 10_000;
 
   private final LongSupplier nanos;
@@ -33,7 +33,7 @@ public final class ReplicaActivity {
   public record Activity(long silentMs, long duplicates) {}
 
   /**
-   * @param nanos a steady clock
+   * @param nanos a monotonic clock
    */
   public ReplicaActivity(LongSupplier nanos) {
     this.nanos = nanos;
@@ -55,7 +55,7 @@ public final class ReplicaActivity {
     of(replica).duplicates.increment();
   }
 
-  /** By cluster, then name. */
+  /** Sorted by cluster, then name. */
   public Map<Replica, Activity> present() {
     Map<Replica, Activity> present = new TreeMap<>(ORDER);
     long now = nanos.getAsLong();

@@ -34,9 +34,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code /api/v1/cluster/ha}: who sends the series of which cluster, and an operator's preference.
- * Each node knows what it has heard, and what is owned in the shards that it leads; whoever is
- * asked adds up what all members say.
+ * {@code /api/v1/cluster/ha}: shows which replicas send each cluster's series, and sets an
+ * operator's preference. A node knows only the requests that it has seen and the ownership in the
+ * shards that it leads, so the node that is asked sums up the answers of all members.
  */
 public final class ReplicaEndpoint implements MetricSource {
 
@@ -70,7 +70,7 @@ public final class ReplicaEndpoint implements MetricSource {
   /**
    * What is known of a replica.
    *
-   * @param silentMs since its last request; the greatest number where none came
+   * @param silentMs since its last request; Long.MAX_VALUE if there was none
    */
   private record Known(
       long silentMs, long duplicates, long ownedSeries, Map<Takeover, Long> takeovers) {
@@ -86,7 +86,7 @@ public final class ReplicaEndpoint implements MetricSource {
     }
   }
 
-  /** Of this node alone. */
+  /** This node's view only. */
   private Map<Replica, Known> local() {
     Map<Replica, Known> known = new TreeMap<>(ReplicaActivity.ORDER);
     for (Map.Entry<Replica, Activity> each : activity.present().entrySet()) {
@@ -127,7 +127,7 @@ public final class ReplicaEndpoint implements MetricSource {
     return slot.replica().map(replica -> replica.storage().settings()).orElse(null);
   }
 
-  /** How much longer an operator's choices hold. */
+  /** The remaining time of each preference. */
   private Map<Replica, Long> preferredForMs() {
     Settings present = currentSettings();
     Map<Replica, Long> preferred = new HashMap<>();
@@ -190,7 +190,9 @@ public final class ReplicaEndpoint implements MetricSource {
     return reason.name().toLowerCase(Locale.ROOT);
   }
 
-  /** Has one replica write a cluster's series for a while, wherever it sends them. */
+  /**
+   * Makes one replica the preferred owner, for a while, of all series of a cluster that it sends.
+   */
   private HttpReply prefer(HttpRequest request) throws IOException, InterruptedException {
     String cluster = request.parameter("cluster");
     String name = request.parameter("replica");

@@ -14,11 +14,11 @@ import java.util.concurrent.ConcurrentMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Spares the log what it would refuse: samples of series that another replica owns. So a second
- * replica costs a look-up a sample, and hardly any log. Whatever goes on from here is judged again
- * when it is applied, since an entry of the owner may be under way.
+ * Drops samples of series that another replica owns before they reach the log. A second replica
+ * thus costs one lookup per sample and hardly any log space. Samples that pass are checked again at
+ * apply, since an entry from the owner may be in flight.
  *
- * <p>For any number of threads.
+ * <p>Thread-safe.
  */
 public final class ReplicaFilter {
 
@@ -37,17 +37,17 @@ public final class ReplicaFilter {
 
   /** What is to be done with a sample. */
   public enum Step {
-    /** It goes into the log. */
+    /** Append it to the log. */
     APPEND,
-    /** It goes there after those that {@link #addTurnedAway} adds. */
+    /** Its replica takes over: append it after those that {@link #addRecentDuplicates} adds. */
     TAKE_OVER,
-    /** Another replica has sent it. */
+    /** Drop it: another replica owns the series. */
     DROP,
-    /** The owner has lost the target, and another replica has it: see {@link #addStandIn}. */
+    /** The owner lost the target but another replica still scrapes it: see {@link #addStandIn}. */
     USE_STAND_IN
   }
 
-  /** A sample; a float has no histogram. */
+  /** The histogram is null for a float sample. */
   private record Sample(long timestampMs, long valueBits, @Nullable NativeHistogram histogram) {}
 
   /** What one replica sent of a series, in order. */
@@ -58,7 +58,7 @@ public final class ReplicaFilter {
   }
 
   /**
-   * Judges a sample of a series that is there.
+   * Decides what to do with a sample of an existing series.
    *
    * @param histogram null for a float
    */
@@ -80,7 +80,7 @@ public final class ReplicaFilter {
       case TAKES_OVER -> {
         if (isStale) {
           of(storage).add(ref, replica, new Sample(timestampMs, valueBits, histogram));
-          yield Step.DROP; // neither has it
+          yield Step.DROP; // neither replica has the target
         }
         yield Step.TAKE_OVER;
       }
@@ -99,7 +99,7 @@ public final class ReplicaFilter {
     return labels != null && Arrays.stream(labels).anyMatch(each -> Arrays.equals(each, UP_NAME));
   }
 
-  /** What another replica has just sent of a series, if its last sample is no stale marker. */
+  /** Another replica's recent samples of the series; null if none, or if the last one is stale. */
   private @Nullable Sent standIn(Shard storage, long ref, Replica owner, long timestampMs) {
     Sent sent = of(storage).after(ref, timestampMs - storage.lateMsOf(ref));
     if (sent == null || sent.samples().isEmpty() || sent.replica().isSame(owner)) {
@@ -111,7 +111,7 @@ public final class ReplicaFilter {
     return isStale ? null : sent;
   }
 
-  /** Adds to the row begun last what was turned away of a replica that takes over now. */
+  /** Adds to the current row the recently dropped samples of the replica that is taking over. */
   public void addRecentDuplicates(
       Shard storage, long ref, Replica replica, long beforeMs, SampleBatch.Builder batch) {
     Sent sent = of(storage).after(ref, storage.newestMsOf(ref));
@@ -124,7 +124,7 @@ public final class ReplicaFilter {
     }
   }
 
-  /** Adds a row of the replica that has what the owner has lost. */
+  /** Adds a row with another replica's samples of a target that the owner lost. */
   public void addStandIn(
       Shard storage, long ref, Replica owner, long timestampMs, SampleBatch.Builder batch) {
     Sent sent = standIn(storage, ref, owner, timestampMs);
@@ -148,24 +148,24 @@ public final class ReplicaFilter {
   }
 
   /**
-   * The last two samples of each series that were duplicates: where their replica takes over, they
-   * were none, and are stored with the one that shows it. Takes 42 bytes a series, of the last
-   * minutes. Only this node has it: where a leader dies in the same moment as an owner, one scrape
-   * of its series is missing.
+   * The last two dropped samples of each series. If their replica takes over, they turn out not to
+   * have been duplicates, and are stored with the sample that triggers the takeover. Takes 42 bytes
+   * per series seen in the last minutes. Not replicated: if the leader and an owner die at the same
+   * moment, one scrape of the owner's series is missing.
    *
-   * <p>For any number of threads.
+   * <p>Thread-safe.
    */
   private static final class RecentDuplicates {
 
     private static final int PAGE_BITS = 12;
     private static final int PAGE_SERIES = 1 << PAGE_BITS;
 
-    /** A page without samples for so long goes when another one comes. */
+    /** A page that has been idle this long is evicted when a new page is created. */
     private static final long KEPT_MS = 10 * 60 * 1000L;
 
     private final ConcurrentMap<Long, Page> pages = new ConcurrentHashMap<>();
 
-    /** The series of 4,096 refs that follow each other: two samples each, the older one first. */
+    /** The series of 4,096 consecutive refs: two samples each, the older one first. */
     private static final class Page {
       final @Nullable Replica[] replicas = new Replica[PAGE_SERIES];
       final long[] timesMs = new long[2 * PAGE_SERIES];
@@ -220,7 +220,7 @@ public final class ReplicaFilter {
       page.add((int) ref & PAGE_SERIES - 1, replica, sample);
     }
 
-    /** What was turned away of a series, after a time; null where nothing ever was. */
+    /** The dropped samples of a series after a time; null if none was ever recorded. */
     @Nullable Sent after(long ref, long afterMs) {
       Page page = pages.get(ref >>> PAGE_BITS);
       return page == null ? null : page.after((int) ref & PAGE_SERIES - 1, afterMs);

@@ -41,7 +41,7 @@ public final class BadRequest extends Exception {
         413, "the request has more than " + max + " " + what + ": send fewer samples at a time");
   }
 
-  /** Of a part that another node has cut by settings that are no more, or not yet, those here. */
+  /** For a part that another node routed by older or newer settings than this node's. */
   static BadRequest otherSettings() {
     return new BadRequest(503, "the settings are just being changed; the same may be sent again");
   }

@@ -16,7 +16,7 @@ public enum BodyEncoding {
   PLAIN,
   GZIP;
 
-  /** Of gzip: header, an empty block, checksum and length. */
+  /** Smallest gzip stream: header, an empty block, checksum and length. */
   private static final int GZIP_BYTES_MIN = 18;
 
   private static final VarHandle INT =
@@ -37,7 +37,7 @@ public enum BodyEncoding {
     return this == GZIP ? new GZIPInputStream(plain, 8 << 10) : plain;
   }
 
-  /** How long a body is by its own account, which may say anything. */
+  /** The decoded length that the body declares, which can't be trusted. */
   public long decodedLength(byte[] body) {
     if (this == PLAIN) {
       return body.length;

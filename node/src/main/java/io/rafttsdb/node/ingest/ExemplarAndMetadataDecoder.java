@@ -15,13 +15,13 @@ import io.rafttsdb.wire.WriteMessage;
  */
 final class ExemplarAndMetadataDecoder {
 
-  /** Exemplars of one request: as many as a shard keeps. In a message one may take two bytes. */
+  /** Limit per request: as many as a shard keeps. An exemplar can be as small as two bytes. */
   static final int EXEMPLARS_MAX = 100_000;
 
-  /** Canonical bytes of an exemplar's labels: far more than 128 characters, which the log takes. */
+  /** Limit on an exemplar's canonical labels; far above the 128 characters that apply accepts. */
   static final int EXEMPLAR_BYTES_MAX = 64 << 10;
 
-  /** Metric families of one request: as many as a shard knows. */
+  /** Limit per request: as many metric families as a shard keeps. */
   static final int METADATA_MAX = 50_000;
 
   private final ProtoReader fields = new ProtoReader();
@@ -45,7 +45,7 @@ final class ExemplarAndMetadataDecoder {
     return new Exemplar(RawLabels.built(labels, count), timestampMs, valueBits);
   }
 
-  /** A type that is none counts as an unknown one. */
+  /** An invalid type is read as unknown. */
   MetricMetadata metadata(byte[] message, int start, int end) throws MalformedMessage, BadLabels {
     MetricType type = MetricType.UNKNOWN;
     String family = "";

@@ -13,20 +13,20 @@ import io.rafttsdb.wire.ProtoReader;
 import java.util.Arrays;
 
 /**
- * Reads messages {@code prometheus.Histogram} in place. A field that is there twice counts as it
- * stands last, numbers in a row may come packed or one by one, and what belongs to the other kind
- * of histogram is passed over.
+ * Decodes {@code prometheus.Histogram} messages in place. If a field occurs twice the last one
+ * wins, repeated numbers may be packed or not, and float fields of an integer histogram are
+ * ignored, and vice versa.
  *
- * <p>For one thread; keeps its memory between messages.
+ * <p>For one thread; reuses its buffers.
  */
 final class HistogramDecoder {
 
   static final int BYTES_MAX = 256 << 10;
 
-  /** Buckets of a side, and so spans and bounds; the finest schema has some hundred in practice. */
+  /** Limit on buckets, spans and bounds per side. The finest schema needs a few hundred. */
   static final int BUCKETS_MAX = 10_000;
 
-  // Of numbers that are not packed.
+  // Tags of the unpacked forms.
   private static final int NEGATIVE_DELTA = 0x48;
   private static final int NEGATIVE_COUNT = 0x51;
   private static final int POSITIVE_DELTA = 0x60;
@@ -197,7 +197,7 @@ final class HistogramDecoder {
     }
   }
 
-  /** When counting began; 0 where that is not said. */
+  /** The start time; 0 if absent. */
   long startMs() {
     return startMs;
   }
@@ -206,9 +206,7 @@ final class HistogramDecoder {
     return timestampMs;
   }
 
-  /**
-   * The histogram that was read, where Prometheus would take its numbers and it is not too large.
-   */
+  /** The histogram last read, if it is valid by Prometheus's rules and not too large. */
   NativeHistogram histogram() throws BadHistogram {
     checkSize();
     NativeHistogram histogram;

@@ -3,10 +3,10 @@ package io.rafttsdb.node.ingest;
 import java.util.Arrays;
 
 /**
- * Compares the series of one message with those that the storage has. Series that follow each other
- * are of one target and differ in a label or two. The storage shares the bytes of equal labels, so
- * that its references tell which; the labels between them are compared in one piece, with the
- * series before in the message. For one thread.
+ * Compares the series of one message with stored label sets. Consecutive series usually come from
+ * one target and differ in a label or two. The storage interns labels, so reference equality shows
+ * which ones are unchanged; a run of those is compared in one piece with the previous series in the
+ * message. For one thread.
  */
 final class LabelComparison {
 
@@ -14,8 +14,7 @@ final class LabelComparison {
 
   private final SenderReader senders;
 
-  // The series before, if it was the same: where in the message each label begins, and the last
-  // ends.
+  // The last series that matched: its labels, their offsets in the message, and their end.
   private byte[][] before = NONE;
   private int[] startsBefore = {};
 
@@ -26,9 +25,9 @@ final class LabelComparison {
   }
 
   /**
-   * Where the labels end that a series begins with, if they are these and nothing but samples
-   * follows, so that the series does not say who sent it; else -1. A series that is the same has to
-   * stay as it is in the message.
+   * Returns where the series' labels end if they equal these and only samples follow, which rules
+   * out a replica label; otherwise -1. The bytes of a matching series must not be changed
+   * afterwards.
    */
   int endOfSame(byte[] message, int start, int end, byte[][] labels) {
     if (starts.length <= labels.length) {
@@ -64,7 +63,7 @@ final class LabelComparison {
                 && Arrays.equals(message, at, at + length, message, from, from + length);
         at = isSame ? at + length : -1;
       } else {
-        // Series that were stored while the settings named another label may have the replica's.
+        // A series stored while the settings named another replica label may contain this one.
         starts[i] = at;
         at =
             senders.isReplicaLabel(labels[i])

@@ -16,15 +16,15 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes the labels of a request's series by the cluster's rules of relabeling, drops those that
- * the rules drop, and sets the label of the user who sends them: once, before anything depends on
- * the labels. What becomes of a series is kept, as senders repeat the same ones.
+ * Applies the cluster's relabeling rules to a request's series and sets the sending user's enforced
+ * label. Runs once, before anything depends on the labels. Results are cached, because senders
+ * repeat the same series.
  *
- * <p>For any number of threads.
+ * <p>Thread-safe.
  */
 final class LabelRewriter {
 
-  /** Of what all rewriters of a node keep; who goes beyond it begins anew. */
+  /** Limit on the caches of all rewriters together. The one that exceeds it clears its own. */
   private static final long KEPT_BYTES_MAX = 64L << 20;
 
   /** Two arrays, an entry and its place in the table. */
@@ -37,10 +37,10 @@ final class LabelRewriter {
   private final AtomicLong allBytes;
 
   /**
-   * What labels became.
+   * A cached result.
    *
-   * @param from as a request has them
-   * @param to likewise; null where the series is dropped
+   * @param from the labels as encoded in a request
+   * @param to the new labels in the same encoding; null if the series is dropped
    */
   @SuppressWarnings("ArrayRecordComponent") // compared by content where it matters
   private record Rewritten(byte[] from, byte @Nullable [] to) {}
@@ -49,20 +49,20 @@ final class LabelRewriter {
   @SuppressWarnings("ArrayRecordComponent") // handed through, never compared
   record Request(byte[] message, WriteReply.Written dropped) {}
 
-  /** The label of a user is set after all rules: none of them changes it. */
+  /** The user's label is set after the rules, so that no rule can change it. */
   LabelRewriter(String text, @Nullable UserLabel user, AtomicLong allBytes) {
     this.rules = RelabelRules.parse(text);
     this.user = user;
     this.allBytes = allBytes;
   }
 
-  /** Lets go what is kept. */
+  /** Clears the cache. */
   void forget() {
     kept.clear();
     allBytes.addAndGet(-ownBytes.getAndSet(0));
   }
 
-  /** Whether it does what the settings say now. */
+  /** Whether it was built from these rules. */
   boolean isOf(String present) {
     return rules.text().equals(present);
   }
@@ -118,7 +118,7 @@ final class LabelRewriter {
       }
       to = labels == null ? null : bytes(labels);
     } catch (BadLabels e) {
-      // Whoever decodes it says what is wrong. It is never stored.
+      // The decoder reports the error and refuses the series.
       return from;
     }
     long bytes = ENTRY_BYTES + from.length + (to == null ? 0 : to.length);

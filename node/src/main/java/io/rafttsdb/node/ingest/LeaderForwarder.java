@@ -22,24 +22,24 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Sends a write as it came to the leader's HTTP port, on pooled connections, and hands its answer
- * on. For any number of threads; as many requests are under way as the HTTP server lets in.
+ * Forwards a write unchanged to the leader's HTTP port, over pooled connections, and relays the
+ * response. Thread-safe; the HTTP server's limit bounds the requests in flight.
  */
 final class LeaderForwarder {
 
   /**
-   * Says that a node has forwarded the request, and how many milliseconds it has left: a duration,
-   * so that clocks need not agree. Such a request is never forwarded again.
+   * Marks a forwarded request and gives its remaining milliseconds: a duration, so that clocks need
+   * not agree. Such a request is never forwarded again.
    */
   static final String LEFT_HEADER = "X-Raft-Tsdb-Forwarded-Ms-Left";
 
-  /** Of which shard this is the part; left out: the first. */
+  /** The shard that the body is for; the first if absent. */
   static final String SHARD_HEADER = "X-Raft-Tsdb-Shard";
 
-  /** Bytes of an answer that are handed on. */
+  /** Largest response that is relayed. */
   private static final int ANSWER_BYTES_MAX = 64 << 10;
 
-  /** Waited for beyond the request's own time, for the leader to say that it is over. */
+  /** Extra wait after the deadline, so that the leader can report the timeout itself. */
   private static final Duration GRACE = Duration.ofSeconds(1);
 
   private final PeerTransport client;
@@ -48,7 +48,7 @@ final class LeaderForwarder {
     this.client = client;
   }
 
-  /** The leader's answer, or 503 where it has none. */
+  /** The leader's response, or 503 if there is none. */
   WriteReply forward(
       ShardReplica shard, Member member, Map<String, String> headers, byte[] body, Duration left)
       throws LeaderChanged, InterruptedException {

@@ -2,17 +2,17 @@ package io.rafttsdb.node.ingest;
 
 import io.rafttsdb.wire.WriteMessage;
 
-/** Takes the messages of remote write 1.0 that a request of another protocol is made into. */
+/** Receives the remote write 1.0 messages that a request in another protocol is transcoded into. */
 @FunctionalInterface
 public interface MessageSink {
 
-  /** Bytes of a message: as many as a node takes from others. */
+  /** Largest message, in bytes: the same limit as for a received request. */
   int MESSAGE_BYTES_MAX = 16 << 20;
 
-  /** Bytes from which on a message is handed on. */
+  /** A message is flushed once it reaches this many bytes. */
   int MESSAGE_BYTES = 1 << 20;
 
-  /** Takes a message, to which nobody writes any more. */
+  /** The caller must not modify the message afterwards. */
   void take(byte[] message) throws Stopped, InterruptedException;
 
   default void takeFull(WriteMessage message) throws Stopped, InterruptedException {
@@ -27,7 +27,7 @@ public interface MessageSink {
     }
   }
 
-  /** Nothing more is stored now. Has no stack trace. */
+  /** The storage is unavailable, so transcoding must stop. Has no stack trace. */
   final class Stopped extends Exception {
     private static final long serialVersionUID = 1L;
 

@@ -24,13 +24,13 @@ final class RawLabels {
 
   private static final int LENGTH_BYTES_MAX = 5;
 
-  /** Bytes that a text has of a label's name or value: the next label may be the one that tells. */
+  /** Bytes shown of a name or value in an error, so that a long one doesn't hide the next label. */
   private static final int TEXT_MAX = 200;
 
-  /** Of a label that was {@link #setAside set aside}: field 15, which no protocol has. */
+  /** Tag of a label that was {@link #setAside set aside}: field 15, which no protocol uses. */
   static final byte ASIDE = 0x7a;
 
-  /** What stands for bytes that are no UTF-8; a text may also have it by right. */
+  /** Substituted for invalid UTF-8, but valid text may contain it too. */
   private static final char REPLACEMENT = 0xfffd;
 
   private static final byte[] NONE = {};
@@ -43,16 +43,16 @@ final class RawLabels {
   private RawLabels() {}
 
   /**
-   * Where the labels end that a series begins with. Such as stand behind another field are brought
-   * before it, in the message itself.
+   * Returns where the labels at the start of a series end. Labels that follow other fields are
+   * first moved to the front, in place.
    */
   static int end(ProtoReader fields, byte[] message, int start, int end) throws MalformedMessage {
     return end(fields, message, start, end, NONE);
   }
 
   /**
-   * The same, and {@linkplain #setAside sets the label of a name aside}: {@link #ASIDE} stands at
-   * the end then. No name is that of no label.
+   * Also {@linkplain #setAside sets aside} the label with this name; {@link #ASIDE} is then at the
+   * returned offset. An empty name matches no label.
    */
   static int end(ProtoReader fields, byte[] message, int start, int end, byte[] name)
       throws MalformedMessage {
@@ -62,7 +62,7 @@ final class RawLabels {
       int run = runLength(message, at + 1, end);
       if (run < 0) {
         fields.reset(message, at, end);
-        fields.skip(fields.tag()); // says what is wrong
+        fields.skip(fields.tag()); // throws if the field is malformed
         at = fields.position();
         continue;
       }
@@ -83,7 +83,7 @@ final class RawLabels {
     return aside < 0 ? at : moveAside(message, aside, at);
   }
 
-  /** Passes over samples in few steps: most series have nothing else behind their labels. */
+  /** Skips samples quickly: most series have nothing else after their labels. */
   static int samplesEnd(byte[] message, int start, int end) {
     int at = start;
     while (end - at >= 2
@@ -119,9 +119,9 @@ final class RawLabels {
   }
 
   /**
-   * Brings the label of a name behind the others, as a field of its own, which only nodes know: so
-   * what follows sees a series without it, and an entry or another node still tells who sent it.
-   * Nothing happens where it is there already, or there is none.
+   * Moves the named label after the others and gives it a tag that only nodes know. Later code sees
+   * the series without it, while a log entry or another node can still tell the sender. Does
+   * nothing if the label is absent or already set aside.
    *
    * @return where the other labels end
    */
@@ -129,7 +129,7 @@ final class RawLabels {
     for (int at = start; at < labelsEnd && name.length > 0; ) {
       int run = runLength(message, at + 1, labelsEnd);
       if (run < 0) {
-        return labelsEnd; // whoever parses it says what is wrong
+        return labelsEnd; // the parser reports the error
       }
       if (isNamed(message, at, at + 1 + run, name)) {
         return moveAside(message, at, labelsEnd);
@@ -139,7 +139,7 @@ final class RawLabels {
     return labelsEnd;
   }
 
-  /** Whether the label that begins here has a name of less than 128 bytes. */
+  /** Whether the label at this offset has the name, which must be shorter than 128 bytes. */
   private static boolean isNamed(byte[] message, int at, int end, byte[] name) {
     int nameAt = at + 1 + lengthSize(message, at + 1);
     return nameAt + 2 + name.length <= end
@@ -202,8 +202,8 @@ final class RawLabels {
   }
 
   /**
-   * Whether these are exactly the labels with such canonical bytes, in the same order. No means
-   * that they have to be parsed.
+   * Whether the range holds exactly these canonical labels, in order. False only means that it has
+   * to be parsed.
    */
   static boolean isSame(byte[] message, int start, int end, byte[][] labels) {
     int at = start;
@@ -213,7 +213,7 @@ final class RawLabels {
     return at == end;
   }
 
-  /** Where the label ends that begins here, if it is that with such canonical bytes; else -1. */
+  /** The end of the label at this offset if it equals the canonical label, otherwise -1. */
   static int endOfSame(byte[] message, int at, int end, byte[] canonical) {
     int length = canonical.length + 2; // with two tags
     return length <= Byte.MAX_VALUE
@@ -221,7 +221,7 @@ final class RawLabels {
         : endOfSameLong(message, at, end, canonical);
   }
 
-  /** Of a label whose lengths take a byte each, which almost all are. */
+  /** Fast path for labels with one-byte lengths, which is almost all of them. */
   private static int endOfSameShort(byte[] message, int at, int end, byte[] canonical, int length) {
     int name = 1 + canonical[0];
     int nameAt = at + 3;
@@ -286,8 +286,8 @@ final class RawLabels {
   }
 
   /**
-   * The shard of a series whose labels stand here as they do in canonical bytes: sorted, none
-   * twice, none empty; -1 where they have to be parsed. Not whether a series can have them.
+   * The shard of a series whose labels are in canonical form (sorted, unique, not empty); -1 if
+   * they have to be parsed. Does not validate them.
    */
   static int shardOf(byte[] message, int start, int end, int shards) {
     long hash = ShardRouting.begin();
@@ -323,7 +323,7 @@ final class RawLabels {
     return ShardRouting.shardOf(hash, shards);
   }
 
-  /** Length of a string with its own length, as canonical bytes write it; -1 where it is empty. */
+  /** Size of a string with its length prefix; -1 if it is empty or not canonically encoded. */
   private static int plainRun(byte[] message, int at, int end, int tag) {
     int run = at < end && message[at] == tag ? runLength(message, at + 1, end) : -1;
     if (run < 0) {
@@ -340,7 +340,7 @@ final class RawLabels {
         && Arrays.equals(message, at, at + run, canonical, same, same + run);
   }
 
-  /** Length of a string with its own length, or -1 where it does not fit before the end. */
+  /** Size of a string with its length prefix; -1 if it runs past the end. */
   private static int runLength(byte[] message, int at, int end) {
     long length = 0;
     int size = 0;
@@ -380,7 +380,7 @@ final class RawLabels {
     return set;
   }
 
-  /** Adds the label that a message is, unless it has no value; gives how many were added. */
+  /** Parses a label and adds it unless its value is empty. Returns the number added, 0 or 1. */
   static int addLabel(ProtoReader fields, Labels.Builder labels)
       throws MalformedMessage, BadLabels {
     String name = "";
@@ -439,7 +439,7 @@ final class RawLabels {
     }
   }
 
-  /** For a person, in the order in which they came, whether a series can have them or not. */
+  /** Formats the labels for an error message, in request order, valid or not. */
   static String text(byte[] message, int start, int end) throws MalformedMessage {
     StringBuilder text = new StringBuilder("{");
     ProtoReader labels = new ProtoReader(message, start, end);

@@ -17,14 +17,14 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What of a request is refused while the rest is stored: the first ones told, all counted. For one
- * thread.
+ * What was refused of a request whose other samples are stored. Counts all refusals and keeps a
+ * message for the first few. For one thread.
  */
 public final class Refusals {
 
   static final int MESSAGES_MAX = 10;
 
-  /** Characters: labels may be long, and another node takes an answer of limited length. */
+  /** In characters. Labels may be long, and a forwarding node limits the size of the response. */
   static final int LINE_MAX = 1 << 10;
 
   private static final String CUT = "...";
@@ -43,7 +43,7 @@ public final class Refusals {
     addOne(reason + ": series=" + series + " timestamp=" + timestampMs);
   }
 
-  /** Told once; {@link #addMore} counts each sample of the series. */
+  /** Adds a message only; {@link #addMore} counts the samples of the series. */
   void addBadSeries(String reason) {
     if (!isFull()) {
       messages.add(
@@ -53,7 +53,7 @@ public final class Refusals {
     }
   }
 
-  /** This node does not know a series, and has no room for more. */
+  /** Notes that a series unknown to this node was refused for lack of room. */
   void markNewSeries() {
     hasNewSeries = true;
   }
@@ -101,7 +101,7 @@ public final class Refusals {
     return text.append('\n').append(END).toString();
   }
 
-  /** Adds what an answer tells; false where it tells no refusals. */
+  /** Parses the refusals in another node's response; false if it is not such a list. */
   boolean addAll(String text) {
     List<String> lines = text.lines().toList();
     if (lines.isEmpty() || !lines.getLast().equals(END)) {
@@ -149,14 +149,14 @@ public final class Refusals {
   /** Samples that another replica has sent: they count as written. */
   static final class Duplicates {
 
-    /** Of each answer to a request that has some. */
+    /** Response header with their number, if there are any. */
     static final String HEADER = "X-Raft-Tsdb-Deduplicated";
 
     private long floats;
     private long histograms;
     private Written dropped = Written.NOTHING;
 
-    /** By apply, here or on another node. */
+    /** Duplicates found at apply, here or on another node. */
     private long judged;
 
     void addFloat() {
@@ -179,12 +179,12 @@ public final class Refusals {
       dropped = dropped.plus(samples);
     }
 
-    /** Those that another node's answer tells. */
+    /** Adds the count from another node's response. */
     void addFromHeader(@Nullable String header) {
       judged += header == null ? 0 : Long.parseLong(header);
     }
 
-    /** What of a request never was in a batch, and is no refusal. */
+    /** Samples that count as written although they never entered a batch. */
     Written leftOut() {
       return dropped.plus(new Written(floats, histograms, 0));
     }
@@ -195,8 +195,8 @@ public final class Refusals {
   }
 
   /**
-   * Of exemplars and metadata, before the log: counted, but not told in the answer, as in
-   * Prometheus.
+   * Exemplars and metadata refused before the log. As in Prometheus, they are counted but not
+   * reported in the response.
    */
   static final class ExemplarsAndMetadata {
 

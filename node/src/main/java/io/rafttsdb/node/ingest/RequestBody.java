@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A remote write request 1.0.
  *
- * @param bytes nobody writes to them any more
+ * @param bytes must not be modified
  */
 @SuppressWarnings("ArrayRecordComponent") // handed through, never compared
 record RequestBody(byte[] bytes, boolean isCompressed) {
@@ -33,7 +33,7 @@ record RequestBody(byte[] bytes, boolean isCompressed) {
     }
   }
 
-  /** Gives the number of bytes written. */
+  /** Returns the number of bytes written. */
   static int decompress(byte[] block, byte[] to) throws BadRequest {
     try {
       return Snappy.decompress(block, to);
@@ -51,25 +51,25 @@ record RequestBody(byte[] bytes, boolean isCompressed) {
   }
 
   /**
-   * Some of a request, in its order: all of it where it fits an entry of the log.
+   * A consecutive piece of a request; the whole request if it fits in a log entry.
    *
-   * @param bytes that it takes in the log by a low estimate
-   * @param next where the rest begins; null where there is none
+   * @param bytes a low estimate of its size in the log
+   * @param next where the rest begins; null if there is none
    */
   record Part(SampleBatch batch, int bytes, @Nullable Place next) {}
 
   /**
-   * From where on a {@link Part} is read.
+   * Where decoding of a {@link Part} starts.
    *
-   * @param field of the request: where it begins in the message
-   * @param item of that series: where it begins in the message; 0 for the first one
-   * @param bytesMax that the part takes in the log by a low estimate, if it has more than one item
-   * @param exemplars that earlier parts have
-   * @param metadata metric families that earlier parts have
+   * @param field offset of the request's field in the message
+   * @param item offset of the item of that series in the message; 0 for the first one
+   * @param bytesMax limit on the part's estimated size in the log, unless it has only one item
+   * @param exemplars number of exemplars in earlier parts
+   * @param metadata number of metric families in earlier parts
    */
   record Place(int field, int item, int bytesMax, int exemplars, int metadata) {
 
-    /** The beginning. What fits an entry of the log, 4 MiB, ends in one part. */
+    /** The start of a request. One that fits in a log entry, 4 MiB, is a single part. */
     static final Place START = new Place(0, 0, 4 << 20, 0, 0);
 
     Place withBytesMax(int bytes) {

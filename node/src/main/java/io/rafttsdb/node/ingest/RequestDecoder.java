@@ -27,26 +27,26 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes batches of the body of a remote write request 1.0 (message {@code prometheus.WriteRequest}
- * in one snappy block), walking the message once and in place: the floats of a series that the
- * cache knows cost no object. Refuses by form and clock alone; what depends on state is judged by
- * the log.
+ * Decodes a remote write 1.0 body (a snappy block of {@code prometheus.WriteRequest}) into batches,
+ * in one pass and in place: float samples of a cached series allocate nothing. It refuses only what
+ * is malformed or too far in the future; checks that depend on state happen when the entry is
+ * applied.
  *
- * <p>A batch has about as much as an entry of the log takes, so that neither memory nor an entry
- * depends on how much a request has: most requests are one batch, a longer one is read in {@link
- * RequestBody.Part parts}, each of which begins where the one before it has ended.
+ * <p>A batch is about the size of one log entry at most, so that neither memory nor entry size
+ * depends on the request. Most requests are one batch; a longer one is decoded in consecutive
+ * {@link RequestBody.Part parts}.
  *
- * <p>For one thread at a time; keeps its memory between requests.
+ * <p>For one thread at a time; reuses its buffers.
  */
 final class RequestDecoder {
 
   /**
-   * Bytes of the labels of a new series, or of what is said of a metric family. With the largest
-   * histogram they still fit an entry of the log.
+   * Limit on the labels of a new series, and on the metadata of a family. Together with the largest
+   * histogram they still fit in a log entry.
    */
   static final int LABELS_BYTES_MAX = 7 << 19;
 
-  /** What a sample takes in the log at the least, but for stale histograms. */
+  /** Least size of a sample in the log, except for stale histograms. */
   private static final int SAMPLE_BYTES = Long.BYTES;
 
   /** Longer buffers and larger batches, made for one large request, are not kept. */
@@ -57,8 +57,7 @@ final class RequestDecoder {
   private static final int MESSAGE_BYTES_FIRST = 64 << 10;
 
   /**
-   * Series whose labels are brought into the processor's cache together. It waits for the memory of
-   * many at once then, and not for that of one after the other.
+   * Number of series whose labels are prefetched together, so that their CPU cache misses overlap.
    */
   private static final int AHEAD = 32;
 
@@ -70,8 +69,8 @@ final class RequestDecoder {
   }
 
   /**
-   * What all series of one request are judged by; starts are taken once all members know such
-   * entries.
+   * What is fixed while one request is decoded. Start times are accepted only once all members
+   * support such entries.
    */
   private record Terms(
       Shard storage,
@@ -100,7 +99,7 @@ final class RequestDecoder {
   private final ExemplarAndMetadataDecoder attachments = new ExemplarAndMetadataDecoder();
   private byte[] message = new byte[MESSAGE_BYTES_FIRST];
 
-  // The part at hand.
+  // The current part.
   private RequestBody.Place from = RequestBody.Place.START;
   private int bytes;
   private boolean isFull;
@@ -109,11 +108,11 @@ final class RequestDecoder {
     /** The series was not looked up: the part has no sample of it yet. */
     NOT_BEGUN,
     OPEN,
-    /** The labels are none that a series can have, or it is new and there is no room for it. */
+    /** The labels are invalid, or the series is new and there is no room for it. */
     BAD
   }
 
-  // The series that come next, as places in the message, and hashes of their labels.
+  // The next series: their offsets in the message, and the hashes of their labels.
   private final int[] fields = new int[AHEAD];
   private final int[] starts = new int[AHEAD];
   private final int[] labelsEnds = new int[AHEAD];
@@ -123,54 +122,53 @@ final class RequestDecoder {
   private final @Nullable Sender[] senders = new Sender[AHEAD];
 
   /**
-   * The ref that probably comes next: the one after that of the last series. Refs are given in the
-   * order in which series come first, and senders repeat it. So most series are compared with one
-   * label set, and neither hashed nor in the cache.
+   * The predicted next ref: the last series' ref plus one. Refs are assigned in order of first
+   * arrival, and senders repeat that order. So most series are compared with a single label set,
+   * and are neither hashed nor cached.
    */
   private long expectedRef = SampleBatch.NO_REF;
 
-  /** Keeps the reads of what they need from being optimized away. */
+  /** Keeps the prefetching reads from being optimized away. */
   @SuppressWarnings("UnusedVariable")
   private long touched;
 
-  // The series at hand.
+  // The current series.
   private int labelsStart;
   private int labelsEnd;
   private long labelsHash;
   private RowState row = RowState.NOT_BEGUN;
-  private long sampleMs; // of the one taken last
+  private long sampleMs; // of the last accepted sample
   private long exemplarMs;
   private boolean isSorted;
 
   /** Its ref, if the row names it by that. */
   private long ref;
 
-  /** Who sent it, if it says so. */
+  /** Its HA replica, if it has the replica label. */
   private @Nullable Sender sender;
 
-  /** Its ref, as far as the cache has it or it was looked up; -1 before that. */
+  /** Its ref from the cache or the storage; -1 before the lookup. */
   private long knownRef;
 
-  /** Whether its sender becomes the owner with what is in the row. */
+  /** Whether this row makes its sender the owner of the series. */
   private boolean isTakingOver;
 
-  /** Why its labels are bad, until that is told. */
+  /** Why its labels are invalid; cleared once reported. */
   private @Nullable String badReason;
 
-  /** Metadata of the request that the storage has, as long as all of it is such. */
+  /** A metadata entry of the request that the storage already has. */
   private @Nullable MetricMetadata repeatedMetadata;
 
-  /** The refusal says why a series that is not there yet is not taken now; empty where it is. */
+  /**
+   * @param seriesRefusal why new series are refused at the moment; empty if they are accepted
+   */
   RequestDecoder(SeriesCache cache, ReplicaFilter replicas, Supplier<String> seriesRefusal) {
     this.cache = cache;
     this.replicas = replicas;
     this.seriesRefusal = seriesRefusal;
   }
 
-  /**
-   * The samples of a part of a request; what is newer than maxMs and otherwise wrong is refused at
-   * once.
-   */
+  /** Decodes one part of a request. Samples that are invalid or after maxMs go to the refusals. */
   RequestBody.Part decode(
       RequestBody body,
       RequestBody.Place place,
@@ -240,7 +238,7 @@ final class RequestDecoder {
       }
     }
     if (repeatedMetadata != null && batch.isEmpty()) {
-      batch.metadata(repeatedMetadata); // so that the answer is one of the log
+      batch.metadata(repeatedMetadata); // so that the response still goes through the log
     }
     return null;
   }
@@ -254,7 +252,7 @@ final class RequestDecoder {
         from.metadata() + batch.metadataCount());
   }
 
-  /** Counts what is about to be added, or finds that it is of the next part. */
+  /** Reserves bytes in the current part, or marks the part as full. */
   private boolean hasRoom(int more) {
     if (bytes + more > from.bytesMax() && !batch.isEmpty()) {
       isFull = true;
@@ -264,7 +262,7 @@ final class RequestDecoder {
     return true;
   }
 
-  /** The same request with other labels; none of the message at hand is used on. */
+  /** Relabels the request. The result shares no memory with this decoder. */
   LabelRewriter.Request rewrite(RequestBody body, LabelRewriter labels) throws BadRequest {
     try {
       if (!body.isCompressed()) {
@@ -283,7 +281,7 @@ final class RequestDecoder {
     }
   }
 
-  /** The settings say which label does not count. */
+  /** The settings name the replica label, which routing ignores. */
   List<RequestSplitter.Part> split(RequestBody body, int shards, @Nullable Settings settings)
       throws BadRequest {
     SenderReader of = new SenderReader(settings, replicas);
@@ -311,8 +309,8 @@ final class RequestDecoder {
   }
 
   /**
-   * Finds the next series of the request: how many, at most {@link #AHEAD}. Metadata is taken once
-   * all series before it are.
+   * Locates up to {@link #AHEAD} further series and returns their number. Metadata is decoded only
+   * after all series before it.
    */
   private int lookAhead(Terms terms) throws MalformedMessage {
     int count = 0;
@@ -360,9 +358,7 @@ final class RequestDecoder {
     return count;
   }
 
-  /**
-   * Of {@link #AHEAD} refs from one on, brought into the processor's cache; null without a series.
-   */
+  /** Prefetches the labels of {@link #AHEAD} consecutive refs; null for a ref without a series. */
   private byte[] @Nullable [][] labelsFrom(long firstRef, Shard storage) {
     byte[] @Nullable [][] labels = new byte[AHEAD][][];
     if (firstRef != SampleBatch.NO_REF) {
@@ -398,7 +394,7 @@ final class RequestDecoder {
     return isExpected;
   }
 
-  /** Takes what there is room for; the place of the first item that there is none for. */
+  /** Decodes as much of a series as fits. If the part fills up, returns where to resume. */
   private int series(int i, Terms terms) throws MalformedMessage, BadRequest {
     labelsStart = starts[i];
     labelsEnd = labelsEnds[i];
@@ -430,7 +426,7 @@ final class RequestDecoder {
         default -> series.skip(tag);
       }
     }
-    if (!isSorted) { // some senders collect them so: sorted they cost least, and none is refused
+    if (!isSorted) { // some senders don't sort; sorted samples are cheapest, and none is refused
       batch.sortRow();
     }
     return item;
@@ -484,8 +480,9 @@ final class RequestDecoder {
   }
 
   /**
-   * Whether another replica writes the series at hand, so that the log need not see a sample. Nor
-   * may it where the cache has lost the series: what the log turns away nobody remembers.
+   * Whether another replica owns the current series, so that the sample can skip the log. This must
+   * also work after a cache miss, because duplicates that the log drops are not remembered for a
+   * takeover.
    */
   private boolean isDuplicate(
       long timestampMs, long valueBits, @Nullable NativeHistogram value, Terms terms)
@@ -513,7 +510,7 @@ final class RequestDecoder {
       }
       case USE_STAND_IN -> {
         replicas.addStandIn(terms.storage, known, replica, timestampMs, batch);
-        row = RowState.NOT_BEGUN; // what follows has a row of its own again
+        row = RowState.NOT_BEGUN; // later samples start a new row
         yield true;
       }
     };
@@ -526,7 +523,7 @@ final class RequestDecoder {
     return knownRef;
   }
 
-  /** The ref of the series at hand by the storage itself. */
+  /** Looks the current series up in the storage, and caches its ref. */
   private long stored(Terms terms) throws MalformedMessage {
     try {
       long found = terms.storage.refOf(RawLabels.parse(message, labelsStart, labelsEnd));
@@ -535,13 +532,13 @@ final class RequestDecoder {
       }
       return found;
     } catch (BadLabels e) {
-      return SampleBatch.NO_REF; // told with its first sample
+      return SampleBatch.NO_REF; // reported with its first sample
     }
   }
 
   /**
-   * Whether the log is to judge if the series at hand began at a time, which most samples say: not
-   * where it has newer samples already, as it will have then.
+   * Whether to add a zero sample at the start time. Most samples carry one, so it is skipped if the
+   * series already has samples from that time on: apply would ignore it anyway.
    */
   private boolean needsStartSample(long startMs, long timestampMs, Terms terms) {
     if (startMs <= 0 || startMs >= timestampMs || !terms.takesStarts) {
@@ -552,7 +549,7 @@ final class RequestDecoder {
     return isNew;
   }
 
-  /** One that is refused makes no request fail. */
+  /** A refused exemplar does not fail the request. */
   private void exemplar(Terms terms) throws MalformedMessage, BadRequest {
     ExemplarsAndMetadata refused = terms.refusals.attachments();
     if (from.exemplars() + batch.exemplarCount() == ExemplarAndMetadataDecoder.EXEMPLARS_MAX) {
@@ -580,8 +577,8 @@ final class RequestDecoder {
   }
 
   /**
-   * Prometheus sends all metadata again each minute. What the storage has already is left out, as
-   * long as nothing of the request differs from it.
+   * Prometheus resends all metadata every minute. Entries that the storage already has are skipped,
+   * up to the first one that differs.
    */
   private void metadata(int start, int end, Terms terms) throws MalformedMessage {
     if (from.metadata() + batch.metadataCount() == ExemplarAndMetadataDecoder.METADATA_MAX
@@ -608,7 +605,7 @@ final class RequestDecoder {
     sampleMs = timestampMs;
   }
 
-  /** Begins the series' row where that is to be done; tells what is refused, not what is full. */
+  /** Opens the series' row if needed. Records a refusal, unless the part is merely full. */
   private boolean isAccepted(long timestampMs, Terms terms) throws MalformedMessage, BadRequest {
     if (timestampMs > terms.maxMs) {
       refuse(timestampMs, Reason.OUT_OF_BOUNDS.words(), terms);
@@ -627,7 +624,7 @@ final class RequestDecoder {
     return false;
   }
 
-  /** Makes a text of the labels only where it is told: they may be long, and the samples many. */
+  /** Formats the labels only if they are reported: they may be long, and the samples many. */
   private void refuse(long timestampMs, String reason, Terms terms) throws MalformedMessage {
     if (terms.refusals.isFull()) {
       terms.refusals.addMore(1);
@@ -644,7 +641,7 @@ final class RequestDecoder {
     return row == RowState.OPEN && hasRoom(more);
   }
 
-  /** Looks the series up, with its first sample, so that one without leaves no trace. */
+  /** Called at the first sample, so that a series without samples leaves no trace. */
   private RowState begin(int more, Terms terms) throws MalformedMessage, BadRequest {
     if (terms.naming == Naming.BY_REF) {
       long known = known(terms);
@@ -665,7 +662,7 @@ final class RequestDecoder {
       knownRef = found;
       return begin(found, more);
     }
-    // A series that is there has been checked.
+    // Existing series were checked when they were created.
     if (terms.home.shards > 1
         && ShardRouting.shardOf(labels, terms.home.shards) != terms.home.shard) {
       throw BadRequest.otherSettings();
@@ -681,10 +678,10 @@ final class RequestDecoder {
               + labels.metricName();
       return RowState.BAD;
     }
-    // What goes by labels only was there when it was looked up, and may come back.
+    // BY_LABELS is a retry for series that existed at the lookup, so they may be recreated.
     String refused = terms.naming == Naming.BY_REF ? seriesRefusal.get() : "";
     if (!refused.isEmpty()) {
-      badReason = terms.refusals.haveNewSeries() ? null : refused; // told once for all
+      badReason = terms.refusals.haveNewSeries() ? null : refused; // reported once
       terms.refusals.markNewSeries();
       return RowState.BAD;
     }

@@ -11,8 +11,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Splits a remote write request 1.0 by shard. The bytes of a series go as they are into the part of
- * its shard, in the request's order. For one thread; keeps its memory between requests.
+ * Splits a remote write 1.0 request by shard. Each series is copied unchanged into its shard's
+ * part, in request order. For one thread; reuses its buffers.
  */
 final class RequestSplitter {
 
@@ -21,28 +21,28 @@ final class RequestSplitter {
   /** Memory for more fields, made for one large request, is not kept. */
   private static final int KEPT_FIELDS_MAX = 1 << 16;
 
-  /** Takes what belongs to no series, and a series whose labels are none. */
+  /** The shard for fields that are not series, and for series with invalid labels. */
   private static final int HOME = 0;
 
   private final ProtoReader request = new ProtoReader();
   private final ProtoReader series = new ProtoReader();
 
-  // Of the request at hand: where each field ends, and where it goes.
+  // For each field of the current request: its end offset and its shard.
   private int[] ends = new int[FIELDS_FIRST];
   private byte[] homes = new byte[FIELDS_FIRST];
   private int count;
 
-  /** What of a request goes to one shard: a message of its own. */
+  /** One shard's share of a request, as a complete message. */
   @SuppressWarnings("ArrayRecordComponent") // handed through, never compared
   record Part(int shard, byte[] message) {
 
-    /** As the leader of the shard takes it from another node. */
+    /** The body for forwarding to the shard's leader. */
     byte[] compressed() {
       return new Snappy().compress(message, message.length);
     }
   }
 
-  /** A shard without a part is left out. Of a malformed message nothing may be written. */
+  /** Omits shards with nothing to write. Parses the whole message before it returns any part. */
   List<Part> split(byte[] message, int length, int shards, SenderReader senders)
       throws MalformedMessage {
     try {

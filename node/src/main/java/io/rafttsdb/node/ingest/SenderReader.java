@@ -13,8 +13,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes the replica label from the series of one request, and knows who sent them. Most requests
- * come from one replica, so the last one is compared first. For one thread.
+ * Separates the replica label from the series of one request, and identifies their sender. Most
+ * requests come from one replica, so the last sender is tried first. For one thread.
  */
 final class SenderReader {
 
@@ -22,11 +22,11 @@ final class SenderReader {
   private final byte[] clusterLabel;
   private final ReplicaFilter replicas;
 
-  // The last one, as it stands in the message.
+  // The last replica label, as encoded in the message.
   private byte[] last = {};
   private @Nullable Sender lastSender;
 
-  /** Without settings nobody is told apart. */
+  /** Without settings there is no replica label. */
   SenderReader(@Nullable Settings settings, ReplicaFilter replicas) {
     this.replicaLabel =
         settings == null ? new byte[0] : settings.ingest().replicaLabel().getBytes(UTF_8);
@@ -35,18 +35,18 @@ final class SenderReader {
     this.replicas = replicas;
   }
 
-  /** Where the labels end that a series begins with, as {@link RawLabels#end}, without that one. */
+  /** {@link RawLabels#end}, with the replica label set aside. */
   int labelsEnd(ProtoReader fields, byte[] message, int start, int end) throws MalformedMessage {
     return RawLabels.end(fields, message, start, end, replicaLabel);
   }
 
-  /** Whether canonical bytes are of the label that tells replicas apart. */
+  /** Whether a label in canonical encoding is the replica label. */
   boolean isReplicaLabel(byte[] label) {
     int length = replicaLabel.length;
     return label[0] == length && Arrays.equals(label, 1, 1 + length, replicaLabel, 0, length);
   }
 
-  /** Who sent a series, or null where it does not say. */
+  /** The sender of a series; null if it has no replica label. */
   @Nullable Sender sender(byte[] message, int start, int labelsEnd, int end)
       throws MalformedMessage {
     if (replicaLabel.length == 0 || labelsEnd == end || message[labelsEnd] != RawLabels.ASIDE) {
@@ -68,7 +68,7 @@ final class SenderReader {
               ? null
               : new Sender(new Replica(shortened(cluster), shortened(name)), false);
     } catch (BadLabels | MalformedMessage e) {
-      lastSender = null; // another field of this number
+      lastSender = null; // an unrelated field with the same tag
     }
     last = Arrays.copyOfRange(message, labelsEnd, field.position());
     if (lastSender != null) {
@@ -77,7 +77,7 @@ final class SenderReader {
     return lastSender;
   }
 
-  /** Names are short; what is longer is told apart by its beginning. */
+  /** Truncates overlong names, so only their prefix distinguishes them. */
   private static String shortened(String text) {
     int max = Replica.TEXT_BYTES_MAX / 4; // UTF-8 has up to four bytes a character
     return text.length() <= max ? text : text.substring(0, max);

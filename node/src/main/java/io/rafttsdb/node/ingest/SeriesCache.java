@@ -6,25 +6,25 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 
 /**
- * Which ref the series of some label bytes has: 16 bytes an entry, and no copy of the labels. An
- * entry is a guess that is compared with the storage's labels before it counts, so that entries may
- * be lost, torn by a race or of another storage without harm.
+ * Maps a hash of label bytes to a series ref, in 16 bytes per entry and without a copy of the
+ * labels. An entry is only a hint that is verified against the storage's labels, so it is harmless
+ * if it is lost, torn by a race or from another storage.
  *
- * <p>For any number of threads.
+ * <p>Thread-safe.
  */
 final class SeriesCache {
 
-  /** Slots at the most: 128 MiB. Beyond it series take each other's places. */
+  /** The largest table takes 128 MiB. Beyond that, series evict each other. */
   static final int SLOTS_MAX = 1 << 23;
 
   private static final int SLOTS_FIRST = 1 << 12;
 
-  /** Neighbours that a hash may lie in. */
+  /** Adjacent slots that are probed for a hash. */
   private static final int WAYS = 4;
 
   private static final VarHandle WORD = MethodHandles.arrayElementVarHandle(long[].class);
 
-  /** Hash and ref in turn; a hash of 0 is a free slot. */
+  /** Alternating hashes and refs; a hash of 0 marks a free slot. */
   private volatile long[] table = new long[2 * SLOTS_FIRST];
 
   private volatile int used;
@@ -45,10 +45,7 @@ final class SeriesCache {
     return SampleBatch.NO_REF;
   }
 
-  /**
-   * Reads what {@link #find} is going to read for a hash, so that the processor fetches it for many
-   * series at once. The result means nothing.
-   */
+  /** Prefetches the memory that {@link #find} will read for a hash. The result is meaningless. */
   long touch(long hash, Shard storage) {
     long[] words = table;
     for (int way = 0; way < WAYS; way++) {
@@ -60,7 +57,7 @@ final class SeriesCache {
     return 0;
   }
 
-  /** The same for the series of a ref, if there is one. */
+  /** Prefetches the labels of a series, if it exists. */
   private static long touchSeries(long ref, Shard storage) {
     byte[][] labels = ref == SampleBatch.NO_REF ? null : storage.labelBytesOf(ref);
     long read = 0;

@@ -48,27 +48,27 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes requests of remote write 1.0 into the shards that have a part in them: into the log where
- * this node leads the shard, else by the HTTP port of the one that does.
+ * Writes remote write 1.0 requests to their shards: to the log if this node leads the shard,
+ * otherwise to the leader's HTTP port.
  *
- * <p>What comes by another protocol is made into such requests first. They are the one form that is
- * split by shard, forwarded, cut into entries, and decoded anew where a series went meanwhile; to
- * fill batches beside them would mean to judge samples and labels in two places.
+ * <p>Other protocols are transcoded to 1.0 first. It is the only form that is split by shard,
+ * forwarded, cut into entries, and decoded again if a series was removed meanwhile. Filling batches
+ * directly would mean validating samples and labels in two places.
  *
- * <p>For any number of threads: as many decode at once as there are decoders, the others wait their
- * turn. Deadlines are by System.nanoTime; later nothing is appended any more.
+ * <p>Thread-safe. The pool of decoders limits how many requests are decoded at once; the others
+ * wait. Deadlines are by System.nanoTime, and nothing is appended after them.
  */
 public final class ShardWriter {
 
-  /** How far beyond this node's clock a sample may lie, as in Prometheus. */
+  /** How far ahead of this node's clock a sample may be, as in Prometheus. */
   static final Duration FUTURE_MAX = Duration.ofMinutes(10);
 
-  /** An entry that the log has is waited for beyond the request's time, as its fate is near. */
+  /** Extra wait after the deadline for an entry that is in the log, since its outcome is near. */
   static final Duration GRACE = Duration.ofMillis(500);
 
   /**
-   * Waited for a new leader, which mostly takes some milliseconds to begin. Election and this end
-   * before senders give up, of which the quickest wait for 5 s.
+   * Longest wait for a new leader to become ready, which usually takes milliseconds. An election
+   * plus this is less than the shortest sender timeout, 5 s.
    */
   private static final Duration READY_WAIT = Duration.ofMillis(1500);
 
@@ -92,12 +92,12 @@ public final class ShardWriter {
 
   private final AtomicLong rewrittenBytes = new AtomicLong();
 
-  /** By the label of a user, if he has one. */
+  /** Keyed by the user's enforced label, if any. */
   private final ConcurrentMap<Optional<UserLabel>, LabelRewriter> rewriters =
       new ConcurrentHashMap<>();
 
   /**
-   * @param refusal why this node takes none now where it leads; empty where it does
+   * @param refusal why this node, as leader, accepts no writes now; empty if it does
    * @param decodersMax requests that are decoded at once; each holds up to 16 MiB meanwhile
    */
   ShardWriter(
@@ -124,11 +124,11 @@ public final class ShardWriter {
   }
 
   /**
-   * What is to be written into one shard.
+   * A write to one shard.
    *
-   * @param forwarded the body as another node takes it, made where it is needed
-   * @param headers that tell the other node what it is
-   * @param isForwarded whether another node has sent it here, so that it goes no further
+   * @param forwarded produces the body for forwarding, on demand
+   * @param headers the content headers for forwarding
+   * @param isForwarded whether another node forwarded it here; it is then not forwarded again
    */
   private record Write(
       ShardReplica replica,
@@ -144,7 +144,7 @@ public final class ShardWriter {
     }
   }
 
-  /** A part of a request on its way into the log; its refusals count if the attempt does. */
+  /** One attempt to append a part. Its refusals count only if the append succeeds. */
   private record Attempt(Place place, Naming naming, RequestBody.Part part, Refusals refusals) {}
 
   MessageBudget budget() {
@@ -163,7 +163,7 @@ public final class ShardWriter {
     return "this node is not ready: " + slot.notReadyReason();
   }
 
-  /** For a request of another protocol, whose body takes so many bytes. */
+  /** Writes a request in another protocol, reserving {@code bytes} for its decoded body. */
   public WriteReply write(HttpRequest request, long bytes, TranscodedWrite.Transcoding transcoding)
       throws InterruptedException {
     long deadlineNanos = WriteEndpoint.deadlineNanos();
@@ -185,8 +185,8 @@ public final class ShardWriter {
   }
 
   /**
-   * Writes a request as it came: one snappy block. Where there is one shard that another node leads
-   * it is passed on unread, with these headers, unless labels are to be changed.
+   * Writes a request as received, a snappy block. If there is a single shard that another node
+   * leads, and no labels are to be changed, it is forwarded undecoded with these headers.
    */
   WriteReply write(
       byte[] body, Map<String, String> headers, @Nullable UserLabel user, long deadlineNanos)
@@ -217,7 +217,7 @@ public final class ShardWriter {
     return write(new Write(shards.get(shard), block, deadlineNanos, () -> body, Map.of(), true));
   }
 
-  /** Writes a message that this node has made, in memory that the caller has a share for. */
+  /** Writes a message that this node built. The caller holds a share of the budget for it. */
   WriteReply writeMessage(byte[] message, @Nullable UserLabel user, long deadlineNanos)
       throws InterruptedException {
     List<ShardReplica> shards = slot.shards();
@@ -228,7 +228,7 @@ public final class ShardWriter {
     return write(RequestBody.plain(message), shards, labels, _ -> {}, deadlineNanos);
   }
 
-  /** Splits a body by shard; says how many bytes that takes. */
+  /** Relabels, splits and writes a body. Reports the total size of the parts to {@code taken}. */
   private WriteReply write(
       RequestBody body,
       List<ShardReplica> shards,
@@ -263,7 +263,7 @@ public final class ShardWriter {
         : write(parts, shards, deadlineNanos).plus(left);
   }
 
-  /** The rules for labels of what a user sends; null where they stay as they are. */
+  /** The rewriter for a user's writes; null if the labels stay as they are. */
   private @Nullable LabelRewriter rewriter(List<ShardReplica> shards, @Nullable UserLabel user) {
     Settings settings = shards.isEmpty() ? null : shards.getFirst().storage().settings();
     String rules = settings == null ? "" : settings.ingest().relabelConfigs();
@@ -300,7 +300,7 @@ public final class ShardWriter {
     }
   }
 
-  /** Each shard's part at the same time, the first one on this thread. */
+  /** Writes all parts concurrently, the first one on this thread. */
   private WriteReply write(List<Part> parts, List<ShardReplica> shards, long deadlineNanos)
       throws InterruptedException {
     List<FutureTask<WriteReply>> tasks = new ArrayList<>();
@@ -337,7 +337,7 @@ public final class ShardWriter {
     try {
       WriteReply reply = store(write);
       reply.refusals().attachments().count(instruments);
-      // Not before the write's own entry, which was applied here.
+      // At least the index of the write's own entry, which was applied here.
       long index = replica.storage().publishedIndex();
       ReadToken token = new ReadToken(replica.clusterId(), replica.shard(), index);
       return reply.withHeader(ReadToken.HEADER, token.toString());
@@ -352,7 +352,7 @@ public final class ShardWriter {
     }
   }
 
-  /** One that was just elected is ready when it has applied what was in the log before. */
+  /** A new leader is ready once it has applied the earlier entries of the log. */
   private static void awaitReady(ShardReplica replica, long deadlineNanos)
       throws InterruptedException {
     if (replica.isReadyLeader()) {
@@ -385,22 +385,22 @@ public final class ShardWriter {
           .forward(write.replica, leader, write.headers, write.forwarded.get(), left)
           .withHeader(WriteReply.LEADER, leader.httpAddress());
     } catch (LeaderChanged e) {
-      return write(write); // a repeat changes nothing
+      return write(write); // writes are idempotent
     }
   }
 
   /**
-   * Stores all samples of a body that are not refused: in one entry of the log, or where they are
-   * too many in several, one after the other. Were one lost and the next one stored, a repeat would
-   * come too late for series that are in both. Each part is decoded when it is its turn, so that a
-   * request holds no more memory than an entry, and no decoder while it waits for the log. Who gets
-   * an exception sends all of it again, since a repeat changes nothing.
+   * Stores all samples that are not refused, in one log entry or, if they don't fit, in several.
+   * These are appended one at a time: if one were lost and the next stored, the retry would be out
+   * of order for series that are in both. Each part is decoded just before its append, so a request
+   * holds at most one entry's memory, and no decoder while it waits for the log. After an exception
+   * the sender retries the whole request, which is idempotent.
    */
   private WriteReply store(Write write)
       throws BadRequest, ReplicaFailure, TimeoutException, InterruptedException {
     Refusals refusals = new Refusals();
     Attempt attempt = decode(write, Place.START, Naming.BY_REF);
-    // A body that is malformed far behind is refused before any of it is stored.
+    // Decode the rest too, so that a malformed body is refused before any of it is stored.
     for (Place rest = attempt.part.next(); rest != null; ) {
       rest = decode(write, rest, Naming.BY_REF).part.next();
     }
@@ -423,7 +423,7 @@ public final class ShardWriter {
             if (attempt.naming == Naming.BY_LABELS) {
               throw new IllegalStateException("a batch without refs has the unknown ref " + ref);
             }
-            // A series went between the look-up and the apply. Its labels define it anew.
+            // A series was removed between lookup and apply. Recreate it from its labels.
             attempt = decode(write, attempt.place, Naming.BY_LABELS);
           }
           case AppendResult.NoSettings _ ->
@@ -435,12 +435,12 @@ public final class ShardWriter {
     }
   }
 
-  /** What is longer in the log than it was estimated is tried again with half of it. */
+  /** Decodes half as much, after a part turned out larger in the log than estimated. */
   private Attempt shorter(Write write, Attempt attempt, TooLarge failure)
       throws BadRequest, TooLarge, TimeoutException, InterruptedException {
     int bytesMax = Math.min(attempt.place.bytesMax(), attempt.part.bytes()) / 2;
     if (bytesMax == 0) {
-      throw failure; // one item alone, which RequestDecoder lets through only where it fits
+      throw failure; // a single item, which RequestDecoder accepts only if it fits
     }
     return decode(write, attempt.place.withBytesMax(bytesMax), attempt.naming);
   }
@@ -498,8 +498,8 @@ public final class ShardWriter {
   }
 
   /**
-   * Another leader may know the series that are new here, or lack what the owner of others is said
-   * to have written. An append would have found out.
+   * An empty batch skips the append, which would have detected a lost leadership. A newer leader
+   * may know the series that are new here, or lack the owner's samples that made ours duplicates.
    */
   private static void confirmLeadership(Write write)
       throws ReplicaFailure, TimeoutException, InterruptedException {

@@ -13,16 +13,15 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes what one request of another protocol is made into, message by message, each of which has
- * the time of a request of its own, and joins the answers. Stops at the first one that is not
- * stored for now. For one thread.
+ * Writes the messages that one request in another protocol is transcoded into, each with its own
+ * deadline, and combines the responses. Stops at the first temporary failure. For one thread.
  */
 public final class TranscodedWrite implements MessageSink {
 
-  /** Of one that is being made, one that is being written, and what is made of that. */
+  /** Memory for the message being built, the one being written, and what that is decoded into. */
   static final long MESSAGES_BYTES = 4L * MESSAGE_BYTES;
 
-  /** Makes the messages; what is left out is told to the refusals. */
+  /** Produces the messages, and records what it drops in the refusals. */
   @FunctionalInterface
   public interface Transcoding {
     void make(TranscodedWrite messages, Refusals refusals)
@@ -49,15 +48,15 @@ public final class TranscodedWrite implements MessageSink {
     try {
       transcoding.make(this, refusals);
     } catch (Stopped e) {
-      // Why, the answers say.
+      // The replies contain the reason.
     }
     if (!refusals.isEmpty()) {
-      replies.addFirst(WriteReply.of(refusals)); // told first
+      replies.addFirst(WriteReply.of(refusals)); // reported first
     }
     return replies.isEmpty() ? WriteReply.done() : WriteReply.joined(clusterId, replies);
   }
 
-  /** Gives back the memory beyond what the request, of so many bytes, and its messages take. */
+  /** Shrinks the reserved memory to the request's size plus {@link #MESSAGES_BYTES}. */
   public void keep(long bytes) {
     share.keep(bytes + MESSAGES_BYTES);
   }
@@ -67,10 +66,7 @@ public final class TranscodedWrite implements MessageSink {
     add(write(message));
   }
 
-  /**
-   * Takes what this node adds by itself to what was sent: what is refused of it is no refusal of
-   * the sender's.
-   */
+  /** A sink for series that this node derives. Their refusals are not reported to the sender. */
   public MessageSink added() {
     return message -> {
       WriteReply reply = write(message);
@@ -95,24 +91,23 @@ public final class TranscodedWrite implements MessageSink {
   }
 
   /**
-   * The memory that messages may take which a node makes of other protocols, or for several shards,
-   * from before one is made until it is stored. Who would go beyond it waits. For any number of
-   * threads.
+   * Bounds the memory of transcoded and split messages, from before they are built until they are
+   * stored. A request waits while the budget is exhausted. Thread-safe.
    */
   public static final class MessageBudget implements MetricSource {
 
     private static final int UNIT_BYTES = 1 << 10;
 
-    /** A request of remote write and what is made of it. */
+    /** A remote write request plus the message built from it. */
     private static final int SHARE_BYTES = 2 * MessageSink.MESSAGE_BYTES_MAX;
 
-    /** Requests of this size that there is always room for. */
+    /** The budget always has room for this many shares. */
     private static final int SHARES_MIN = 2;
 
     private final Semaphore units;
     private final int allUnits;
 
-    /** An eighth of a heap. */
+    /** The budget is an eighth of the heap. */
     MessageBudget(long heapBytes) {
       long free = Math.max((long) SHARES_MIN * SHARE_BYTES, heapBytes / 8) / UNIT_BYTES;
       this.allUnits = (int) Math.min(Integer.MAX_VALUE, free);
@@ -131,7 +126,7 @@ public final class TranscodedWrite implements MessageSink {
           (long) allUnits * UNIT_BYTES);
     }
 
-    /** What one request has of it. For one thread. */
+    /** One request's reservation. For one thread. */
     public final class Share implements AutoCloseable {
       private int held;
 
@@ -151,15 +146,12 @@ public final class TranscodedWrite implements MessageSink {
       }
     }
 
-    /**
-     * Room for a request of remote write of the largest size; waits until a time by
-     * System.nanoTime.
-     */
+    /** Reserves room for the largest remote write request. The deadline is by System.nanoTime. */
     public Share take(long deadlineNanos) throws TimeoutException, InterruptedException {
       return take(SHARE_BYTES, deadlineNanos);
     }
 
-    /** Room for so many bytes, or all that there is for one that needs more. */
+    /** Reserves this many bytes, or the whole budget if that is less. */
     Share take(long bytes, long deadlineNanos) throws TimeoutException, InterruptedException {
       int needed = (int) Math.min(allUnits, (bytes + UNIT_BYTES - 1) / UNIT_BYTES);
       long nanos = deadlineNanos - System.nanoTime();

@@ -16,12 +16,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a message of remote write 1.0 of one of 2.0 ({@code io.prometheus.write.v2.Request}), in
- * which series, exemplars and metadata name their texts by places in a list of symbols. Samples and
- * histograms have the same form in both, start times included, which the messages of this node have
- * in 1.0 too.
+ * Transcodes remote write 2.0 ({@code io.prometheus.write.v2.Request}) to 1.0. In 2.0, series,
+ * exemplars and metadata refer to strings by index into a symbol table. Samples and histograms are
+ * encoded alike in both versions; that includes start times, which nodes also accept in 1.0.
  *
- * <p>For one thread; keeps its memory between requests.
+ * <p>For one thread; reuses its buffers.
  */
 final class Version2Transcoder {
 
@@ -56,25 +55,25 @@ final class Version2Transcoder {
   private final WriteMessage out = new WriteMessage(MessageSink.MESSAGE_BYTES_MAX);
   private byte[] in = new byte[0];
 
-  // The symbols, as places in the request.
+  // Offsets of the symbols in the request.
   private int[] symbolStarts = new int[NUMBERS_FIRST];
   private int[] symbolEnds = new int[NUMBERS_FIRST];
   private int symbols;
 
-  /** One more than the place of the help text with which a name was last seen; 0: not seen. */
+  /** For each name symbol, the index of the help symbol last seen with it plus 1; 0 if not seen. */
   private int[] seenHelp = new int[NUMBERS_FIRST];
 
-  /** Those that the message has, each once. */
+  /** The families already written to the message. */
   private final Set<Family> families = new HashSet<>();
 
-  // The series or exemplar at hand.
+  // The current series or exemplar.
   private long[] refs = new long[NUMBERS_FIRST];
   private int refCount;
   private int samples; // and histograms
   private int exemplars;
   private boolean hasMetadata;
 
-  /** The message of 1.0; what is left out is told to the refusals. */
+  /** Returns the 1.0 message, and records what is dropped in the refusals. */
   byte[] transcode(byte[] body, Refusals refusals) throws BadRequest {
     try {
       int expected = RequestBody.decodedLength(body);
@@ -119,7 +118,7 @@ final class Version2Transcoder {
     }
   }
 
-  /** Notes where the symbols stand; says whether there are series. */
+  /** Records the offsets of the symbols, and returns whether the request has series. */
   private boolean readSymbols(int length) throws BadRequest, MalformedMessage {
     boolean hasSeries = false;
     request.reset(in, 0, length);
@@ -213,8 +212,8 @@ final class Version2Transcoder {
   }
 
   /**
-   * Reads the label references of a series, and what else it has: a Prometheus sends exemplars, and
-   * what it learns of metrics, as series without samples.
+   * Reads the label references of a series and counts its other fields: Prometheus sends exemplars
+   * and metadata as series without samples.
    */
   private void readRefs(int start, int end) throws MalformedMessage {
     refCount = 0;
@@ -272,7 +271,7 @@ final class Version2Transcoder {
     return null;
   }
 
-  /** The place of the metric name of the series at hand, or -1. */
+  /** The symbol index of the current series' metric name, or -1. */
   private int nameSymbol() {
     for (int i = 0; i < refCount; i += 2) {
       int name = (int) refs[i];
@@ -315,8 +314,8 @@ final class Version2Transcoder {
   }
 
   /**
-   * Writes what a series' family is, at once, so that texts which many names refer to are made only
-   * until the message is full. References that lead nowhere say nothing.
+   * Writes the family's metadata immediately, so that the message's size limit also bounds the
+   * strings created when many names share a long text. Ignores metadata with invalid references.
    */
   private void metadata(int nameSymbol) throws MalformedMessage {
     long type = 0;
@@ -337,7 +336,7 @@ final class Version2Transcoder {
       return;
     }
     if (seenHelp[nameSymbol] == help + 1) {
-      return; // as a rule all series of a name say the same
+      return; // all series of a name usually have the same metadata
     }
     seenHelp[nameSymbol] = (int) help + 1;
     MetricType known = MetricType.orUnknown(type);
@@ -358,7 +357,7 @@ final class Version2Transcoder {
     };
   }
 
-  /** The metric family of a series: its name without what its type adds. */
+  /** The metric family of a series: its name without the suffix of its type. */
   private static String familyName(MetricType type, String seriesName) {
     for (String suffix : suffixes(type)) {
       if (seriesName.endsWith(suffix) && seriesName.length() > suffix.length()) {

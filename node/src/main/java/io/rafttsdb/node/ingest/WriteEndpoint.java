@@ -26,13 +26,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code POST /api/v1/write}: remote write 1.0 and 2.0 on any node. 1.0 is taken into the log where
- * this node leads, else forwarded unread to the leader; of several shards each gets its part. 2.0
- * is made 1.0 first.
+ * {@code POST /api/v1/write}: remote write 1.0 and 2.0 on any node. A 1.0 request is appended to
+ * the log if this node is the leader, and otherwise forwarded to the leader undecoded; with several
+ * shards it is split first. A 2.0 request is transcoded to 1.0.
  *
- * <p>204: all stored. 400: some refused, everything else stored. 413, 415: nothing stored, ever.
- * 503 with Retry-After: nothing known to be stored; the same request may be sent again. Never 429,
- * on which Prometheus drops a batch.
+ * <p>204: all stored. 400: some refused, everything else stored. 413, 415: nothing stored, don't
+ * retry. 503 with Retry-After: nothing known to be stored; the same request may be sent again.
+ * Never 429, on which Prometheus drops a batch.
  */
 public final class WriteEndpoint {
 
@@ -40,8 +40,8 @@ public final class WriteEndpoint {
   static final String PROTOBUF = "application/x-protobuf";
 
   /**
-   * Time that a request has: less than a sender waits for an answer, so that nothing is appended
-   * once it has gone on. The Java client waits for 15 s, Prometheus for 30 s.
+   * Time limit of a request. Shorter than the senders' timeouts, so that nothing is appended after
+   * a sender has moved on. The Java client waits for 15 s, Prometheus for 30 s.
    */
   static final Duration DEADLINE = Duration.ofSeconds(12);
 
@@ -51,9 +51,9 @@ public final class WriteEndpoint {
   private final Instruments instruments;
 
   /**
-   * @param clock samples far beyond it are refused
-   * @param head says what is still taken where the Heads are full
-   * @param refusal why this node takes none for another reason while it leads; empty where it does
+   * @param clock samples too far ahead of it are refused
+   * @param head decides what is still accepted when the Heads are full
+   * @param refusal any other reason why this node, as leader, accepts no writes; empty if it does
    */
   public WriteEndpoint(
       ReplicaSlot slot,
@@ -86,7 +86,7 @@ public final class WriteEndpoint {
     return writer.budget();
   }
 
-  /** Writes a request 1.0 of this node's own; empty where all of it is stored, else the answer. */
+  /** Writes a 1.0 request that this node produced. Returns the error, or "" if all is stored. */
   public String write(byte[] body) throws InterruptedException {
     WriteReply reply = writer.write(body, Map.of(), null, deadlineNanos());
     int status = reply.http().status();
@@ -110,7 +110,7 @@ public final class WriteEndpoint {
       Protocol protocol = Protocol.of(request);
       UserLabel user = request.userLabel();
       String left = request.header(LeaderForwarder.LEFT_HEADER);
-      if (left != null && user == null) { // whoever has a label is no node, whatever he says
+      if (left != null && user == null) { // a user with an enforced label is never a node
         long leftMs = Math.clamp(number(left), 0, DEADLINE.toMillis());
         long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(leftMs);
         String shard = request.header(LeaderForwarder.SHARD_HEADER);
@@ -127,7 +127,7 @@ public final class WriteEndpoint {
     }
   }
 
-  /** Sent by nodes alone; -1 where it is no number. */
+  /** Parses a header that only nodes send; -1 if it is not a number. */
   private static long number(String header) {
     try {
       return Long.parseLong(header);
@@ -182,7 +182,7 @@ public final class WriteEndpoint {
       this.message = message;
     }
 
-    /** By the headers, as Prometheus takes them: a missing one means 1.0, or snappy. */
+    /** Reads the headers as Prometheus does: if missing, they default to 1.0 and snappy. */
     static Protocol of(HttpRequest request) throws BadRequest {
       Protocol protocol = ofType(request.header("content-type"));
       String encoding = request.header("content-encoding");

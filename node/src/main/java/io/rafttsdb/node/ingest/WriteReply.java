@@ -15,19 +15,19 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The answer to a write, and how much is stored by it. Of one that is to be sent again nothing
- * counts as stored, since it counts when it is.
+ * The response to a write, and how much it stored. A write that must be retried counts nothing as
+ * stored: its samples are counted when the retry succeeds.
  *
- * @param refusals of what was sent, while the rest is stored
+ * @param refusals what was refused; the rest of the request is stored
  */
 public record WriteReply(HttpReply http, Refusals refusals, Written written) {
 
-  /** Of a request that this node passed on: the leader's HTTP address, for the next one. */
+  /** Set on the response to a forwarded request: the leader's HTTP address, for the next write. */
   static final String LEADER = "X-Raft-Tsdb-Leader";
 
   /**
-   * Of a request 1.0 with exemplars: how many are stored. Its answers have no headers of 2.0, as
-   * those of Prometheus 3.5.
+   * Number of exemplars stored, for a 1.0 request. As in Prometheus 3.5, responses to 1.0 don't
+   * carry the headers of 2.0.
    */
   static final String EXEMPLARS = "X-Raft-Tsdb-Exemplars-Written";
 
@@ -46,7 +46,7 @@ public record WriteReply(HttpReply http, Refusals refusals, Written written) {
     return of(new Refusals());
   }
 
-  /** Nothing is stored, ever. */
+  /** Nothing is stored, and a retry would fail too. */
   static WriteReply refused(int status, String reason) {
     return new WriteReply(HttpReply.text(status, reason), new Refusals(), Written.NOTHING);
   }
@@ -60,7 +60,7 @@ public record WriteReply(HttpReply http, Refusals refusals, Written written) {
     return unavailable(String.valueOf(e.getMessage()));
   }
 
-  /** Nothing is known to be stored; the same may be sent again. */
+  /** Nothing is known to be stored; the request may be retried. */
   public static WriteReply unavailable(String reason) {
     HttpReply http = HttpReply.text(503, reason).withHeader(RETRY_AFTER, RETRY_AFTER_S);
     return new WriteReply(http, new Refusals(), Written.NOTHING);
@@ -97,14 +97,14 @@ public record WriteReply(HttpReply http, Refusals refusals, Written written) {
         : http.withHeader(EXEMPLARS, Long.toString(written.exemplars()));
   }
 
-  /** With headers that say what is stored. */
+  /** The response with the "written" headers of remote write 2.0. */
   HttpReply counted() {
     return http.withHeaders(written.headers());
   }
 
   /**
-   * How much of a request is stored, what was stored before included. Remote write 2.0 tells it in
-   * headers of each answer, and so does a node that got a part of a request from another one.
+   * How much of a request is stored, including what was already there. Reported in the headers of
+   * every remote write 2.0 response, and of the response to a forwarded write.
    */
   public record Written(long samples, long histograms, long exemplars) {
 
@@ -151,15 +151,15 @@ public record WriteReply(HttpReply http, Refusals refusals, Written written) {
       try {
         return value == null ? 0 : Long.parseLong(value);
       } catch (NumberFormatException e) {
-        return 0; // sent by nobody that may
+        return 0; // no node sends such a value
       }
     }
   }
 
   /**
-   * One answer to a request whose parts were written to several shards. Whatever was not stored for
-   * now is sent again as a whole, since a repeat of what is stored changes nothing; whatever was
-   * refused for good is told.
+   * Combines the responses to the parts of a request. If any part failed temporarily, the sender
+   * must retry the whole request, which is safe because writes are idempotent. Permanent refusals
+   * are reported.
    */
   static WriteReply joined(UUID clusterId, List<WriteReply> replies) {
     List<String> tokens = new ArrayList<>();

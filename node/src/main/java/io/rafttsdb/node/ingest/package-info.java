@@ -1,6 +1,7 @@
 /**
- * Remote write: from the body of a request to its place in the log, on this node or through it on
- * the leader.
+ * The write path, from a request body to a log entry on this node or on the leader. Begin at {@link
+ * io.rafttsdb.node.ingest.WriteEndpoint}, which calls {@link io.rafttsdb.node.ingest.ShardWriter}.
+ * The subpackages transcode other protocols to remote write.
  */
 @NullMarked
 package io.rafttsdb.node.ingest;

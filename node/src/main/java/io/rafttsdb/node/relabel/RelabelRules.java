@@ -24,10 +24,10 @@ import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.constructor.SafeConstructor;
 import org.yaml.snakeyaml.error.YAMLException;
 
-/** What is done to the labels of a series or an alert, rule after rule. Immutable. */
+/** Relabeling rules, applied in order to the labels of a series or an alert. Immutable. */
 public final class RelabelRules {
 
-  /** Characters of all rules: they are a setting, which lies in the memory of each node. */
+  /** Limit in characters: the rules are a setting, which every node keeps in memory. */
   public static final int TEXT_MAX = 1 << 16;
 
   public static final int RULES_MAX = 1000;
@@ -44,7 +44,7 @@ public final class RelabelRules {
           "replacement",
           "action");
 
-  /** Such rules as only look at names may have. */
+  /** The fields allowed in rules that only look at label names. */
   private static final Set<String> FIELDS_OF_NAMES = Set.of("regex", "action");
 
   private static final Set<String> FIELDS_OF_EQUAL =
@@ -52,7 +52,7 @@ public final class RelabelRules {
 
   public static final RelabelRules NONE = new RelabelRules("", List.of());
 
-  /** By their names in lower case. */
+  /** Written in lower case in the configuration. */
   private enum Action {
     REPLACE,
     KEEP,
@@ -201,7 +201,7 @@ public final class RelabelRules {
     }
   }
 
-  /** As they were read. */
+  /** The YAML that the rules were parsed from. */
   public String text() {
     return text;
   }
@@ -210,7 +210,7 @@ public final class RelabelRules {
     return rules.isEmpty();
   }
 
-  /** The labels as the rules leave them; null where the series is dropped, or has none left. */
+  /** The relabeled labels; null if the series is dropped or has no labels left. */
   public @Nullable Labels apply(Labels labels) {
     Map<String, String> changed = new TreeMap<>();
     labels.forEach(changed::put);
@@ -232,7 +232,7 @@ public final class RelabelRules {
    *
    * @param sources labels whose values are joined and compared with the pattern
    * @param pattern matches a whole value
-   * @param modulus of {@link Action#HASHMOD} alone
+   * @param modulus only for {@link Action#HASHMOD}
    */
   private record Rule(
       Action action,
@@ -248,7 +248,7 @@ public final class RelabelRules {
     }
 
     /**
-     * Changes labels; a label without a value is none.
+     * Changes the labels in place; an empty value removes a label.
      *
      * @return false where the series is dropped
      */
@@ -309,7 +309,7 @@ public final class RelabelRules {
       }
     }
 
-    /** The last eight bytes of the MD5 as a number, as Prometheus has it. */
+    /** The last eight bytes of the MD5, unsigned, modulo the modulus, as in Prometheus. */
     private long remainder(String value) {
       try {
         byte[] hash =

@@ -1,6 +1,6 @@
 /**
- * Labels of incoming series are changed, and series dropped, by Prometheus's rules of relabeling
- * ({@code receive_relabel_configs}). Begin at {@link io.rafttsdb.node.relabel.RelabelRules}.
+ * Prometheus's relabeling rules, which change or drop incoming series ({@code
+ * receive_relabel_configs}). Begin at {@link io.rafttsdb.node.relabel.RelabelRules}.
  */
 @NullMarked
 package io.rafttsdb.node.relabel;

@@ -30,7 +30,7 @@ public enum ExpositionFormat {
     return unit;
   }
 
-  /** By a header Content-Type, null where it is none of them; none is {@link #TEXT}. */
+  /** The format for a Content-Type: {@link #TEXT} if that is missing, null if it is unsupported. */
   public static @Nullable ExpositionFormat of(@Nullable String contentType) {
     if (contentType == null || contentType.isBlank()) {
       return TEXT;
@@ -44,7 +44,7 @@ public enum ExpositionFormat {
     return null;
   }
 
-  /** That a header Content-Type states; null where it states none. */
+  /** The charset of a Content-Type; null if it has none. */
   static @Nullable Charset charset(@Nullable String contentType) throws BadRequest {
     Matcher stated = CHARSET.matcher(contentType == null ? "" : contentType);
     if (!stated.find()) {

@@ -13,9 +13,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a text of samples line by line, in memory for one line. A line that is wrong is told, and
- * the next one read. What is a sample and what not, bounds of buckets in one form, and the texts of
- * escapes are as in Prometheus 3.5. For one thread.
+ * A streaming parser that holds one line in memory. It reports a malformed line and continues with
+ * the next. Syntax, escapes and the normalization of bucket bounds follow Prometheus 3.5. For one
+ * thread.
  */
 public final class ExpositionParser {
 
@@ -65,7 +65,7 @@ public final class ExpositionParser {
   private boolean hasEnd;
   private boolean isOver;
 
-  // Of the sample found last.
+  // The last sample.
   private final List<Label> labels = new ArrayList<>();
   private long valueBits;
   private @Nullable Long timestampMs;
@@ -77,7 +77,7 @@ public final class ExpositionParser {
     this(in, format, format.unit());
   }
 
-  /** The same with timestamps of another unit than the format's. */
+  /** For timestamps in a unit other than the format's. */
   public ExpositionParser(InputStream in, ExpositionFormat format, EpochUnit unit) {
     this.line = new LineReader(in);
     this.isOpenMetrics = format == ExpositionFormat.OPEN_METRICS;
@@ -119,7 +119,7 @@ public final class ExpositionParser {
       if (line.hasMore()) {
         throw new WrongLine("expected nothing after # EOF");
       }
-      return null; // as editors leave it
+      return null; // editors leave trailing blank lines
     }
     if (!isOpenMetrics) {
       line.skipBlanks();
@@ -184,7 +184,7 @@ public final class ExpositionParser {
     return open(now);
   }
 
-  /** Begins a family; the one before has been described, if there was one. */
+  /** Starts a new family, and emits the previous one if there was one. */
   private @Nullable Entry open(Family next) {
     described = open;
     open = next;
@@ -245,8 +245,8 @@ public final class ExpositionParser {
   }
 
   /**
-   * Reads labels in braces. Where the metric has no name yet, a text in quotes without a value is
-   * it.
+   * Reads labels in braces. If the metric has no name yet, a quoted string without a value is its
+   * name.
    */
   private void readLabels(List<Label> to, boolean hasName) throws WrongLine {
     line.expect('{', "before labels");
@@ -296,7 +296,7 @@ public final class ExpositionParser {
     return new Exemplar(List.copyOf(of), bits, atMs);
   }
 
-  /** Of the sample found, the name first; whether they fit together nobody has looked. */
+  /** Labels of the current sample, the name first. Not checked for duplicates. */
   public List<Label> labels() {
     return labels;
   }
@@ -321,7 +321,7 @@ public final class ExpositionParser {
     return line.number();
   }
 
-  /** With the number of the line. */
+  /** The error of a {@link Entry#WRONG} entry, with its line number. */
   public String problem() {
     return problem;
   }

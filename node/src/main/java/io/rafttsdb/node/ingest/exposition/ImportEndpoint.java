@@ -47,7 +47,7 @@ public final class ImportEndpoint {
   private final ShardWriter writer;
   private final InstantSource clock;
 
-  /** The clock gives samples without a timestamp theirs, one for all of a request. */
+  /** The clock is read once per request for samples without a timestamp. */
   public ImportEndpoint(ShardWriter writer, InstantSource clock) {
     this.writer = writer;
     this.clock = clock;
@@ -128,7 +128,7 @@ public final class ImportEndpoint {
     return extra;
   }
 
-  /** A text that is read up to a limit: what is compressed may be much longer than it looks. */
+  /** Limits the decompressed size, which may be far more than that of the body. */
   private static final class BoundedText extends FilterInputStream {
 
     static final long BYTES_MAX = 512L << 20;
@@ -170,12 +170,12 @@ public final class ImportEndpoint {
   }
 
   /**
-   * Makes remote write messages of a text of samples.
+   * Transcodes a text of samples to remote write messages.
    *
    * @param unit of timestamps in the text
-   * @param nowMs by which a timestamp may be seen to be of another unit
+   * @param nowMs used to detect timestamps in the wrong unit
    * @param defaultMs timestamp of samples without one
-   * @param extra labels that every series gets, in place of what it has under their names
+   * @param extra labels added to every series, replacing labels of the same name
    */
   private record Transcoder(EpochUnit unit, long nowMs, long defaultMs, Map<String, String> extra) {
 

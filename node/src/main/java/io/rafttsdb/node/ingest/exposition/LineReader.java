@@ -13,10 +13,10 @@ import java.nio.charset.CharacterCodingException;
 import java.util.Arrays;
 import java.util.Locale;
 
-/** Reads lines of bytes, and the parts of each, one after the other. For one thread. */
+/** Reads a byte stream line by line, and each line token by token. For one thread. */
 final class LineReader {
 
-  /** A line that is none of its format; the message says what was expected. Has no stack trace. */
+  /** A malformed line; the message says what was expected. Has no stack trace. */
   static final class WrongLine extends Exception {
     private static final long serialVersionUID = 1L;
 
@@ -25,7 +25,7 @@ final class LineReader {
     }
   }
 
-  /** Bytes of one line; of a longer one only so much is given. */
+  /** Longer lines are truncated, and {@link #isTooLong} is set. */
   static final int LINE_BYTES_MAX = 1 << 20;
 
   private static final int CHUNK_BYTES = 16 << 10;
@@ -35,8 +35,8 @@ final class LineReader {
   private int chunkAt;
   private int chunkEnd;
   private byte[] line = new byte[256];
-  private int length; // without its end
-  private int at; // what is read next of it
+  private int length; // without the line terminator
+  private int at; // read position in the line
   private long number;
   private boolean isTooLong;
   private boolean isEnded;
@@ -86,7 +86,7 @@ final class LineReader {
     length += more;
   }
 
-  /** From 1 on. */
+  /** The line number, from 1. */
   long number() {
     return number;
   }
@@ -95,7 +95,7 @@ final class LineReader {
     return isTooLong;
   }
 
-  /** Whether a line feed ended it, and not the end of all. */
+  /** Whether the line ended with a line feed rather than the end of input. */
   boolean isEnded() {
     return isEnded;
   }
@@ -104,7 +104,7 @@ final class LineReader {
     return at < length;
   }
 
-  /** The next byte, which stays; 0 at the end. */
+  /** The next byte, without consuming it; 0 at the end of the line. */
   byte peek() {
     return at < length ? line[at] : 0;
   }
@@ -137,7 +137,7 @@ final class LineReader {
     }
   }
 
-  /** A name without quotes; empty where none stands here. */
+  /** Reads an unquoted name; empty if there is none. */
   String name(boolean withColons) {
     int start = at;
     while (at < length && isOfName(line[at], at == start, withColons)) {
@@ -154,7 +154,7 @@ final class LineReader {
         || (c >= '0' && c <= '9' && !isFirst);
   }
 
-  /** What stands up to the next blank or the end; empty where nothing does. */
+  /** Reads up to the next blank or the end of the line; may be empty. */
   String word() throws WrongLine {
     int start = at;
     while (at < length && line[at] != ' ' && line[at] != '\t') {
@@ -188,7 +188,7 @@ final class LineReader {
     return unescaped(text, withQuotes);
   }
 
-  /** Without the escapes that the formats know; others stay as they are. */
+  /** Resolves the escapes that the formats define, and leaves others as they are. */
   private static String unescaped(String text, boolean withQuotes) {
     if (text.indexOf('\\') < 0) {
       return text;
@@ -215,7 +215,7 @@ final class LineReader {
     }
   }
 
-  /** Says where, in bytes from 1 on. */
+  /** An error at the current byte, counted from 1. */
   WrongLine wrong(String expected) {
     return new WrongLine(expected + " at byte " + (at + 1));
   }
@@ -254,7 +254,7 @@ final class LineReader {
             return value;
           }
         } catch (NumberFormatException e) {
-          // told below
+          // reported below
         }
       }
       throw new WrongLine("expected a number, found \"" + text + "\"");
@@ -266,7 +266,7 @@ final class LineReader {
           return Long.parseLong(text);
         }
       } catch (NumberFormatException e) {
-        // told below
+        // reported below
       }
       throw new WrongLine("expected a timestamp in milliseconds, found \"" + text + "\"");
     }
@@ -285,12 +285,12 @@ final class LineReader {
           return unit.toMs(new BigDecimal(text));
         }
       } catch (ArithmeticException e) {
-        // told below
+        // reported below
       }
       throw new WrongLine("expected a timestamp in " + unit + ", found \"" + text + "\"");
     }
 
-    /** The bound of a bucket or quantile in the one form that it has in Prometheus 3. */
+    /** Normalizes an {@code le} or {@code quantile} value as Prometheus 3 does. */
     static String bound(String text) {
       double value;
       try {

@@ -1,6 +1,6 @@
 /**
- * Samples in the text formats that Prometheus scrapes, made into remote write requests: a parser of
- * its own, and the import of such texts over HTTP.
+ * A parser for the text formats that Prometheus scrapes, and their import over HTTP. Begin at
+ * {@link io.rafttsdb.node.ingest.exposition.ImportEndpoint}.
  */
 @NullMarked
 package io.rafttsdb.node.ingest.exposition;

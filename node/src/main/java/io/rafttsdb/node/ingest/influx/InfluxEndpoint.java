@@ -27,20 +27,20 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * What Telegraf and others ask of an InfluxDB that they write to: {@code POST /write} of version 1,
- * {@code POST /api/v2/write} of version 2, and what they ask before, on any node.
+ * The part of InfluxDB's API that Telegraf and other writers use: {@code POST /write} of version 1,
+ * {@code POST /api/v2/write} of version 2, and the probes that they send first, on any node.
  *
  * <p>204: all stored. 400: some lines or samples refused, everything else stored; or nothing can be
- * stored. 413, 415: nothing stored, ever. 503 with Retry-After: the same may be sent again.
+ * stored. 413, 415: nothing stored, don't retry. 503 with Retry-After: the same may be sent again.
  */
 public final class InfluxEndpoint {
 
-  /** Bytes of a request, decoded. */
+  /** Limit on the decompressed request. */
   static final int REQUEST_BYTES_MAX = 16 << 20;
 
   private static final String VERSION = "X-Influxdb-Version";
 
-  /** Whose protocol is spoken; clients look at the first digit. */
+  /** The InfluxDB version that we report; clients check the first digit. */
   private static final String VERSION_SPOKEN = "1.8.10";
 
   private final ShardWriter writer;
@@ -48,8 +48,8 @@ public final class InfluxEndpoint {
   private final Supplier<String> notReady;
 
   /**
-   * @param clock gives points without a timestamp theirs, one for all of a request
-   * @param notReady why this node does not serve; empty where it does
+   * @param clock read once per request for points without a timestamp
+   * @param notReady why this node does not serve; empty if it does
    */
   public InfluxEndpoint(ShardWriter writer, InstantSource clock, Supplier<String> notReady) {
     this.writer = writer;
@@ -95,7 +95,7 @@ public final class InfluxEndpoint {
         });
   }
 
-  /** Telegraf creates the database that it writes to. Here a name is enough. */
+  /** Telegraf creates its database before it writes. Here that is a no-op. */
   private static HttpReply query(HttpRequest request) {
     String query = request.parameter("q");
     if (query != null && query.strip().toLowerCase(Locale.ROOT).startsWith("create database")) {
@@ -118,8 +118,8 @@ public final class InfluxEndpoint {
   }
 
   /**
-   * What became of a write. By the words "partial write" a client of version 1 knows that the rest
-   * is stored, and drops what is not instead of sending all of it again.
+   * The words "partial write" tell a version 1 client that the rest is stored, so that it drops the
+   * refused points instead of retrying the request.
    */
   private static HttpReply reply(WriteReply reply) {
     HttpReply http = reply.http();
@@ -134,7 +134,7 @@ public final class InfluxEndpoint {
     return error(http.status(), text).withHeaders(http.headers());
   }
 
-  /** In JSON, with the members of version 1 and of version 2. */
+  /** A JSON error with the fields of both version 1 and version 2. */
   private static HttpReply error(int status, String text) {
     Map<String, String> members = new LinkedHashMap<>();
     members.put("code", code(status));
@@ -158,7 +158,7 @@ public final class InfluxEndpoint {
   }
 
   /**
-   * Makes remote write messages of points: a series for each field, named {@code
+   * Transcodes points to remote write messages: a series for each field, named {@code
    * measurement_field}, with the tags as its labels. For one thread.
    */
   static final class PointWriter {
@@ -189,7 +189,7 @@ public final class InfluxEndpoint {
           && tags.stream().noneMatch(tag -> Arrays.equals(tag.name(), DATABASE))) {
         tags.add(new Tag(DATABASE, database));
       }
-      tags.sort(BY_NAME); // with the metric's name among them, as the log has them
+      tags.sort(BY_NAME); // canonical order; the metric name is inserted below
       int before = 0;
       while (before < tags.size()
           && Arrays.compareUnsigned(tags.get(before).name(), METRIC_NAME) < 0) {

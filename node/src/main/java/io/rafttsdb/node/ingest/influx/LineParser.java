@@ -24,13 +24,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class LineParser {
 
-  /** Bytes of measurement and tags, which each field's series bears; InfluxDB's own limit. */
+  /** InfluxDB's limit on measurement plus tags, which are repeated in the series of every field. */
   static final int KEY_BYTES_MAX = 65_535;
 
-  /** Characters of a wrong value that are told. */
+  /** Characters of an invalid value that an error message quotes. */
   private static final int EXCERPT_MAX = 40;
 
-  /** What PowerShell and Windows' editors begin a text with. */
+  /** Written by PowerShell and Windows editors. */
   private static final byte[] BYTE_ORDER_MARK = {(byte) 0xef, (byte) 0xbb, (byte) 0xbf};
 
   private final byte[] text;
@@ -38,7 +38,7 @@ final class LineParser {
   private int at;
   private int line = 1;
 
-  /** Nobody writes to the text meanwhile. */
+  /** The text must not be modified during parsing. */
   LineParser(byte[] text, Precision precision) {
     this.text = text;
     this.precision = precision;
@@ -56,7 +56,7 @@ final class LineParser {
     }
   }
 
-  /** The next line's, or null at the end; wrong lines before it are told and left out. */
+  /** The next point, or null at the end. Malformed lines are skipped and added to the refusals. */
   @Nullable Point next(Refusals refusals) {
     while (at < text.length) {
       skipBlanks();
@@ -120,12 +120,12 @@ final class LineParser {
         return precision.millis(Long.parseLong(time));
       }
     } catch (NumberFormatException e) {
-      // told below
+      // reported below
     }
     throw new WrongLine("expected a whole number as time at the end, found " + excerpt(time));
   }
 
-  /** A field's number, or null where it is a text. Agents send numbers as texts, too. */
+  /** A field's value, or null for a non-numeric string. Some agents send numbers as strings. */
   private @Nullable Double value(byte[] name) throws WrongLine {
     if (isNext('"')) {
       String quoted = quoted(name);
@@ -149,7 +149,7 @@ final class LineParser {
         return value;
       }
     } catch (NumberFormatException e) {
-      // told below
+      // reported below
     }
     throw new WrongLine(
         "expected a number, true, false or a text in quotes for the field "
@@ -167,7 +167,7 @@ final class LineParser {
     return isPlain;
   }
 
-  /** A text after its opening quote; it may go over several lines. */
+  /** Reads a string after its opening quote; it may span lines. */
   private String quoted(byte[] name) throws WrongLine {
     int start = at;
     int lines = 0;
@@ -178,12 +178,12 @@ final class LineParser {
         return new String(text, start, i - start, UTF_8);
       }
       lines += text[i] == '\n' ? 1 : 0;
-      i += text[i] == '\\' ? 1 : 0; // of the next byte nothing is meant
+      i += text[i] == '\\' ? 1 : 0; // skip the escaped byte
     }
     throw new WrongLine("expected a quote at the end of the field " + excerpt(name));
   }
 
-  /** What stands up to a comma, a blank or the line's end, without escapes. */
+  /** Reads up to a comma, a blank or the end of the line. Does not handle escapes. */
   private String plain() {
     int start = at;
     while (!isLineEnd() && text[at] != ',' && !isBlank()) {
@@ -201,7 +201,7 @@ final class LineParser {
     return name;
   }
 
-  /** What stands up to a comma or a blank, or to an equals sign, before which is no backslash. */
+  /** Reads and unescapes up to an unescaped comma, space or, if asked, equals sign. */
   private byte[] word(boolean endsAtEquals) {
     int start = at;
     int escapes = 0;
@@ -273,8 +273,7 @@ final class LineParser {
   }
 
   /**
-   * Some numbers of one time, or of that of arrival where it is null. Names and texts are in UTF-8,
-   * without the line's escapes.
+   * One line. A null timestamp means the arrival time. Names and tag values are unescaped UTF-8.
    */
   @SuppressWarnings("ArrayRecordComponent") // handed through, never compared
   record Point(byte[] measurement, List<Tag> tags, List<Field> fields, @Nullable Long timestampMs) {
@@ -295,8 +294,8 @@ final class LineParser {
     MINUTES,
     HOURS,
     /**
-     * Nothing is said: nanoseconds by the protocol, but many a device sends seconds. The number
-     * tells which, from 1973 to 5138.
+     * Nanoseconds according to the protocol, but many devices send seconds. The magnitude
+     * identifies the unit for times from 1973 to 5138.
      */
     UNSPECIFIED;
 
@@ -318,7 +317,7 @@ final class LineParser {
     }
 
     /**
-     * Milliseconds since 1970; null for the time of arrival, which a device without a clock means.
+     * Milliseconds since 1970; null for the arrival time, since a device without a clock sends 0.
      */
     @Nullable Long millis(long time) {
       return switch (this) {
@@ -326,7 +325,7 @@ final class LineParser {
         case NANOSECONDS -> Math.floorDiv(time, 1_000_000L);
         case MICROSECONDS -> Math.floorDiv(time, 1_000L);
         case MILLISECONDS -> time;
-        case SECONDS -> (long) (time * 1e3); // the farthest there is where it is too far
+        case SECONDS -> (long) (time * 1e3); // saturates on overflow
         case MINUTES -> (long) (time * 60e3);
         case HOURS -> (long) (time * 3600e3);
       };

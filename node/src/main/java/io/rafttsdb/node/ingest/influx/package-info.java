@@ -1,6 +1,6 @@
 /**
- * InfluxDB's line protocol over HTTP, made into remote write requests with the names that
- * VictoriaMetrics gives.
+ * InfluxDB's line protocol over HTTP, transcoded to remote write with VictoriaMetrics's naming.
+ * Begin at {@link io.rafttsdb.node.ingest.influx.InfluxEndpoint}.
  */
 @NullMarked
 package io.rafttsdb.node.ingest.influx;

@@ -66,8 +66,8 @@ final class Attributes {
   }
 
   /**
-   * The labels that these are, but for some keys. Texts of keys that become the same name are
-   * joined, in the order of the keys.
+   * Converts the attributes to labels. Values of keys that map to the same label name are joined in
+   * key order.
    */
   Map<String, String> labels(Set<String> ignored) {
     List<Attribute> sorted = new ArrayList<>(all);
@@ -90,7 +90,7 @@ final class Attributes {
     return labels;
   }
 
-  /** Sets the labels that say of what target a resource's series are. */
+  /** Sets {@code job} and {@code instance} from the attributes of a resource. */
   void identify(Map<String, String> labels) {
     String service = get(SERVICE_NAME);
     if (service != null) {
@@ -104,9 +104,9 @@ final class Attributes {
   }
 
   /**
-   * The label that Prometheus 3.5 makes of a key by default: with an underscore for whatever is no
-   * letter, digit or underscore of ASCII, each character one; with {@code key} before it where it
-   * begins with a digit or one underscore.
+   * Translates a key as Prometheus 3.5 does by default. Each character other than an ASCII letter,
+   * digit or underscore becomes an underscore. A name that starts with a digit or a single
+   * underscore is prefixed with {@code key}.
    */
   static String labelName(String key) {
     if (key.isEmpty()) {
@@ -133,7 +133,7 @@ final class Attributes {
    */
   static final class AttributeText {
 
-    /** Lists and maps within each other. */
+    /** Deepest nesting of lists and maps. */
     static final int DEPTH_MAX = 32;
 
     private static final int STRING = 0x0a;
@@ -167,7 +167,7 @@ final class Attributes {
       };
     }
 
-    /** A text, Boolean, Long, Double, List, or sorted Map: the last field counts. Null: none. */
+    /** Returns a String, Boolean, Long, Double, List, sorted Map or null. The last field wins. */
     private static @Nullable Object value(ProtoReader message, int depth) throws MalformedMessage {
       if (depth > DEPTH_MAX) {
         throw new MalformedMessage(
@@ -219,7 +219,7 @@ final class Attributes {
       return sorted;
     }
 
-    /** As in JavaScript: plain but for the very small and large. */
+    /** Formats as JavaScript does: an exponent only for very small and very large numbers. */
     private static String jsonNumber(double value) {
       double abs = Math.abs(value);
       if (abs == 0 || (abs >= PLAIN_MIN && abs < PLAIN_END)) {
@@ -235,7 +235,7 @@ final class Attributes {
           + Math.abs(exponent);
     }
 
-    /** False where a number has no JSON: then the whole value has no text. */
+    /** Returns false if JSON can't represent a number; the whole value then becomes empty. */
     private static boolean appendValue(@Nullable Object value, StringBuilder json) {
       boolean hasJson = true;
       String separator = "";
@@ -270,7 +270,7 @@ final class Attributes {
       return hasJson;
     }
 
-    /** A string of JSON, escaped as Go does: for HTML too. */
+    /** Appends a JSON string. Escapes HTML characters too, as Go does. */
     static void appendJson(String text, StringBuilder json) {
       json.append('"');
       for (int i = 0; i < text.length(); i++) {

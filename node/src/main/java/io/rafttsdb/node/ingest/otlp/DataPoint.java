@@ -10,15 +10,15 @@ import java.util.HexFormat;
 import java.util.List;
 
 /**
- * One data point of a metric, of whatever kind: the fields that its kind does not have stay empty.
- * For one thread; read anew for each point.
+ * An OTLP data point of any kind; fields that its kind lacks stay empty. Reused for each point, by
+ * one thread.
  */
 final class DataPoint {
 
   private static final int NO_RECORDED_VALUE = 1;
   private static final long NANOS_PER_MS = 1_000_000;
 
-  /** The fields of a kind's message: tag by what it is; -1 where the kind has none. */
+  /** The protobuf tags that differ between the kinds of point; -1 if a kind lacks the field. */
   enum Form {
     NUMBER(0x3a, 0x40, 0x2a),
     HISTOGRAM(0x4a, 0x50, 0x42),
@@ -90,15 +90,15 @@ final class DataPoint {
   final List<Exemplar> exemplars = new ArrayList<>();
   final List<Quantile> quantiles = new ArrayList<>();
   final Numbers bucketCounts = new Numbers();
-  final Numbers boundBits = new Numbers(); // upper ones
+  final Numbers boundBits = new Numbers(); // upper bounds
   final Buckets positive = new Buckets();
   final Buckets negative = new Buckets();
-  long timeNanos; // since 1970; unsigned. 0 where it has none
+  long timeNanos; // since the epoch, unsigned; 0 if absent
   long count; // unsigned
   boolean hasSum;
   int scale;
   long zeroCount;
-  double zeroThreshold; // the greatest absolute value that is counted as zero; 0 where none is said
+  double zeroThreshold; // largest absolute value counted as zero; 0 if absent
   private long startNanos;
   private long flags;
   private boolean hasValue;
@@ -245,12 +245,12 @@ final class DataPoint {
     return timeNanos / NANOS_PER_MS;
   }
 
-  /** When it began to count; 0 where that is not said. */
+  /** The start time; 0 if absent. */
   long startMs() {
     return startNanos / NANOS_PER_MS;
   }
 
-  /** Whether it says a number, or that there is none as its series has ended. */
+  /** Whether the point has a number or is a stale marker. */
   boolean hasValue() {
     return hasValue || isStale();
   }
@@ -259,7 +259,7 @@ final class DataPoint {
     return (flags & NO_RECORDED_VALUE) != 0;
   }
 
-  /** Bits of a value of this point, or the stale marker where its series has ended. */
+  /** The bits of the value, or the stale marker if the series has ended. */
   long bits(double value) {
     return isStale() ? Samples.STALE : Double.doubleToRawLongBits(value);
   }
@@ -277,11 +277,11 @@ final class DataPoint {
     return number >= 0 ? (double) number : half * 2 + (number & 1);
   }
 
-  /** An exemplar of a data point; one without a value is none. */
+  /** An exemplar of a data point. One without a value is ignored. */
   record Exemplar(
       List<Attributes.Attribute> labels, long timestampMs, double value, boolean hasValue) {
 
-    /** Characters of all labels; beyond it those of attributes are left out. */
+    /** Limit on the characters of all labels. If it is exceeded, the attributes are dropped. */
     private static final int CHARACTERS_MAX = 128;
 
     private static final int TIME = 0x11;
@@ -318,7 +318,7 @@ final class DataPoint {
           labels(trace, span, attributes), timeNanos / NANOS_PER_MS, value, hasValue);
     }
 
-    /** As hexadecimal digits; empty where it is all zero. */
+    /** The id in hexadecimal; empty if it is all zeros. */
     private static String id(ProtoReader cursor) throws MalformedMessage {
       byte[] id = cursor.blob();
       boolean isEmpty = true;

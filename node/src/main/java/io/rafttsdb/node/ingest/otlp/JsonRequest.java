@@ -24,24 +24,24 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a request in JSON into the same one in protobuf. Takes what the protocol says, and what
- * people and generic libraries write besides: whole numbers as numbers or texts, names with
- * underscores, the names of a temporality.
+ * Converts an OTLP request from JSON to protobuf. Beyond the specification it accepts what people
+ * and generic libraries write: integers as numbers or strings, snake_case names, and temporalities
+ * by name.
  *
- * <p>For one request.
+ * <p>One instance per request.
  */
 final class JsonRequest {
 
-  /** Objects and lists within each other: attributes have about three of them a level. */
+  /** Deepest nesting of objects and arrays. Each level of an attribute takes about three. */
   private static final int DEPTH_MAX = 200;
 
-  /** Digits of a number that is not simply one; longer ones can't be right. */
+  /** Longest integer accepted in decimal or exponent notation. */
   private static final int NUMBER_CHARACTERS_MAX = 64;
 
   /** Digits of 2^64. */
   private static final int WHOLE_DIGITS_MAX = 20;
 
-  /** Characters of a wrong value that are told. */
+  /** Characters of an invalid value that an error message quotes. */
   private static final int EXCERPT_MAX = 64;
 
   private final JsonParser in;
@@ -52,7 +52,7 @@ final class JsonRequest {
     this.out = out;
   }
 
-  /** Neither the text nor what is made of it may have more than so many bytes. */
+  /** {@code bytesMax} limits both the JSON and the resulting protobuf. */
   static ProtoWriter read(InputStream json, int bytesMax) throws BadRequest, IOException {
     ProtoWriter out = new ProtoWriter(bytesMax);
     try (JsonParser parser = factory(bytesMax).createParser(json)) {
@@ -169,7 +169,7 @@ final class JsonRequest {
     }
   }
 
-  /** With or without sign: what is beyond the largest signed number has the same bits. */
+  /** Parses a signed or unsigned 64-bit integer; an unsigned one keeps its bits. */
   private long whole() throws BadRequest, IOException {
     String text = in.getText();
     try {
@@ -179,7 +179,7 @@ final class JsonRequest {
     }
   }
 
-  /** Such as 1.7e18, which JavaScript makes of large numbers. */
+  /** Parses forms such as 1.7e18, which JavaScript writes for large numbers. */
   private long wholeOfDecimal(String text) throws BadRequest, IOException {
     try {
       if (text.length() <= NUMBER_CHARACTERS_MAX) {
@@ -193,7 +193,7 @@ final class JsonRequest {
         }
       }
     } catch (NumberFormatException e) {
-      // Told below.
+      // Reported below.
     }
     throw wrong("expected a whole number");
   }
@@ -215,8 +215,8 @@ final class JsonRequest {
   }
 
   /**
-   * The messages of OTLP metrics with the fields that are read of them
-   * (opentelemetry-proto/opentelemetry/proto/metrics/v1/metrics.proto); others say nothing here.
+   * The OTLP metrics messages and the fields that we read
+   * (opentelemetry-proto/opentelemetry/proto/metrics/v1/metrics.proto). Other fields are ignored.
    */
   enum JsonMessage {
     REQUEST,
@@ -363,10 +363,7 @@ final class JsonRequest {
       FIELDS.put(KEY_VALUE_LIST, Map.of("values", many(1, KEY_VALUE)));
     }
 
-    /**
-     * The field of a name, or null. Libraries of protobuf write names with underscores too, and
-     * read both.
-     */
+    /** The field with this name, or null. Accepts snake_case too, as protobuf libraries do. */
     @Nullable Field field(String name) {
       Map<String, Field> fields = FIELDS.getOrDefault(this, Map.of());
       Field found = fields.get(name);
@@ -386,9 +383,9 @@ final class JsonRequest {
     }
 
     /**
-     * A field as it is called in JSON and numbered in protobuf.
+     * How a JSON field is encoded in protobuf.
      *
-     * @param message of a field that is one; else null
+     * @param message the field's type if it is a message, otherwise null
      */
     record Field(int number, Form form, boolean isRepeated, @Nullable JsonMessage message) {
 

@@ -8,10 +8,10 @@ import java.util.Map;
 import java.util.StringJoiner;
 
 /**
- * Names of metrics as Prometheus 3.5 makes them by default ({@code
- * UnderscoreEscapingWithSuffixes}): what is no letter, digit or colon of ASCII parts words, which
- * are joined by underscores; the unit, {@code total} of counters and {@code ratio} of gauges with
- * the unit 1 stand at the end.
+ * Translates metric names as Prometheus 3.5 does by default ({@code
+ * UnderscoreEscapingWithSuffixes}). Anything but an ASCII letter, digit or colon separates words,
+ * which are joined by underscores. The suffixes are the unit, {@code total} for counters and {@code
+ * ratio} for gauges with the unit 1.
  */
 final class MetricName {
 
@@ -53,7 +53,7 @@ final class MetricName {
 
   private MetricName() {}
 
-  /** The name of a metric; empty where nothing of it is left. */
+  /** The translated name; empty if nothing of it remains. */
   static String of(String name, String unit, Kind kind) {
     List<String> words = words(name);
     addUnit(words, unit);
@@ -118,13 +118,13 @@ final class MetricName {
     }
   }
 
-  /** The name of a unit, its own where it has no other; none where it has braces. */
+  /** The unit's long name, or the unit itself if it has none; empty if it contains braces. */
   private static String named(String unit, Map<String, String> names) {
     String text = unit.strip();
     return text.contains("{") || text.contains("}") ? "" : names.getOrDefault(text, text);
   }
 
-  /** One underscore for each run of what can't be in a name; none at the beginning. */
+  /** Replaces each run of invalid characters with one underscore, and drops a leading run. */
   private static String clean(String unit) {
     StringJoiner parts = new StringJoiner("_");
     words(unit).forEach(parts::add);
@@ -141,9 +141,9 @@ final class MetricName {
 
   enum Kind {
     GAUGE(MetricType.GAUGE, Form.NUMBER),
-    /** A sum that only grows. */
+    /** A monotonic sum. */
     COUNTER(MetricType.COUNTER, Form.NUMBER),
-    /** A sum that may fall. */
+    /** A non-monotonic sum. */
     UP_DOWN_COUNTER(MetricType.GAUGE, Form.NUMBER),
     HISTOGRAM(MetricType.HISTOGRAM, Form.HISTOGRAM),
     EXPONENTIAL_HISTOGRAM(MetricType.HISTOGRAM, Form.EXPONENTIAL),

@@ -24,17 +24,17 @@ import org.jspecify.annotations.Nullable;
  * {@code POST /api/v1/otlp/v1/metrics}: metrics by OTLP over HTTP, in protobuf or JSON, on any
  * node.
  *
- * <p>200: stored, but for what a message in the answer names. 400, 413, 415: not to be sent again.
- * 503 with Retry-After: nothing is known to be stored; the same request may be sent again.
+ * <p>200: stored, except for what the response's message lists. 400, 413, 415: not to be sent
+ * again. 503 with Retry-After: nothing is known to be stored; the same request may be sent again.
  */
 public final class OtlpEndpoint {
 
   public static final String PATH = "/api/v1/otlp/v1/metrics";
 
-  /** Bytes of a request, decoded: in JSON, and in protobuf. */
+  /** Limit on the decompressed request, both as JSON and as protobuf. */
   static final int REQUEST_BYTES_MAX = 64 << 20;
 
-  /** Bytes of protobuf that one of JSON may become: "0," is a number of eight bytes and a tag. */
+  /** Most protobuf bytes that one JSON byte can turn into: "0," becomes a tag and eight bytes. */
   private static final int JSON_GROWTH_MAX = 5;
 
   private final ShardWriter writer;
@@ -54,7 +54,7 @@ public final class OtlpEndpoint {
       OtlpReply.Format format = OtlpReply.Format.of(request.header("content-type"));
       return OtlpReply.of(write(request, format), format);
     } catch (BadRequest e) {
-      return HttpReply.text(e.status(), String.valueOf(e.getMessage())); // in no format of OTLP
+      return HttpReply.text(e.status(), String.valueOf(e.getMessage())); // plain text, not OTLP
     }
   }
 
@@ -101,8 +101,8 @@ public final class OtlpEndpoint {
   }
 
   /**
-   * Answers as OTLP over HTTP has them, in the format of the request: an {@code
-   * ExportMetricsServiceResponse}, or a {@code google.rpc.Status} for errors.
+   * OTLP/HTTP responses, in the format of the request: an {@code ExportMetricsServiceResponse}, or
+   * a {@code google.rpc.Status} for errors.
    */
   static final class OtlpReply {
 
@@ -113,14 +113,14 @@ public final class OtlpEndpoint {
     private static final int STATUS_MESSAGE = 0x12;
     private static final int BYTES_MAX = 128 << 10;
 
-    /** Of {@code google.rpc.Code}. */
+    /** Values of {@code google.rpc.Code}. */
     private static final int INVALID_ARGUMENT = 3;
 
     private static final int UNAVAILABLE = 14;
 
     private OtlpReply() {}
 
-    /** What became of a request; refusals of some of it are a success with a message. */
+    /** A request of which only some points were refused is a partial success. */
     static HttpReply of(WriteReply reply, Format format) {
       Refusals refusals = reply.refusals();
       int status = reply.http().status();

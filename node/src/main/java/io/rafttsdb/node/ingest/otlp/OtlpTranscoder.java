@@ -15,13 +15,13 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Makes remote write messages of an {@code ExportMetricsServiceRequest}, as Prometheus 3.5 does by
- * default: resource attributes are no labels but {@code job} and {@code instance}, the others stand
- * in {@code target_info}; what the instrumentation scope says is left out; delta temporality is
- * refused. Differences: what can't be made is left out point by point, and told; a point without a
- * time has that of its arrival; a zero bucket is as wide as it was sent.
+ * Transcodes an {@code ExportMetricsServiceRequest} to remote write messages, as Prometheus 3.5
+ * does by default. Resource attributes yield only the labels {@code job} and {@code instance}; the
+ * others go into {@code target_info}. The instrumentation scope is ignored, and delta temporality
+ * is refused. Unlike in Prometheus, invalid points are dropped and reported one by one, a point
+ * without a timestamp gets the arrival time, and the zero threshold is kept as sent.
  *
- * <p>For one request.
+ * <p>One instance per request.
  */
 final class OtlpTranscoder {
 
@@ -46,10 +46,10 @@ final class OtlpTranscoder {
 
   private static final long NANOS_PER_MS = 1_000_000;
 
-  /** In 1973: who sends an earlier time has written seconds, or milli- or microseconds. */
+  /** A time in 1973. Anything earlier was sent in seconds, milliseconds or microseconds. */
   private static final long TIME_NANOS_MIN = 100_000_000_000_000_000L;
 
-  /** How far ahead of this node's clock samples are taken. */
+  /** How far ahead of this node's clock samples are accepted. */
   private static final Duration FUTURE_MAX = Duration.ofMinutes(10);
 
   private final long arrivalNanos;
@@ -60,15 +60,14 @@ final class OtlpTranscoder {
   private final DataPoint point = new DataPoint();
   private final Attributes resource = new Attributes();
 
-  /** Labels that each point has of the resource, found once. */
+  /** The labels that every point inherits from the current resource. */
   private final Map<String, String> identity = new HashMap<>();
 
   private long earliestNanos;
   private long latestNanos;
 
   /**
-   * What was sent goes to one sink, what follows from it, {@code target_info}, to the other. Points
-   * without a time get that of arrival.
+   * The sender's series go to {@code sink}, and the derived {@code target_info} to {@code added}.
    */
   OtlpTranscoder(MessageSink sink, MessageSink added, Refusals refusals, long arrivalMs) {
     this.arrivalNanos = arrivalMs * NANOS_PER_MS;
@@ -77,7 +76,7 @@ final class OtlpTranscoder {
     this.added = new SeriesWriter(added, refusals);
   }
 
-  /** Makes all messages of a request; of a malformed one those that come before. */
+  /** If the request is malformed, messages before the error may already have been emitted. */
   void transcode(byte[] request, int length)
       throws MalformedMessage, MessageSink.Stopped, InterruptedException {
     ProtoReader cursor = new ProtoReader(request, 0, length);
@@ -89,11 +88,11 @@ final class OtlpTranscoder {
     added.end();
   }
 
-  /** Reads a message twice: what the resource is may stand behind its metrics. */
+  /** Makes two passes, because the resource may come after its metrics. */
   private void resourceMetrics(ProtoReader cursor)
       throws MalformedMessage, MessageSink.Stopped, InterruptedException {
     resource.clear();
-    earliestNanos = -1; // the largest without sign
+    earliestNanos = -1; // the largest unsigned value
     latestNanos = 0;
     int start = cursor.position();
     while (cursor.findField(RESOURCE)) {
@@ -201,7 +200,7 @@ final class OtlpTranscoder {
     }
   }
 
-  /** Why no point of a metric can be stored; empty where they can. */
+  /** Why the metric's points can't be stored; empty if they can. */
   private static String refusal(
       Metric metric, MetricName.Kind kind, Aggregation aggregation, String name) {
     boolean hasTemporality = kind != MetricName.Kind.GAUGE && kind != MetricName.Kind.SUMMARY;
@@ -216,7 +215,7 @@ final class OtlpTranscoder {
         : "";
   }
 
-  /** What is refused for its time says nothing of when the target was there. */
+  /** Widens the resource's time range, unless the timestamp will be refused. */
   private void note(long timeNanos) {
     if (Long.compareUnsigned(timeNanos, TIME_NANOS_MIN) < 0
         || Long.compareUnsigned(timeNanos, arrivalNanos + FUTURE_MAX.toNanos()) > 0) {
@@ -237,9 +236,9 @@ final class OtlpTranscoder {
   }
 
   /**
-   * The series {@code target_info}, which have what is known of resources as labels, and the value
-   * 1 at the times of their data: from the first to the last point of a resource in steps of half a
-   * lookback, so that a query finds it at any time between. For one request.
+   * The {@code target_info} series of one request. Each has a resource's attributes as labels and
+   * the value 1, from the resource's first point to its last, in steps of half the lookback so that
+   * a query finds it at any time in between.
    */
   static final class TargetInfoSeries {
 
@@ -247,8 +246,9 @@ final class OtlpTranscoder {
     static final Duration STEP = Duration.ofSeconds(150);
 
     /**
-     * Samples of all series of a request but the last one of each resource. Each has the same part
-     * of what is left, and its newest ones, as one wrong time may lie decades before the others.
+     * Limit on the samples of one request, not counting the last one of each resource. Each
+     * resource gets an equal share of what remains and keeps its newest samples, because one wrong
+     * timestamp may be decades before the others.
      */
     static final int SAMPLES_MAX = 1_000;
 
@@ -259,7 +259,7 @@ final class OtlpTranscoder {
         return (latestNanos - earliestNanos + STEP.toNanos() - 1) / STEP.toNanos();
       }
 
-      /** Time of the first one where there are only so many before the last one. */
+      /** Time of the first sample if only {@code steps} samples precede the last one. */
       long firstNanos(long steps) {
         return steps == steps() ? earliestNanos : latestNanos - steps * STEP.toNanos();
       }
@@ -282,7 +282,7 @@ final class OtlpTranscoder {
       }
     }
 
-    /** Writes all series, each in the order of time and no time twice. */
+    /** Writes all series, each in time order and without repeated timestamps. */
     void writeTo(SeriesWriter series) throws MessageSink.Stopped, InterruptedException {
       long left = SAMPLES_MAX;
       long timesLeft = resources.values().stream().mapToLong(List::size).sum();

@@ -17,18 +17,18 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Writes data points as the series that they are in Prometheus. For one request. */
+/** Converts data points to Prometheus series. One instance per request. */
 final class SeriesWriter {
 
-  /** Of native histograms in Prometheus. */
+  /** Range of native histogram schemas in Prometheus. */
   private static final int SCHEMA_MIN = -4;
 
   private static final int SCHEMA_MAX = 8;
 
-  /** Where none is said, as Prometheus has it. */
+  /** Prometheus's default, for points that have no threshold. */
   private static final double ZERO_THRESHOLD = 1e-128;
 
-  /** Beyond it no sum of offset and place overflows. */
+  /** Keeps offset plus bucket position from overflowing. */
   private static final int OFFSET_MAX = 1 << 30;
 
   private static final int SCALE_DOWN_MAX = 31;
@@ -86,7 +86,7 @@ final class SeriesWriter {
     }
   }
 
-  /** Begins a series with labels more, of which none may be there before. */
+  /** Begins a series with extra name-value pairs, whose names must not be among the labels. */
   private void begin(Map<String, String> labels, String... more) {
     out.beginSeries();
     List<Map.Entry<String, String>> all = new ArrayList<>(labels.entrySet());
@@ -112,7 +112,7 @@ final class SeriesWriter {
     }
   }
 
-  /** By the bucket that has counted them; what is beyond all bounds comes after the last one. */
+  /** Groups exemplars by bucket index. Values above all bounds get the index {@code bounds}. */
   private static Map<Integer, List<Exemplar>> byBucket(DataPoint point, int bounds) {
     Map<Integer, List<Exemplar>> buckets = new HashMap<>();
     for (Exemplar exemplar : point.exemplars) {
@@ -124,7 +124,7 @@ final class SeriesWriter {
     return buckets;
   }
 
-  /** The first bucket of which the upper bound is not below a value. */
+  /** The first bucket whose upper bound is at least the value. */
   private static int bucket(double value, DataPoint.Numbers boundBits, int bounds) {
     int low = 0;
     int high = bounds;
@@ -163,7 +163,7 @@ final class SeriesWriter {
     counter(point, count);
   }
 
-  /** How many buckets have a bound of their own: beyond the last one everything is counted. */
+  /** The number of buckets before the +Inf bucket. */
   private static int finiteBounds(DataPoint point) {
     int bounds = Math.min(point.boundBits.count, point.bucketCounts.count);
     while (bounds > 0
@@ -209,7 +209,7 @@ final class SeriesWriter {
     out.endSeries();
   }
 
-  /** As a message {@code prometheus.Histogram}. */
+  /** Encodes the point as a {@code prometheus.Histogram}. */
   private void write(DataPoint point, int schema, int scaleDown) {
     double threshold = point.zeroThreshold == 0 ? ZERO_THRESHOLD : point.zeroThreshold;
     histogram.clear();
@@ -227,7 +227,7 @@ final class SeriesWriter {
         .varint(HistogramMessage.START, point.startMs());
   }
 
-  /** Takes labels as {@link #written} gave them. */
+  /** Writes a sample with labels encoded by {@link #written}. */
   void sample(byte[] labels, long timestampMs, double value)
       throws MessageSink.Stopped, InterruptedException {
     out.beginSeries();
@@ -243,13 +243,13 @@ final class SeriesWriter {
   }
 
   /**
-   * One side of a native histogram, made of the buckets in a row that OpenTelemetry has. Empty ones
-   * become gaps where there are more than two of them. Bucket 0 is (1, base] there and (1/base, 1]
-   * here.
+   * One side of a native histogram, built from OpenTelemetry's dense buckets. A run of more than
+   * two empty buckets becomes a gap between spans. Bucket 0 is (1, base] in OpenTelemetry and
+   * (1/base, 1] in Prometheus.
    */
   private static final class NativeBuckets {
 
-    /** Empty buckets in a row that are written as buckets. */
+    /** Longest run of empty buckets that is written out instead of starting a new span. */
     private static final int GAP_FILLED_MAX = 2;
 
     private record Span(int offset, int length) {}
@@ -261,7 +261,7 @@ final class SeriesWriter {
     private int nextIndex;
     private long before;
 
-    /** Takes buckets in that are too fine by so many powers of two. */
+    /** Merges each 2^scaleDown adjacent buckets into one. */
     NativeBuckets(DataPoint.Buckets buckets, int scaleDown) {
       int count = buckets.counts.count;
       int at = 0;

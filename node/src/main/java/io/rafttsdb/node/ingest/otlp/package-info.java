@@ -1,6 +1,6 @@
 /**
- * OpenTelemetry metrics over HTTP, made into remote write requests with the names that Prometheus
- * gives them by default.
+ * OpenTelemetry metrics over HTTP, transcoded to remote write with Prometheus's default naming.
+ * Begin at {@link io.rafttsdb.node.ingest.otlp.OtlpEndpoint}.
  */
 @NullMarked
 package io.rafttsdb.node.ingest.otlp;
