@@ -15,8 +15,8 @@ import java.util.concurrent.atomic.LongAdder;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends metrics and never holds up the application: what finds no room while the cluster is away is
- * dropped and counted. For any number of threads.
+ * Sends metrics without ever blocking the application: if the buffer fills up while the cluster is
+ * unavailable, samples are dropped and counted. Thread-safe.
  */
 final class MetricsWriter implements AutoCloseable {
 
@@ -77,7 +77,7 @@ final class MetricsWriter implements AutoCloseable {
     }
   }
 
-  /** How many samples have ended so. */
+  /** The number of samples with this outcome. */
   long count(End end) {
     return switch (end) {
       case ACKNOWLEDGED -> writer.acknowledged();
@@ -87,11 +87,11 @@ final class MetricsWriter implements AutoCloseable {
     };
   }
 
-  /** Logs what was lost since the last call, in one line, and nothing where nothing was. */
+  /** Logs one line if samples were lost since the last call. */
   synchronized void logLosses() {
     long lost = count(End.REFUSED) + count(End.UNKNOWN) + count(End.DROPPED);
     if (lost > lostBefore) {
-      // Looked up here: slf4j warns an application without a binding at the first look.
+      // Looked up lazily: slf4j warns at the first lookup if the application has no binding.
       LoggerFactory.getLogger(MetricsWriter.class)
           .warn(
               "{} samples of metrics were not stored in raft-tsdb; the last reason: {}",
@@ -101,7 +101,7 @@ final class MetricsWriter implements AutoCloseable {
     }
   }
 
-  /** Waits until everything is sent, but not long: an application that ends shall end. */
+  /** Waits for pending samples, but only briefly, so as not to hold up the application's exit. */
   @Override
   public void close() {
     Thread closing = new Thread(writer::close, "raft-tsdb-metrics-close");
@@ -110,7 +110,7 @@ final class MetricsWriter implements AutoCloseable {
     boolean interrupted = false;
     try {
       closing.join(CLOSE_MAX.toMillis());
-      closing.interrupt(); // nothing where it has ended
+      closing.interrupt(); // no effect if it has finished
     } catch (InterruptedException e) {
       interrupted = true;
       closing.interrupt();

@@ -9,7 +9,7 @@ final class PrometheusText {
   private static final Pattern NOT_IN_A_METRIC = Pattern.compile("[^a-zA-Z0-9_:]");
   private static final Pattern NOT_IN_A_LABEL = Pattern.compile("[^a-zA-Z0-9_]");
 
-  /** Exponents outside of these are written as such. */
+  /** Numbers with an exponent outside this range are written in scientific notation. */
   private static final int EXPONENT_MIN = -4;
 
   private static final int EXPONENT_END = 6;
@@ -28,7 +28,7 @@ final class PrometheusText {
     return name.isEmpty() || Character.isDigit(name.charAt(0)) ? "_" + name : name;
   }
 
-  /** A name with an ending, which it may have already. */
+  /** Appends a suffix unless the name already has it. */
   static String ending(String name, String ending) {
     return name.endsWith(ending) ? name : name + ending;
   }

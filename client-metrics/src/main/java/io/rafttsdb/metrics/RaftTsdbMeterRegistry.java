@@ -44,19 +44,20 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes an application's Micrometer meters into a cluster, every so often, with the names and the
- * ever growing counts that a Prometheus would have scraped.
+ * Writes an application's Micrometer meters into a cluster, periodically, with the names and
+ * cumulative counts that Prometheus would have scraped.
  *
  * <pre>{@code
  * MeterRegistry registry = new RaftTsdbMeterRegistry(client, Duration.ofSeconds(10));
  * registry.config().commonTags("job", "shop", "instance", hostName);
  * }</pre>
  *
- * <p>It begins at once. {@link #close} writes once more; the client must stay open until then.
+ * <p>Publishing starts immediately. {@link #close} writes once more; the client must stay open
+ * until then.
  */
 public final class RaftTsdbMeterRegistry extends PushMeterRegistry {
 
-  /** Buckets forget nothing: their counts only grow. */
+  /** Buckets never expire: their counts are cumulative. */
   private static final Duration FOREVER = Duration.ofDays(100 * 365);
 
   private static final String OUTCOMES = "raft.tsdb.client.samples";
@@ -64,7 +65,7 @@ public final class RaftTsdbMeterRegistry extends PushMeterRegistry {
   private final MetricsWriter writer;
 
   /**
-   * @param step from one writing to the next
+   * @param step the publishing interval
    */
   public RaftTsdbMeterRegistry(RaftTsdbClient client, Duration step) {
     this(client, step, Clock.SYSTEM, MetricsWriter.PENDING_MAX);
@@ -90,7 +91,7 @@ public final class RaftTsdbMeterRegistry extends PushMeterRegistry {
     }
   }
 
-  /** At the first writing, when the application has set its common tags. */
+  /** Deferred to the first publish, when the application has set its common tags. */
   private void registerOutcomes() {
     if (find(OUTCOMES).functionCounter() != null) {
       return;
@@ -132,7 +133,7 @@ public final class RaftTsdbMeterRegistry extends PushMeterRegistry {
     return DistributionStatisticConfig.DEFAULT;
   }
 
-  /** Buckets where they are asked for, else quantiles where those are. */
+  /** Buckets if they are configured, otherwise quantiles if those are. */
   private Histogram histogram(DistributionStatisticConfig asked) {
     if (asked.isPublishingHistogram()) {
       return new TimeWindowFixedBoundaryHistogram(
@@ -201,7 +202,7 @@ public final class RaftTsdbMeterRegistry extends PushMeterRegistry {
   /**
    * Writes the samples of one meter at one time.
    *
-   * @param name as Prometheus has it, without what ends the names of several series
+   * @param name in Prometheus's style, without suffixes such as {@code _count}
    */
   private record MeterSamples(
       String name, Map<String, String> labels, long timestampMs, MetricsWriter writer) {
@@ -241,7 +242,7 @@ public final class RaftTsdbMeterRegistry extends PushMeterRegistry {
         HistogramSnapshot snapshot, double unit, String countEnding, String sumEnding) {
       double count = snapshot.count();
       for (CountAtBucket bucket : snapshot.histogramCounts()) {
-        count = Math.max(count, bucket.count()); // counted a moment later
+        count = Math.max(count, bucket.count()); // buckets are read after the count
         if (!Double.isInfinite(bucket.bucket())) {
           write("_bucket", "le", bucket.bucket() / unit, bucket.count());
         }

@@ -38,7 +38,7 @@ public final class RaftTsdbReporter extends ScheduledReporter {
   private final MetricsWriter writer;
 
   /**
-   * @param labels of all series, which tell this application from others
+   * @param labels added to every series, to distinguish this application from others
    */
   public RaftTsdbReporter(
       MetricRegistry registry, RaftTsdbClient client, Map<String, String> labels) {
@@ -71,7 +71,7 @@ public final class RaftTsdbReporter extends ScheduledReporter {
         writer.write(named(name, ""), labels, now, number.doubleValue());
       } else if (value instanceof Boolean isTrue) {
         writer.write(named(name, ""), labels, now, isTrue ? 1 : 0);
-      } // no series can have a text
+      } // other values can't be samples
     });
     counters.forEach((name, counter) -> count(named(name, ""), now, counter.getCount()));
     meters.forEach((name, meter) -> count(named(name, "_total"), now, meter.getCount()));

@@ -1,6 +1,7 @@
 /**
- * Writes the metrics that an application has in Micrometer or Dropwizard into a cluster, with the
- * names that Prometheus users expect.
+ * Pushes an application's Micrometer ({@link io.rafttsdb.metrics.RaftTsdbMeterRegistry}) or
+ * Dropwizard ({@link io.rafttsdb.metrics.RaftTsdbReporter}) metrics to a cluster, with the names
+ * that Prometheus users expect.
  */
 @NullMarked
 package io.rafttsdb.metrics;

@@ -10,7 +10,7 @@ import java.util.List;
  * @param zeroThreshold the greatest absolute value that is counted in the zero bucket
  * @param positive buckets of values above it
  * @param negative buckets of values below its negation
- * @param customBounds upper bounds, ascending, for {@link #CUSTOM_BOUNDS} alone
+ * @param customBounds upper bounds, ascending, only for {@link #CUSTOM_BOUNDS}
  */
 public record BucketLayout(
     int schema,
@@ -26,11 +26,11 @@ public record BucketLayout(
   public static final BucketLayout EMPTY = new BucketLayout(0, 0, List.of(), List.of(), List.of());
 
   /**
-   * A run of neighbouring buckets.
+   * A run of consecutive buckets.
    *
-   * @param offset of the first run the index of its first bucket, where index i ends at
-   *     2^(i*2^-schema); of each later one how many buckets are left out before it
-   * @param length how many buckets
+   * @param offset for the first span, the index of its first bucket, where bucket i ends at
+   *     2^(i*2^-schema); for later spans, the gap to the previous one
+   * @param length number of buckets
    */
   public record Span(int offset, int length) {
     public Span {
@@ -49,7 +49,7 @@ public record BucketLayout(
     }
   }
 
-  /** Count of buckets in such runs. */
+  /** The number of buckets in these spans. */
   static int count(List<Span> spans) {
     int count = 0;
     for (Span span : spans) {

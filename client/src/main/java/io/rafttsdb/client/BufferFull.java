@@ -1,6 +1,6 @@
 package io.rafttsdb.client;
 
-/** A sample was not taken, as a {@link SampleWriter} has as many as it may that are not settled. */
+/** A sample was rejected because a {@link SampleWriter} has its maximum of pending samples. */
 public final class BufferFull extends RuntimeException {
 
   private static final long serialVersionUID = 1;

@@ -1,9 +1,9 @@
 package io.rafttsdb.client;
 
 /**
- * How far a change of the cluster is.
+ * The progress of a change to the cluster.
  *
- * @param isDone false: it goes on, and the same request looks on
- * @param text what the cluster says of it
+ * @param isDone false if it is still in progress; repeat the call to keep waiting
+ * @param text the cluster's description of it
  */
 public record Change(boolean isDone, String text) {}

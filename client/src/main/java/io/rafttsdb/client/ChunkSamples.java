@@ -6,7 +6,7 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 import java.util.Locale;
 
-/** The samples of one chunk, one after the other in order of time. For one thread. */
+/** Iterates over the samples of one chunk in time order. For one thread. */
 sealed interface ChunkSamples permits ChunkSamples.Floats, HistogramChunk {
 
   /** Encodings as remote read numbers them. */
@@ -30,7 +30,7 @@ sealed interface ChunkSamples permits ChunkSamples.Floats, HistogramChunk {
     };
   }
 
-  /** False behind the last one. */
+  /** False after the last sample. */
   boolean next() throws IOException;
 
   long timestampMs();
@@ -38,7 +38,7 @@ sealed interface ChunkSamples permits ChunkSamples.Floats, HistogramChunk {
   /** Walks a chunk of floats in Prometheus's XOR encoding. For one thread. */
   final class Floats implements ChunkSamples {
 
-    /** Width of a change of the distance between samples, by the ones in front of it. */
+    /** Bit width of a timestamp's delta of delta, by the number of ones in its prefix. */
     private static final int[] CHANGE_WIDTHS = {0, 14, 17, 20, 64};
 
     private static final int CHANGE_ONES_MAX = 4;
@@ -95,15 +95,15 @@ sealed interface ChunkSamples permits ChunkSamples.Floats, HistogramChunk {
   }
 
   /**
-   * The bits of a chunk, from the most significant one of each byte on, as Prometheus's encodings
-   * have them. Behind the chunk's end there is an error, not what follows. For one thread.
+   * Reads the bits of a chunk, most significant first, as Prometheus's encodings require. Reading
+   * past the chunk's end is an error. For one thread.
    */
   final class ChunkBits {
 
     private static final VarHandle LONG =
         MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
-    /** Width of a varbit number, by the ones in front of it. */
+    /** Bit width of a varbit number, by the number of ones in its prefix. */
     private static final int[] VARBIT_WIDTHS = {0, 3, 6, 9, 12, 18, 25, 56, 64};
 
     private static final int VARBIT_ONES_MAX = 8;
@@ -122,7 +122,7 @@ sealed interface ChunkSamples permits ChunkSamples.Floats, HistogramChunk {
       return endBit - bit;
     }
 
-    /** The next bits, from the top of a long downwards: at least 57, zeros behind the end. */
+    /** At least the next 57 bits, left-aligned; zeros past the end of the array. */
     long peek() {
       return wordAt((int) (bit >>> 3)) << (bit & 7);
     }
@@ -145,14 +145,14 @@ sealed interface ChunkSamples permits ChunkSamples.Floats, HistogramChunk {
       return rest <= 0 ? value : value | (bytes[at + Long.BYTES] & 0xff) >>> (Byte.SIZE - rest);
     }
 
-    /** A signed number of so many bits, of which the greatest one is positive. */
+    /** A signed number of this many bits, in the range (-2^(count-1), 2^(count-1)]. */
     long takeSigned(int count) throws IOException {
       long field = take(count);
       long half = 1L << (count - 1);
       return count < Long.SIZE && field > half ? field - (half << 1) : field;
     }
 
-    /** Unsigned LEB128, wherever in a byte it begins. */
+    /** Unsigned LEB128, not necessarily byte-aligned. */
     long takeUvarint() throws IOException {
       long value = 0;
       for (int shift = 0; shift < Long.SIZE; shift += 7) {
@@ -193,9 +193,9 @@ sealed interface ChunkSamples permits ChunkSamples.Floats, HistogramChunk {
     }
 
     /**
-     * A float that changes from sample to sample: only what differs from the value before is there,
-     * within a window of significant bits that stays until a change does not fit it (Gorilla, VLDB
-     * 2015, section 4.1). For one thread.
+     * An XOR-encoded float: only the bits that differ from the previous value are stored, in a
+     * window that is reused until a change does not fit it (Gorilla, VLDB 2015, section 4.1). For
+     * one thread.
      */
     static final class XorValue {
 

@@ -7,16 +7,16 @@ import java.util.Optional;
 import javax.net.ssl.SSLContext;
 
 /**
- * How a client finds and treats the nodes.
+ * Addresses, retries and security of a client.
  *
- * @param nodes HTTP address of each node, such as {@code http://127.0.0.1:9090}; at least one. A
- *     client finds the leader among them by the addresses that the cluster has of its members
- * @param attemptTimeout how long one node may take for one answer
- * @param backoffMin pause before a node is asked for the second time
- * @param backoffMax longest pause; it doubles from attempt to attempt
+ * @param nodes HTTP address of each node, such as {@code http://127.0.0.1:9090}; at least one. The
+ *     client recognizes the leader only if its address here is the one that the cluster has for it
+ * @param attemptTimeout time limit for one attempt at one node
+ * @param backoffMin pause before the first retry at a node
+ * @param backoffMax longest pause; the pause doubles with each retry
  * @param credentials sent to every node
- * @param tls for {@code https}: which certificates are trusted and which one is shown; empty: as
- *     the JVM is set up
+ * @param tls trusted certificates and client certificate for {@code https}; empty for the JVM's
+ *     defaults
  */
 public record ClientOptions(
     List<URI> nodes,
@@ -26,7 +26,7 @@ public record ClientOptions(
     Credentials credentials,
     Optional<SSLContext> tls) {
 
-  /** Above the time that a node itself waits for a majority, below a client's usual deadline. */
+  /** Longer than a node waits for a majority, shorter than a typical deadline. */
   public static final Duration ATTEMPT_TIMEOUT_DEFAULT = Duration.ofSeconds(15);
 
   /** A node that has just lost the leader is asked again soon. */
@@ -74,12 +74,12 @@ public record ClientOptions(
     this(nodes, attemptTimeout, backoffMin, backoffMax, Credentials.NONE, Optional.empty());
   }
 
-  /** The same with these credentials. */
+  /** A copy with these credentials. */
   public ClientOptions with(Credentials other) {
     return new ClientOptions(nodes, attemptTimeout, backoffMin, backoffMax, other, tls);
   }
 
-  /** The same with this TLS. */
+  /** A copy with this TLS context. */
   public ClientOptions with(SSLContext other) {
     return new ClientOptions(
         nodes, attemptTimeout, backoffMin, backoffMax, credentials, Optional.of(other));

@@ -13,11 +13,11 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * What runs a cluster, as {@code raft-tsdb} does it on the command line. Any node takes each
- * request. Changes may be asked for again: what is done stays done.
+ * Administers a cluster, like the {@code raft-tsdb} command line. Any node accepts any request, and
+ * changes are idempotent.
  *
- * <p>All methods throw {@link RequestRefused} where the cluster refuses, with what to do, and
- * {@link ClusterUnavailable} where no node answers in time. For any number of threads.
+ * <p>All methods throw {@link RequestRefused}, with advice, if the cluster refuses, and {@link
+ * ClusterUnavailable} if no node answers in time. Thread-safe.
  */
 public final class ClusterAdmin {
 
@@ -26,10 +26,10 @@ public final class ClusterAdmin {
   private static final int ACCEPTED = 202;
   private static final int ANSWER_BYTES_MAX = 64 << 20;
 
-  /** How long a node looks on before it says that a change goes on. */
+  /** How long a node waits for a change before it reports it as still in progress. */
   private static final Duration WAIT = Duration.ofSeconds(5);
 
-  /** Where it says so at once. */
+  /** Pause between polls, in case a node reports that immediately. */
   private static final Duration PAUSE = Duration.ofMillis(200);
 
   private final NodeTransport transport;
@@ -41,9 +41,9 @@ public final class ClusterAdmin {
   }
 
   /**
-   * What one node knows, without asking others.
+   * The status of one node, as it sees itself.
    *
-   * @param node its address; no other one is asked
+   * @param node its address; no other node is asked
    */
   public NodeStatus status(URI node, Duration deadline) throws IOException, InterruptedException {
     return NodeStatus.of(
@@ -51,7 +51,7 @@ public final class ClusterAdmin {
             ask(node, HttpRequest.newBuilder(node.resolve("/api/v1/cluster/status")), deadline)));
   }
 
-  /** Who belongs to the cluster, as the leader knows it. */
+  /** The members of the cluster, according to the leader. */
   public Membership members(Duration deadline) throws IOException, InterruptedException {
     return Membership.of(Json.parse(get(MEMBERS, deadline)));
   }
@@ -60,8 +60,8 @@ public final class ClusterAdmin {
    * Adds a node that runs and waits to be added.
    *
    * @param http {@code HOST:PORT}
-   * @param raft likewise, where the other nodes reach it for Raft
-   * @return once it votes, or at the deadline with how far it is
+   * @param raft {@code HOST:PORT} at which the other nodes reach it for Raft
+   * @return once the node is a voter, or at the deadline with the progress so far
    */
   public Change addNode(String name, String http, String raft, Duration deadline)
       throws IOException, InterruptedException {
@@ -73,8 +73,8 @@ public final class ClusterAdmin {
    * Replaces a lost node by one of the same name with an empty data directory.
    *
    * @param http {@code HOST:PORT} of the new one
-   * @param raft likewise, where the other nodes reach it for Raft
-   * @return once it votes, or at the deadline with how far it is
+   * @param raft {@code HOST:PORT} at which the other nodes reach it for Raft
+   * @return once the node is a voter, or at the deadline with the progress so far
    */
   public Change replaceNode(String name, String http, String raft, Duration deadline)
       throws IOException, InterruptedException {
@@ -82,19 +82,19 @@ public final class ClusterAdmin {
     return change("POST", MEMBERS + "/" + name + "/replace", parameters, deadline);
   }
 
-  /** Removes a node, running or not. Refused where too few of the others answer. */
+  /** Removes a node, running or not. Refused if too few of the others answer. */
   public Change removeNode(String name, Duration deadline)
       throws IOException, InterruptedException {
     return change("DELETE", MEMBERS + "/" + name, new Parameters(), deadline);
   }
 
-  /** Removes a node though too few of the others answer. */
+  /** Removes a node even if too few of the others answer. */
   public Change removeNodeByForce(String name, Duration deadline)
       throws IOException, InterruptedException {
     return change("DELETE", MEMBERS + "/" + name, new Parameters().add("force", "true"), deadline);
   }
 
-  /** Hands the leadership of a shard over, of a cluster with one the leadership. */
+  /** Transfers the leadership of a shard to a node. A cluster with one shard has shard 0. */
   public Change moveLeader(String to, int shard, Duration deadline)
       throws IOException, InterruptedException {
     return change(
@@ -104,14 +104,12 @@ public final class ClusterAdmin {
         deadline);
   }
 
-  /** The settings that all nodes have in common, by their names. */
+  /** The cluster-wide settings, by name. */
   public Map<String, String> settings(Duration deadline) throws IOException, InterruptedException {
     return Json.parse(get(SETTINGS, deadline)).get("settings").texts();
   }
 
-  /**
-   * Changes the settings that are named, on all nodes at once; gives all that are in force then.
-   */
+  /** Changes the given settings on all nodes at once, and returns all settings now in force. */
   public Map<String, String> changeSettings(Map<String, String> changed, Duration deadline)
       throws IOException, InterruptedException {
     Parameters parameters = new Parameters();
@@ -120,7 +118,7 @@ public final class ClusterAdmin {
     return Json.parse(response.body()).get("settings").texts();
   }
 
-  /** The blocks below the Head of a shard, oldest first, as the node that answers has them. */
+  /** A shard's blocks, oldest first, according to the node that answers. */
   public List<StoredBlock> blocks(int shard, Duration deadline)
       throws IOException, InterruptedException {
     return Json.parse(get("/api/v1/cluster/blocks?shard=" + shard, deadline))
@@ -129,10 +127,10 @@ public final class ClusterAdmin {
   }
 
   /**
-   * Makes a backup of everything in a node's directory {@code backups}. Needs {@code admin-api} on
-   * the node. Not repeated: after an error there may be one, and it may still be written.
+   * Writes a full backup into the node's {@code backups} directory. Needs {@code admin-api} on the
+   * node. Not retried: after an error the backup may exist, or still be in progress.
    *
-   * @return its name, that of its directory
+   * @return the name of the backup's directory
    */
   public String backup(URI node, Duration deadline) throws IOException, InterruptedException {
     HttpRequest.Builder request =
@@ -144,7 +142,7 @@ public final class ClusterAdmin {
   /**
    * Deletes the samples of series. Needs {@code admin-api} on every node.
    *
-   * @param lookup which ones, and from when to when; the limit counts for nothing
+   * @param lookup the series and the time range; its limit is ignored
    */
   public void delete(Lookup lookup, Duration deadline) throws IOException, InterruptedException {
     HttpResponse<byte[]> unused =
@@ -205,7 +203,7 @@ public final class ClusterAdmin {
     return response;
   }
 
-  /** What an error says: the field {@code error} of its answer, or the text where it has none. */
+  /** The {@code error} field of a JSON error response, or the whole text if there is none. */
   private static String errorText(String text) {
     try {
       return Json.parse(text.getBytes(UTF_8)).get("error").text();

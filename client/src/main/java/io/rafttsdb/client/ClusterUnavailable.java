@@ -13,7 +13,7 @@ public final class ClusterUnavailable extends IOException {
     super(message);
   }
 
-  /** The answer of a call, where there is one. */
+  /** The call's response; throws if there is none. */
   static <B> HttpResponse<B> answerOf(NodeCalls.Ended<B> ended, Duration deadline)
       throws ClusterUnavailable {
     HttpResponse<B> response = ended.response();

@@ -7,11 +7,11 @@ public enum Consistency {
   /** Everything acknowledged before the read began is seen. Needs a majority. */
   LINEARIZABLE,
   /**
-   * What the node that leads, or believes so, has applied: after a change of leader that it has not
-   * heard of yet, an older state.
+   * Sees what the presumed leader has applied. That is an older state if it has lost the leadership
+   * without knowing yet.
    */
   LEADER,
-  /** What the asked node has applied by itself, however old. */
+  /** Sees whatever the asked node has applied, however old. */
   STALE;
 
   /** As the URL parameter {@code consistency} names it. */

@@ -1,12 +1,12 @@
 package io.rafttsdb.client;
 
-/** What is known of how a native histogram follows the one before it. */
+/** Whether a native histogram was reset since the previous one. */
 public enum CounterReset {
-  /** Nothing: a reader compares the numbers. */
+  /** Not known: a reader has to compare the counts. */
   UNKNOWN(0),
-  /** The counter began anew with this histogram. */
+  /** The counter restarted with this histogram. */
   RESET(1),
-  /** It goes on from the one before. */
+  /** The counter continues from the previous histogram. */
   NOT_RESET(2),
   /** It is a gauge, whose numbers rise and fall. */
   GAUGE(3);
@@ -17,7 +17,7 @@ public enum CounterReset {
     this.code = code;
   }
 
-  /** As remote write numbers it. */
+  /** Its number in remote write. */
   int code() {
     return code;
   }

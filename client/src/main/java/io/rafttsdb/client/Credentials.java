@@ -7,8 +7,8 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * By what a client proves who it is: a header of every request. Over {@code http} it travels in the
- * clear. Nothing here prints the secret.
+ * How a client authenticates: a header on every request. Over {@code http} it is sent in clear
+ * text. This class never prints the secret.
  */
 public final class Credentials {
 
@@ -44,13 +44,13 @@ public final class Credentials {
   /**
    * A bearer token that changes.
    *
-   * @param token asked before every attempt, on any thread
+   * @param token called before every attempt, on any thread
    */
   public static Credentials bearer(Supplier<String> token) {
     return new Credentials("bearer", () -> Optional.of("Bearer " + token.get()));
   }
 
-  /** Value of the header {@code Authorization}; empty: there is none. */
+  /** Value of the header {@code Authorization}; empty if none is sent. */
   Optional<String> header() {
     return header.get();
   }

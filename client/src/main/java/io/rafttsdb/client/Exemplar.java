@@ -3,8 +3,7 @@ package io.rafttsdb.client;
 import java.util.Map;
 
 /**
- * One observation out of those that a sample sums up, with what leads to it, such as the id of a
- * trace.
+ * One of the observations behind a sample, with labels that identify it, such as a trace id.
  *
  * @param labels of the exemplar itself, of at most 128 characters in all
  * @param timestampMs milliseconds since 1970

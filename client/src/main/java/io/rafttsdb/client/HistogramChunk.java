@@ -65,7 +65,7 @@ final class HistogramChunk implements ChunkSamples {
     return timestampMs;
   }
 
-  /** The present histogram, which belongs to the caller. */
+  /** The current histogram, as a new object. */
   NativeHistogram histogram() {
     CounterReset follows = read == 1 ? CounterReset.UNKNOWN : CounterReset.NOT_RESET;
     return fields.toHistogram(layout, isGauge ? CounterReset.GAUGE : follows);
@@ -110,7 +110,7 @@ final class HistogramChunk implements ChunkSamples {
     return spans;
   }
 
-  /** A count of things that have a bit or more each in what is left. */
+  /** Checks a count of items that each take at least one of the remaining bits. */
   private long length(long stated) throws IOException {
     if (stated < 0 || stated > in.remaining()) {
       throw new IOException(
@@ -120,10 +120,10 @@ final class HistogramChunk implements ChunkSamples {
     return stated;
   }
 
-  /** The numbers of the present histogram of a chunk, and how they changed. For one thread. */
+  /** Decoder state: the current histogram's numbers and their last deltas. For one thread. */
   private sealed interface HistogramFields {
 
-    /** Reads the first histogram, which has so many buckets. */
+    /** Reads the first histogram, given its number of buckets on each side. */
     void readFirst(ChunkBits in, int positives, int negatives) throws IOException;
 
     void readNext(ChunkBits in) throws IOException;
@@ -131,16 +131,13 @@ final class HistogramChunk implements ChunkSamples {
     NativeHistogram toHistogram(BucketLayout layout, CounterReset reset);
   }
 
-  /**
-   * Fields of histograms that count in whole numbers: but for the sum, a chunk has the change of
-   * each one's change.
-   */
+  /** Integer histograms: every field but the sum is stored as a delta of deltas. */
   private static final class IntegerFields implements HistogramFields {
 
     private static final int COUNT = 0;
     private static final int ZERO_COUNT = 1;
 
-    /** The first of the buckets, of which each has its count less that of the one before it. */
+    /** Index of the first bucket. Each bucket is stored as a delta from the previous bucket. */
     private static final int BUCKETS = 2;
 
     private final ChunkBits.XorValue sum = new ChunkBits.XorValue();
@@ -166,7 +163,7 @@ final class HistogramChunk implements ChunkSamples {
       change(in, COUNT);
       change(in, ZERO_COUNT);
       sum.readNext(in);
-      if (sum.bits() != Sample.STALE_BITS) { // which has no buckets
+      if (sum.bits() != Sample.STALE_BITS) { // a stale marker has no buckets
         for (int i = BUCKETS; i < numbers.length; i++) {
           change(in, i);
         }
@@ -203,7 +200,7 @@ final class HistogramChunk implements ChunkSamples {
     }
   }
 
-  /** Fields of histograms that count in floats: each is written as a float sample's value is. */
+  /** Float histograms: every field is XOR-encoded like a float sample. */
   private static final class FloatFields implements HistogramFields {
 
     private static final int COUNT = 0;
@@ -229,7 +226,7 @@ final class HistogramChunk implements ChunkSamples {
       for (int i = 0; i < BUCKETS; i++) {
         numbers[i].readNext(in);
       }
-      if (numbers[SUM].bits() != Sample.STALE_BITS) { // which has no buckets
+      if (numbers[SUM].bits() != Sample.STALE_BITS) { // a stale marker has no buckets
         for (int i = BUCKETS; i < numbers.length; i++) {
           numbers[i].readNext(in);
         }

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The native histograms of one series, as a query gives them: by the bounds of their buckets.
+ * The native histograms of one series, as a query returns them, with explicit bucket bounds.
  *
  * @param labels as those of a {@link TimeSeries}
  * @param points in order of time
@@ -30,7 +30,7 @@ public record HistogramSeries(Map<String, String> labels, List<Point> points) {
     }
   }
 
-  /** How many observations lie between two bounds, and which of these belong to it. */
+  /** The number of observations between two bounds, and whether each bound is inclusive. */
   public record Bucket(
       double lower, double upper, boolean lowerInclusive, boolean upperInclusive, double count) {}
 }

@@ -12,10 +12,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A value of a JSON answer. What is expected of it is said where it is taken out; anything else
- * there is an IOException.
+ * A value in a JSON response. Each accessor throws an IOException if the value has another type.
  *
- * @param value a Map, List, String, BigDecimal, Boolean, or null where there is nothing
+ * @param value a Map, List, String, BigDecimal or Boolean; null if absent
  */
 record Json(@Nullable Object value) {
 
@@ -32,7 +31,7 @@ record Json(@Nullable Object value) {
     return value == null;
   }
 
-  /** A field of an object, null where it has none of the name. */
+  /** A field of an object; {@link #isNull} if it is absent. */
   Json get(String name) throws IOException {
     return new Json(map().get(name));
   }
@@ -53,7 +52,7 @@ record Json(@Nullable Object value) {
     throw unexpected("an object");
   }
 
-  /** The elements of an array; none where there is nothing. */
+  /** The elements of an array; empty if the value is absent. */
   List<Json> items() throws IOException {
     if (value == null) {
       return List.of();
@@ -71,7 +70,7 @@ record Json(@Nullable Object value) {
     T read(Json item) throws IOException;
   }
 
-  /** What a reader makes of the elements of an array. */
+  /** Maps the elements of an array. */
   <T> List<T> list(Reader<T> reader) throws IOException {
     List<T> list = new ArrayList<>();
     for (Json item : items()) {
@@ -94,7 +93,7 @@ record Json(@Nullable Object value) {
     throw unexpected("a number");
   }
 
-  /** A whole number, or this one where there is nothing. */
+  /** The value as a long, or the default if it is absent. */
   long numberOr(long absent) throws IOException {
     return value == null ? absent : number().longValue();
   }

@@ -5,12 +5,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Which series a question for labels is about.
+ * Selects the series for a label lookup or a deletion.
  *
- * @param selectors such as {@code up{job="node"}}; a series fits one of them. None: all series
+ * @param selectors such as {@code up{job="node"}}; a series must match at least one. Empty: all
+ *     series
  * @param start only series with a sample at this time or later
  * @param end only series with a sample at this time or earlier
- * @param limit how many results to give; 0: all
+ * @param limit the most results to return; 0 for no limit
  */
 public record Lookup(
     List<String> selectors, Optional<Instant> start, Optional<Instant> end, int limit) {
@@ -25,7 +26,7 @@ public record Lookup(
     }
   }
 
-  /** The series that fit one of these selectors. */
+  /** The series that match one of these selectors. */
   public static Lookup of(String... selectors) {
     return new Lookup(List.of(selectors), Optional.empty(), Optional.empty(), 0);
   }

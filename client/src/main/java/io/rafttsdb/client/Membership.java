@@ -4,10 +4,10 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Who belongs to the cluster.
+ * The members of the cluster.
  *
- * @param settled false while that is being changed
- * @param change what is being done, and how far it is; empty: nothing
+ * @param settled false during a membership change
+ * @param change the change in progress and its state; empty if there is none
  */
 public record Membership(boolean settled, String change, List<Member> members) {
 
@@ -20,8 +20,8 @@ public record Membership(boolean settled, String change, List<Member> members) {
    *
    * @param http {@code HOST:PORT}
    * @param role {@code voter}, or {@code listener} while it is being added
-   * @param lag committed entries that it has still to apply; -1: it does not answer
-   * @param silentMs for how long it has not answered the leader; -1: not known
+   * @param lag committed entries that it has yet to apply; -1 if it does not answer
+   * @param silentMs for how long it has not answered the leader; -1 if unknown
    */
   public record Member(
       String name, String http, String role, boolean isLeader, long lag, long silentMs) {}

@@ -4,12 +4,12 @@ import java.util.Map;
 import java.util.function.DoubleSupplier;
 
 /**
- * A number that a client or a writer keeps of itself. Whoever publishes metrics registers it once
- * and reads the value whenever it is asked for: that costs next to nothing, on any thread.
+ * A metric of a client or a writer about itself. Register it once with your metrics library;
+ * reading the value is cheap and thread-safe.
  *
- * @param name as Prometheus has it, with the unit and {@code _total}
- * @param labels that tell it from others of the same name
- * @param value gives the present value
+ * @param name in Prometheus's style, with the unit and {@code _total}
+ * @param labels distinguish it from others of the same name
+ * @param value supplies the current value
  */
 public record Meter(
     String name, String help, Kind kind, Map<String, String> labels, DoubleSupplier value) {

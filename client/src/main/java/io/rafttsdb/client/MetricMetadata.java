@@ -1,11 +1,11 @@
 package io.rafttsdb.client;
 
 /**
- * What the metrics of a family are about.
+ * The type, help text and unit of a metric family.
  *
- * @param family the metric's name, of a classic histogram or a summary without {@code _bucket} and
- *     the like
- * @param help a sentence for people
+ * @param family the metric's name; for a classic histogram or a summary, without suffixes such as
+ *     {@code _bucket}
+ * @param help a description for people
  * @param unit such as {@code seconds}; may be empty
  */
 public record MetricMetadata(String family, Type type, String help, String unit) {
@@ -14,17 +14,17 @@ public record MetricMetadata(String family, Type type, String help, String unit)
   public enum Type {
     /** Nothing is known. */
     UNKNOWN(0),
-    /** They grow, and begin anew at 0. */
+    /** Values only grow, except for resets to 0. */
     COUNTER(1),
-    /** They rise and fall. */
+    /** Values rise and fall. */
     GAUGE(2),
-    /** Counts of observations by ranges, which grow. */
+    /** Bucket counts that only grow. */
     HISTOGRAM(3),
-    /** Counts of what there is by ranges, which rise and fall. */
+    /** Bucket counts that rise and fall. */
     GAUGE_HISTOGRAM(4),
     /** Quantiles with a sum and a count. */
     SUMMARY(5),
-    /** 1, with labels that tell something. */
+    /** Always 1; the information is in the labels. */
     INFO(6),
     /** 1 for the state that is on, 0 for the others. */
     STATE_SET(7);
@@ -35,7 +35,7 @@ public record MetricMetadata(String family, Type type, String help, String unit)
       this.code = code;
     }
 
-    /** As remote write numbers it. */
+    /** Its number in remote write. */
     int code() {
       return code;
     }

@@ -5,15 +5,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A native histogram: how many observations fell into which bucket. Arrays belong to it, and nobody
- * may write to them.
+ * A native histogram: how many observations fell into which bucket. Its arrays are not copied and
+ * must not be modified.
  */
 public sealed interface NativeHistogram {
 
   /** Which buckets it has. */
   BucketLayout layout();
 
-  /** How it follows the one before. */
+  /** Whether it was reset since the previous histogram. */
   CounterReset reset();
 
   /** Bits of the sum of all observations; {@link Sample#STALE_BITS} says that the series ended. */
@@ -24,18 +24,18 @@ public sealed interface NativeHistogram {
     return Double.longBitsToDouble(sumBits());
   }
 
-  /** Whether this says that the series has ended; then nothing else of it means anything. */
+  /** Whether this is a stale marker; its other fields are then meaningless. */
   default boolean isStale() {
     return sumBits() == Sample.STALE_BITS;
   }
 
   /**
-   * One that counts in whole numbers, as an application makes it.
+   * A histogram with integer counts, as applications produce.
    *
    * @param count of all observations, unsigned
    * @param zeroCount of those in the zero bucket, unsigned
    * @param positive count of each positive bucket, in the order of the layout
-   * @param negative likewise of the negative ones
+   * @param negative count of each negative bucket, in the order of the layout
    */
   @SuppressWarnings("ArrayRecordComponent") // equality is by content, below
   record Integers(
@@ -53,7 +53,7 @@ public sealed interface NativeHistogram {
       checkFits("negative", layout.negative(), negative.length);
     }
 
-    /** Says that a series of such histograms has ended. */
+    /** The stale marker, which ends a series of such histograms. */
     public static Integers stale(CounterReset reset) {
       return new Integers(
           BucketLayout.EMPTY, reset, 0, 0, Sample.STALE_BITS, new long[0], new long[0]);
@@ -86,12 +86,12 @@ public sealed interface NativeHistogram {
   }
 
   /**
-   * One that counts in floats, as rates and sums of histograms have it.
+   * A histogram with float counts, as rates and sums of histograms produce.
    *
    * @param count of all observations
    * @param zeroCount of those in the zero bucket
    * @param positive count of each positive bucket, in the order of the layout
-   * @param negative likewise of the negative ones
+   * @param negative count of each negative bucket, in the order of the layout
    */
   @SuppressWarnings("ArrayRecordComponent") // equality is by content, below
   record Floats(
@@ -109,7 +109,7 @@ public sealed interface NativeHistogram {
       checkFits("negative", layout.negative(), negative.length);
     }
 
-    /** Says that a series of such histograms has ended. */
+    /** The stale marker, which ends a series of such histograms. */
     public static Floats stale(CounterReset reset) {
       return new Floats(
           BucketLayout.EMPTY, reset, 0, 0, Sample.STALE_BITS, new double[0], new double[0]);

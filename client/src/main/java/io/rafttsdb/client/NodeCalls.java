@@ -29,12 +29,12 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends requests of one kind to one node after the other until one answers for good. Statuses 5xx
- * and 429 and failed connections are no answer for good. For any number of threads.
+ * Retries one kind of request across the nodes until one gives a final response. Statuses 5xx and
+ * 429 and connection failures are retried. Thread-safe.
  */
 final class NodeCalls {
 
-  /** Largest answer taken as a whole; a larger one is an error that says so. */
+  /** Largest response that is buffered; a larger one fails with an error that says so. */
   static final int RESPONSE_BYTES_MAX = 512 * 1024 * 1024;
 
   private static final Duration RETRY_AFTER_MAX = Duration.ofSeconds(30);
@@ -46,7 +46,9 @@ final class NodeCalls {
   private final NodeRotation.FirstNode firstNode;
   private final AttemptMeters meters;
 
-  /** The kind is what the label {@code call} of metrics names. */
+  /**
+   * @param kind the value of the {@code call} label in metrics
+   */
   NodeCalls(
       ClientOptions options,
       NodeTransport transport,
@@ -62,27 +64,27 @@ final class NodeCalls {
   /**
    * How a call ended.
    *
-   * @param response the answer for good, or null where none came in time
-   * @param doubt whether an attempt before may have had its effect although it was not answered
-   * @param lastError what the last attempt met, empty where the first one was answered
+   * @param response the final response, or null if none came in time
+   * @param doubt whether an earlier, failed attempt may have taken effect
+   * @param lastError the last failure; empty if the first attempt was answered
    */
   record Ended<B>(@Nullable HttpResponse<B> response, boolean doubt, String lastError) {}
 
   /**
    * Why another attempt is needed.
    *
-   * @param retryAfter for how long the node asks to be left alone
+   * @param retryAfter the pause that the node asks for
    */
   private record Failure(Result result, String text, Duration retryAfter) {}
 
-  /** Sends a request whose answer is taken as a whole. */
+  /** Sends a request and buffers the response. */
   Ended<byte[]> call(Function<URI, HttpRequest.Builder> request, Duration deadline)
       throws InterruptedException {
     return call(
         request, OpenedBody.Whole.handler(RESPONSE_BYTES_MAX), Function.identity(), deadline);
   }
 
-  /** Sends a request whose answer is read while it comes; the deadline is for its beginning. */
+  /** Sends a request and streams the response; the deadline covers only its start. */
   Ended<OpenedBody> open(Function<URI, HttpRequest.Builder> request, Duration deadline)
       throws InterruptedException {
     return call(request, OpenedBody.handler(options.attemptTimeout()), OpenedBody::error, deadline);
@@ -130,7 +132,7 @@ final class NodeCalls {
       rotation.failed(node, System.nanoTime(), failure.retryAfter());
       doubt |= failure.result() != Result.UNREACHABLE;
       if (lastError.isEmpty() || left >= options.attemptTimeout().toNanos()) {
-        lastError = address + ": " + failure.text(); // else the deadline may have cut it short
+        lastError = address + ": " + failure.text(); // the deadline may cut later attempts short
       }
     }
   }
@@ -174,20 +176,20 @@ final class NodeCalls {
   /** Counts the attempts of one kind of call, and their time. For any number of threads. */
   static final class AttemptMeters {
 
-    /** Upper ends, in milliseconds, of the ranges by which durations are counted. */
+    /** Upper bounds of the duration buckets. */
     private static final List<Integer> RANGES_MS =
         List.of(2, 5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 15_000);
 
     private static final double NANOS_PER_SECOND = TimeUnit.SECONDS.toNanos(1);
 
     enum Result {
-      /** For good, be it by a refusal. */
+      /** A final response, even if it is a refusal. */
       ANSWERED,
-      /** By a status that asks for another attempt. */
+      /** A status that asks for a retry. */
       UNAVAILABLE,
-      /** Without a connection. */
+      /** No connection. */
       UNREACHABLE,
-      /** Without an answer, though the node may have got the request. */
+      /** No response, though the node may have received the request. */
       UNANSWERED
     }
 
@@ -253,7 +255,7 @@ final class NodeCalls {
     }
   }
 
-  /** Which node one call asks next, and when: a node that failed rests, longer each time. */
+  /** Which node a call tries next, and when. Each node has its own exponential backoff. */
   static final class NodeRotation {
 
     private final int first;
@@ -277,7 +279,7 @@ final class NodeCalls {
       Arrays.fill(restsUntilNanos, nowNanos);
     }
 
-    /** The node whose rest ends first. */
+    /** The node whose backoff ends first. */
     int next() {
       int best = first;
       for (int step = 1; step < restsUntilNanos.length; step++) {
@@ -289,13 +291,13 @@ final class NodeCalls {
       return best;
     }
 
-    /** Nanoseconds from now until a node's rest is over, at least 0. */
+    /** Nanoseconds from now until a node's backoff ends, at least 0. */
     long restNanos(int node, long nowNanos) {
       return Math.max(0, restsUntilNanos[node] - nowNanos);
     }
 
     /**
-     * Lets a node rest.
+     * Starts a node's backoff.
      *
      * @param atLeast what the node asked for by Retry-After
      */
@@ -313,12 +315,12 @@ final class NodeCalls {
     }
 
     /**
-     * Which node a call asks first: the one that answered the last call, or the leader where that
-     * answer told it. For any number of threads.
+     * Which node a call asks first: the one that answered the last call, or the leader if that
+     * response named one. For any number of threads.
      */
     static final class FirstNode {
 
-      /** Of the answer of a node that passed a write on: the leader's HTTP address. */
+      /** Set by a node that forwarded a write: the leader's HTTP address. */
       static final String LEADER_HEADER = "X-Raft-Tsdb-Leader";
 
       private final List<String> authorities;
@@ -339,7 +341,7 @@ final class NodeCalls {
                 .firstValue(LEADER_HEADER)
                 .map(address -> authorities.indexOf(address.toLowerCase(Locale.ROOT)))
                 .orElse(by);
-        int next = leader < 0 ? by : leader; // a leader under another address is left to the nodes
+        int next = leader < 0 ? by : leader; // unknown address: let the nodes forward
         if (node.get() != next) {
           node.set(next);
         }

@@ -5,18 +5,18 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * How a node stands, as it knows by itself.
+ * A node's status, as it sees itself.
  *
  * @param ready whether it can serve
- * @param reason what it waits for if not
- * @param series in the Heads of all shards; -1 before the node runs a replica, as the next three
- * @param samples likewise
- * @param blocks below the Heads
- * @param agreedIndex entry of the log after which a majority was last found to have this node's
- *     state; -1 before
+ * @param reason what it is waiting for if it is not ready
+ * @param series in the Heads of all shards; -1 until the node runs a replica
+ * @param samples in the Heads of all shards; -1 until the node runs a replica
+ * @param blocks of all shards; -1 until the node runs a replica
+ * @param agreedIndex the last log index at which a majority was found to have the same state as
+ *     this node; -1 if there is none yet
  * @param disk {@code room}, {@code low} or {@code full}
  * @param clock {@code fit}, {@code unfit}, {@code disputed} or {@code unknown}
- * @param shards in order; empty before the node runs a replica
+ * @param shards in order; empty until the node runs a replica
  */
 public record NodeStatus(
     String name,
@@ -36,11 +36,11 @@ public record NodeStatus(
   }
 
   /**
-   * How the node stands in one shard.
+   * The node's Raft state in one shard.
    *
    * @param role {@code leader}, {@code follower}, {@code listener}, {@code candidate} or {@code
    *     none}
-   * @param leader name of the leader as this node knows it; empty: it knows none
+   * @param leader name of the leader as this node knows it; empty if it knows none
    */
   public record ShardStatus(
       String role, String leader, long term, long commitIndex, long appliedIndex) {}

@@ -36,7 +36,7 @@ final class NodeTransport implements AutoCloseable {
   private final HttpClient http;
   private final CountDownLatch closed = new CountDownLatch(1);
 
-  /** Ends each request under way, and each body that is read while it comes. */
+  /** Cancel the requests in flight and the response bodies being streamed. */
   private final Set<Runnable> cancellations = ConcurrentHashMap.newKeySet();
 
   NodeTransport(ClientOptions options) {
@@ -56,14 +56,14 @@ final class NodeTransport implements AutoCloseable {
     this.http = builder.build();
   }
 
-  /** An IllegalStateException where the client is or gets closed. */
+  /** Sleeps. Throws IllegalStateException if the client is closed before or meanwhile. */
   void pause(long nanos) throws InterruptedException {
     if (closed.await(nanos, TimeUnit.NANOSECONDS)) {
       throw new IllegalStateException("the client is closed");
     }
   }
 
-  /** So long it may take, the body's time included unless that is read later. */
+  /** The timeout includes reading the body, unless that is streamed. */
   <B> HttpResponse<B> send(HttpRequest.Builder request, BodyHandler<B> form, long timeoutNanos)
       throws IOException, InterruptedException {
     request.header("User-Agent", AGENT);
@@ -72,7 +72,7 @@ final class NodeTransport implements AutoCloseable {
     Runnable cancellation = () -> answer.cancel(true);
     add(cancellation);
     try {
-      // HttpRequest's own time-out ends with the headers.
+      // HttpRequest's own timeout only covers the time until the headers arrive.
       HttpResponse<B> response = answer.get(timeoutNanos, TimeUnit.NANOSECONDS);
       if (response.body() instanceof OpenedBody.Good good) {
         BodyStream body = good.body();
@@ -89,7 +89,7 @@ final class NodeTransport implements AutoCloseable {
       if (answer.cancel(true) || answer.isCompletedExceptionally()) {
         throw new HttpTimeoutException("no answer within " + Duration.ofNanos(timeoutNanos));
       }
-      return answer.join(); // it came just now
+      return answer.join(); // it completed just now
     } catch (InterruptedException e) {
       answer.cancel(true);
       throw e;
@@ -100,7 +100,7 @@ final class NodeTransport implements AutoCloseable {
 
   private void add(Runnable cancellation) {
     cancellations.add(cancellation);
-    if (closed.getCount() == 0) { // perhaps just before it was added
+    if (closed.getCount() == 0) { // close() may have run just before it was added
       cancellation.run();
     }
   }
@@ -113,7 +113,7 @@ final class NodeTransport implements AutoCloseable {
     endIdleConnections();
   }
 
-  /** Java 17 has no way to do it: there they end when the garbage collector takes the client. */
+  /** Java 17 can't do this: there the connections close when the client is garbage-collected. */
   private void endIdleConnections() {
     try {
       Object unused = HttpClient.class.getMethod("shutdownNow").invoke(http); // since Java 21
@@ -125,8 +125,8 @@ final class NodeTransport implements AutoCloseable {
   }
 
   /**
-   * Looked up when there is something to say: an application that has no binding for slf4j would be
-   * warned of that at the first look.
+   * Looked up lazily, because slf4j prints a warning at the first lookup if the application has no
+   * binding.
    */
   private static Logger log() {
     return LoggerFactory.getLogger(NodeTransport.class);

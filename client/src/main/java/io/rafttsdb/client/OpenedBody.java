@@ -18,20 +18,20 @@ import java.util.concurrent.Flow;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The body of an answer that may be a long one: only where it is good it is a stream. */
+/** A response body that may be long: streamed on success, buffered on error. */
 sealed interface OpenedBody {
 
-  /** An answer with a status 2xx; whoever takes it closes it. */
+  /** A 2xx response. The receiver must close the stream. */
   record Good(BodyStream body) implements OpenedBody {}
 
-  /** The whole body of another one. */
+  /** The body of any other response. */
   @SuppressWarnings("ArrayRecordComponent") // taken apart, never compared
   record Bad(byte[] text) implements OpenedBody {}
 
-  /** Bytes of an error answer that are taken; more is an error of its own. */
+  /** Largest error body accepted. */
   int ERROR_BYTES_MAX = 1 << 20;
 
-  /** A stream may stand still for so long. */
+  /** A stream fails if it stalls for longer than {@code idleMax}. */
   static BodyHandler<OpenedBody> handler(Duration idleMax) {
     return answer ->
         answer.statusCode() / 100 == 2
@@ -39,12 +39,12 @@ sealed interface OpenedBody {
             : BodySubscribers.mapping(new Whole(ERROR_BYTES_MAX), Bad::new);
   }
 
-  /** The text of an error; nothing of a good answer. */
+  /** The body of an error; empty for a successful response. */
   static byte[] error(OpenedBody body) {
     return body instanceof Bad bad ? bad.text() : new byte[0];
   }
 
-  /** The whole body of an answer, which may not be longer than told. */
+  /** Buffers a body up to a size limit. */
   final class Whole implements BodySubscriber<byte[]> {
 
     private final BodySubscriber<byte[]> whole = BodySubscribers.ofByteArray();
@@ -78,7 +78,7 @@ sealed interface OpenedBody {
         whole.onNext(item);
       } else if (subscription != null) {
         subscription.cancel();
-        subscription = null; // what comes now is passed over
+        subscription = null; // ignore further data
         whole.onError(new IOException("an answer of more than " + bytesMax + " bytes"));
       }
     }
@@ -97,16 +97,16 @@ sealed interface OpenedBody {
   }
 
   /**
-   * The body of an answer, read while it comes. What is not read yet is held to a few buffers: the
-   * node is made to wait. An answer that stands still for too long is an error. Read by one thread.
+   * A streamed response body. Only a few buffers are read ahead; beyond that, backpressure makes
+   * the node wait. A stall that lasts too long is an error. Read by one thread.
    */
   final class BodyStream implements BodySubscriber<BodyStream>, AutoCloseable {
 
-    /** Parts that may come before they are asked for, of some 16 KiB each. */
+    /** Parts requested in advance, of about 16 KiB each. */
     private static final int AHEAD_MAX = 8;
 
     /**
-     * What the connection gave.
+     * One signal from the connection.
      *
      * @param failure why it ended too early
      */
@@ -119,7 +119,9 @@ sealed interface OpenedBody {
     private boolean isAtEnd;
     private volatile Runnable done = () -> {};
 
-    /** An answer may stand still for so long while a byte is waited for. */
+    /**
+     * @param idleMax the longest wait for the next byte
+     */
     BodyStream(Duration idleMax) {
       this.idleMax = idleMax;
     }
@@ -204,20 +206,20 @@ sealed interface OpenedBody {
       }
     }
 
-    /** Is run once or more when nothing is read any more: at the end, or by {@link #close}. */
+    /** Sets an action to run, at least once, at the end of the body or on {@link #close}. */
     void whenDone(Runnable action) {
       done = action;
     }
 
-    /** Any thread: whoever reads gets an error. */
+    /** Makes the reader fail. Callable from any thread. */
     void abort() {
       cancel();
-      // Refused only where the last part is there.
+      // Fails only if the last part is already queued.
       boolean unused =
           parts.offer(new Part(List.of(), true, new IOException("the client is closed")));
     }
 
-    /** Ends the connection where the body has not ended. */
+    /** Closes the connection if the body has not ended. */
     @Override
     public void close() {
       done.run();

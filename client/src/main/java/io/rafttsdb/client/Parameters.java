@@ -9,7 +9,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.time.Instant;
 
-/** Parameters of a request, in a form or behind the {@code ?} of a URL. For one thread. */
+/** Parameters of a request, for a form body or a query string. For one thread. */
 final class Parameters {
 
   private final StringBuilder text = new StringBuilder();
@@ -22,12 +22,12 @@ final class Parameters {
     return this;
   }
 
-  /** In seconds. */
+  /** Encoded as seconds. */
   Parameters add(String name, Instant time) {
     return addMillis(name, time.toEpochMilli());
   }
 
-  /** In seconds. */
+  /** Encoded as seconds. */
   Parameters addMillis(String name, long milliseconds) {
     return add(name, BigDecimal.valueOf(milliseconds, 3).toPlainString());
   }
@@ -38,7 +38,7 @@ final class Parameters {
     return this;
   }
 
-  /** A request with them as its form. */
+  /** A POST with these parameters as its form. */
   HttpRequest.Builder postTo(URI address) {
     return HttpRequest.newBuilder(address)
         .header("Content-Type", "application/x-www-form-urlencoded")

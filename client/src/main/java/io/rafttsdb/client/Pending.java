@@ -9,18 +9,18 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** What a {@link SampleWriter} has taken, until it is settled. */
+/** A sample or metadata that a {@link SampleWriter} has accepted and that has no outcome yet. */
 sealed interface Pending {
 
   void addTo(RemoteWriteRequest.Builder request);
 
-  /** About how many bytes of a message it takes. */
+  /** Its approximate size in a message. */
   int sizeBytes();
 
-  /** How much of the writer's room it takes. */
+  /** How much it counts towards {@link WriterOptions#pendingMax}. */
   int room();
 
-  /** How a refusal names it; empty: none does. */
+  /** How a refusal identifies it; empty if refusals never do. */
   String refusalName();
 
   CompletableFuture<SampleOutcome> outcome();
@@ -38,7 +38,7 @@ sealed interface Pending {
     private static final int BUCKET_BYTES = 8;
     private static final int EXEMPLAR_BYTES = 160;
 
-    /** Buckets that take as much room as a float. */
+    /** This many buckets count as one float sample. */
     private static final int BUCKETS_PER_ROOM = 8;
 
     static OfSample of(Series series, SeriesSample sample, List<Exemplar> exemplars) {
@@ -74,7 +74,6 @@ sealed interface Pending {
     }
   }
 
-  /** What a metric family is about. */
   record OfMetadata(MetricMetadata metadata, CompletableFuture<SampleOutcome> outcome)
       implements Pending {
 
@@ -100,13 +99,13 @@ sealed interface Pending {
   }
 
   /**
-   * What the answer 400 to a write tells: a line for each of the first samples that are refused,
-   * {@code REASON: series={LABELS} timestamp=MS}, how many more there are, and that all others are
-   * stored.
+   * The parsed body of a 400 response to a write: a line {@code REASON: series={LABELS}
+   * timestamp=MS} for each of the first refused samples, the number of further ones, and a note
+   * that all others are stored.
    *
-   * @param reasons by the end of the line, from {@code series=} on
-   * @param more refused samples that are not told
-   * @param isUnderstood whether nothing else is said
+   * @param reasons keyed by the rest of the line, from {@code series=} on
+   * @param more number of refused samples that are not listed
+   * @param isUnderstood whether the text contains nothing else
    */
   record RefusalText(Map<String, String> reasons, long more, boolean isUnderstood) {
 
@@ -133,14 +132,14 @@ sealed interface Pending {
       return new RefusalText(reasons, more, isUnderstood);
     }
 
-    /** Whether every refused sample is told. */
+    /** Whether every refused sample is listed. */
     boolean isComplete() {
       return isUnderstood && more == 0;
     }
 
     /**
-     * Why all samples of a request are refused: empty where some are stored, and where those that
-     * are told have several reasons.
+     * The common reason if all samples were refused; empty if some were stored, or if the listed
+     * reasons differ.
      */
     String reasonOfAll(int count) {
       boolean areAll = isUnderstood && more > 0 && reasons.size() + more == count;

@@ -8,8 +8,7 @@ import java.util.Map;
 /**
  * The answer of a PromQL query.
  *
- * @param indexes of each shard the log index whose state was queried; empty where the server did
- *     not tell
+ * @param indexes for each shard, the log index of the queried state; empty if the server sent none
  */
 public record QueryResult(
     Value value, List<String> warnings, List<String> infos, List<Long> indexes) {
@@ -42,7 +41,7 @@ public record QueryResult(
     throw new IllegalStateException("expected one number, got " + value);
   }
 
-  /** What the expression came to. Values were printed and parsed: every NaN is the same here. */
+  /** The expression's value. Numbers travel as text, so all NaNs look the same. */
   public sealed interface Value {}
 
   /** One number at one time. */
@@ -55,7 +54,7 @@ public record QueryResult(
    * The series at one time.
    *
    * @param series those with a float, each with one sample
-   * @param histograms those with a native histogram, likewise
+   * @param histograms those with a native histogram, each with one point
    */
   public record Vector(List<TimeSeries> series, List<HistogramSeries> histograms) implements Value {
     public Vector {
@@ -85,7 +84,7 @@ public record QueryResult(
     }
   }
 
-  /** Of query and query_range. */
+  /** Parses the JSON response of query and query_range. */
   static QueryResult parse(byte[] body, List<Long> indexes) throws IOException {
     Json answer = Json.parse(body);
     Json data = answer.get("data");
@@ -130,7 +129,7 @@ public record QueryResult(
     };
   }
 
-  /** A vector has one point, a matrix a list of them, in a field of the plural. */
+  /** A vector element has one point; a matrix element has a list, under the field's plural. */
   private static List<Json> points(Json element, boolean isVector, String field)
       throws IOException {
     if (!isVector) {

@@ -24,15 +24,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes to and reads from a cluster. It knows several nodes and asks another one where one does
- * not answer or answers 503, with growing pauses, until the deadline of the call. Repeats are safe:
- * the cluster takes a sample that it has as stored.
+ * Writes to and reads from a cluster. If a node does not answer or answers 503, the client tries
+ * the others, with backoff, until the call's deadline. Retries are safe: a sample that is already
+ * stored is acknowledged again.
  *
- * <p>Reads end with {@link RequestRefused} where what they ask for is wrong or too large, and with
- * {@link ClusterUnavailable} where no node answers in time.
+ * <p>Reads throw {@link RequestRefused} if the request is invalid or too large, and {@link
+ * ClusterUnavailable} if no node answers in time.
  *
- * <p>For any number of threads, virtual ones too. Calls block, and end with an InterruptedException
- * where their thread is interrupted.
+ * <p>Thread-safe, also for virtual threads. Calls block, and throw InterruptedException if their
+ * thread is interrupted.
  */
 public final class RaftTsdbClient implements AutoCloseable {
 
@@ -58,10 +58,10 @@ public final class RaftTsdbClient implements AutoCloseable {
   }
 
   /**
-   * Sends a write until it is answered for good or the deadline has passed.
+   * Sends a write, retrying until it gets a final response or the deadline passes.
    *
-   * <p>A refusal as out of bounds or too old after an attempt without an answer is reported as
-   * unknown: that attempt may have stored the samples, and time went on.
+   * <p>If samples are refused as out of bounds or too old after an unanswered attempt, the outcome
+   * is unknown: that attempt may have stored them while they were still recent enough.
    */
   public WriteOutcome write(RemoteWriteRequest request, Duration deadline)
       throws InterruptedException {
@@ -82,7 +82,7 @@ public final class RaftTsdbClient implements AutoCloseable {
     return new WriteOutcome.Refused(status, text);
   }
 
-  /** Sends the body of a write likewise, and leaves the judgement to the caller. */
+  /** Sends a write body with retries, and leaves the response to the caller. */
   NodeCalls.Ended<byte[]> send(byte[] body, Duration deadline) throws InterruptedException {
     NodeCalls.Ended<byte[]> ended =
         writes.call(
@@ -121,7 +121,7 @@ public final class RaftTsdbClient implements AutoCloseable {
   /**
    * The label sets of series, sorted.
    *
-   * @param lookup with a selector at least
+   * @param lookup must have at least one selector
    */
   public List<Map<String, String>> series(Lookup lookup, ReadOptions options)
       throws IOException, InterruptedException {
@@ -156,10 +156,10 @@ public final class RaftTsdbClient implements AutoCloseable {
   }
 
   /**
-   * Reads samples as they are stored while they come, so that there may be any number of them.
+   * Streams samples as they are stored, so there is no limit on their number.
    *
-   * @param options the deadline is for the beginning of the answer; later it may not stand still
-   *     for longer than {@link ClientOptions#attemptTimeout}
+   * @param options the deadline covers the start of the response; after that, the stream may not
+   *     stall for longer than {@link ClientOptions#attemptTimeout}
    */
   public SampleStream stream(ReadQuery query, ReadOptions options)
       throws IOException, InterruptedException {
@@ -186,27 +186,27 @@ public final class RaftTsdbClient implements AutoCloseable {
             .POST(BodyPublishers.ofByteArray(body));
   }
 
-  /** What runs the cluster: members, leadership, settings, backups. */
+  /** Administration: members, leadership, settings, backups. */
   public ClusterAdmin admin() {
     return admin;
   }
 
   /**
-   * What the acknowledgements and answers that came through this client have shown of the cluster.
-   * A read {@link ReadOptions#after after} it sees all of that, on any node.
+   * A token for everything that this client has written or read. A read {@link ReadOptions#after
+   * after} it sees all of that, on any node.
    */
   public ReadToken token() {
     return token.get();
   }
 
-  /** What this client counts, for whoever publishes metrics. */
+  /** This client's own metrics. */
   public List<Meter> meters() {
     return Stream.of(writes.meters(), reads.meters(), admin.meters())
         .flatMap(List::stream)
         .toList();
   }
 
-  /** Ends calls that are under way with an error. */
+  /** Fails the calls that are in flight. */
   @Override
   public void close() {
     transport.close();
@@ -235,7 +235,7 @@ public final class RaftTsdbClient implements AutoCloseable {
         answered(reads.call(withToken(options, request), options.deadline()), options));
   }
 
-  /** A request that says what has been seen before. */
+  /** Adds the read token header, if there is a token. */
   private static Function<URI, HttpRequest.Builder> withToken(
       ReadOptions options, Function<URI, HttpRequest.Builder> request) {
     String seen = options.token().toString();
@@ -257,7 +257,7 @@ public final class RaftTsdbClient implements AutoCloseable {
       try {
         seen = ReadToken.parse(header);
       } catch (IllegalArgumentException e) {
-        return; // told by something else than a node
+        return; // the header is not from a node
       }
       token.updateAndGet(before -> before.with(seen));
     }
@@ -275,7 +275,7 @@ public final class RaftTsdbClient implements AutoCloseable {
           ? List.of()
           : Arrays.stream(header.split(",", -1)).map(Long::valueOf).toList();
     } catch (NumberFormatException e) {
-      return List.of(); // told by something else than a node
+      return List.of(); // the header is not from a node
     }
   }
 }

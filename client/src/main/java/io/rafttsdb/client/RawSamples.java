@@ -14,8 +14,8 @@ import java.util.Map;
  * The answer of a remote read.
  *
  * @param series with their samples in order of time, stale markers included, bit for bit
- * @param indexes of each shard the log index whose state the answer is; empty where the server did
- *     not tell
+ * @param indexes for each shard, the log index of the state that was read; empty if the server sent
+ *     none
  */
 public record RawSamples(List<TimeSeries> series, List<Long> indexes) {
 
@@ -27,7 +27,7 @@ public record RawSamples(List<TimeSeries> series, List<Long> indexes) {
   /**
    * Decodes a compressed answer: message {@code prometheus.ReadResponse} of plain samples.
    *
-   * @throws IOException where it is no snappy block or no such message, or larger than the limit
+   * @throws IOException if it is malformed or larger than the limit
    */
   static RawSamples decode(byte[] compressed, int bytesMax, List<Long> indexes) throws IOException {
     int length = Snappy.length(compressed);

@@ -4,17 +4,17 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * How a read is done.
+ * Consistency and deadline of a read.
  *
- * @param deadline for the whole call with all its attempts
- * @param token the read sees at least what this says
- * @param maxStaleness of a {@link Consistency#STALE} read: it sees all that was committed so long
- *     ago
+ * @param deadline for the whole call, including retries
+ * @param token the read sees at least the state that the token stands for
+ * @param maxStaleness for a {@link Consistency#STALE} read: it sees everything committed at least
+ *     this long ago
  */
 public record ReadOptions(
     Consistency consistency, Duration deadline, ReadToken token, Optional<Duration> maxStaleness) {
 
-  /** As long as a node tries at most, and once more. */
+  /** Leaves time for a node's longest attempt and a retry. */
   public static final Duration DEADLINE_DEFAULT = Duration.ofSeconds(30);
 
   /** Linearizable, within {@link #DEADLINE_DEFAULT}. */
@@ -26,12 +26,12 @@ public record ReadOptions(
     this(consistency, deadline, ReadToken.NONE, Optional.empty());
   }
 
-  /** The same, but it sees at least this. */
+  /** A copy that sees at least the state of this token. */
   public ReadOptions after(ReadToken seen) {
     return new ReadOptions(consistency, deadline, seen, maxStaleness);
   }
 
-  /** A stale read that sees all that was committed so long ago. */
+  /** A copy for a stale read that sees everything committed at least this long ago. */
   public ReadOptions notOlderThan(Duration age) {
     return new ReadOptions(Consistency.STALE, deadline, token, Optional.of(age));
   }

@@ -8,16 +8,16 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * What was seen of a cluster: a read that bears it sees at least as much, on any node and with any
- * consistency. {@link RaftTsdbClient#token} gives that of a client; as text it goes to another
- * process.
+ * A position in a cluster's logs. A read that carries it sees at least that state, on any node and
+ * at any consistency. {@link RaftTsdbClient#token} returns a client's token; pass it to another
+ * process as text.
  *
- * @param clusterId empty where nothing was seen
- * @param indexes of the log entry that was seen of each shard, by the shard's number
+ * @param clusterId empty if nothing was seen
+ * @param indexes the last log index seen, by shard number
  */
 public record ReadToken(String clusterId, SortedMap<Integer, Long> indexes) {
 
-  /** Of a request and its answer. */
+  /** Used in both requests and responses. */
   static final String HEADER = "X-Raft-Tsdb-Token";
 
   /** Nothing was seen. */
@@ -33,7 +33,7 @@ public record ReadToken(String clusterId, SortedMap<Integer, Long> indexes) {
   /**
    * Reads what {@link #toString} wrote.
    *
-   * @throws IllegalArgumentException where the text is no token
+   * @throws IllegalArgumentException if the text is not a token
    */
   public static ReadToken parse(String text) {
     if (text.isEmpty()) {
@@ -53,7 +53,10 @@ public record ReadToken(String clusterId, SortedMap<Integer, Long> indexes) {
     return new ReadToken(matcher.group(1), indexes);
   }
 
-  /** What was seen by both together; of another cluster only the other counts. */
+  /**
+   * A token that covers both. If they are from different clusters, {@code other} wins unless it is
+   * empty.
+   */
   public ReadToken with(ReadToken other) {
     if (!other.clusterId.equals(clusterId)) {
       return other.indexes.isEmpty() ? this : other;
@@ -63,7 +66,7 @@ public record ReadToken(String clusterId, SortedMap<Integer, Long> indexes) {
     return joined.equals(indexes) ? this : new ReadToken(clusterId, joined);
   }
 
-  /** {@code CLUSTER_ID;SHARD:INDEX,...}, or nothing. */
+  /** {@code CLUSTER_ID;SHARD:INDEX,...}, or the empty string. */
   @Override
   public String toString() {
     return indexes.isEmpty()

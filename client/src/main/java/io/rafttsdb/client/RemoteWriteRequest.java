@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The body of a Prometheus remote write request, protocol 1.0: message {@code
  * prometheus.WriteRequest} as one snappy block. Values travel as bits, so that stale markers and
- * the sign of a zero survive. Immutable: a repeat sends the same bytes again.
+ * the sign of a zero survive. Immutable: a retry sends the same bytes.
  */
 public final class RemoteWriteRequest {
 
@@ -24,7 +24,7 @@ public final class RemoteWriteRequest {
   /** Value of the header {@code Content-Encoding}. */
   public static final String CONTENT_ENCODING = "snappy";
 
-  /** Name of the header that tells the protocol's version. */
+  /** Name of the header with the protocol version. */
   public static final String VERSION_HEADER = "X-Prometheus-Remote-Write-Version";
 
   /** Its value. */
@@ -49,14 +49,14 @@ public final class RemoteWriteRequest {
     return new RemoteWriteRequest(builder.toBody(), samples);
   }
 
-  /** A request that says what metric families are about. */
+  /** A request with the metadata of these metric families. */
   public static RemoteWriteRequest describing(Collection<MetricMetadata> families) {
     Builder builder = new Builder();
     families.forEach(builder::add);
     return new RemoteWriteRequest(builder.toBody(), 0);
   }
 
-  /** The compressed body itself, not a copy: nobody may write to it. */
+  /** The compressed body itself, not a copy: do not modify it. */
   public byte[] body() {
     return body;
   }
@@ -67,8 +67,8 @@ public final class RemoteWriteRequest {
   }
 
   /**
-   * Makes bodies. Samples of one series that follow each other share its labels. For one thread;
-   * keeps its memory from one body to the next.
+   * Builds bodies. Consecutive samples of one series share its labels. For one thread; reuses its
+   * buffers.
    */
   static final class Builder {
 
@@ -77,7 +77,7 @@ public final class RemoteWriteRequest {
     private final ProtoWriter nested = new ProtoWriter();
     private @Nullable Series series;
 
-    /** Adds a series of its own, though it be the same as the one before. */
+    /** Starts a new series in the message, even if it has the same labels as the previous one. */
     void add(TimeSeries of) {
       endSeries();
       Series next = Series.of(of);
@@ -85,7 +85,6 @@ public final class RemoteWriteRequest {
       of.samples().forEach(sample -> add(next, sample));
     }
 
-    /** Adds a sample behind those that are there. */
     void add(Series of, SeriesSample sample) {
       begin(of);
       if (sample instanceof HistogramSample histogram) {
@@ -124,7 +123,7 @@ public final class RemoteWriteRequest {
       }
     }
 
-    /** Begins anew, whatever an error has left. */
+    /** Discards whatever a failed build left behind. */
     void clear() {
       message.clear();
       series = null;

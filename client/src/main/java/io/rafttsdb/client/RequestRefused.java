@@ -1,6 +1,6 @@
 package io.rafttsdb.client;
 
-/** A node understood a read and refused it; the same request would be refused again. */
+/** A node understood a request and refused it; the same request would be refused again. */
 public final class RequestRefused extends RuntimeException {
 
   private static final long serialVersionUID = 1;

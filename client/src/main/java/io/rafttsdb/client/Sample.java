@@ -26,7 +26,7 @@ public record Sample(long timestampMs, long valueBits) implements SeriesSample {
     return valueBits == STALE_BITS;
   }
 
-  /** {@code 21.5@1767225600000}; of a NaN the bits, too, since only they tell one from another. */
+  /** {@code 21.5@1767225600000}. A NaN is shown with its bits, since only they distinguish NaNs. */
   @Override
   public String toString() {
     double value = value();

@@ -16,8 +16,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stored samples, series by series and each in order of time, read while they come: of any number
- * of them a few megabytes are held. All are of the same state of the cluster.
+ * Streams stored samples, series by series and each in time order, in a few megabytes of memory
+ * however many there are. All come from the same state of the cluster.
  *
  * <pre>{@code
  * try (SampleStream samples = client.stream(query, ReadOptions.DEFAULT)) {
@@ -30,10 +30,9 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p>For one thread. A node holds what it reads from until the end, or until this is closed, and
- * ends a stream that takes longer than 30 minutes. One that breaks off, stands still or is damaged
- * throws an IOException, and is not taken up again: what takes long is better read in several
- * ranges of time.
+ * <p>For one thread. The node keeps the data pinned until the stream ends or is closed, and aborts
+ * a stream after 30 minutes. A stream that breaks, stalls or is corrupt throws an IOException and
+ * is not resumed, so split long reads into several time ranges.
  */
 public final class SampleStream implements AutoCloseable {
 
@@ -43,8 +42,8 @@ public final class SampleStream implements AutoCloseable {
   private final List<Long> indexes;
   private Map<String, String> labels = Map.of();
   private long seriesCount;
-  private boolean frameWaits; // it is of the next series
-  private boolean sampleWaits; // it was looked at to find the series
+  private boolean frameWaits; // the current frame belongs to the next series
+  private boolean sampleWaits; // the first sample was read ahead by nextSeries
   private boolean isAtEnd;
   private @Nullable ChunkSamples chunk;
 
@@ -57,14 +56,14 @@ public final class SampleStream implements AutoCloseable {
 
   /**
    * Goes to the next series that has a sample in the range, whether or not all samples of this one
-   * were read; false where there is none.
+   * were read; false if there is none.
    */
   public boolean nextSeries() throws IOException, InterruptedException {
     while (frameWaits || nextFrame()) {
       boolean isSame = seriesCount > 0 && !frameWaits && frames.labels().equals(labels);
       frameWaits = false;
       if (isSame) {
-        continue; // what the caller did not read
+        continue; // the unread rest of the previous series
       }
       labels = frames.labels();
       seriesCount++;
@@ -79,7 +78,7 @@ public final class SampleStream implements AutoCloseable {
     return false;
   }
 
-  /** Goes to the next sample of this series; false behind its last one. */
+  /** Goes to the next sample of this series; false after its last one. */
   public boolean next() throws IOException, InterruptedException {
     if (sampleWaits) {
       sampleWaits = false;
@@ -148,7 +147,7 @@ public final class SampleStream implements AutoCloseable {
   /**
    * This sample's value as bits, as {@link Sample} has it.
    *
-   * @throws IllegalStateException where it is a native histogram
+   * @throws IllegalStateException if it is a native histogram
    */
   public long valueBits() {
     if (present() instanceof ChunkSamples.Floats floats) {
@@ -160,16 +159,16 @@ public final class SampleStream implements AutoCloseable {
   /**
    * This sample's value.
    *
-   * @throws IllegalStateException where it is a native histogram
+   * @throws IllegalStateException if it is a native histogram
    */
   public double value() {
     return Double.longBitsToDouble(valueBits());
   }
 
   /**
-   * This sample, which belongs to the caller.
+   * This sample's histogram, which the caller may keep.
    *
-   * @throws IllegalStateException where it is a float
+   * @throws IllegalStateException if it is a float
    */
   public NativeHistogram histogram() {
     if (present() instanceof HistogramChunk histograms) {
@@ -186,12 +185,12 @@ public final class SampleStream implements AutoCloseable {
     return present;
   }
 
-  /** Of each shard the log index whose state this is; empty where the server did not tell. */
+  /** For each shard, the log index of the state that is read; empty if the server sent none. */
   public List<Long> indexes() {
     return indexes;
   }
 
-  /** Ends the connection where not all was read. */
+  /** Closes the connection if the stream was not read to its end. */
   @Override
   public void close() {
     frames.close();
@@ -204,10 +203,10 @@ public final class SampleStream implements AutoCloseable {
    */
   private static final class ReadFrames implements AutoCloseable {
 
-    /** Bytes of the largest frame taken; a node's has 8 MiB, or one chunk more. */
+    /** Largest frame accepted. A node's frames have at most 8 MiB plus one chunk. */
     static final int FRAME_BYTES_MAX = 128 << 20;
 
-    /** Where a chunk lies in the frame, and the times of its samples. */
+    /** A chunk's time range and its position in the frame. */
     private record ChunkMeta(long minMs, long maxMs, int encoding, int offset, int length) {}
 
     private final BodyStream body;
@@ -221,7 +220,7 @@ public final class SampleStream implements AutoCloseable {
       this.body = body;
     }
 
-    /** Reads the next frame over this one; false at the end. */
+    /** Replaces the current frame with the next; false at the end. */
     boolean next() throws IOException, InterruptedException {
       int first = body.read();
       if (first < 0) {
@@ -319,7 +318,7 @@ public final class SampleStream implements AutoCloseable {
       return false;
     }
 
-    /** The chunk that {@link #hasChunk} found; of use until the next frame is read. */
+    /** The chunk that {@link #hasChunk} found; valid until the next frame is read. */
     ChunkSamples takeChunk() throws IOException {
       ChunkMeta chunkMeta = chunks.get(nextChunk++);
       return ChunkSamples.of(

@@ -10,9 +10,9 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.DoubleSupplier;
 
 /**
- * Collects samples into requests and sends several at a time. Samples of one series are sent in the
- * order in which they were written. Each ends in exactly one {@link SampleOutcome}; a repeat of a
- * sample that is stored changes nothing, so no retry doubles one.
+ * Batches samples into requests and sends several requests concurrently. Samples of one series are
+ * sent in the order in which they were written. Each ends in exactly one {@link SampleOutcome};
+ * writes are idempotent, so a retry never duplicates a sample.
  *
  * <pre>{@code
  * Series celsius = Series.of("room_celsius", "room", "b");
@@ -22,8 +22,8 @@ import java.util.function.DoubleSupplier;
  * }
  * }</pre>
  *
- * <p>For any number of threads, virtual ones too. The client must stay open until this is closed.
- * What depends on an outcome runs on the thread that sends, which has to go on soon.
+ * <p>Thread-safe, also for virtual threads. The client must stay open until this is closed.
+ * Callbacks on an outcome run on a sending thread and must not block.
  */
 public final class SampleWriter implements AutoCloseable {
 
@@ -36,7 +36,7 @@ public final class SampleWriter implements AutoCloseable {
   private final LongAdder exemplars = new LongAdder();
   private final LongAdder exemplarsStored = new LongAdder();
 
-  /** A writer through this client. */
+  /** Creates a writer that sends through this client. */
   public SampleWriter(RaftTsdbClient client, WriterOptions options) {
     this.options = options;
     this.room = new Semaphore(options.pendingMax());
@@ -46,9 +46,9 @@ public final class SampleWriter implements AutoCloseable {
   }
 
   /**
-   * Takes a sample of the series with these labels, as {@link #write(Series, SeriesSample,
-   * Exemplar...)} does. Whoever writes to the same series again and again saves sorting and
-   * encoding its labels with a {@link Series} of its own.
+   * Queues a sample of the series with these labels, like {@link #write(Series, SeriesSample,
+   * Exemplar...)}. If you write to a series repeatedly, keep a {@link Series} to avoid sorting and
+   * encoding its labels each time.
    *
    * @param labels the metric's name under {@link TimeSeries#METRIC_NAME}
    * @throws IllegalArgumentException on an empty label name
@@ -59,15 +59,14 @@ public final class SampleWriter implements AutoCloseable {
   }
 
   /**
-   * Takes a sample. Returns at once, or where there is no room as {@link WriterOptions.WhenFull}
-   * says.
+   * Queues a sample and returns immediately. If the buffer is full, {@link WriterOptions.WhenFull}
+   * applies.
    *
    * @param sample a float or a native histogram
-   * @param exemplars observations out of those that the sample sums up; what becomes of them has no
-   *     part in the outcome
-   * @return completes with what became of it; never exceptionally
-   * @throws BufferFull where there is no room, if it shall not be waited for
-   * @throws IllegalStateException where this is closed
+   * @param exemplars of the sample; whether they are stored does not affect the outcome
+   * @return completes with the sample's outcome, never exceptionally
+   * @throws BufferFull if the buffer is full and the options say not to wait
+   * @throws IllegalStateException if this writer is closed
    */
   public CompletableFuture<SampleOutcome> write(
       Series series, SeriesSample sample, Exemplar... exemplars) throws InterruptedException {
@@ -77,12 +76,12 @@ public final class SampleWriter implements AutoCloseable {
   }
 
   /**
-   * Says what a metric family is about, in place of what was said before.
+   * Queues the metadata of a metric family, which replaces any earlier metadata.
    *
-   * @return completes as that of a sample does; acknowledged means that the cluster has seen it:
-   *     what it has no room for it leaves out
-   * @throws BufferFull where there is no room
-   * @throws IllegalStateException where this is closed
+   * @return completes as for a sample. Acknowledged only means that the cluster received it: it
+   *     drops metadata that it has no room for
+   * @throws BufferFull if the buffer is full and the options say not to wait
+   * @throws IllegalStateException if this writer is closed
    */
   public CompletableFuture<SampleOutcome> describe(MetricMetadata metadata)
       throws InterruptedException {
@@ -124,7 +123,7 @@ public final class SampleWriter implements AutoCloseable {
     pending.outcome().complete(outcome);
   }
 
-  /** Waits until everything that was written before is settled. */
+  /** Waits until everything written so far has an outcome. */
   public void flush() throws InterruptedException {
     List<Long> targets = lanes.stream().map(WriterLane::requestFlush).toList();
     for (int i = 0; i < lanes.size(); i++) {
@@ -132,7 +131,7 @@ public final class SampleWriter implements AutoCloseable {
     }
   }
 
-  /** Samples that are not settled yet, as {@link WriterOptions#pendingMax} counts them. */
+  /** Samples without an outcome yet, as {@link WriterOptions#pendingMax} counts them. */
   public int pending() {
     return options.pendingMax() - room.availablePermits();
   }
@@ -147,12 +146,12 @@ public final class SampleWriter implements AutoCloseable {
     return refused.sum();
   }
 
-  /** Samples of which nobody knows, so far. */
+  /** Samples with an unknown outcome so far. */
   public long unknown() {
     return unknown.sum();
   }
 
-  /** What this writer counts, for whoever publishes metrics. */
+  /** This writer's own metrics. */
   public List<Meter> meters() {
     return List.of(
         samples("acknowledged", acknowledged::sum),
@@ -193,8 +192,8 @@ public final class SampleWriter implements AutoCloseable {
   }
 
   /**
-   * Takes no more samples, waits as {@link #flush} does, and ends. Where the thread is interrupted
-   * meanwhile, what is left is unknown.
+   * Stops accepting samples, waits as {@link #flush} does, and stops sending. If the thread is
+   * interrupted meanwhile, the remaining samples get an unknown outcome.
    */
   @Override
   public void close() {

@@ -9,8 +9,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A series to write to: its labels, sorted and encoded once. Whoever writes to the same series
- * again and again keeps it. Immutable.
+ * A series to write to: its labels, sorted and encoded once. Keep it if you write to the series
+ * repeatedly. Immutable.
  */
 public final class Series {
 
@@ -40,9 +40,9 @@ public final class Series {
   /**
    * The series of a metric with these labels.
    *
-   * @param namesAndValues of the labels, in turns
-   * @throws IllegalArgumentException on an empty label name, one that is there twice, or a name
-   *     without a value
+   * @param namesAndValues alternating label names and values
+   * @throws IllegalArgumentException on an empty label name, a repeated name, or a name without a
+   *     value
    */
   public static Series of(String metricName, String... namesAndValues) {
     if (namesAndValues.length % 2 != 0) {
@@ -59,7 +59,6 @@ public final class Series {
     return of(labels);
   }
 
-  /** That of some samples. */
   static Series of(TimeSeries series) {
     return new Series(series.labels());
   }
@@ -69,7 +68,7 @@ public final class Series {
     return labels;
   }
 
-  /** The labels as fields of message {@code prometheus.TimeSeries}; nobody may write to them. */
+  /** The labels as fields of message {@code prometheus.TimeSeries}; must not be modified. */
   byte[] encoded() {
     return encoded;
   }

@@ -3,13 +3,14 @@ package io.rafttsdb.client;
 import java.io.IOException;
 
 /**
- * A block of samples below the Head.
+ * An immutable block of samples that were cut from the Head.
  *
- * @param minTimeMs of its first sample at the earliest
+ * @param minTimeMs inclusive
  * @param endTimeMs exclusive
- * @param level how often it was merged, from 1 on
+ * @param level compaction level, from 1
  * @param isHere whether the node that answered has it
- * @param sizeBytes -1 until a majority has built it, as the samples
+ * @param sizeBytes -1 until a majority has built it
+ * @param samples -1 until a majority has built it
  */
 public record StoredBlock(
     String ulid,

@@ -44,7 +44,7 @@ public record TimeSeries(Map<String, String> labels, List<Sample> samples) {
     return labels.getOrDefault(METRIC_NAME, "");
   }
 
-  /** The order of the UTF-8 bytes: surrogates stand for what is behind all other characters. */
+  /** Compares in UTF-8 byte order, in which surrogate pairs sort after all other characters. */
   private static int compareUtf8(String a, String b) {
     int length = Math.min(a.length(), b.length());
     for (int i = 0; i < length; i++) {

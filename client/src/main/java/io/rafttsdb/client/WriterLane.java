@@ -17,13 +17,13 @@ import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
 
 /**
- * Sends the samples of some series, one request after the other. Each sample is settled by what its
- * request was answered; where that does not tell the refused ones, halves of the request are sent
- * again, since a repeat of what is stored changes nothing.
+ * Sends the samples of a subset of the series, one request at a time. A sample is settled, that is,
+ * given its outcome, by the response. If that doesn't identify the refused samples, each half of
+ * the request is resent, which is safe because writes are idempotent.
  */
 final class WriterLane {
 
-  /** Bytes of a request before compression, about; a node takes 16 MiB. */
+  /** Approximate limit on a request before compression; a node accepts 16 MiB. */
   private static final int REQUEST_BYTES_MAX = 2 << 20;
 
   private static final String EXEMPLARS_HEADER = "X-Raft-Tsdb-Exemplars-Written";
@@ -35,18 +35,18 @@ final class WriterLane {
   private final BiConsumer<Pending, SampleOutcome> settle;
   private final LongConsumer exemplarsStored;
   private final RemoteWriteRequest.Builder request =
-      new RemoteWriteRequest.Builder(); // of the lane's thread
+      new RemoteWriteRequest.Builder(); // lane thread only
   private final Queue<Pending> queue = new ArrayDeque<>(); // guarded by this
   private final Thread thread;
-  private int settledOfBatch; // its first ones; of the lane's thread
+  private int settledOfBatch; // length of the settled prefix; lane thread only
   private boolean isClosed; // guarded by this
   private long taken; // guarded by this
   private long settled; // guarded by this
-  private long flushTarget; // of those taken, how many wait for no others; guarded by this
+  private long flushTarget; // this many samples skip the linger; guarded by this
 
   /**
-   * @param settle told what became of each sample
-   * @param exemplarsStored told how many exemplars a request has stored
+   * @param settle receives each sample's outcome
+   * @param exemplarsStored receives the number of exemplars that a request stored
    */
   WriterLane(
       RaftTsdbClient client,
@@ -63,7 +63,7 @@ final class WriterLane {
     thread.start();
   }
 
-  /** Takes a sample, for which there is room. False where none is taken any more. */
+  /** Queues a sample that room was reserved for. False if the lane is closed. */
   synchronized boolean add(Pending pending) {
     if (isClosed) {
       return false;
@@ -80,21 +80,20 @@ final class WriterLane {
     isClosed = true;
   }
 
-  /** Has all samples sent that were added before, and tells how many those are. */
+  /** Sends the queued samples without lingering. Returns the target for {@link #awaitSettled}. */
   synchronized long requestFlush() {
     flushTarget = taken;
     notifyAll();
     return taken;
   }
 
-  /** Waits until so many samples are settled. */
   synchronized void awaitSettled(long target) throws InterruptedException {
     while (settled < target) {
       wait();
     }
   }
 
-  /** Ends the thread; what is not settled is unknown. */
+  /** Stops the thread; unsettled samples become unknown. */
   void stop() throws InterruptedException {
     thread.interrupt();
     thread.join();
@@ -107,7 +106,7 @@ final class WriterLane {
         collect(batch);
         try {
           send(batch, false);
-        } catch (RuntimeException e) { // as of a client that is closed
+        } catch (RuntimeException e) { // for example, the client is closed
           settleRest(batch, new Unknown("sending failed: " + e));
         }
         settled(batch.size());
@@ -116,7 +115,7 @@ final class WriterLane {
       }
     } catch (InterruptedException e) {
       // stopped
-    } finally { // also where an error ends the thread: nobody may wait for ever
+    } finally { // also if an Error kills the thread: no caller may wait forever
       endIntake();
       takeRest(batch);
       settleRest(batch, new Unknown("the writer was closed"));
@@ -124,7 +123,7 @@ final class WriterLane {
     }
   }
 
-  /** Waits for a sample, and then until there are enough or it has waited long enough. */
+  /** Waits for a sample, then for a full batch, the end of the linger or a flush. */
   private synchronized void collect(List<Pending> batch) throws InterruptedException {
     while (queue.isEmpty()) {
       wait();
@@ -152,7 +151,7 @@ final class WriterLane {
     notifyAll();
   }
 
-  /** In doubt is what may have been stored by an attempt before. */
+  /** {@code inDoubt}: an earlier attempt may have stored these samples. */
   private void send(List<Pending> batch, boolean inDoubt) throws InterruptedException {
     request.clear();
     batch.forEach(each -> each.addTo(request));
@@ -179,7 +178,7 @@ final class WriterLane {
     }
   }
 
-  /** Settles all, where the text tells every refused one of them, or that all are. */
+  /** Settles the batch if the response lists every refused sample, or shows that all were. */
   private boolean settleByReasons(List<Pending> batch, RefusalText text, boolean doubt) {
     String common = text.reasonOfAll(batch.size());
     if (!common.isEmpty() && !(doubt && RaftTsdbClient.mayBeRepeat(common))) {
@@ -192,7 +191,7 @@ final class WriterLane {
     List<String> names = batch.stream().map(Pending::refusalName).toList();
     for (String name : text.reasons().keySet()) {
       if (Collections.frequency(names, name) != 1) {
-        return false; // of two samples of one time it may be either
+        return false; // ambiguous, as with two samples of one timestamp
       }
     }
     for (int i = 0; i < names.size(); i++) {
@@ -212,7 +211,7 @@ final class WriterLane {
     batch.forEach(pending -> settle(pending, outcome));
   }
 
-  /** Settles what an error has left of a batch, which is settled from its beginning on. */
+  /** Settles what an error left unsettled. A batch is always settled in order. */
   private void settleRest(List<Pending> batch, SampleOutcome outcome) {
     settleAll(batch.subList(settledOfBatch, batch.size()), outcome);
   }

@@ -4,15 +4,16 @@ import java.time.Duration;
 import java.util.Locale;
 
 /**
- * How a {@link SampleWriter} collects and sends.
+ * How a {@link SampleWriter} batches and sends.
  *
- * @param lanes requests under way at a time; all samples of a series go by one lane, in order
- * @param batchSamplesMax samples of a request
- * @param linger how long a sample waits for others to be sent with
- * @param pendingMax samples that are not settled yet: those that wait and those under way. Each 8
- *     buckets of a native histogram and each exemplar count as one more
- * @param whenFull what a write does then
- * @param deadline for each request with all its attempts; after it its samples are unknown
+ * @param lanes concurrent requests; all samples of a series use the same lane, in order
+ * @param batchSamplesMax the most samples in a request
+ * @param linger how long a sample waits for others to fill its request
+ * @param pendingMax the most samples that are queued or in flight. Every 8 buckets of a native
+ *     histogram and every exemplar count as one more sample
+ * @param whenFull what a write does at that limit
+ * @param deadline for a request including its retries; after it, the outcome of its samples is
+ *     unknown
  */
 public record WriterOptions(
     int lanes,
@@ -22,11 +23,11 @@ public record WriterOptions(
     WhenFull whenFull,
     Duration deadline) {
 
-  /** What a write does while {@code pendingMax} samples are not settled. */
+  /** What a write does while {@code pendingMax} samples are pending. */
   public enum WhenFull {
     /** Waits for room. */
     BLOCK,
-    /** Throws {@link BufferFull}; the sample is not taken. */
+    /** Throws {@link BufferFull}; the sample is not queued. */
     FAIL
   }
 

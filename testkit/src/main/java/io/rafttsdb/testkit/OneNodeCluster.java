@@ -28,8 +28,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.extension.ExtensionContext.Store.CloseableResource;
 
 /**
- * A node that is a cluster of its own, its directory, and a client. JUnit closes it: version 5.12
- * and older by the deprecated interface alone.
+ * A one-node cluster with its directory and a client. JUnit closes it; versions up to 5.12 do so
+ * only through the deprecated interface.
  */
 @SuppressWarnings("deprecation")
 final class OneNodeCluster implements AutoCloseable, CloseableResource {
@@ -135,7 +135,7 @@ final class OneNodeCluster implements AutoCloseable, CloseableResource {
         String reason = failure.get(READY_POLL.toMillis(), TimeUnit.MILLISECONDS);
         throw new IOException("the node has ended: " + reason);
       } catch (TimeoutException e) {
-        // it lives, and is asked again
+        // still running; poll again
       } catch (ExecutionException e) {
         throw new IllegalStateException("never completed with an exception", e);
       }
@@ -165,7 +165,7 @@ final class OneNodeCluster implements AutoCloseable, CloseableResource {
   /**
    * Stops the node and removes its directory.
    *
-   * @throws IllegalStateException where the node had ended by itself, so that the tests saw none
+   * @throws IllegalStateException if the node had already stopped by itself during the tests
    */
   @Override
   public void close() {

@@ -9,8 +9,8 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
 
 /**
- * Gives tests a cluster of one node, which runs in their process, on free ports of loopback and a
- * temporary directory, and is gone after them. A static field shares one among the tests of a
+ * Gives tests a cluster of one node, which runs in their process, on free loopback ports and in a
+ * temporary directory, and is removed afterwards. A static field shares one among the tests of a
  * class, nested ones included; any other field gives each test its own.
  *
  * <pre>{@code
@@ -34,8 +34,8 @@ public final class RaftTsdbExtension implements BeforeAllCallback, BeforeEachCal
   }
 
   /**
-   * One that an outer context has is taken; JUnit closes it with the context that has it. The
-   * deprecated method is the one that JUnit 5 has, too.
+   * Reuses the cluster of an outer context, if any; JUnit closes it with the context that owns it.
+   * Uses the deprecated method because JUnit 5 has it too.
    */
   @SuppressWarnings("deprecation")
   private void start(ExtensionContext context) {
@@ -45,7 +45,7 @@ public final class RaftTsdbExtension implements BeforeAllCallback, BeforeEachCal
             .getOrComputeIfAbsent(this, any -> OneNodeCluster.start(), OneNodeCluster.class);
   }
 
-  /** The node's HTTP address, for whatever speaks one of its protocols. */
+  /** The node's HTTP address, for any client of its protocols. */
   public URI address() {
     return running().address();
   }

@@ -1,5 +1,6 @@
 /**
- * For the tests of applications: a cluster of one node in their own process, as a JUnit extension.
+ * A one-node cluster inside the test's own process, for testing applications. Begin at {@link
+ * io.rafttsdb.testkit.RaftTsdbExtension}.
  */
 @NullMarked
 package io.rafttsdb.testkit;

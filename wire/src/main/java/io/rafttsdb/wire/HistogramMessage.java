@@ -1,9 +1,8 @@
 package io.rafttsdb.wire;
 
 /**
- * Message {@code prometheus.Histogram}: the tags of its fields, and how parts of it are written
- * that have more than one. Numbers with their default value are written too, so that a zero of
- * either sign keeps its bits.
+ * The {@code prometheus.Histogram} message: its field tags, and writers for groups of fields.
+ * Default values are written too, so that a zero keeps its sign.
  */
 public final class HistogramMessage {
 
@@ -24,7 +23,7 @@ public final class HistogramMessage {
   public static final int TIMESTAMP = 0x78;
   public static final int CUSTOM_BOUNDS = 0x82;
 
-  /** When counting began. Of remote write 2.0; nodes take it in 1.0 too. */
+  /** The start time. Defined by remote write 2.0; nodes accept it in 1.0 too. */
   public static final int START = 0x88;
 
   public static final int SPAN_OFFSET = 0x08;
@@ -32,7 +31,7 @@ public final class HistogramMessage {
 
   private HistogramMessage() {}
 
-  /** Counts of an integer histogram; of each bucket how far it is above the one before it. */
+  /** Writes the counts of an integer histogram. Each bucket is a delta from the previous one. */
   public static void integers(
       ProtoWriter out, long count, long zeroCount, long[] negativeDeltas, long[] positiveDeltas) {
     out.varint(COUNT_INT, count).varint(ZERO_COUNT_INT, zeroCount);
@@ -48,7 +47,7 @@ public final class HistogramMessage {
     floats(out, POSITIVE_COUNTS, positive);
   }
 
-  /** What both have; floats as bits. */
+  /** Writes the fields that both kinds share; doubles are given as bits. */
   public static void common(ProtoWriter out, long sum, int schema, long zeroThreshold) {
     out.fixed64(SUM, sum).varint(SCHEMA, zigzag32(schema)).fixed64(ZERO_THRESHOLD, zeroThreshold);
   }
@@ -80,7 +79,7 @@ public final class HistogramMessage {
     }
   }
 
-  /** Numbers of one field, as bits. */
+  /** Writes a packed field of doubles, given as bits. */
   public static void floats(ProtoWriter out, int tag, long[] bits) {
     if (bits.length > 0) {
       out.varint(tag, (long) bits.length * Long.BYTES);

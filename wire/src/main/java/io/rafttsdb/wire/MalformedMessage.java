@@ -2,7 +2,7 @@ package io.rafttsdb.wire;
 
 import java.io.IOException;
 
-/** Bytes that are no such message or block; the text says where. Has no stack trace. */
+/** An invalid protobuf message or Snappy block; the text says where. Has no stack trace. */
 public final class MalformedMessage extends IOException {
   private static final long serialVersionUID = 1L;
 

@@ -1,6 +1,6 @@
 package io.rafttsdb.wire;
 
-/** A message would be longer than its writer was told to let it become. Has no stack trace. */
+/** A message would exceed its writer's limit. Has no stack trace. */
 public final class MessageTooLong extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
@@ -13,7 +13,7 @@ public final class MessageTooLong extends RuntimeException {
     this.bytesMax = bytesMax;
   }
 
-  /** Which it would have had at the least. */
+  /** A lower bound on the size that the message would have had. */
   public long bytes() {
     return bytes;
   }

@@ -32,7 +32,7 @@ public final class ProtoReader {
     this.end = end;
   }
 
-  /** Of nothing, until it is moved to a message. */
+  /** An empty reader, to be positioned by {@link #reset} or {@link #enter}. */
   public ProtoReader() {
     this(new byte[0], 0, 0);
   }
@@ -44,32 +44,35 @@ public final class ProtoReader {
     end = otherEnd;
   }
 
-  /** Moves into the field that another one stands before the length of, and that one behind it. */
+  /**
+   * Points this reader at the length-delimited field that {@code outer} is at, and advances {@code
+   * outer} past it.
+   */
   public void enter(ProtoReader outer) throws MalformedMessage {
     int start = outer.skipped();
     reset(outer.bytes, start, outer.at);
   }
 
-  /** A reader of the field that follows, which is passed over here. */
+  /** Consumes a length-delimited field and returns a reader over it. */
   public ProtoReader message() throws MalformedMessage {
     ProtoReader message = new ProtoReader();
     message.enter(this);
     return message;
   }
 
-  /** The text that follows; what is no UTF-8 is replaced. */
+  /** Reads a string field. Invalid UTF-8 is replaced. */
   public String text() throws MalformedMessage {
     int start = skipped();
     return new String(bytes, start, at - start, UTF_8);
   }
 
-  /** A copy of the bytes that follow. */
+  /** Reads a bytes field into a new array. */
   public byte[] blob() throws MalformedMessage {
     int start = skipped();
     return Arrays.copyOfRange(bytes, start, at);
   }
 
-  /** Passes over a field with a length, and gives the place where it began. */
+  /** Skips a length-delimited field and returns the offset of its content. */
   private int skipped() throws MalformedMessage {
     int fieldEnd = lengthDelimitedEnd();
     int start = at;
@@ -89,12 +92,12 @@ public final class ProtoReader {
     return at;
   }
 
-  /** Goes on at a place between here and the end. */
+  /** Continues at an offset within the message; not checked. */
   public void moveTo(int position) {
     at = position;
   }
 
-  /** The next field's number and wire type, as they stand in one number. */
+  /** Reads the next tag: field number and wire type in one number. */
   public int tag() throws MalformedMessage {
     if (at < end && bytes[at] > 0) {
       return bytes[at++];
@@ -119,13 +122,13 @@ public final class ProtoReader {
     throw malformed("no number", start);
   }
 
-  /** A number of type sint64. */
+  /** Reads a sint64. */
   public long sint64() throws MalformedMessage {
     long value = varint();
     return (value >>> 1) ^ -(value & 1);
   }
 
-  /** A number of type sint32; what a longer one has beyond it is left out. */
+  /** Reads a sint32; bits beyond 32 are dropped. */
   public int sint32() throws MalformedMessage {
     int value = (int) varint();
     return (value >>> 1) ^ -(value & 1);
@@ -140,7 +143,7 @@ public final class ProtoReader {
     return value;
   }
 
-  /** Reads the length of a field and gives the place where it ends; stands on its first byte. */
+  /** Reads a field's length and returns its end offset. The reader is left at its first byte. */
   public int lengthDelimitedEnd() throws MalformedMessage {
     int start = at;
     long length = varint();
@@ -151,7 +154,7 @@ public final class ProtoReader {
     return at + (int) length;
   }
 
-  /** Passes over a field after its tag. */
+  /** Skips the value of a field whose tag was just read. */
   public void skip(int tag) throws MalformedMessage {
     switch (tag & WIRE_TYPE_MASK) {
       case VARINT -> {
@@ -171,7 +174,7 @@ public final class ProtoReader {
     }
   }
 
-  /** Passes over fields up to the next one with this tag, and over the tag; false at the end. */
+  /** Skips to just after the next occurrence of this tag; false at the end. */
   public boolean findField(int tag) throws MalformedMessage {
     while (hasMore()) {
       int found = tag();

@@ -19,12 +19,12 @@ public final class ProtoWriter {
 
   private static final int BYTES_FIRST = 256;
 
-  /** The longest array that every JVM makes. */
+  /** The largest array that every JVM can allocate. */
   static final int ARRAY_BYTES_MAX = Integer.MAX_VALUE - 8;
 
   private static final int VARINT_BYTES_MAX = 10;
 
-  /** Of lengths that are written later, not in their shortest form: up to 256 MiB. */
+  /** Width of a length that is filled in later, as a padded varint: up to 256 MiB. */
   private static final int LATER_LENGTH_BYTES = 4;
 
   private final int bytesMax;
@@ -36,7 +36,7 @@ public final class ProtoWriter {
     this.bytes = new byte[Math.min(BYTES_FIRST, bytesMax)];
   }
 
-  /** One of messages that may have any length. */
+  /** A writer without a size limit. */
   public ProtoWriter() {
     this(ARRAY_BYTES_MAX);
   }
@@ -45,7 +45,7 @@ public final class ProtoWriter {
     return length;
   }
 
-  /** What was written stands from 0 to {@link #length}; valid until something more is written. */
+  /** The internal buffer, filled up to {@link #length}. Valid until the next write. */
   public byte[] bytes() {
     return bytes;
   }
@@ -54,12 +54,12 @@ public final class ProtoWriter {
     return Arrays.copyOf(bytes, length);
   }
 
-  /** Forgets what was written, and keeps the memory. */
+  /** Discards the content and keeps the buffer. */
   public void clear() {
     length = 0;
   }
 
-  /** Forgets what was written; memory beyond what is kept is given back. */
+  /** Discards the content, and the buffer too if it is larger than {@code keptBytesMax}. */
   public void clear(int keptBytesMax) {
     length = 0;
     if (bytes.length > keptBytesMax) {
@@ -96,9 +96,7 @@ public final class ProtoWriter {
     return (Long.SIZE + 6 - Long.numberOfLeadingZeros(value | 1)) / 7;
   }
 
-  /**
-   * As numbers of type sint32 and sint64 are written: near 0 they are short, whatever their sign.
-   */
+  /** The zigzag encoding of sint32 and sint64, which keeps small negative numbers short. */
   public static long zigzag(long value) {
     return (value << 1) ^ (value >> 63);
   }
@@ -124,14 +122,14 @@ public final class ProtoWriter {
     return this;
   }
 
-  /** Bytes as they are, as of fields that were written before. */
+  /** Appends bytes that are already encoded. */
   public void raw(byte[] source, int start, int end) {
     room(end - (long) start);
     System.arraycopy(source, start, bytes, length, end - start);
     length += end - start;
   }
 
-  /** A field with a length. */
+  /** A length-delimited field. */
   public ProtoWriter field(int tag, byte[] source, int start, int end) {
     varint(tag);
     varint(end - (long) start);
@@ -145,16 +143,15 @@ public final class ProtoWriter {
     return field(tag, utf8, 0, utf8.length);
   }
 
-  /** A field with the message that another one has written. */
+  /** A field with the content of another writer. */
   public ProtoWriter field(int tag, ProtoWriter message) {
     return field(tag, message.bytes, 0, message.length);
   }
 
   /**
-   * Begins a field whose length {@link #endField} finds: for messages in messages, of which no copy
-   * is made so.
+   * Begins a field whose length {@link #endField} fills in, so that a nested message needs no copy.
    *
-   * @return its place
+   * @return the offset of its content
    */
   public int beginField(int tag) {
     varint(tag);
@@ -166,7 +163,7 @@ public final class ProtoWriter {
   /**
    * Ends a field.
    *
-   * @param start what its beginning gave
+   * @param start what {@link #beginField} returned
    */
   public void endField(int start) {
     int size = length - start;

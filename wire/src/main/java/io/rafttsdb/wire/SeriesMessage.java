@@ -3,9 +3,9 @@ package io.rafttsdb.wire;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 /**
- * Message {@code prometheus.TimeSeries}, in which remote write sends series and remote read answers
- * them: the tags of its fields and of those in them, and how they are written. Numbers with their
- * default value are written too, so that a zero of either sign keeps its bits.
+ * The {@code prometheus.TimeSeries} message of remote write and remote read: the tags of its fields
+ * and nested messages, and their writers. Default values are written too, so that a zero keeps its
+ * sign.
  */
 public final class SeriesMessage {
 
@@ -20,7 +20,7 @@ public final class SeriesMessage {
   public static final int SAMPLE_VALUE = 0x09;
   public static final int SAMPLE_TIMESTAMP = 0x10;
 
-  /** When a counter was 0. Of remote write 2.0; nodes take it in 1.0 too. */
+  /** The time at which a counter was 0. Defined by remote write 2.0; nodes accept it in 1.0 too. */
   public static final int SAMPLE_START = 0x18;
 
   public static final int EXEMPLAR_LABEL = 0x0a;
@@ -36,7 +36,7 @@ public final class SeriesMessage {
     label(out, names, 0, names.length, values, 0, values.length);
   }
 
-  /** Likewise in UTF-8. */
+  /** Writes a label given as UTF-8 bytes. */
   public static void label(
       ProtoWriter out,
       byte[] names,
@@ -54,9 +54,9 @@ public final class SeriesMessage {
   }
 
   /**
-   * A float.
+   * Writes a float sample.
    *
-   * @param startMs when it was 0, if it counts something; 0 where nobody knows
+   * @param startMs the time at which a counter was 0; 0 if unknown
    */
   public static void sample(ProtoWriter out, long startMs, long timestampMs, long valueBits) {
     int start = startMs == 0 ? 0 : 1 + ProtoWriter.varintSize(startMs);

@@ -7,8 +7,9 @@ import java.util.Arrays;
 
 /**
  * Snappy's block format (github.com/google/snappy, format_description.txt), in which remote write
- * and read are compressed. In plain Java 17: libraries for it need a newer one, or warn of native
- * access in every application. For one thread; keeps its table from one block to the next.
+ * and read are compressed. Written in plain Java 17, because the libraries need a newer Java or
+ * warn about native access in every application. For one thread; keeps its table from one block to
+ * the next.
  */
 public final class Snappy {
 
@@ -17,32 +18,32 @@ public final class Snappy {
   private static final VarHandle LONG =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
-  /** Matches are looked for within so many bytes, so that each offset fits in 2 bytes. */
+  /** Matches are searched within fragments of this size, so that every offset fits in 2 bytes. */
   private static final int FRAGMENT_BYTES = 1 << 16;
 
   private static final int MATCH_MIN = 4;
   private static final int COPY_MAX = 64;
   private static final int HASH_BITS = 14;
 
-  /** After so many bytes without a match two steps are taken at once, and so on. */
+  /** The search step grows by one byte after each this many misses. */
   private static final int MISSES_PER_STEP = 32;
 
   private static final int LITERAL = 0;
-  private static final int COPY_1 = 1; // with an offset of 11 bits, of 4 to 11 bytes
-  private static final int COPY_2 = 2; // with one of 2 bytes
+  private static final int COPY_1 = 1; // 11-bit offset, 4 to 11 bytes long
+  private static final int COPY_2 = 2; // 2-byte offset
   private static final int COPY_4 = 3;
   private static final int COPY_1_MIN = 4;
   private static final int COPY_1_MAX = 11;
   private static final int LITERAL_INLINE_MAX = 60;
 
-  /** Of the length that a block begins with. */
+  /** Longest encoding of the length at the start of a block. */
   private static final int LENGTH_BYTES_MAX = 5;
 
   private final int[] table = new int[1 << HASH_BITS];
   private byte[] to = {};
   private int out;
 
-  /** The first bytes of an array as one block. */
+  /** Compresses the first {@code length} bytes into one block. */
   public byte[] compress(byte[] from, int length) {
     int needed = 32 + length + length / 6;
     if (to.length < needed) {
@@ -72,7 +73,7 @@ public final class Snappy {
       int before = table[slot];
       table[slot] = at;
       if ((int) INT.get(from, before) == bytes) {
-        // The later range ends first, so there is always a place where they differ.
+        // The second range is shorter, so mismatch never returns -1.
         int length =
             MATCH_MIN + Arrays.mismatch(from, before + MATCH_MIN, end, from, at + MATCH_MIN, end);
         literal(from, written, at);
@@ -122,9 +123,9 @@ public final class Snappy {
   }
 
   /**
-   * Bytes that a block holds by its own account.
+   * The uncompressed length that a block declares.
    *
-   * @throws MalformedMessage where it does not begin with a number of them
+   * @throws MalformedMessage if the block does not start with a valid length
    */
   public static int length(byte[] block) throws MalformedMessage {
     long length = 0;
@@ -144,9 +145,9 @@ public final class Snappy {
   }
 
   /**
-   * What a block holds.
+   * Decompresses a block. Check its {@link #length} first: that many bytes are allocated.
    *
-   * @throws MalformedMessage where this is no block; its {@link #length} is to be looked at before
+   * @throws MalformedMessage if the block is invalid
    */
   public static byte[] decompress(byte[] block) throws MalformedMessage {
     byte[] to = new byte[length(block)];
@@ -155,10 +156,10 @@ public final class Snappy {
   }
 
   /**
-   * Reads a block into an array.
+   * Decompresses a block to the start of an array.
    *
-   * @return how many bytes it holds, now from 0 on
-   * @throws MalformedMessage where this is no block, or holds more than the array
+   * @return the number of bytes written
+   * @throws MalformedMessage if the block is invalid or does not fit
    */
   public static int decompress(byte[] block, byte[] to) throws MalformedMessage {
     int length = length(block);
@@ -167,7 +168,7 @@ public final class Snappy {
     }
     int start = ProtoWriter.varintSize(length);
     while (block[start - 1] < 0) {
-      start++; // of a length that is not in its shortest form
+      start++; // the length is not in its shortest encoding
     }
     int at = start;
     int out = 0;
@@ -216,7 +217,7 @@ public final class Snappy {
     return length;
   }
 
-  /** A number of some bytes behind a tag. */
+  /** Reads a little-endian number of {@code width} bytes. */
   private static long number(byte[] block, int at, int width, int start) throws MalformedMessage {
     if (block.length - at >= Integer.BYTES) {
       return (int) INT.get(block, at) & 0xffff_ffffL >>> (Integer.SIZE - Byte.SIZE * width);
@@ -231,9 +232,7 @@ public final class Snappy {
     return number;
   }
 
-  /**
-   * Most are short: two steps are quicker than a call, and what they write too much is replaced.
-   */
+  /** Most literals are short: two 8-byte moves beat a call, and the excess is overwritten later. */
   private static void literal(byte[] from, int at, byte[] to, int out, int count) {
     if (count <= 2 * Long.BYTES
         && from.length - at >= 2 * Long.BYTES
@@ -244,10 +243,10 @@ public final class Snappy {
     }
   }
 
-  /** What is copied may begin with what comes of it, and so be a pattern that repeats. */
+  /** The source may overlap the destination, which repeats a pattern. */
   private static void copy(byte[] bytes, int from, int to, int count) {
     if (to - from >= Long.BYTES && bytes.length - to >= COPY_MAX + Long.BYTES) {
-      // No loop: to enter one costs more than to copy too much, which is replaced.
+      // Unrolled: a loop costs more than copying too much, and the excess is overwritten later.
       copy16(bytes, from, bytes, to);
       if (count > 16) {
         copy16(bytes, from + 16, bytes, to + 16);

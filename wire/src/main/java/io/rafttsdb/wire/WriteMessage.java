@@ -1,11 +1,11 @@
 package io.rafttsdb.wire;
 
 /**
- * Writes message {@code prometheus.WriteRequest} of remote write 1.0: series one after the other,
- * the labels of each before its samples, and metadata of metric families behind them all. Beyond
- * the length that it may have every method throws {@link MessageTooLong}.
+ * Builds a {@code prometheus.WriteRequest} of remote write 1.0: one series after another, each with
+ * its labels first, and all metadata at the end. Any method throws {@link MessageTooLong} if the
+ * size limit is exceeded.
  *
- * <p>For one thread; may be used again after {@link #build}.
+ * <p>For one thread; reusable after {@link #build}.
  */
 public final class WriteMessage {
 
@@ -25,7 +25,7 @@ public final class WriteMessage {
   private final ProtoWriter series;
   private final ProtoWriter nested;
 
-  /** One of any length. */
+  /** A message without a size limit. */
   public WriteMessage() {
     this(ProtoWriter.ARRAY_BYTES_MAX);
   }
@@ -37,77 +37,77 @@ public final class WriteMessage {
     this.nested = new ProtoWriter(bytesMax);
   }
 
-  /** Begins a series; one that was begun and not ended is forgotten. */
+  /** Begins a series; one that was begun and not ended is discarded. */
   public void beginSeries() {
     series.clear(KEPT_BYTES_MAX);
   }
 
-  /** A label of the series at hand. */
+  /** A label of the current series. */
   public void label(String name, String value) {
     SeriesMessage.label(series, name, value);
   }
 
-  /** Likewise in UTF-8. */
+  /** Adds a label given as UTF-8 bytes. */
   public void label(byte[] name, byte[] value) {
     label(name, 0, name.length, value, 0, value.length);
   }
 
-  /** Likewise in UTF-8. */
+  /** Adds a label given as UTF-8 bytes. */
   public void label(
       byte[] names, int nameStart, int nameEnd, byte[] values, int valueStart, int valueEnd) {
     SeriesMessage.label(series, names, nameStart, nameEnd, values, valueStart, valueEnd);
   }
 
-  /** Labels of the series at hand as another one has written them. */
+  /** Adds labels returned by {@link #writtenLabels}. */
   public void labels(byte[] written) {
     series.raw(written, 0, written.length);
   }
 
-  /** What the labels of the series at hand are written as, as long as it has nothing else. */
+  /** The encoded labels of the current series. Call it before adding anything but labels. */
   public byte[] writtenLabels() {
     return series.copy();
   }
 
-  /** A float of the series at hand. */
+  /** Adds a float sample to the current series. */
   public void sample(long timestampMs, long valueBits) {
     SeriesMessage.sample(series, 0, timestampMs, valueBits);
   }
 
   /**
-   * A float of the series at hand, which counts something.
+   * Adds a float sample of a counter to the current series.
    *
-   * @param startMs when it was 0, or 0 where nobody knows
+   * @param startMs the time at which the counter was 0; 0 if unknown
    */
   public void sample(long startMs, long timestampMs, long valueBits) {
     SeriesMessage.sample(series, startMs, timestampMs, valueBits);
   }
 
   /**
-   * A sample, histogram or exemplar of the series at hand that is a message already.
+   * Adds an encoded sample, histogram or exemplar to the current series.
    *
-   * @param tag which of them, as {@link SeriesMessage} has it
+   * @param tag the field's tag from {@link SeriesMessage}
    */
   public void field(int tag, byte[] source, int start, int end) {
     series.field(tag, source, start, end);
   }
 
-  /** Begins an exemplar of the series at hand. */
+  /** Begins an exemplar of the current series. */
   public void beginExemplar() {
     nested.clear(KEPT_BYTES_MAX);
   }
 
-  /** A label of the exemplar at hand. */
+  /** A label of the current exemplar. */
   public void exemplarLabel(String name, String value) {
     SeriesMessage.label(nested, name, value);
   }
 
-  /** Likewise in UTF-8. */
+  /** Adds a label given as UTF-8 bytes. */
   public void exemplarLabel(
       byte[] names, int nameStart, int nameEnd, byte[] values, int valueStart, int valueEnd) {
     SeriesMessage.label(nested, names, nameStart, nameEnd, values, valueStart, valueEnd);
   }
 
-  /** Ends the exemplar at hand. */
+  /** Ends the current exemplar. */
   public void endExemplar(long timestampMs, long valueBits) {
     nested
         .fixed64(SeriesMessage.EXEMPLAR_VALUE, valueBits)
@@ -115,14 +115,14 @@ public final class WriteMessage {
     series.field(SeriesMessage.EXEMPLAR, nested);
   }
 
-  /** Ends the series at hand. */
+  /** Ends the current series. */
   public void endSeries() {
     message.field(SERIES, series);
     series.clear(KEPT_BYTES_MAX);
   }
 
   /**
-   * What a metric is.
+   * Adds the metadata of a metric family.
    *
    * @param type its number in the protocol
    */
@@ -143,7 +143,7 @@ public final class WriteMessage {
     return message.length() + metadata.length();
   }
 
-  /** The message; the next one begins. */
+  /** Returns the message and clears this builder. */
   public byte[] build() {
     message.raw(metadata.bytes(), 0, metadata.length());
     byte[] built = message.copy();
@@ -151,7 +151,7 @@ public final class WriteMessage {
     return built;
   }
 
-  /** Forgets what was written. */
+  /** Discards what was written. */
   public void clear() {
     message.clear(KEPT_BYTES_MAX);
     metadata.clear(KEPT_BYTES_MAX);

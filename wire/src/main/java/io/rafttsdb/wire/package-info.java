@@ -1,8 +1,8 @@
 /**
- * Prometheus's remote write and remote read as bytes: protobuf ({@link
+ * The wire format of Prometheus's remote write and remote read: protobuf ({@link
  * io.rafttsdb.wire.ProtoReader}, {@link io.rafttsdb.wire.ProtoWriter}), the messages of both, and
- * Snappy. Client and node stand on it. In Java 17 and without a dependency, since it comes with the
- * client into every application.
+ * Snappy. Used by both client and node. Java 17 and without dependencies, because the client brings
+ * it into every application.
  */
 @NullMarked
 package io.rafttsdb.wire;
