@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import io.rafttsdb.cli.Demo.NodeProcess;
 import io.rafttsdb.cli.DemoScreen.RedrawnLines.Line;
 import io.rafttsdb.client.NodeStatus;
-import io.rafttsdb.node.config.MemberAddress;
+import io.rafttsdb.node.config.NodeConfig.MemberAddress;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;

@@ -8,7 +8,7 @@ import io.rafttsdb.cli.format.SampleReader.JsonLineSamples;
 import io.rafttsdb.cli.format.SampleReader.ReadingReport;
 import io.rafttsdb.cli.format.TextFile;
 import io.rafttsdb.node.config.PrometheusDuration;
-import io.rafttsdb.node.ingest.exposition.ExpositionFormat;
+import io.rafttsdb.node.ingest.exposition.ExpositionParser.ExpositionFormat;
 import io.rafttsdb.node.text.EpochUnit;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.node.text.TextInput.UnreadableText;

@@ -4,14 +4,14 @@ import static java.net.http.HttpRequest.BodyPublishers.noBody;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.cli.Terminal.TextTable;
-import io.rafttsdb.node.config.ConfigError;
+import io.rafttsdb.node.config.ConfigReader.ConfigError;
 import io.rafttsdb.node.config.PrometheusDuration;
 import io.rafttsdb.node.rules.RuleChange;
 import io.rafttsdb.node.rules.RuleChange.Kind;
-import io.rafttsdb.node.rules.RuleError;
-import io.rafttsdb.node.rules.RuleError.Fault;
 import io.rafttsdb.node.rules.RuleFile;
 import io.rafttsdb.node.rules.RuleFile.Checked;
+import io.rafttsdb.node.rules.RuleFile.RuleError;
+import io.rafttsdb.node.rules.RuleFile.RuleError.Fault;
 import io.rafttsdb.node.rules.RuleFiles;
 import io.rafttsdb.node.rules.RuleGroup;
 import io.rafttsdb.node.rules.RuleNamespaces;

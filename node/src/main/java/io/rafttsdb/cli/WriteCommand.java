@@ -11,7 +11,7 @@ import io.rafttsdb.client.SampleOutcome;
 import io.rafttsdb.client.SampleWriter;
 import io.rafttsdb.client.WriterOptions;
 import io.rafttsdb.client.WriterOptions.WhenFull;
-import io.rafttsdb.node.ingest.exposition.ExpositionFormat;
+import io.rafttsdb.node.ingest.exposition.ExpositionParser.ExpositionFormat;
 import io.rafttsdb.node.text.EpochUnit;
 import io.rafttsdb.storage.model.Labels;
 import java.io.ByteArrayInputStream;

@@ -27,7 +27,7 @@ import io.rafttsdb.raft.ReplicaLimits;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.raft.log.DirectoryRefused;
 import io.rafttsdb.raft.log.DirectoryRefused.AccessDenied;
-import io.rafttsdb.storage.shard.DiskRoom;
+import io.rafttsdb.storage.shard.ShardDirectory.DiskRoom;
 import io.rafttsdb.storage.shard.UlidSource;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;

@@ -13,7 +13,7 @@ import io.rafttsdb.node.Node;
 import io.rafttsdb.node.StrictNode;
 import io.rafttsdb.node.cluster.FreePorts;
 import io.rafttsdb.node.config.ConfigReader;
-import io.rafttsdb.node.ingest.exposition.ExpositionFormat;
+import io.rafttsdb.node.ingest.exposition.ExpositionParser.ExpositionFormat;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

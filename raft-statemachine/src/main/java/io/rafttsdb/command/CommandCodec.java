@@ -3,7 +3,7 @@ package io.rafttsdb.command;
 import io.rafttsdb.command.ByteReader.MalformedBytes;
 import io.rafttsdb.command.CommandCodec.UnknownFormat;
 import io.rafttsdb.storage.manifest.BlockFacts;
-import io.rafttsdb.storage.manifest.Digest;
+import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.ImmutableHeadRange;
 import io.rafttsdb.storage.model.IngestSettings;

@@ -8,7 +8,7 @@ import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.raft.SnapshotInstaller.StateReplacement;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.TsdbSnapshot;
-import io.rafttsdb.storage.manifest.Digest;
+import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.UlidSource;
 import java.io.UncheckedIOException;

@@ -8,7 +8,7 @@ import io.rafttsdb.storage.file.OpenFiles;
 import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.IngestSettings;
 import io.rafttsdb.storage.model.Settings;
-import io.rafttsdb.storage.shard.DiskRoom;
+import io.rafttsdb.storage.shard.ShardDirectory.DiskRoom;
 import io.rafttsdb.storage.shard.UlidSource;
 import java.io.IOException;
 import java.time.Duration;

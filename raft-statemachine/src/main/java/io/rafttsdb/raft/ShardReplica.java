@@ -24,7 +24,7 @@ import io.rafttsdb.storage.shard.BlockScrubber.ScrubReport;
 import io.rafttsdb.storage.shard.RemoteShard;
 import io.rafttsdb.storage.shard.ServedFiles;
 import io.rafttsdb.storage.shard.ShardDirectory;
-import io.rafttsdb.storage.snapshot.ShardBackup.BackupBlock;
+import io.rafttsdb.storage.snapshot.BackupDirectory.ShardBackup.BackupBlock;
 import io.rafttsdb.storage.snapshot.SnapshotManifest;
 import java.io.IOException;
 import java.time.Duration;

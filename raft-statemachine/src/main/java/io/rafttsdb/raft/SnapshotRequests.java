@@ -5,7 +5,7 @@ import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.RateLimiter.DiskRateLimiter;
 import io.rafttsdb.storage.shard.ShardDirectory;
 import io.rafttsdb.storage.shard.ShardSnapshot;
-import io.rafttsdb.storage.snapshot.ShardBackup;
+import io.rafttsdb.storage.snapshot.BackupDirectory.ShardBackup;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -8,7 +8,7 @@ import io.rafttsdb.raft.ConsistencyReport.ConsistencyVerdict.Agreed;
 import io.rafttsdb.raft.ConsistencyReport.ConsistencyVerdict.Diverged;
 import io.rafttsdb.raft.ConsistencyReport.ConsistencyVerdict.NoMajority;
 import io.rafttsdb.raft.ConsistencyReport.ConsistencyVerdict.Undecided;
-import io.rafttsdb.storage.manifest.Digest;
+import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;

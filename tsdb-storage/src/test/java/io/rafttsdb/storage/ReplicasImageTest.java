@@ -9,7 +9,7 @@ import io.rafttsdb.storage.model.IngestSettings;
 import io.rafttsdb.storage.model.IngestSettings.Preference;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Replica;
-import io.rafttsdb.storage.model.ReplicaStats;
+import io.rafttsdb.storage.model.Replica.ReplicaStats;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleBatch.Sender;
 import io.rafttsdb.storage.model.Settings;

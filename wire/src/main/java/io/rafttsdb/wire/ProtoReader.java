@@ -2,6 +2,7 @@ package io.rafttsdb.wire;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.io.IOException;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
@@ -189,5 +190,19 @@ public final class ProtoReader {
   private static MalformedMessage malformed(String found, int position) {
     return new MalformedMessage(
         "expected a protobuf message, found " + found + " at byte " + position);
+  }
+
+  /** An invalid protobuf message or Snappy block; the text says where. Has no stack trace. */
+  public static final class MalformedMessage extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    public MalformedMessage(String message) {
+      super(message);
+    }
+
+    @Override
+    public synchronized Throwable fillInStackTrace() {
+      return this; // senders may cause any number of them
+    }
   }
 }

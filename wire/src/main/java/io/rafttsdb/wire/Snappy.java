@@ -1,5 +1,6 @@
 package io.rafttsdb.wire;
 
+import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;

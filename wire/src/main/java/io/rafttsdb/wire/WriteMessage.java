@@ -1,5 +1,7 @@
 package io.rafttsdb.wire;
 
+import io.rafttsdb.wire.ProtoWriter.MessageTooLong;
+
 /**
  * Builds a {@code prometheus.WriteRequest} of remote write 1.0: one series after another, each with
  * its labels first, and all metadata at the end. Any method throws {@link MessageTooLong} if the

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
+import io.rafttsdb.wire.ProtoReader.MalformedMessage;
+import io.rafttsdb.wire.ProtoWriter.MessageTooLong;
 import java.io.ByteArrayOutputStream;
 import java.util.SplittableRandom;
 import org.junit.jupiter.params.ParameterizedTest;

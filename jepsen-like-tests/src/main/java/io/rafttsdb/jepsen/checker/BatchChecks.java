@@ -1,12 +1,13 @@
 package io.rafttsdb.jepsen.checker;
 
-import io.rafttsdb.jepsen.checker.Verdict.Violation;
+import io.rafttsdb.jepsen.checker.Checker.Verdict;
+import io.rafttsdb.jepsen.checker.Checker.Verdict.Violation;
 import io.rafttsdb.jepsen.history.Action.ReadBatches;
 import io.rafttsdb.jepsen.history.Action.View;
 import io.rafttsdb.jepsen.history.Action.WriteBatch;
 import io.rafttsdb.jepsen.history.History;
-import io.rafttsdb.jepsen.history.Operation;
-import io.rafttsdb.jepsen.history.Operation.Outcome;
+import io.rafttsdb.jepsen.history.History.Operation;
+import io.rafttsdb.jepsen.history.History.Operation.Outcome;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;

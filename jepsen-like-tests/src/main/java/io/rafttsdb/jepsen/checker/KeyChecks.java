@@ -1,6 +1,7 @@
 package io.rafttsdb.jepsen.checker;
 
-import io.rafttsdb.jepsen.checker.Verdict.Violation;
+import io.rafttsdb.jepsen.checker.Checker.Verdict;
+import io.rafttsdb.jepsen.checker.Checker.Verdict.Violation;
 import io.rafttsdb.jepsen.history.Action;
 import io.rafttsdb.jepsen.history.Action.Delete;
 import io.rafttsdb.jepsen.history.Action.ReadCounter;
@@ -9,8 +10,8 @@ import io.rafttsdb.jepsen.history.Action.ReadOnce;
 import io.rafttsdb.jepsen.history.Action.WriteCounter;
 import io.rafttsdb.jepsen.history.Action.WriteOnce;
 import io.rafttsdb.jepsen.history.History;
-import io.rafttsdb.jepsen.history.Operation;
-import io.rafttsdb.jepsen.history.Operation.Outcome;
+import io.rafttsdb.jepsen.history.History.Operation;
+import io.rafttsdb.jepsen.history.History.Operation.Outcome;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

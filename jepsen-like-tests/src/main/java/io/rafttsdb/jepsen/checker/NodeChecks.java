@@ -1,11 +1,12 @@
 package io.rafttsdb.jepsen.checker;
 
-import io.rafttsdb.jepsen.checker.Verdict.Violation;
+import io.rafttsdb.jepsen.checker.Checker.Verdict;
+import io.rafttsdb.jepsen.checker.Checker.Verdict.Violation;
 import io.rafttsdb.jepsen.history.Action.Measured;
 import io.rafttsdb.jepsen.history.Action.Observed;
 import io.rafttsdb.jepsen.history.History;
-import io.rafttsdb.jepsen.history.NodeState;
-import io.rafttsdb.jepsen.history.Operation;
+import io.rafttsdb.jepsen.history.History.NodeState;
+import io.rafttsdb.jepsen.history.History.Operation;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

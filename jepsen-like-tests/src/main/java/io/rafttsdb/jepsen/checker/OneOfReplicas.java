@@ -1,6 +1,7 @@
 package io.rafttsdb.jepsen.checker;
 
-import io.rafttsdb.jepsen.checker.Verdict.Violation;
+import io.rafttsdb.jepsen.checker.Checker.Verdict;
+import io.rafttsdb.jepsen.checker.Checker.Verdict.Violation;
 import io.rafttsdb.jepsen.history.Action.ReadReplicas;
 import io.rafttsdb.jepsen.history.Action.WriteReplica;
 import io.rafttsdb.jepsen.history.History;

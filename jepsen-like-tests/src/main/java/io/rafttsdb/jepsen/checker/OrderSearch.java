@@ -1,7 +1,7 @@
 package io.rafttsdb.jepsen.checker;
 
-import io.rafttsdb.jepsen.history.Operation;
-import io.rafttsdb.jepsen.history.Operation.Outcome;
+import io.rafttsdb.jepsen.history.History.Operation;
+import io.rafttsdb.jepsen.history.History.Operation.Outcome;
 import java.util.BitSet;
 import java.util.HashSet;
 import java.util.List;

@@ -1,11 +1,12 @@
 package io.rafttsdb.jepsen.checker;
 
-import io.rafttsdb.jepsen.checker.Verdict.Violation;
+import io.rafttsdb.jepsen.checker.Checker.Verdict;
+import io.rafttsdb.jepsen.checker.Checker.Verdict.Violation;
 import io.rafttsdb.jepsen.history.Action.ReadRegister;
 import io.rafttsdb.jepsen.history.Action.WriteRegister;
 import io.rafttsdb.jepsen.history.History;
-import io.rafttsdb.jepsen.history.Operation;
-import io.rafttsdb.jepsen.history.Operation.Outcome;
+import io.rafttsdb.jepsen.history.History.Operation;
+import io.rafttsdb.jepsen.history.History.Operation.Outcome;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

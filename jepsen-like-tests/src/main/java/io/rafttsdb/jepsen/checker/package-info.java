@@ -1,6 +1,6 @@
 /**
- * Checkers: pure functions from a history to a {@link Verdict}, one per guarantee. Start at {@link
- * BatchChecks}.
+ * Checkers: pure functions from a history to a {@link io.rafttsdb.jepsen.checker.Checker.Verdict},
+ * one per guarantee. Start at {@link BatchChecks}.
  */
 @NullMarked
 package io.rafttsdb.jepsen.checker;

@@ -1,5 +1,6 @@
 package io.rafttsdb.jepsen.history;
 
+import io.rafttsdb.jepsen.history.History.Operation;
 import java.io.BufferedWriter;
 import java.io.IOException;
 import java.io.UncheckedIOException;

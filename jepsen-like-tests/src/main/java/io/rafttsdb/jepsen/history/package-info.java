@@ -1,6 +1,6 @@
 /**
  * The record of client operations and their results, as plain values for the checkers. Start at
- * {@link Operation}.
+ * {@link io.rafttsdb.jepsen.history.History.Operation}.
  */
 @NullMarked
 package io.rafttsdb.jepsen.history;

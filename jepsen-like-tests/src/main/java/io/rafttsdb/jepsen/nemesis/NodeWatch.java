@@ -5,7 +5,7 @@ import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
 import io.rafttsdb.jepsen.Cluster;
 import io.rafttsdb.jepsen.NodeProcess;
-import io.rafttsdb.jepsen.history.NodeState;
+import io.rafttsdb.jepsen.history.History.NodeState;
 import io.rafttsdb.jepsen.history.Recorder;
 import java.io.IOException;
 import java.net.http.HttpClient;

@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
-import io.rafttsdb.jepsen.checker.Verdict;
-import io.rafttsdb.jepsen.checker.Verdict.Violation;
-import io.rafttsdb.jepsen.history.NodeState;
-import io.rafttsdb.jepsen.history.Operation;
+import io.rafttsdb.jepsen.checker.Checker.Verdict;
+import io.rafttsdb.jepsen.checker.Checker.Verdict.Violation;
+import io.rafttsdb.jepsen.history.History.NodeState;
+import io.rafttsdb.jepsen.history.History.Operation;
 import io.rafttsdb.jepsen.report.RunResult.Round;
 import io.rafttsdb.jepsen.report.RunResult.Totals;
 import io.rafttsdb.jepsen.report.Summary.FaultFigures;

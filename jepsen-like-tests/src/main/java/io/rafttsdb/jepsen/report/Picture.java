@@ -1,8 +1,8 @@
 package io.rafttsdb.jepsen.report;
 
 import io.rafttsdb.jepsen.history.Action.WriteBatch;
-import io.rafttsdb.jepsen.history.NodeState;
-import io.rafttsdb.jepsen.history.Operation;
+import io.rafttsdb.jepsen.history.History.NodeState;
+import io.rafttsdb.jepsen.history.History.Operation;
 import io.rafttsdb.jepsen.report.RunResult.Round;
 import java.awt.BasicStroke;
 import java.awt.Color;

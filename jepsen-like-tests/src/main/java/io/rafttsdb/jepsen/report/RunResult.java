@@ -1,11 +1,11 @@
 package io.rafttsdb.jepsen.report;
 
-import io.rafttsdb.jepsen.checker.Verdict;
+import io.rafttsdb.jepsen.checker.Checker.Verdict;
 import io.rafttsdb.jepsen.history.Action.WriteBatch;
 import io.rafttsdb.jepsen.history.History;
-import io.rafttsdb.jepsen.history.NodeState;
-import io.rafttsdb.jepsen.history.Operation;
-import io.rafttsdb.jepsen.history.Operation.Outcome;
+import io.rafttsdb.jepsen.history.History.NodeState;
+import io.rafttsdb.jepsen.history.History.Operation;
+import io.rafttsdb.jepsen.history.History.Operation.Outcome;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

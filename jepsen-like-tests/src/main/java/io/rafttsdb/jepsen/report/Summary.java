@@ -2,8 +2,8 @@ package io.rafttsdb.jepsen.report;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
-import io.rafttsdb.jepsen.checker.Verdict;
-import io.rafttsdb.jepsen.checker.Verdict.Violation;
+import io.rafttsdb.jepsen.checker.Checker.Verdict;
+import io.rafttsdb.jepsen.checker.Checker.Verdict.Violation;
 import io.rafttsdb.jepsen.report.RunResult.Round;
 import io.rafttsdb.jepsen.report.RunResult.Totals;
 import java.io.IOException;

@@ -2,7 +2,7 @@ package io.rafttsdb.jepsen.session;
 
 import io.rafttsdb.jepsen.NodeProcess;
 import io.rafttsdb.jepsen.checker.BatchChecks;
-import io.rafttsdb.jepsen.checker.Verdict;
+import io.rafttsdb.jepsen.checker.Checker.Verdict;
 import io.rafttsdb.jepsen.environment.Machine;
 import io.rafttsdb.jepsen.environment.Network;
 import io.rafttsdb.jepsen.environment.Program;

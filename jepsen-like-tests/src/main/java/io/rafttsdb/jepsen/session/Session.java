@@ -1,6 +1,6 @@
 package io.rafttsdb.jepsen.session;
 
-import io.rafttsdb.jepsen.checker.Verdict;
+import io.rafttsdb.jepsen.checker.Checker.Verdict;
 import io.rafttsdb.jepsen.environment.Machine;
 import io.rafttsdb.jepsen.environment.Machine.Means;
 import io.rafttsdb.jepsen.environment.Network;

@@ -1,8 +1,8 @@
 package io.rafttsdb.jepsen.workload;
 
 import io.rafttsdb.jepsen.history.Action;
-import io.rafttsdb.jepsen.history.Operation;
-import io.rafttsdb.jepsen.history.Operation.Outcome;
+import io.rafttsdb.jepsen.history.History.Operation;
+import io.rafttsdb.jepsen.history.History.Operation.Outcome;
 import io.rafttsdb.jepsen.history.Recorder;
 import java.io.IOException;
 

@@ -6,7 +6,7 @@ import io.rafttsdb.client.ReadQuery;
 import io.rafttsdb.client.RemoteWriteRequest;
 import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.jepsen.history.Action;
-import io.rafttsdb.jepsen.history.Operation.Outcome;
+import io.rafttsdb.jepsen.history.History.Operation.Outcome;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;

@@ -3,7 +3,7 @@ package io.rafttsdb.jepsen.workload;
 import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.client.RemoteWriteRequest;
 import io.rafttsdb.client.WriteOutcome;
-import io.rafttsdb.jepsen.history.Operation.Outcome;
+import io.rafttsdb.jepsen.history.History.Operation.Outcome;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.URI;

@@ -3,11 +3,12 @@ package io.rafttsdb.jepsen.checker;
 import static io.rafttsdb.jepsen.history.Action.View.LINEARIZABLE;
 import static io.rafttsdb.jepsen.history.Action.View.OWN;
 import static io.rafttsdb.jepsen.history.Action.View.SETTLED;
-import static io.rafttsdb.jepsen.history.Operation.Outcome.FAIL;
-import static io.rafttsdb.jepsen.history.Operation.Outcome.INFO;
-import static io.rafttsdb.jepsen.history.Operation.Outcome.OK;
+import static io.rafttsdb.jepsen.history.History.Operation.Outcome.FAIL;
+import static io.rafttsdb.jepsen.history.History.Operation.Outcome.INFO;
+import static io.rafttsdb.jepsen.history.History.Operation.Outcome.OK;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.jepsen.checker.Checker.Verdict;
 import io.rafttsdb.jepsen.history.Action;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

@@ -1,13 +1,14 @@
 package io.rafttsdb.jepsen.checker;
 
-import static io.rafttsdb.jepsen.history.Operation.Outcome.FAIL;
-import static io.rafttsdb.jepsen.history.Operation.Outcome.INFO;
-import static io.rafttsdb.jepsen.history.Operation.Outcome.OK;
+import static io.rafttsdb.jepsen.history.History.Operation.Outcome.FAIL;
+import static io.rafttsdb.jepsen.history.History.Operation.Outcome.INFO;
+import static io.rafttsdb.jepsen.history.History.Operation.Outcome.OK;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.jepsen.checker.Checker.Verdict;
 import io.rafttsdb.jepsen.history.Action;
 import io.rafttsdb.jepsen.history.Action.View;
-import io.rafttsdb.jepsen.history.NodeState;
+import io.rafttsdb.jepsen.history.History.NodeState;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;

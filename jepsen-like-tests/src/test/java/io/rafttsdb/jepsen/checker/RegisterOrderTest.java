@@ -1,11 +1,11 @@
 package io.rafttsdb.jepsen.checker;
 
-import static io.rafttsdb.jepsen.history.Operation.Outcome.FAIL;
-import static io.rafttsdb.jepsen.history.Operation.Outcome.INFO;
-import static io.rafttsdb.jepsen.history.Operation.Outcome.OK;
+import static io.rafttsdb.jepsen.history.History.Operation.Outcome.FAIL;
+import static io.rafttsdb.jepsen.history.History.Operation.Outcome.INFO;
+import static io.rafttsdb.jepsen.history.History.Operation.Outcome.OK;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.jepsen.checker.Verdict.Violation;
+import io.rafttsdb.jepsen.checker.Checker.Verdict.Violation;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -1,10 +1,11 @@
 package io.rafttsdb.jepsen.checker;
 
 import static io.rafttsdb.jepsen.history.Action.View.SETTLED;
-import static io.rafttsdb.jepsen.history.Operation.Outcome.OK;
+import static io.rafttsdb.jepsen.history.History.Operation.Outcome.OK;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.jepsen.checker.BatchChecks.Retained;
+import io.rafttsdb.jepsen.checker.Checker.Verdict;
 import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

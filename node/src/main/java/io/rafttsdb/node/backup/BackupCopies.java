@@ -2,9 +2,9 @@ package io.rafttsdb.node.backup;
 
 import io.rafttsdb.storage.snapshot.BackupArchive;
 import io.rafttsdb.storage.snapshot.BackupDirectory;
+import io.rafttsdb.storage.snapshot.BackupDirectory.ShardBackup.BackupBlock;
 import io.rafttsdb.storage.snapshot.BackupTurn;
 import io.rafttsdb.storage.snapshot.BackupTurn.BackupSource;
-import io.rafttsdb.storage.snapshot.ShardBackup.BackupBlock;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;

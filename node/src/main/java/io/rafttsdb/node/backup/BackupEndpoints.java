@@ -21,7 +21,7 @@ import io.rafttsdb.node.query.ReadParameters;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.snapshot.BackupArchive;
-import io.rafttsdb.storage.snapshot.ShardBackup.BackupBlock;
+import io.rafttsdb.storage.snapshot.BackupDirectory.ShardBackup.BackupBlock;
 import java.io.IOException;
 import java.nio.file.InvalidPathException;
 import java.nio.file.NoSuchFileException;

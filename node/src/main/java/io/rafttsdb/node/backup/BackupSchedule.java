@@ -9,7 +9,7 @@ import io.rafttsdb.node.config.NodeConfig.BackupPolicy;
 import io.rafttsdb.node.monitor.DiskGauge;
 import io.rafttsdb.node.monitor.DiskGauge.DiskState;
 import io.rafttsdb.node.monitor.MetricSink;
-import io.rafttsdb.node.monitor.MetricSource;
+import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.snapshot.BackupDirectory;
 import io.rafttsdb.storage.snapshot.BackupTurn.BackupSource;

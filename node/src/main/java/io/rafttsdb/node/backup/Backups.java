@@ -8,7 +8,7 @@ import io.rafttsdb.raft.SnapshotRequests;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.RateLimiter.DiskRateLimiter;
 import io.rafttsdb.storage.snapshot.BackupDirectory;
-import io.rafttsdb.storage.snapshot.ShardBackup;
+import io.rafttsdb.storage.snapshot.BackupDirectory.ShardBackup;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;

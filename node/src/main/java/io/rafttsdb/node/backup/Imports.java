@@ -13,7 +13,7 @@ import io.rafttsdb.storage.shard.ForeignBlock;
 import io.rafttsdb.storage.shard.ForeignBlock.BlockLabels;
 import io.rafttsdb.storage.shard.ForeignBlock.ThanosMeta;
 import io.rafttsdb.storage.snapshot.BackupDirectory;
-import io.rafttsdb.storage.snapshot.ShardBackup.BackupBlock;
+import io.rafttsdb.storage.snapshot.BackupDirectory.ShardBackup.BackupBlock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

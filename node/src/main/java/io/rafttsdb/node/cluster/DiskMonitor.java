@@ -6,7 +6,7 @@ import io.rafttsdb.node.monitor.DiskGauge;
 import io.rafttsdb.node.monitor.DiskGauge.DiskPlan;
 import io.rafttsdb.node.monitor.DiskGauge.DiskPlan.DiskReports;
 import io.rafttsdb.node.monitor.DiskGauge.DiskState;
-import io.rafttsdb.node.monitor.FreeSpace;
+import io.rafttsdb.node.monitor.DiskGauge.FreeSpace;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.RaftGroupAdmin;
 import java.io.IOException;

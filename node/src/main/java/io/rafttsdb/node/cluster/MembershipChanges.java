@@ -2,11 +2,11 @@ package io.rafttsdb.node.cluster;
 
 import io.rafttsdb.node.cluster.JoinJob.JoinGoal;
 import io.rafttsdb.node.config.Address;
-import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.config.NodeConfig;
+import io.rafttsdb.node.config.NodeConfig.MemberAddress;
 import io.rafttsdb.raft.Member;
-import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.RaftGroupAdmin;
+import io.rafttsdb.raft.RaftGroupAdmin.Membership;
 import io.rafttsdb.raft.ReplicaFailure.NotLeader;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.raft.ShardReplica;

@@ -2,8 +2,8 @@ package io.rafttsdb.node.cluster;
 
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.monitor.MetricSink;
-import io.rafttsdb.node.monitor.MetricSource;
-import io.rafttsdb.raft.Membership;
+import io.rafttsdb.node.monitor.MetricSink.MetricSource;
+import io.rafttsdb.raft.RaftGroupAdmin.Membership;
 import io.rafttsdb.raft.RaftNode;
 import io.rafttsdb.raft.ReplicaMetrics.ReplicaMetric;
 import io.rafttsdb.raft.ReplicaStatus;

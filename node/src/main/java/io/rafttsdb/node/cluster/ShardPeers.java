@@ -3,7 +3,7 @@ package io.rafttsdb.node.cluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.http.HttpReply;
-import io.rafttsdb.node.http.PeerAddress;
+import io.rafttsdb.node.http.PeerName.PeerAddress;
 import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.raft.ConsistencyReport;
 import io.rafttsdb.raft.Member;

@@ -9,6 +9,7 @@ import com.typesafe.config.ConfigValueType;
 import io.rafttsdb.node.config.ConfigText.PrometheusSize;
 import io.rafttsdb.node.config.NodeConfig.AlertmanagerAccess;
 import io.rafttsdb.node.config.NodeConfig.BackupPolicy;
+import io.rafttsdb.node.config.NodeConfig.MemberAddress;
 import io.rafttsdb.node.config.NodeConfig.SecurityFiles;
 import io.rafttsdb.node.monitor.HeapPlan;
 import io.rafttsdb.promql.parse.Feature;
@@ -351,5 +352,18 @@ public final class ConfigReader {
       String place, String key, String what, @Nullable Throwable cause) {
     String message = place + ": " + ROOT + "." + key + ": " + what;
     return cause == null ? new ConfigError(message) : new ConfigError(message, cause);
+  }
+
+  /** What is wrong with the configuration, and where. The node does not start (exit code 2). */
+  public static final class ConfigError extends Exception {
+    private static final long serialVersionUID = 1L;
+
+    public ConfigError(String message) {
+      super(message);
+    }
+
+    public ConfigError(String message, Throwable cause) {
+      super(message, cause);
+    }
   }
 }

@@ -2,6 +2,7 @@ package io.rafttsdb.node.config;
 
 import io.rafttsdb.node.config.NodeConfig.AlertmanagerAccess;
 import io.rafttsdb.node.config.NodeConfig.BackupPolicy;
+import io.rafttsdb.node.config.NodeConfig.MemberAddress;
 import io.rafttsdb.node.config.NodeConfig.SecurityFiles;
 import io.rafttsdb.promql.parse.Feature;
 import io.rafttsdb.storage.model.Settings;

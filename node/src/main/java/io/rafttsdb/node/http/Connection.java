@@ -26,6 +26,7 @@ import io.netty.util.ReferenceCountUtil;
 import io.rafttsdb.node.http.ServerSecurity.AccessCheck.Decision;
 import io.rafttsdb.node.http.ServerSecurity.AccessCheck.Pass;
 import io.rafttsdb.node.http.ServerSecurity.AccessCheck.Refusal;
+import io.rafttsdb.node.http.ServerSecurity.UserLabel;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Arrays;

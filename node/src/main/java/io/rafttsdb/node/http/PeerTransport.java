@@ -1,5 +1,6 @@
 package io.rafttsdb.node.http;
 
+import io.rafttsdb.node.http.PeerName.PeerAddress;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.Proxy;

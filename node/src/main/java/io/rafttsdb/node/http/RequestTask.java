@@ -8,6 +8,7 @@ import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.util.concurrent.ImmediateEventExecutor;
 import io.rafttsdb.node.http.HttpRequest.Parameters;
+import io.rafttsdb.node.http.ServerSecurity.UserLabel;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;

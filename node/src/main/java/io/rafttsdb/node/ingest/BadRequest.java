@@ -1,7 +1,7 @@
 package io.rafttsdb.node.ingest;
 
-import io.rafttsdb.wire.MalformedMessage;
-import io.rafttsdb.wire.MessageTooLong;
+import io.rafttsdb.wire.ProtoReader.MalformedMessage;
+import io.rafttsdb.wire.ProtoWriter.MessageTooLong;
 
 /** A request of which nothing can be stored. The message is for the sender. Has no stack trace. */
 public final class BadRequest extends Exception {

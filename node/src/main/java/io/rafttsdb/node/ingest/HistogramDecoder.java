@@ -2,14 +2,14 @@ package io.rafttsdb.node.ingest;
 
 import io.rafttsdb.storage.model.BucketLayout;
 import io.rafttsdb.storage.model.BucketLayout.BucketSpans;
-import io.rafttsdb.storage.model.CounterResetHint;
 import io.rafttsdb.storage.model.FloatHistogram;
 import io.rafttsdb.storage.model.IntegerHistogram;
 import io.rafttsdb.storage.model.NativeHistogram;
+import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
 import io.rafttsdb.storage.model.Samples;
 import io.rafttsdb.wire.HistogramMessage;
-import io.rafttsdb.wire.MalformedMessage;
 import io.rafttsdb.wire.ProtoReader;
+import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import java.util.Arrays;
 
 /**

@@ -1,11 +1,11 @@
 package io.rafttsdb.node.ingest;
 
-import io.rafttsdb.node.http.UserLabel;
+import io.rafttsdb.node.http.ServerSecurity.UserLabel;
 import io.rafttsdb.node.ingest.RawLabels.BadLabels;
 import io.rafttsdb.node.relabel.RelabelRules;
 import io.rafttsdb.storage.model.Labels;
-import io.rafttsdb.wire.MalformedMessage;
 import io.rafttsdb.wire.ProtoReader;
+import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import io.rafttsdb.wire.ProtoWriter;
 import io.rafttsdb.wire.SeriesMessage;
 import io.rafttsdb.wire.WriteMessage;

@@ -3,7 +3,7 @@ package io.rafttsdb.node.ingest;
 import io.rafttsdb.node.cluster.LeaderProxy;
 import io.rafttsdb.node.cluster.LeaderProxy.LeaderChanged;
 import io.rafttsdb.node.http.HttpReply;
-import io.rafttsdb.node.http.PeerAddress;
+import io.rafttsdb.node.http.PeerName.PeerAddress;
 import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.ingest.WriteReply.Written;
 import io.rafttsdb.node.query.ReadToken;

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.shard.ShardRouting;
-import io.rafttsdb.wire.MalformedMessage;
 import io.rafttsdb.wire.ProtoReader;
+import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import io.rafttsdb.wire.SeriesMessage;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;

@@ -1,7 +1,7 @@
 package io.rafttsdb.node.ingest;
 
 import io.rafttsdb.storage.model.SampleBatch;
-import io.rafttsdb.wire.MalformedMessage;
+import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import io.rafttsdb.wire.Snappy;
 import org.jspecify.annotations.Nullable;
 

@@ -2,8 +2,8 @@ package io.rafttsdb.node.ingest;
 
 import io.rafttsdb.node.ingest.RawLabels.BadLabels;
 import io.rafttsdb.storage.shard.ShardRouting;
-import io.rafttsdb.wire.MalformedMessage;
 import io.rafttsdb.wire.ProtoReader;
+import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import io.rafttsdb.wire.Snappy;
 import io.rafttsdb.wire.WriteMessage;
 import java.util.ArrayList;

@@ -7,8 +7,8 @@ import io.rafttsdb.node.ingest.RawLabels.BadLabels;
 import io.rafttsdb.storage.model.Replica;
 import io.rafttsdb.storage.model.SampleBatch.Sender;
 import io.rafttsdb.storage.model.Settings;
-import io.rafttsdb.wire.MalformedMessage;
 import io.rafttsdb.wire.ProtoReader;
+import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 

@@ -1,9 +1,9 @@
 package io.rafttsdb.node.ingest;
 
-import io.rafttsdb.node.http.UserLabel;
+import io.rafttsdb.node.http.ServerSecurity.UserLabel;
 import io.rafttsdb.node.monitor.MetricSink;
-import io.rafttsdb.node.monitor.MetricSource;
-import io.rafttsdb.wire.MalformedMessage;
+import io.rafttsdb.node.monitor.MetricSink.MetricSource;
+import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;

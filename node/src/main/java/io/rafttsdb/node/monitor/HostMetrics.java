@@ -3,6 +3,7 @@ package io.rafttsdb.node.monitor;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.monitor.HostMetrics.ProcFiles;
+import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.FileStore;

@@ -7,6 +7,7 @@ import com.codahale.metrics.MetricRegistry;
 import com.codahale.metrics.Snapshot;
 import com.codahale.metrics.Timer;
 import io.rafttsdb.node.http.HttpServer;
+import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;

@@ -118,4 +118,11 @@ public final class MetricSink {
      */
     public record Point(String suffix, Map<String, String> labels, double value) {}
   }
+
+  @FunctionalInterface
+  public interface MetricSource {
+
+    /** May be called concurrently and must not block. Metrics that can't be read are left out. */
+    void collect(MetricSink sink);
+  }
 }

@@ -8,8 +8,10 @@ import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.monitor.ClockGauge.ClockVerdict;
 import io.rafttsdb.node.monitor.ClockGauge.ClockVerdict.Kind;
 import io.rafttsdb.node.monitor.DiskGauge.DiskState;
+import io.rafttsdb.node.monitor.DiskGauge.FreeSpace;
 import io.rafttsdb.node.monitor.HeadGauge.HeadRoom.Level;
 import io.rafttsdb.node.monitor.MetricSink.MetricFamily;
+import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import java.util.List;
 import java.util.Map;
 

@@ -1,6 +1,7 @@
 package io.rafttsdb.node.monitor;
 
 import io.rafttsdb.node.monitor.HostMetrics.ProcFiles;
+import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import java.lang.management.BufferPoolMXBean;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;

@@ -1,8 +1,8 @@
 package io.rafttsdb.node.query;
 
-import io.rafttsdb.node.http.UserLabel;
+import io.rafttsdb.node.http.ServerSecurity.UserLabel;
 import io.rafttsdb.node.monitor.MetricSink;
-import io.rafttsdb.node.monitor.MetricSource;
+import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.QueryLimits;
 import io.rafttsdb.promql.ast.Expr;

@@ -5,7 +5,7 @@ import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.monitor.HeapPlan;
 import io.rafttsdb.node.monitor.MemoryPool;
 import io.rafttsdb.node.monitor.MetricSink;
-import io.rafttsdb.node.monitor.MetricSource;
+import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.query.QueryEndpoint.SlowQueries;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.QueryLimits;

@@ -1,6 +1,6 @@
 package io.rafttsdb.node.query;
 
-import io.rafttsdb.node.http.UserLabel;
+import io.rafttsdb.node.http.ServerSecurity.UserLabel;
 import io.rafttsdb.node.monitor.MemoryPool;
 import io.rafttsdb.promql.PromQl.SeriesSource;
 import io.rafttsdb.storage.Shard;

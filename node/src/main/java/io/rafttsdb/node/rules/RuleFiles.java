@@ -4,7 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.cluster.ClusterStore.StoreUnavailable;
 import io.rafttsdb.node.cluster.Pause;
-import io.rafttsdb.node.config.ConfigError;
+import io.rafttsdb.node.config.ConfigReader.ConfigError;
+import io.rafttsdb.node.rules.RuleFile.RuleError;
 import io.rafttsdb.node.rules.RuleStore.StoredGroup;
 import io.rafttsdb.node.text.TextInput;
 import java.io.IOException;

@@ -2,8 +2,9 @@ package io.rafttsdb.node.rules;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rafttsdb.node.rules.RuleError.Fault;
 import io.rafttsdb.node.rules.RuleFile.Checked;
+import io.rafttsdb.node.rules.RuleFile.RuleError;
+import io.rafttsdb.node.rules.RuleFile.RuleError.Fault;
 import io.rafttsdb.node.template.Template;
 import io.rafttsdb.node.template.Template.TemplateError;
 import io.rafttsdb.node.text.Spelling;

@@ -6,7 +6,7 @@ import io.rafttsdb.node.config.NodeConfig.AlertmanagerAccess;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.monitor.ClockGauge;
 import io.rafttsdb.node.monitor.MetricSink;
-import io.rafttsdb.node.monitor.MetricSource;
+import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.query.RuleQueries;
 import io.rafttsdb.node.rules.RuleFiles.RuleFileLoader;
 import io.rafttsdb.promql.PromQl;

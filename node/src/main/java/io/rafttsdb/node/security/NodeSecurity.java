@@ -1,12 +1,12 @@
 package io.rafttsdb.node.security;
 
 import io.rafttsdb.node.config.Address;
-import io.rafttsdb.node.config.ConfigError;
+import io.rafttsdb.node.config.ConfigReader.ConfigError;
 import io.rafttsdb.node.config.NodeConfig;
 import io.rafttsdb.node.config.NodeConfig.SecurityFiles;
 import io.rafttsdb.node.http.ServerSecurity;
 import io.rafttsdb.node.monitor.MetricSink;
-import io.rafttsdb.node.monitor.MetricSource;
+import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.raft.RaftNode.RaftTls;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -1,7 +1,7 @@
 package io.rafttsdb.node.template;
 
 import io.rafttsdb.node.template.Parser.Parsed;
-import io.rafttsdb.promql.ast.Span;
+import io.rafttsdb.promql.ast.Expr.Span;
 import io.rafttsdb.promql.value.QueryException;
 import java.util.Collections;
 import java.util.List;

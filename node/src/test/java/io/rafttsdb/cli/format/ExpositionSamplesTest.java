@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.cli.format.SampleReader.ExpositionSamples;
 import io.rafttsdb.cli.format.SampleReader.ReadingReport;
-import io.rafttsdb.node.ingest.exposition.ExpositionFormat;
+import io.rafttsdb.node.ingest.exposition.ExpositionParser.ExpositionFormat;
 import io.rafttsdb.node.text.EpochUnit;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

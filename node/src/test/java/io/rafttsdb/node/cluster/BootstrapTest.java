@@ -8,7 +8,7 @@ import io.rafttsdb.node.cluster.BootstrapEndpoints.BootstrapPeers.PrepareAnswer;
 import io.rafttsdb.node.cluster.Identity.ClusterMember;
 import io.rafttsdb.node.cluster.SimulatedNodes.Node;
 import io.rafttsdb.node.config.Address;
-import io.rafttsdb.node.config.MemberAddress;
+import io.rafttsdb.node.config.NodeConfig.MemberAddress;
 import java.util.HashSet;
 import java.util.SplittableRandom;
 import java.util.stream.LongStream;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.node.cluster.MembershipChanges.MembershipRules;
 import io.rafttsdb.node.config.Address;
-import io.rafttsdb.node.config.MemberAddress;
+import io.rafttsdb.node.config.NodeConfig.MemberAddress;
 import io.rafttsdb.raft.Member;
-import io.rafttsdb.raft.Membership;
+import io.rafttsdb.raft.RaftGroupAdmin.Membership;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

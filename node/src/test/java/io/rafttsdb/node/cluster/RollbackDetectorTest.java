@@ -8,7 +8,7 @@ import io.rafttsdb.node.cluster.Identity.ClusterShape;
 import io.rafttsdb.node.cluster.StartExchange.RollbackDetector;
 import io.rafttsdb.node.cluster.StartsFile.StartHistory;
 import io.rafttsdb.node.config.Address;
-import io.rafttsdb.node.config.MemberAddress;
+import io.rafttsdb.node.config.NodeConfig.MemberAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

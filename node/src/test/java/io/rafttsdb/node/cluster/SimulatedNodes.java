@@ -10,7 +10,7 @@ import io.rafttsdb.node.cluster.BootstrapEndpoints.BootstrapPeers.PrepareAnswer;
 import io.rafttsdb.node.cluster.BootstrapEndpoints.BootstrapPeers.PrepareRequest;
 import io.rafttsdb.node.cluster.Identity.ClusterShape;
 import io.rafttsdb.node.config.Address;
-import io.rafttsdb.node.config.MemberAddress;
+import io.rafttsdb.node.config.NodeConfig.MemberAddress;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;

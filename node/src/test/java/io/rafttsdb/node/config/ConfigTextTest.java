@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigObject;
+import io.rafttsdb.node.config.ConfigReader.ConfigError;
 import io.rafttsdb.storage.model.Settings;
 import java.util.Map;
 import java.util.Set;

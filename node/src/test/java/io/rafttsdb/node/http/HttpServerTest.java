@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.http.HttpRequest.Parameters;
+import io.rafttsdb.node.http.HttpServer.HttpLimits;
 import io.rafttsdb.node.http.HttpServer.LongRequestLimiter;
 import java.io.ByteArrayInputStream;
 import java.io.EOFException;

@@ -3,6 +3,8 @@ package io.rafttsdb.node.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.node.http.HttpServer.HttpLimits;
+import io.rafttsdb.node.http.PeerName.PeerAddress;
 import io.rafttsdb.node.http.PeerTransport.WrongNode;
 import java.io.IOException;
 import java.net.HttpURLConnection;

@@ -5,8 +5,8 @@ import io.rafttsdb.node.ingest.RawLabels.BadLabels;
 import io.rafttsdb.storage.model.IntegerHistogram;
 import io.rafttsdb.storage.model.MetricMetadata.MetricType;
 import io.rafttsdb.storage.model.NativeHistogram;
-import io.rafttsdb.wire.MalformedMessage;
 import io.rafttsdb.wire.ProtoReader;
+import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -2,10 +2,10 @@ package io.rafttsdb.node.ingest;
 
 import io.rafttsdb.storage.model.BucketLayout;
 import io.rafttsdb.storage.model.BucketLayout.BucketSpans;
-import io.rafttsdb.storage.model.CounterResetHint;
 import io.rafttsdb.storage.model.FloatHistogram;
 import io.rafttsdb.storage.model.IntegerHistogram;
 import io.rafttsdb.storage.model.NativeHistogram;
+import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
 import io.rafttsdb.storage.model.Samples;
 import java.util.SplittableRandom;
 import java.util.function.LongConsumer;

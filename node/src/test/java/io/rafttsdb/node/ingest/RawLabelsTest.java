@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.node.ingest.RawLabels.BadLabels;
 import io.rafttsdb.storage.model.Labels;
-import io.rafttsdb.wire.MalformedMessage;
+import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.node.monitor.DiskGauge.DiskState;
 import io.rafttsdb.node.monitor.DiskGauge.DiskState.Level;
+import io.rafttsdb.node.monitor.DiskGauge.FreeSpace;
 import java.nio.file.Path;
 import java.util.Random;
 import org.junit.jupiter.api.Test;

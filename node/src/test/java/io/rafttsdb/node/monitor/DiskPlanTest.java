@@ -6,6 +6,7 @@ import io.rafttsdb.node.monitor.DiskGauge.DiskPlan;
 import io.rafttsdb.node.monitor.DiskGauge.DiskPlan.DiskReports;
 import io.rafttsdb.node.monitor.DiskGauge.DiskState;
 import io.rafttsdb.node.monitor.DiskGauge.DiskState.Level;
+import io.rafttsdb.node.monitor.DiskGauge.FreeSpace;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -3,6 +3,7 @@ package io.rafttsdb.node.monitor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.node.monitor.HostMetrics.HostDevices;
+import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.monitor.NodeMetrics.TextFormat;
 import io.rafttsdb.node.monitor.ProcessMetrics.JvmMetrics;
 import java.io.IOException;

@@ -2,9 +2,9 @@ package io.rafttsdb.node.query;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.node.http.HttpLimits;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpServer;
+import io.rafttsdb.node.http.HttpServer.HttpLimits;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.query.Reads.Consistency;
 import io.rafttsdb.promql.value.QueryException.QueryCanceled;

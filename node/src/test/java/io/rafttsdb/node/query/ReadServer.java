@@ -3,8 +3,8 @@ package io.rafttsdb.node.query;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.cluster.ReplicaSlot;
-import io.rafttsdb.node.http.HttpLimits;
 import io.rafttsdb.node.http.HttpServer;
+import io.rafttsdb.node.http.HttpServer.HttpLimits;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.monitor.MemoryPool;
 import io.rafttsdb.node.monitor.NodeMetrics;

@@ -2,13 +2,13 @@ package io.rafttsdb.node.query;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.node.http.HttpLimits;
 import io.rafttsdb.node.http.HttpServer;
+import io.rafttsdb.node.http.HttpServer.HttpLimits;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.query.ServerStatusEndpoints.FeaturesEndpoint;
 import io.rafttsdb.promql.parse.Feature;
 import io.rafttsdb.storage.manifest.BlockFacts;
-import io.rafttsdb.storage.manifest.Digest;
+import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Settings;

@@ -3,6 +3,7 @@ package io.rafttsdb.node.rules;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.node.rules.RuleFile.RuleError;
 import io.rafttsdb.promql.parse.Feature;
 import java.util.ArrayList;
 import java.util.EnumSet;

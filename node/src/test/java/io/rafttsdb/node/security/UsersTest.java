@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.node.http.ServerSecurity.AccessCheck.Pass;
 import io.rafttsdb.node.http.ServerSecurity.AccessCheck.Refusal;
-import io.rafttsdb.node.http.UserLabel;
+import io.rafttsdb.node.http.ServerSecurity.UserLabel;
 import io.rafttsdb.node.security.User.Role;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -2,8 +2,8 @@ package io.rafttsdb.node.web;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.node.http.HttpLimits;
 import io.rafttsdb.node.http.HttpServer;
+import io.rafttsdb.node.http.HttpServer.HttpLimits;
 import io.rafttsdb.node.http.Router;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -1,6 +1,6 @@
 package io.rafttsdb.promql.eval;
 
-import io.rafttsdb.promql.ast.Span;
+import io.rafttsdb.promql.ast.Expr.Span;
 import io.rafttsdb.promql.eval.Budget.Kept;
 import io.rafttsdb.promql.function.KahanSum;
 import io.rafttsdb.promql.function.KahanSum.Mean;

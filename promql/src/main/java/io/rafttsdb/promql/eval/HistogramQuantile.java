@@ -2,9 +2,9 @@ package io.rafttsdb.promql.eval;
 
 import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.ast.Expr.Call;
+import io.rafttsdb.promql.ast.Expr.Span;
 import io.rafttsdb.promql.ast.NumberText;
 import io.rafttsdb.promql.ast.Quoting;
-import io.rafttsdb.promql.ast.Span;
 import io.rafttsdb.promql.eval.Budget.Kept;
 import io.rafttsdb.promql.eval.Series.SeriesMerge;
 import io.rafttsdb.promql.eval.Series.SeriesSink;

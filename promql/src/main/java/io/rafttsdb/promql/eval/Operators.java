@@ -11,7 +11,7 @@ import io.rafttsdb.promql.value.Histogram;
 import io.rafttsdb.promql.value.Histogram.Fit;
 import io.rafttsdb.promql.value.HistogramTable;
 import io.rafttsdb.promql.value.QueryException.EvaluationError;
-import io.rafttsdb.storage.model.CounterResetHint;
+import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
 import java.util.function.DoubleBinaryOperator;
 
 /** Applies a binary operator to two values: floats, or slots of native histograms. */

@@ -7,7 +7,7 @@ import io.rafttsdb.promql.value.Column;
 import io.rafttsdb.promql.value.Histogram;
 import io.rafttsdb.promql.value.Histogram.Fit;
 import io.rafttsdb.promql.value.HistogramTable;
-import io.rafttsdb.storage.model.CounterResetHint;
+import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
 import java.util.Map;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;

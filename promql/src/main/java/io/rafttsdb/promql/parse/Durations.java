@@ -7,7 +7,7 @@ import io.rafttsdb.promql.ast.Expr.DurationExpr.Literal;
 import io.rafttsdb.promql.ast.Expr.DurationExpr.Op;
 import io.rafttsdb.promql.ast.Expr.DurationExpr.Operation;
 import io.rafttsdb.promql.ast.Expr.NumberLiteral;
-import io.rafttsdb.promql.ast.Span;
+import io.rafttsdb.promql.ast.Expr.Span;
 import io.rafttsdb.promql.parse.Tokens.Token;
 import io.rafttsdb.promql.parse.Tokens.Token.Kind;
 import java.util.Locale;

@@ -2,8 +2,8 @@ package io.rafttsdb.promql.parse;
 
 import io.rafttsdb.promql.ast.AggregateOp;
 import io.rafttsdb.promql.ast.BinaryOp;
+import io.rafttsdb.promql.ast.Expr.Span;
 import io.rafttsdb.promql.ast.Quoting;
-import io.rafttsdb.promql.ast.Span;
 import io.rafttsdb.promql.parse.Parser.ParseError;
 import io.rafttsdb.promql.parse.Tokens.Token.Kind;
 import java.util.Locale;

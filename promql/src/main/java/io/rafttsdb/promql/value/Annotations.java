@@ -1,8 +1,8 @@
 package io.rafttsdb.promql.value;
 
+import io.rafttsdb.promql.ast.Expr.Span;
 import io.rafttsdb.promql.ast.NumberText;
 import io.rafttsdb.promql.ast.Quoting;
-import io.rafttsdb.promql.ast.Span;
 import io.rafttsdb.promql.value.Histogram.Fit;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -3,7 +3,7 @@ package io.rafttsdb.raft.duty;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.manifest.BlockFacts;
-import io.rafttsdb.storage.manifest.Digest;
+import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.List;
 import java.util.Map;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.raft.duty.LeaderDuties.OverdueCompactions;
 import io.rafttsdb.storage.manifest.BlockFacts;
-import io.rafttsdb.storage.manifest.Digest;
+import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange;
 import io.rafttsdb.storage.model.HeadStats;

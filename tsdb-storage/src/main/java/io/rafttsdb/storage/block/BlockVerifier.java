@@ -12,7 +12,7 @@ import io.rafttsdb.storage.index.SeriesCursor;
 import io.rafttsdb.storage.index.SeriesCursor.ChunkMeta;
 import io.rafttsdb.storage.model.CorruptFile;
 import io.rafttsdb.storage.model.SampleCursor;
-import io.rafttsdb.storage.model.SampleKind;
+import io.rafttsdb.storage.model.Samples.SampleKind;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

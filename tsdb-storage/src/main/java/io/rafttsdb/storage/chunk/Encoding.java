@@ -2,7 +2,7 @@ package io.rafttsdb.storage.chunk;
 
 import io.rafttsdb.storage.chunk.Chunk.CorruptChunk;
 import io.rafttsdb.storage.model.SampleCursor;
-import io.rafttsdb.storage.model.SampleKind;
+import io.rafttsdb.storage.model.Samples.SampleKind;
 import java.util.Arrays;
 
 /** A chunk's encoding; the code is the byte stored in files. */

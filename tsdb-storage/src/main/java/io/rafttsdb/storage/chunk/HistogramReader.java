@@ -6,7 +6,7 @@ import io.rafttsdb.storage.model.BucketLayout;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.SampleCursor.NotAFloat;
 import io.rafttsdb.storage.model.SampleCursor.SequentialCursor;
-import io.rafttsdb.storage.model.SampleKind;
+import io.rafttsdb.storage.model.Samples.SampleKind;
 import org.jspecify.annotations.Nullable;
 
 /**

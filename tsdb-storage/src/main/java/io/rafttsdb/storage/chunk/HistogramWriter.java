@@ -2,9 +2,9 @@ package io.rafttsdb.storage.chunk;
 
 import io.rafttsdb.storage.chunk.Continuation.CounterState;
 import io.rafttsdb.storage.model.BucketLayout;
-import io.rafttsdb.storage.model.CounterResetHint;
 import io.rafttsdb.storage.model.NativeHistogram;
-import io.rafttsdb.storage.model.SampleKind;
+import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
+import io.rafttsdb.storage.model.Samples.SampleKind;
 import java.util.Arrays;
 
 /**

@@ -1,6 +1,6 @@
 package io.rafttsdb.storage.head;
 
-import io.rafttsdb.storage.model.ReplicaVerdict;
+import io.rafttsdb.storage.model.Replica.ReplicaVerdict;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

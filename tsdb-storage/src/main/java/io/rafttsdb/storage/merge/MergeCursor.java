@@ -1,10 +1,10 @@
 package io.rafttsdb.storage.merge;
 
-import io.rafttsdb.storage.model.CounterResetHint;
 import io.rafttsdb.storage.model.NativeHistogram;
+import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.SampleCursor.FloatRun;
-import io.rafttsdb.storage.model.SampleKind;
+import io.rafttsdb.storage.model.Samples.SampleKind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.PriorityQueue;

@@ -1,5 +1,6 @@
 package io.rafttsdb.storage.model;
 
+import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 

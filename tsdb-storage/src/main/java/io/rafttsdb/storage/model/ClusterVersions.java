@@ -1,5 +1,7 @@
 package io.rafttsdb.storage.model;
 
+import io.rafttsdb.storage.model.Transaction.KeyValue;
+
 /**
  * The cluster version says what every member can read and build. A log entry raises it; the entry,
  * image and block formats that a version introduces are written only from that entry on.

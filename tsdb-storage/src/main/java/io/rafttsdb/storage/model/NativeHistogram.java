@@ -1,5 +1,6 @@
 package io.rafttsdb.storage.model;
 
+import io.rafttsdb.storage.model.Samples.SampleKind;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,4 +50,37 @@ public sealed interface NativeHistogram permits IntegerHistogram, FloatHistogram
 
   /** Why Prometheus would refuse these numbers, or null if it would store them. */
   @Nullable String problem();
+
+  /**
+   * Whether a native histogram continues the previous one as a counter. The codes are those of
+   * Prometheus's protobuf and of our own encodings.
+   */
+  enum CounterResetHint {
+    /** Nothing is known: a reader has to compare the numbers. */
+    UNKNOWN(0),
+    /** The counter was reset at this histogram, regardless of its values. */
+    RESET(1),
+    NOT_RESET(2),
+    /** A gauge: its numbers rise and fall, nothing is ever reset. */
+    GAUGE(3);
+
+    private final int code;
+
+    CounterResetHint(int code) {
+      this.code = code;
+    }
+
+    public int code() {
+      return code;
+    }
+
+    public static CounterResetHint of(int code) {
+      for (CounterResetHint hint : values()) {
+        if (hint.code == code) {
+          return hint;
+        }
+      }
+      throw new IllegalArgumentException("expected a counter reset hint from 0 to 3, got " + code);
+    }
+  }
 }

@@ -1,6 +1,6 @@
 package io.rafttsdb.storage.model;
 
-/** Special float values. Compare them as bits, since arithmetic changes them. */
+/** The kinds of samples, and special floats. Compare those as bits: arithmetic changes them. */
 public final class Samples {
 
   /** The stale marker: the series has ended here (Prometheus, model/value). */
@@ -9,4 +9,10 @@ public final class Samples {
   public static final long NAN = 0x7ff8000000000001L;
 
   private Samples() {}
+
+  public enum SampleKind {
+    FLOAT,
+    HISTOGRAM,
+    FLOAT_HISTOGRAM
+  }
 }

@@ -3,6 +3,7 @@ package io.rafttsdb.storage.shard;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.part.PartStore;
+import io.rafttsdb.storage.shard.ShardDirectory.DiskRoom;
 import io.rafttsdb.storage.shard.ShardSnapshot.SnapshotWriter;
 import io.rafttsdb.storage.shard.ShardSnapshot.SnapshotWriter.Uncovered;
 import io.rafttsdb.storage.snapshot.SnapshotDirectory;

@@ -3,6 +3,9 @@ package io.rafttsdb.storage.snapshot;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.file.Disk.DiskFile;
 import io.rafttsdb.storage.file.LocalDisk;
+import io.rafttsdb.storage.manifest.BlockFacts;
+import io.rafttsdb.storage.model.Settings;
+import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.part.BlockFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -10,6 +13,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A node's local backups: directories that get their final names once they are complete and
@@ -106,5 +110,34 @@ public record BackupDirectory(Path root, Disk disk) {
 
   public void abandon(String name) throws IOException {
     disk.delete(temporary(name));
+  }
+
+  /**
+   * What a backup has of one shard: its state after one entry.
+   *
+   * @param settings null if the shard has none yet
+   * @param upToMs exclusive upper bound of the blocks' samples; {@link Long#MIN_VALUE} without any
+   * @param newestMs time of the newest sample, before {@code upToMs}; {@link Long#MIN_VALUE}
+   *     without any
+   * @param blocks oldest first
+   */
+  public record ShardBackup(
+      long term,
+      long index,
+      @Nullable Settings settings,
+      long upToMs,
+      long newestMs,
+      List<BackupBlock> blocks) {
+
+    public ShardBackup {
+      blocks = List.copyOf(blocks);
+      if (newestMs > upToMs || (newestMs == upToMs && upToMs != Long.MIN_VALUE)) {
+        throw new IllegalArgumentException(
+            "newest sample at " + newestMs + ", expected one before " + upToMs);
+      }
+    }
+
+    /** A block of a backup, or one that is to be imported, with samples in [minMs, endMs). */
+    public record BackupBlock(Ulid ulid, long minMs, long endMs, BlockFacts facts) {}
   }
 }

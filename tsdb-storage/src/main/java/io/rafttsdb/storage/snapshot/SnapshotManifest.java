@@ -2,7 +2,7 @@ package io.rafttsdb.storage.snapshot;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rafttsdb.storage.manifest.Digest;
+import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.model.BlockFile;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.part.BlockFiles;

@@ -3,11 +3,11 @@ package io.rafttsdb.storage.chunk;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rafttsdb.storage.model.CounterResetHint;
 import io.rafttsdb.storage.model.IntegerHistogram;
 import io.rafttsdb.storage.model.NativeHistogram;
+import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
 import io.rafttsdb.storage.model.SampleCursor;
-import io.rafttsdb.storage.model.SampleKind;
+import io.rafttsdb.storage.model.Samples.SampleKind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

@@ -6,7 +6,7 @@ import io.rafttsdb.storage.compact.CompactionPlanner.BlockRanges;
 import io.rafttsdb.storage.compact.CompactionPlanner.CompactionPlan;
 import io.rafttsdb.storage.compact.RetentionPlanner.RetentionPlan;
 import io.rafttsdb.storage.manifest.BlockFacts;
-import io.rafttsdb.storage.manifest.Digest;
+import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange;
 import io.rafttsdb.storage.manifest.ManifestPart.Origin;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.storage.chunk.RandomHistograms;
 import io.rafttsdb.storage.model.BucketLayout.BucketSpans;
+import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.SplittableRandom;

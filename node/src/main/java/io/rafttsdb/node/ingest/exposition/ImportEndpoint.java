@@ -11,6 +11,7 @@ import io.rafttsdb.node.ingest.ShardWriter;
 import io.rafttsdb.node.ingest.TranscodedWrite;
 import io.rafttsdb.node.ingest.WriteReply;
 import io.rafttsdb.node.ingest.exposition.ExpositionParser.Exemplar;
+import io.rafttsdb.node.ingest.exposition.ExpositionParser.ExpositionFormat;
 import io.rafttsdb.node.ingest.exposition.ExpositionParser.Family;
 import io.rafttsdb.node.ingest.exposition.ExpositionParser.Label;
 import io.rafttsdb.node.text.EpochUnit;

@@ -1,8 +1,8 @@
 package io.rafttsdb.node.ingest.otlp;
 
 import io.rafttsdb.promql.ast.NumberText;
-import io.rafttsdb.wire.MalformedMessage;
 import io.rafttsdb.wire.ProtoReader;
+import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.Base64;

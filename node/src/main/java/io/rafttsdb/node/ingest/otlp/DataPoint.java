@@ -1,8 +1,8 @@
 package io.rafttsdb.node.ingest.otlp;
 
 import io.rafttsdb.storage.model.Samples;
-import io.rafttsdb.wire.MalformedMessage;
 import io.rafttsdb.wire.ProtoReader;
+import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import io.rafttsdb.wire.WriteMessage;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -3,6 +3,7 @@ package io.rafttsdb.node.ingest.exposition;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.node.ingest.exposition.ExpositionParser.ExpositionFormat;
 import java.io.ByteArrayInputStream;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;

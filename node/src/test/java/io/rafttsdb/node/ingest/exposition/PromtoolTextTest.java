@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.rafttsdb.node.ingest.exposition.ExpositionParser.Entry;
+import io.rafttsdb.node.ingest.exposition.ExpositionParser.ExpositionFormat;
 import io.rafttsdb.node.ingest.exposition.ExpositionParser.Label;
 import io.rafttsdb.promql.ast.NumberText;
 import java.io.ByteArrayInputStream;

@@ -1,7 +1,0 @@
-package io.rafttsdb.storage.model;
-
-public enum SampleKind {
-  FLOAT,
-  HISTOGRAM,
-  FLOAT_HISTOGRAM
-}
