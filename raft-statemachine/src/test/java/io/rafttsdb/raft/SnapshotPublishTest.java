@@ -1,19 +1,24 @@
 package io.rafttsdb.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.raft.SimulatedDisk.Loss;
 import io.rafttsdb.storage.file.Disk.DiskFile;
+import io.rafttsdb.storage.model.CorruptFile.FormatTooNew;
 import io.rafttsdb.storage.snapshot.SnapshotDirectory;
 import io.rafttsdb.storage.snapshot.SnapshotManifest;
 import io.rafttsdb.storage.snapshot.SnapshotManifest.SnapshotFile;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -83,6 +88,69 @@ class SnapshotPublishTest {
       assertThat(CompletableFuture.supplyAsync(snapshots::newest).get(10, TimeUnit.SECONDS))
           .isPresent();
     }
+  }
+
+  /** The disk fails at any step of a deletion, and then works again. */
+  @Test
+  void aFailedDeletionDoesNotStopLaterOnes() throws IOException {
+    boolean hasFailed = true;
+    for (int steps = 1; hasFailed; steps++) {
+      SimulatedDisk disk = new SimulatedDisk(root.resolve("disk" + steps));
+      SnapshotDirectory snapshots = open(disk);
+      for (int index = 1; index <= 4; index++) {
+        publish(disk, snapshots, index);
+      }
+      disk.stopAfter(steps);
+      try {
+        snapshots.deleteOld();
+        hasFailed = false;
+      } catch (SimulatedDisk.Stopped e) {
+        hasFailed = true;
+      }
+      disk.stopAfter(Integer.MAX_VALUE);
+
+      snapshots.deleteOld();
+
+      assertThat(snapshots.list()).extracting(SnapshotManifest::index).containsExactly(4L, 3L);
+      assertThat(disk.root().resolve("snapshots").toFile().list())
+          .as("after %d steps", steps)
+          .containsExactlyInAnyOrder("1_4", "1_3");
+    }
+  }
+
+  /** An operator has made room by hand. */
+  @Test
+  void aSnapshotThatIsGoneDoesNotStopDeletions() throws IOException {
+    SimulatedDisk disk = new SimulatedDisk(root.resolve("disk"));
+    SnapshotDirectory snapshots = open(disk);
+    for (int index = 1; index <= 4; index++) {
+      publish(disk, snapshots, index);
+    }
+    disk.delete(disk.root().resolve("snapshots/1_2"));
+
+    snapshots.deleteOld();
+
+    assertThat(disk.root().resolve("snapshots").toFile().list())
+        .containsExactlyInAnyOrder("1_4", "1_3");
+  }
+
+  /** After a downgrade: the newer release must find it where it was. */
+  @Test
+  void oneOfANewerFormatRefusesTheStartAndStays() throws IOException {
+    SimulatedDisk disk = new SimulatedDisk(root.resolve("disk"));
+    publish(disk);
+    Path file = disk.root().resolve("snapshots/1_7").resolve(SnapshotManifest.FILE_NAME);
+    ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
+    bytes.putInt(Integer.BYTES, bytes.getInt(Integer.BYTES) + 1);
+    CRC32C crc = new CRC32C();
+    int end = bytes.capacity() - Integer.BYTES;
+    crc.update(bytes.array(), 0, end);
+    Files.write(file, bytes.putInt(end, (int) crc.getValue()).array());
+
+    assertThatThrownBy(() -> open(disk))
+        .isInstanceOf(FormatTooNew.class)
+        .hasMessageContainingAll(file.toString(), "upgrade");
+    assertThat(file).exists();
   }
 
   @Test

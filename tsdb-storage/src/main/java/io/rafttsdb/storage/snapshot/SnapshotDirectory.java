@@ -7,6 +7,8 @@ import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.ManifestPart;
+import io.rafttsdb.storage.model.CorruptFile.FormatTooNew;
+import io.rafttsdb.storage.model.CorruptFile.FormatTooOld;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.part.BlockFiles;
 import io.rafttsdb.storage.snapshot.SnapshotManifest.SnapshotBlock;
@@ -51,6 +53,9 @@ public final class SnapshotDirectory {
   private final UUID clusterId;
   private final Disk disk;
   private final Map<String, Integer> leases = new HashMap<>(); // guarded by this
+
+  /** Renamed for deletion, but still on the disk. Guarded by this. */
+  private final List<Path> undeleted = new ArrayList<>();
 
   /** Newest first. Read without a lock: Ratis asks at every append, and deleting takes time. */
   private volatile List<SnapshotManifest> valid = List.of();
@@ -99,6 +104,8 @@ public final class SnapshotDirectory {
       if (directory.endsWith(manifest.name())) {
         return Optional.of(manifest);
       }
+    } catch (FormatTooNew | FormatTooOld e) {
+      throw e; // intact, for another release
     } catch (IOException e) {
       if (OpenFiles.isWant(e)) {
         throw e; // the snapshot itself may be fine
@@ -152,6 +159,9 @@ public final class SnapshotDirectory {
 
   public Path temporary(String name) throws IOException {
     Path directory = root.resolve(name + TEMPORARY_SUFFIX);
+    synchronized (this) {
+      undeleted.remove(directory); // the name is in use again
+    }
     disk.delete(directory);
     disk.createDirectory(directory);
     return directory;
@@ -226,18 +236,24 @@ public final class SnapshotDirectory {
     deleteUnless(each -> each.term() == term && each.index() == index);
   }
 
+  /** After a failure, the next call finishes the work. */
   private void deleteUnless(Predicate<SnapshotManifest> isKept) throws IOException {
-    List<SnapshotManifest> kept = new ArrayList<>();
-    for (SnapshotManifest manifest : valid) {
-      if (isKept.test(manifest)) {
-        kept.add(manifest);
-      } else {
-        Path doomed = root.resolve(manifest.name() + TEMPORARY_SUFFIX);
-        rename(pathOf(manifest), doomed);
-        disk.delete(doomed);
+    for (SnapshotManifest manifest : valid.stream().filter(isKept.negate()).toList()) {
+      Path directory = pathOf(manifest);
+      Path doomed = root.resolve(manifest.name() + TEMPORARY_SUFFIX);
+      if (Files.exists(directory)) {
+        disk.rename(directory, doomed);
       }
+      valid = valid.stream().filter(other -> !other.equals(manifest)).toList();
+      undeleted.add(doomed);
     }
-    valid = List.copyOf(kept);
+    if (!undeleted.isEmpty()) {
+      disk.forceDirectory(root); // a crash must not leave half a snapshot under its own name
+    }
+    while (!undeleted.isEmpty()) {
+      disk.delete(undeleted.getFirst());
+      undeleted.removeFirst();
+    }
   }
 
   /** The newest snapshot, which stays until the lease is closed; empty where there is none. */

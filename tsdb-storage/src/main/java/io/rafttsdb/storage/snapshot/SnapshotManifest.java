@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.model.BlockFile;
+import io.rafttsdb.storage.model.CorruptFile;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.part.BlockFiles;
 import java.io.ByteArrayInputStream;
@@ -137,6 +138,10 @@ public record SnapshotManifest(
 
   /** Throws {@link IOException} if the bytes are damaged or of another version. */
   public static SnapshotManifest decode(byte[] bytes) throws IOException {
+    return decode(bytes, Path.of(FILE_NAME));
+  }
+
+  private static SnapshotManifest decode(byte[] bytes, Path file) throws IOException {
     if (bytes.length < BYTES_MIN) {
       throw new IOException("a snapshot manifest of only " + bytes.length + " bytes");
     }
@@ -149,11 +154,10 @@ public record SnapshotManifest(
     }
     DataInputStream in =
         new DataInputStream(new ByteArrayInputStream(Arrays.copyOf(bytes, bodyEnd)));
-    int magic = in.readInt();
-    int version = in.readInt();
-    if (magic != MAGIC || version != VERSION) {
-      throw new IOException("no snapshot manifest of version " + VERSION + ", found " + version);
+    if (in.readInt() != MAGIC) {
+      throw new IOException("no snapshot manifest: it does not begin with RTSM");
     }
+    CorruptFile.checkVersion(file, Integer.BYTES, VERSION, Integer.toUnsignedLong(in.readInt()));
     try {
       SnapshotManifest manifest = read(in);
       if (in.available() > 0) {
@@ -232,7 +236,9 @@ public record SnapshotManifest(
       throw new IOException(file + " has " + Files.size(file) + " bytes, at most " + BYTES_MAX);
     }
     try {
-      return decode(Files.readAllBytes(file));
+      return decode(Files.readAllBytes(file), file);
+    } catch (CorruptFile e) {
+      throw e; // names the file, and its type tells a format of another release from damage
     } catch (IOException e) {
       throw new IOException(file + ": " + e.getMessage(), e);
     }
