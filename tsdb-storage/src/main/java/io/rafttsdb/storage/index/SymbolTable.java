@@ -236,7 +236,8 @@ record SymbolTable(ReadableFile file, int count, long start, long end, int[] pos
     }
 
     byte[] symbol(int ordinal) throws IOException {
-      return Arrays.copyOf(scratch, load(ordinal));
+      int length = load(ordinal); // may replace the scratch array
+      return Arrays.copyOf(scratch, length);
     }
 
     /** Copies a symbol to the start of the scratch array, and returns its length. */
