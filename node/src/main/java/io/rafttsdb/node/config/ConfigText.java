@@ -107,10 +107,10 @@ public final class ConfigText {
       String key = entry.getKey();
       int dot = key.indexOf('.');
       String within = dot < 0 ? "" : key.substring(0, dot);
-      if (!within.equals(object)) {
+      if (!within.isEmpty() && !within.equals(object)) {
         yaml.append("  ").append(within).append(":\n");
-        object = within;
       }
+      object = within;
       yaml.append(within.isEmpty() ? "  " : "    ").append(key.substring(dot + 1));
       yaml.append(": ").append(scalar(entry.getValue())).append('\n');
     }

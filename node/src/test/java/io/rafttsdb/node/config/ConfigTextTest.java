@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigObject;
+import com.typesafe.config.ConfigValueFactory;
 import io.rafttsdb.node.config.ConfigReader.ConfigError;
 import io.rafttsdb.storage.model.Settings;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
+import org.yaml.snakeyaml.Yaml;
 
 class ConfigTextTest {
 
@@ -55,6 +57,18 @@ class ConfigTextTest {
     assertThat(ConfigText.yaml(config, new Settings(7_200_000, 0)))
         .contains("\ncluster-settings:\n  block_range: 2h\n")
         .contains("\n  retention_time: 15d\n");
+  }
+
+  @Test
+  void theYamlHasEveryKeyInItsPlace() throws ConfigError {
+    NodeConfig config = ConfigReader.read(null, Map.of());
+    Map<String, Object> parsed = new Yaml().load(ConfigText.yaml(config, null));
+
+    Set<String> keys =
+        keys("", ConfigValueFactory.fromMap(parsed).toConfig().getObject("raft-tsdb"));
+
+    assertThat(keys.remove("members")).isTrue();
+    assertThat(keys).isEqualTo(ConfigText.of(config).keySet());
   }
 
   @Test
