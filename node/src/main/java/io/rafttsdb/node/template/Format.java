@@ -155,13 +155,14 @@ final class Format {
     if (!digits.equals("*")) {
       return Math.min(Integer.parseInt(digits), WIDTH_MAX);
     }
-    if (next < arguments.size()
+    if (next >= 0
+        && next < arguments.size()
         && arguments.get(next) instanceof Long size
-        && Math.abs(size) <= WIDTH_MAX) {
+        && size >= -WIDTH_MAX
+        && size <= WIDTH_MAX) {
       next++;
       return size.intValue();
     }
-    next++;
     throw new IllegalArgumentException(
         String.format(Locale.ROOT, "expected a whole number of at most %d for *", WIDTH_MAX));
   }

@@ -183,6 +183,8 @@ final class TemplateTest {
           {{ $x := args 1 }}{{ range 18 }}{{ $x = args $x $x }}{{ end }}{{ $x }} => characters, got more
           {{ $x := args 1 }}{{ range 1000 }}{{ $x = args $x }}{{ end }} => args: expected at most 20 levels
           {{ printf "%60000d%60000d" 1 1 }} => characters, got more
+          {{ printf "%[0]*d" 1 }} => expected a whole number of at most
+          {{ printf "%*d" -9223372036854775808 1 }} => expected a whole number of at most
           {{ reReplaceAll "" (printf "%1000d" 1) (printf "%1000d" 1) }} => characters, got more
           {{ $x := printf "%60000d" 1 }}{{ range 1000 }}{{ if match "a*b" $x }}{{ end }}{{ end }} => steps, got more
           """)
