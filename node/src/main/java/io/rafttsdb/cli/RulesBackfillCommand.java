@@ -8,7 +8,6 @@ import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.client.ReadOptions;
 import io.rafttsdb.client.Sample;
 import io.rafttsdb.client.TimeSeries;
-import io.rafttsdb.node.config.PrometheusDuration;
 import io.rafttsdb.node.config.RuleSettings;
 import io.rafttsdb.node.rules.Rule;
 import io.rafttsdb.node.rules.RuleGroup;
@@ -26,6 +25,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -63,9 +63,10 @@ final class RulesBackfillCommand implements Callable<Integer> {
       names = "--start",
       paramLabel = "TIME",
       required = true,
+      converter = StartConverter.class,
       description =
           "Start time: a duration ago, such as 30d, or " + ArgumentTypes.TimeConverter.FORMS + ".")
-  private String start;
+  private Instant start;
 
   @Option(names = "--end", paramLabel = "TIME", description = "End time (default: now).")
   private @Nullable Instant end;
@@ -119,10 +120,15 @@ final class RulesBackfillCommand implements Callable<Integer> {
     return clock.instant();
   }
 
-  private Instant began() {
-    return start.matches("(\\d+[a-z]+)+")
-        ? now().minus(PrometheusDuration.parse(start))
-        : new ArgumentTypes.TimeConverter(clock).convert(start);
+  /** A time, or a bare duration that means so long ago. */
+  static final class StartConverter implements ITypeConverter<Instant> {
+    @Override
+    public Instant convert(String text) {
+      InstantSource clock = InstantSource.system();
+      return text.matches("(\\d+[a-z]+)+")
+          ? clock.instant().minus(new ArgumentTypes.DurationConverter().convert(text))
+          : new ArgumentTypes.TimeConverter(clock).convert(text);
+    }
   }
 
   /** The same times as those at which the cluster evaluates the group. */
@@ -132,7 +138,7 @@ final class RulesBackfillCommand implements Callable<Integer> {
         group.sampleTimes(
             namespace, RuleSettings.DEFAULT.with(settings.texts()), now().toEpochMilli());
     long lastMs = end == null ? times.newestMs() : Math.min(times.newestMs(), end.toEpochMilli());
-    long steps = (times.newestMs() - began().toEpochMilli()) / times.intervalMs();
+    long steps = (times.newestMs() - start.toEpochMilli()) / times.intervalMs();
     return new Slots(times.newestMs() - steps * times.intervalMs(), lastMs, times.intervalMs());
   }
 

@@ -154,6 +154,16 @@ final class RulesCommandTest {
   }
 
   @Test
+  void aBadStartOfABackfillIsAnErrorOfUsage() throws Exception {
+    for (String start : List.of("soon", "3x")) {
+      Run run = Program.run("rules", "backfill", "old", "g", "--start", start);
+
+      assertThat(run.exitCode()).isEqualTo(ExitCode.USAGE);
+      assertThat(run.err()).contains("--start", start);
+    }
+  }
+
+  @Test
   void theRulesOfAClusterAreMadeLikeFiles() throws Exception {
     Path rules = Files.createDirectory(directory.resolve("rules"));
     Files.writeString(rules.resolve("a.yml"), GOOD);
