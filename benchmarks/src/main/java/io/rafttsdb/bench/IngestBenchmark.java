@@ -90,7 +90,9 @@ final class IngestBenchmark {
         System.out.println(
             costs(contender, running).orElseThrow().since(costsBefore.get(), result.seconds()));
         System.out.print(
-            ThreadCpu.of(tree).since(threadsWarm.get(), (double) workload.warmSamples()));
+            ThreadCpu.of(tree)
+                .since(
+                    threadsWarm.get(), ThreadCpu.WRITING, workload.warmSamples() / 1e6, "CPU s/M"));
       }
       return new Figures(
           contender.name(),

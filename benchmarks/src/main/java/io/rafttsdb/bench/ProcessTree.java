@@ -24,7 +24,7 @@ record ProcessTree(List<ProcessHandle> roots) {
     return seconds;
   }
 
-  /** Of each thread, by its id. */
+  /** By thread id. */
   Map<String, Double> threadCpuSeconds() throws IOException {
     Map<String, Double> seconds = new HashMap<>();
     for (long pid : pids()) {
@@ -48,12 +48,21 @@ record ProcessTree(List<ProcessHandle> roots) {
     return (Long.parseLong(fields[11]) + Long.parseLong(fields[12])) / TICKS_PER_SECOND;
   }
 
-  /** The sum of the servers' largest resident sizes: a demo, which only starts them, is none. */
+  /** The sum of the servers' peak resident sizes, without the demo that only starts them. */
   double peakRssMib() throws IOException {
     double kib = 0;
     for (ProcessHandle server :
         all().filter(each -> each.children().findAny().isEmpty()).toList()) {
       kib += figure(server.pid(), "status", "VmHWM:");
+    }
+    return kib / 1024;
+  }
+
+  /** The present resident size of all processes together. */
+  double rssMib() throws IOException {
+    double kib = 0;
+    for (long pid : pids()) {
+      kib += figure(pid, "status", "VmRSS:");
     }
     return kib / 1024;
   }

@@ -128,7 +128,7 @@ final class RunningContender implements AutoCloseable {
   }
 
   /** A free base port for which the other ports of a three-node cluster are free too. */
-  private static int freePort() throws IOException {
+  static int freePort() throws IOException {
     for (int port = 20_000; port < 30_000; port += 10) {
       boolean free = true;
       for (int offset : new int[] {0, 1, 2, 1000, 1001, 1002}) {

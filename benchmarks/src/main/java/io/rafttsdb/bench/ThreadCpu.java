@@ -13,9 +13,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * On what the Java processes of a system have spent CPU time so far. The times are read from /proc,
- * which disturbs nothing. The threads' names are cut short there: {@code jcmd}, a Java machine of
- * its own, is asked for them when the measurement is over.
+ * The CPU time of each thread of a system's JVMs. Reading it from /proc disturbs nothing, but
+ * thread names are truncated there, so {@code jcmd} is asked for them once the measurement is over.
  */
 final class ThreadCpu {
 
@@ -23,20 +22,24 @@ final class ThreadCpu {
 
   private static final Pattern THREAD = Pattern.compile("^\"(?<name>.*)\".* nid=(?<id>[0-9]+) ");
 
-  /** The first that fits counts. */
-  private static final List<Kind> KINDS =
+  static final Kind JIT = new Kind("compiling (JIT)", "C[12] CompilerThread.*");
+  static final Kind GC = new Kind("collecting garbage", "(G1|GC|VM) .*");
+  static final Kind OTHER = new Kind("other", ".*");
+
+  static final List<Kind> WRITING =
       List.of(
-          new Kind("compiling (JIT)", "C[12] CompilerThread.*"),
-          new Kind("collecting garbage", "(G1|GC|VM) .*|VM Thread|VM Periodic.*"),
+          JIT,
+          GC,
           new Kind("requests: HTTP, snappy, decoding, look-up", "http-.*|ForkJoinPool-.*"),
           new Kind("apply", ".*StateMachineUpdater.*"),
           new Kind("log: write and force", ".*RaftLogWorker.*"),
           new Kind("entries: join and submit", ".*-batcher"),
           new Kind("replication", "grpc-.*|.*AppendLog.*|.*Grpc.*|.*appender.*|.*-server-.*"),
           new Kind("blocks, chunks, snapshots", ".*-(blocks|scrub|flush|snapshot|unmapper)"),
-          new Kind("other", ".*"));
+          OTHER);
 
-  private record Kind(String name, Pattern threads) {
+  /** Threads by a pattern of their names. In a list, the first kind that matches counts. */
+  record Kind(String name, Pattern threads) {
     Kind(String name, String threads) {
       this(name, Pattern.compile(threads));
     }
@@ -44,7 +47,7 @@ final class ThreadCpu {
 
   private final ProcessTree tree;
 
-  /** By the system's id of the thread. */
+  /** By the operating system's thread id. */
   private final Map<String, Double> seconds;
 
   private ThreadCpu(ProcessTree tree, Map<String, Double> seconds) {
@@ -83,28 +86,28 @@ final class ThreadCpu {
         .forEach(thread -> names.put(thread.group("id"), thread.group("name")));
   }
 
-  private static String kindOf(String thread) {
-    return KINDS.stream()
+  private static String kindOf(String thread, List<Kind> kinds) {
+    return kinds.stream()
         .filter(kind -> kind.threads.matcher(thread).matches())
         .findFirst()
         .orElseThrow()
         .name;
   }
 
-  /** A table of what was used since. */
-  String since(ThreadCpu start, double samples) throws IOException, InterruptedException {
+  /** A table of the CPU seconds used since {@code start}, divided by {@code per}. */
+  String since(ThreadCpu start, List<Kind> kinds, double per, String unit)
+      throws IOException, InterruptedException {
     Map<String, String> names = names();
     Map<String, Double> byKind = new LinkedHashMap<>();
-    KINDS.forEach(kind -> byKind.put(kind.name, 0.0));
+    kinds.forEach(kind -> byKind.put(kind.name, 0.0));
     seconds.forEach((id, value) ->
         byKind.merge(
-            kindOf(names.getOrDefault(id, "")),
+            kindOf(names.getOrDefault(id, ""), kinds),
             value - start.seconds.getOrDefault(id, 0.0),
             Double::sum));
     StringBuilder table = new StringBuilder();
     byKind.forEach((kind, value) ->
-        table.append(
-            String.format(Locale.ROOT, "    %-42s %6.2f CPU s/M%n", kind, value / samples * 1e6)));
+        table.append(String.format(Locale.ROOT, "    %-42s %6.2f %s%n", kind, value / per, unit)));
     return table.toString();
   }
 }
