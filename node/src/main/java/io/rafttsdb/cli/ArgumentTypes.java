@@ -27,6 +27,7 @@ final class ArgumentTypes {
   static CommandLine register(CommandLine program, InstantSource clock) {
     return program
         .registerConverter(Instant.class, new TimeConverter(clock))
+        .registerConverter(Since.class, text -> Since.parse(text, clock))
         .registerConverter(Duration.class, ArgumentTypes::positiveDuration)
         .registerConverter(URI.class, new UrlConverter());
   }
@@ -37,6 +38,16 @@ final class ArgumentTypes {
       throw new TypeConversionException("expected more than 0, got " + text);
     }
     return duration;
+  }
+
+  /** A time, or a bare duration that means so long ago. */
+  record Since(Instant time) {
+    static Since parse(String text, InstantSource clock) {
+      return new Since(
+          text.matches("(\\d+[a-z]+)+")
+              ? clock.instant().minus(new DurationConverter().convert(text))
+              : new TimeConverter(clock).convert(text));
+    }
   }
 
   /** Accepts zero, unlike the default converter for durations. */

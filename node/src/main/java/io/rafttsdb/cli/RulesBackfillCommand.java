@@ -25,7 +25,6 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -63,10 +62,9 @@ final class RulesBackfillCommand implements Callable<Integer> {
       names = "--start",
       paramLabel = "TIME",
       required = true,
-      converter = StartConverter.class,
       description =
           "Start time: a duration ago, such as 30d, or " + ArgumentTypes.TimeConverter.FORMS + ".")
-  private Instant start;
+  private ArgumentTypes.Since start;
 
   @Option(names = "--end", paramLabel = "TIME", description = "End time (default: now).")
   private @Nullable Instant end;
@@ -120,17 +118,6 @@ final class RulesBackfillCommand implements Callable<Integer> {
     return clock.instant();
   }
 
-  /** A time, or a bare duration that means so long ago. */
-  static final class StartConverter implements ITypeConverter<Instant> {
-    @Override
-    public Instant convert(String text) {
-      InstantSource clock = InstantSource.system();
-      return text.matches("(\\d+[a-z]+)+")
-          ? clock.instant().minus(new ArgumentTypes.DurationConverter().convert(text))
-          : new ArgumentTypes.TimeConverter(clock).convert(text);
-    }
-  }
-
   /** The same times as those at which the cluster evaluates the group. */
   private Slots slots(RuleGroup group) throws IOException, InterruptedException {
     JsonObject settings = cluster.settings();
@@ -138,7 +125,7 @@ final class RulesBackfillCommand implements Callable<Integer> {
         group.sampleTimes(
             namespace, RuleSettings.DEFAULT.with(settings.texts()), now().toEpochMilli());
     long lastMs = end == null ? times.newestMs() : Math.min(times.newestMs(), end.toEpochMilli());
-    long steps = (times.newestMs() - start.toEpochMilli()) / times.intervalMs();
+    long steps = (times.newestMs() - start.time().toEpochMilli()) / times.intervalMs();
     return new Slots(times.newestMs() - steps * times.intervalMs(), lastMs, times.intervalMs());
   }
 
