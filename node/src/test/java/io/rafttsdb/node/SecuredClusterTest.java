@@ -86,6 +86,7 @@ final class SecuredClusterTest {
           .isEqualTo(200);
       assertThat(nodes.get(follower, "/metrics", "Authorization", reader).body())
           .contains("raft_tsdb_certificate_expiry_timestamp_seconds");
+      await().atMost(LIMIT).until(() -> nodes.get(follower, "/-/ready").statusCode() == 200);
       assertThatAStrangerGetsNothing(nodes, follower);
     }
   }
