@@ -62,6 +62,7 @@ class BrowserTest {
 
   @Test
   void thePageShowsTheNodesAndWhoIsDown() throws Exception {
+    LongerSuite.assumeWanted();
     String _ = browserOrSkip();
     Cluster cluster = workshop.cluster(3).start();
     NodeProcess leader = cluster.awaitLeader();

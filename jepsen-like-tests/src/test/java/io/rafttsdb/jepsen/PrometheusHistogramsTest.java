@@ -23,6 +23,7 @@ class PrometheusHistogramsTest {
 
   @Test
   void everyHistogramOfPrometheusIsOnEveryNode() throws Exception {
+    LongerSuite.assumeWanted();
     Path program = Prometheus.programOrSkip();
     Cluster cluster = workshop.cluster(3).start();
     NodeProcess receiver = cluster.awaitLeader();

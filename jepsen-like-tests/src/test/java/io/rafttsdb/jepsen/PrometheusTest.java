@@ -29,6 +29,7 @@ class PrometheusTest {
 
   @Test
   void everySampleOfPrometheusIsOnEveryNodeOnceAlthoughTheLeaderIsKilledTwice() throws Exception {
+    LongerSuite.assumeWanted();
     Path program = Prometheus.anyProgramOrSkip();
     Cluster cluster = workshop.cluster(3).start();
     LiveTarget target = workshop.use(new LiveTarget(SEED));

@@ -36,6 +36,7 @@ class WholeClusterKillTest {
 
   @Test
   void tornRecordsAtTheEndOfTheLogAreCutByTheNodeItself() throws Exception {
+    LongerSuite.assumeWanted();
     Cluster cluster = workshop.cluster(3).start();
     WriteLoad load = load(cluster);
     load.awaitAcknowledged(WRITES_PER_ROUND);
@@ -55,6 +56,7 @@ class WholeClusterKillTest {
 
   @Test
   void aFlippedBitInACommittedRecordIsRefusedAndTheOthersGoOn() throws Exception {
+    LongerSuite.assumeWanted();
     Cluster cluster = workshop.cluster(3).start();
     WriteLoad load = load(cluster);
     load.awaitAcknowledged(WRITES_PER_ROUND);
