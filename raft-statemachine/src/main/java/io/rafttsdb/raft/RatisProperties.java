@@ -39,10 +39,10 @@ final class RatisProperties {
   private static final int PENDING_WRITES_MAX = 64;
   private static final int PENDING_WRITE_BYTES_MAX = 128 << 20;
 
-  /** In-process submissions never repeat a call id: the cache of replies serves nobody. */
+  /** In-process submissions never repeat a call id: the reply cache is of no use. */
   private static final Duration RETRY_CACHE_EXPIRY = Duration.ofSeconds(1);
 
-  /** Of the silence after which a follower may stand: so long a leader's lease lasts. */
+  /** The length of a leader's lease, as a share of the minimum election timeout. */
   static final double LEASE_PART = 0.9;
 
   private static final Duration FIRST_ELECTION_MIN = Duration.ofMillis(300);
@@ -50,7 +50,7 @@ final class RatisProperties {
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration SLOWNESS_TIMEOUT = Duration.ofMinutes(2);
 
-  /** A process that stood still, as in a suspended machine, goes on, however long that was. */
+  /** A paused process, as in a suspended machine, resumes however long the pause was. */
   private static final Duration STOOD_STILL_MAX = Duration.ofDays(365);
 
   /** Longest that a read barrier waits for the apply thread. */
@@ -75,7 +75,7 @@ final class RatisProperties {
     return properties;
   }
 
-  /** For a node that nobody else can lead, in none of its groups. */
+  /** For a node that is the only voter of all its groups. */
   static void standAtOnce(RaftProperties properties) {
     Rpc.setFirstElectionTimeoutMin(properties, duration(Duration.ofMillis(1)));
     Rpc.setFirstElectionTimeoutMax(properties, duration(Duration.ofMillis(2)));
@@ -86,7 +86,7 @@ final class RatisProperties {
     Rpc.setTimeoutMax(properties, duration(limits.electionMax()));
     Rpc.setFirstElectionTimeoutMin(properties, duration(FIRST_ELECTION_MIN));
     Rpc.setFirstElectionTimeoutMax(properties, duration(FIRST_ELECTION_MAX));
-    // A leader that lost its majority may be the only one with the whole log when that is back.
+    // A leader that lost its majority may be the only node with the whole log when it returns.
     RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(
         properties, duration(limits.electionMax()));
     Rpc.setRequestTimeout(properties, duration(REQUEST_TIMEOUT));
@@ -103,7 +103,7 @@ final class RatisProperties {
     Log.setSegmentCacheNumMax(properties, CACHED_SEGMENTS);
     Log.setSegmentCacheSizeMax(properties, SizeInBytes.valueOf(CACHE_BYTES_MAX / shards));
     Log.setLogMetadataEnabled(properties, false);
-    // With it an append would be taken for another one that begins at the same entry.
+    // With it, an append could be mistaken for another that starts at the same index.
     Log.setAppendEntriesComposeEnabled(properties, false);
     Log.setCorruptionPolicy(properties, Log.CorruptionPolicy.EXCEPTION);
     Log.setPurgeUptoSnapshotIndex(properties, true);
@@ -115,10 +115,10 @@ final class RatisProperties {
   }
 
   /**
-   * Pairs of a mean pause and how often it is made, between a leader's calls of a member that does
-   * not answer. After the last pair Ratis pauses no more, so that one has no end. A pause may last
-   * half of its mean; that must reach to the next heartbeat, a quarter of the election time-out
-   * after the last one, since Ratis's appender does not rest until then.
+   * The leader's retry policy for a silent member: pairs of a mean pause and a count. After the
+   * last pair Ratis stops pausing, so that count is unlimited. A pause may be half of its mean, and
+   * must still reach the next heartbeat, a quarter of the election timeout after the last one,
+   * because Ratis's appender spins until then.
    */
   private static String absentRetries(ReplicaLimits limits) {
     return "1ms,1," + limits.electionMin().toMillis() / 2 + "ms," + Integer.MAX_VALUE;

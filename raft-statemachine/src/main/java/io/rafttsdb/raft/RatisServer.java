@@ -45,14 +45,14 @@ final class RatisServer {
   private RatisServer() {}
 
   /**
-   * A server that listens and has no group yet. Ratis, when it is made, would add each group that
-   * it finds on the disk, without its members; so the directory that it is given then has none.
+   * A server that listens and has no group yet. On creation Ratis would add each group that it
+   * finds on disk, without its members, so it gets a directory that has none.
    *
    * @param config of any shard; what concerns the server is the same in all
    * @param isAlone whether nobody else votes in any group
    * @param machines by group, for {@link #addGroup}
    * @param startup to be opened when all groups run
-   * @param tls of all connections; null: they have none
+   * @param tls for all connections; null for plain text
    */
   static RaftServer start(
       ReplicaConfig config,
@@ -71,7 +71,7 @@ final class RatisServer {
     IncarnationInterceptor incarnation = new IncarnationInterceptor(config.self().peerId());
     ReadIndexRpc.Interceptor reads = new ReadIndexRpc.Interceptor(quorums);
     AtomicReference<@Nullable RaftServer> started = new AtomicReference<>();
-    GrpcConfigKeys.Server.setServicesCustomizer( // what is added last sees a call first
+    GrpcConfigKeys.Server.setServicesCustomizer( // the interceptor added last runs first
         parameters,
         (builder, types) ->
             incarnation

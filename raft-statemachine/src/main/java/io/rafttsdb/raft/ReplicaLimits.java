@@ -5,18 +5,18 @@ import java.time.Duration;
 /**
  * Bounds and periods of a replica.
  *
- * @param electionMin silence of the leader after which a follower may stand, at the least
- * @param electionMax the same at the most; a stall shorter than the least changes no leader
+ * @param electionMin minimum election timeout; a shorter stall changes no leader
+ * @param electionMax maximum election timeout
  * @param snapshotLogBytes applied log bytes after which a snapshot is taken; the image's own size,
  *     where that is more
  * @param snapshotInterval time after which one is taken if anything was applied
- * @param snapshotRetry time after a snapshot that could not be made before the next try
+ * @param snapshotRetry pause after a failed snapshot
  * @param pullBytesPerSecond rate at which this node pulls snapshots and blocks from others
  * @param waitingBytesMax encoded bytes of appends that wait or are under way; more are refused
  * @param segmentBytes size of a log segment, the unit of purging
  * @param purgeGap entries that must have become superfluous before a purge begins
- * @param checkInterval between two comparisons of the replicas' states, where anything was applied
- *     in between; a new leader begins with one after a sixtieth of it
+ * @param checkInterval between consistency checks, if anything was applied; a new leader runs its
+ *     first after a sixtieth of it
  */
 public record ReplicaLimits(
     Duration electionMin,
@@ -62,12 +62,12 @@ public record ReplicaLimits(
     }
   }
 
-  /** So long a leader of an earlier release reads by itself after a majority's last answer. */
+  /** How long a leader of an earlier release serves reads after a majority last answered. */
   public Duration leaseMax() {
     return Duration.ofNanos((long) (RatisProperties.LEASE_PART * electionMin.toNanos()));
   }
 
-  /** Those of one of some shards: what a node has for all is shared evenly. */
+  /** The limits of one shard: a node's budgets are split evenly. */
   public ReplicaLimits ofOne(int shards) {
     return new ReplicaLimits(
         electionMin,

@@ -20,17 +20,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a replica does by itself from time to time, on one thread: it watches the division, keeps
- * the commit mark, asks for snapshots, removes blocks that nothing needs, proposes the first
- * settings when it leads, and finds out when it can serve. A second thread brings full chunks to
- * disk, and may wait for it.
+ * A replica's periodic work, on one thread: it watches the division, keeps the commit mark, asks
+ * for snapshots, removes blocks that nothing needs, proposes the first settings when it leads, and
+ * finds out when it can serve. A second thread flushes full chunks, and may block on the disk.
  */
 final class ReplicaMaintenance implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaMaintenance.class);
   private static final Duration PERIOD = Duration.ofMillis(200);
   private static final Duration MARK_PERIOD = Duration.ofSeconds(1);
 
-  /** With less the disk is full, whatever was measured before. */
+  /** With less free space the disk is full, whatever was measured earlier. */
   private static final long MARK_ROOM_BYTES = 1 << 20;
 
   private static final Duration FLUSH_PERIOD = Duration.ofSeconds(1);
@@ -90,7 +89,9 @@ final class ReplicaMaintenance implements AutoCloseable {
     return ready;
   }
 
-  /** Whether the division has stopped because the leader said that this node is no member. */
+  /**
+   * Whether the division has stopped because the leader reported that this node is not a member.
+   */
   boolean isDismissed() {
     return dismissed;
   }
@@ -148,7 +149,7 @@ final class ReplicaMaintenance implements AutoCloseable {
     }
   }
 
-  /** Files that stay too long harm nobody. */
+  /** A failure only leaves files around for longer. */
   private void sweep() {
     try {
       storage.sweeper.sweep(shard);
@@ -202,7 +203,7 @@ final class ReplicaMaintenance implements AutoCloseable {
     }
   }
 
-  /** Whether no file could be made, or nothing be written to it, on a disk that is sound. */
+  /** Whether a file could not be created or written although the disk is healthy. */
   private boolean isForWantOfRoom(IOException problem) {
     return problem instanceof FileSystemException
         || directory.toFile().getUsableSpace() < MARK_ROOM_BYTES;
@@ -222,7 +223,7 @@ final class ReplicaMaintenance implements AutoCloseable {
     flushing.end();
   }
 
-  /** After the threads and Ratis have ended, as far as the log is on the disk. */
+  /** Call after the threads and Ratis have ended. Marks only what is on disk. */
   void writeLastMark(TermIndex applied, long flushIndex) throws IOException {
     if (applied.getIndex() <= flushIndex) {
       raiseMark(new CommitMark(applied.getTerm(), applied.getIndex()));

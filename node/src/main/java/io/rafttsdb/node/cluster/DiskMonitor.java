@@ -26,8 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Measures this node's disk on a thread of its own that nothing else holds up. What follows from it
- * and the others' disks {@link DiskPlan} says, each second on the thread of {@link PeerMonitor}.
+ * Measures this node's disk on a thread of its own that nothing else holds up. Each second, on the
+ * thread of {@link PeerMonitor}, {@link DiskPlan} decides what to do about it and the peers' disks.
  */
 public final class DiskMonitor implements AutoCloseable {
 
@@ -36,7 +36,7 @@ public final class DiskMonitor implements AutoCloseable {
   /** Short, since other programs may write a gigabyte a second. */
   private static final Duration MEASURE_PERIOD = Duration.ofMillis(200);
 
-  /** With so much more than the reserve, every fifth period is soon enough. */
+  /** With this much above the reserve, measuring every fifth period is enough. */
   private static final long AMPLE_BYTES = 16L << 30;
 
   private static final int AMPLE_PERIODS = 5;
@@ -47,7 +47,7 @@ public final class DiskMonitor implements AutoCloseable {
   /** Something else may fill all disks at the same time, and then each node is needed. */
   static final int FULL_ROUNDS = 3;
 
-  /** Beside the Head; the margin is for whatever else writes to the disk. */
+  /** The reserve without the Head; the margin is for whatever else writes to the disk. */
   public record Reserve(long segmentBytes, long marginBytes) {}
 
   private record DiskReport(boolean hasRoom, long nanos) {}
@@ -66,7 +66,7 @@ public final class DiskMonitor implements AutoCloseable {
   private boolean unreadable; // of the measuring thread
   private int passedOver = AMPLE_PERIODS - 1; // of the measuring thread; the first one counts
 
-  /** A monitor that does not measure yet. It may say again and again why the node should stop. */
+  /** {@code stop} gets the reason why the node should stop, possibly more than once. */
   public DiskMonitor(
       FreeSpace freeSpace,
       Reserve reserve,
@@ -102,7 +102,7 @@ public final class DiskMonitor implements AutoCloseable {
     return passedOver == 0;
   }
 
-  /** Measures what is free. An exception that came out would end the measuring for good. */
+  /** Measures what is free. An escaping exception would end the periodic task. */
   void measure(long headBytes) {
     long wanted =
         DiskState.reserve(reserve.segmentBytes, Math.max(0, headBytes), reserve.marginBytes);
@@ -118,7 +118,7 @@ public final class DiskMonitor implements AutoCloseable {
             filesInWords(now));
       }
       gauge.measured(now);
-      if (headBytes >= 0) { // else the directory may be another's, or empty, and is to stay so
+      if (headBytes >= 0) { // otherwise the directory must stay untouched
         ballast.adjust(now);
       }
       unreadable = false;
@@ -138,7 +138,7 @@ public final class DiskMonitor implements AutoCloseable {
     return gauge.state();
   }
 
-  /** This node does not lead, and has {@code said} how its disk is before it asked the others. */
+  /** {@code said} is the state that this follower reported before it asked the others. */
   void decideAsFollower(
       DiskState said, List<Member> voters, String self, Map<String, NodeState> answers) {
     Set<String> withRoom =

@@ -15,8 +15,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A file that holds a little of the disk while there is room, and is deleted when something else
- * has taken the rest: so the log can take the commands that make room, and nodes can elect a leader
- * who proposes them. It comes back by itself. For one thread.
+ * has taken the rest, so that the log can take the commands that make room, and nodes can elect a
+ * leader who proposes them. It comes back by itself. For one thread.
  */
 public final class Ballast {
 
@@ -75,7 +75,7 @@ public final class Ballast {
             StandardOpenOption.WRITE)) {
       for (int written = 0; written < BYTES; written += PIECE_BYTES) {
         for (int i = 0; i < piece.length; i++) {
-          piece[i]++; // each piece is another, and secure random bytes take long
+          piece[i]++; // pieces must differ, and secure random bytes are slow
         }
         ByteBuffer bytes = ByteBuffer.wrap(piece);
         while (bytes.hasRemaining()) {

@@ -6,7 +6,7 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Measures by naps how long this node's threads are kept waiting. Any thread reads. */
+/** Measures scheduling delay by how late short sleeps end. Readable on any thread. */
 public final class CpuGauge implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(CpuGauge.class);
@@ -55,9 +55,9 @@ public final class CpuGauge implements AutoCloseable {
   }
 
   /**
-   * In which part of the last seconds a thread that wanted to go on did not: it waited for a
-   * processor, or the whole Java machine stood still. Of older times exponentially less counts. A
-   * starved node should not lead: above {@link #STARVED}, and then until below {@link #RECOVERED}.
+   * The share of recent time in which a runnable thread waited for a processor or the JVM was
+   * paused, as an exponential moving average. A node counts as starved above {@link #STARVED}, and
+   * then until below {@link #RECOVERED}.
    */
   public record CpuWait(double share, boolean isStarved) {
 
@@ -74,7 +74,7 @@ public final class CpuGauge implements AutoCloseable {
     /** Time constant of the average: what is older weighs 1/e or less. */
     private static final Duration TIME_CONSTANT = Duration.ofSeconds(10);
 
-    /** What there is after one more nap, and the time that it has really taken. */
+    /** The average after one more sleep, given how long it really took. */
     CpuWait after(Duration nap, Duration passed) {
       double late = Math.max(0, passed.minus(nap).toNanos()) / (double) passed.toNanos();
       double weight = -Math.expm1(-(double) passed.toNanos() / TIME_CONSTANT.toNanos());

@@ -15,12 +15,12 @@ import java.util.function.Supplier;
 
 /**
  * How the Java heap is divided: two Heads, since a follower that receives a snapshot holds its old
- * one too; what writes, the log and the machine itself need; and the rest for what is read.
+ * one too; a part for writes, the log and the JVM; and the rest for reads.
  * docs/adr/0025-memory-of-reads.md has the reasons.
  */
 public record HeapPlan(long heapBytes, long headBytesMax) {
 
-  /** Of requests on their way into the log, and the log itself; less in a small heap. */
+  /** For writes in flight and the log cache; less in a small heap. */
   private static final long OTHERS_BYTES_MAX = 512L << 20;
 
   private static final int OTHERS_SHARE = 4;
@@ -28,27 +28,25 @@ public record HeapPlan(long heapBytes, long headBytesMax) {
   /** The collector needs free room to move things to. */
   private static final int COLLECTOR_SHARE = 8;
 
-  /** What reads have in any case, also where the Heads were allowed more than fits. */
+  /** The minimum for reads, even if the Head limit is more than fits. */
   private static final int READS_SHARE_MIN = 16;
 
-  /**
-   * Of the heap, for results of queries where nothing is said; less than reads have in any case.
-   */
+  /** The default share of the range cache; below the minimum for reads. */
   private static final int QUERY_CACHE_SHARE = 32;
 
   private static final int BODIES_SHARE = 8;
 
-  /** One body in any heap: 16 MiB of samples, which a write may decode to, compress to less. */
+  /** Allowed in any heap: a write may decode to 16 MiB, and is smaller compressed. */
   private static final long BODY_BYTES_MIN = 20L << 20;
 
-  /** Buffers that are kept for the next request have such a part together. */
+  /** The share of all pooled request buffers. */
   private static final int KEPT_BUFFERS_SHARE = 16;
 
   public static HeapPlan ofThisProcess(long headBytesMax) {
     return new HeapPlan(Runtime.getRuntime().maxMemory(), headBytesMax);
   }
 
-  /** What the Head may take where nothing is said: a quarter of a small heap, more of others. */
+  /** The default Head limit: a quarter of a small heap, more of a large one. */
   public static long headBytesMaxOf(long heapBytes) {
     long beside = OTHERS_BYTES_MAX + heapBytes / COLLECTOR_SHARE;
     return Math.max(heapBytes / 4, (heapBytes - beside) / 2);
@@ -58,7 +56,7 @@ public record HeapPlan(long heapBytes, long headBytesMax) {
     return heapBytes / QUERY_CACHE_SHARE;
   }
 
-  /** The smallest heap in which a Head may take so much where nothing is said. */
+  /** The smallest heap whose default limit allows a Head of this size. */
   public static long heapBytesFor(long headBytes) {
     long small = 4 * headBytes;
     long large = (2 * headBytes + OTHERS_BYTES_MAX) / (COLLECTOR_SHARE - 1) * COLLECTOR_SHARE;
@@ -69,19 +67,19 @@ public record HeapPlan(long heapBytes, long headBytesMax) {
     return Math.min(heapBytes / OTHERS_SHARE, OTHERS_BYTES_MAX);
   }
 
-  /** The Heads can grow to their limit beside it, and become two as they are now. */
+  /** Leaves room for the Heads to reach their limit, or to double during an install. */
   public long readBytesMax(long headBytes) {
     long heads = Math.max(headBytesMax, 2 * Math.min(headBytes, headBytesMax));
     long left = heapBytes - heapBytes / COLLECTOR_SHARE - othersBytes() - heads;
     return Math.max(left, heapBytes / READS_SHARE_MIN);
   }
 
-  /** Bytes that one body may have: half of what all have together. */
+  /** The limit of one request body: half of the limit of all. */
   public int bodyBytesEach(int most) {
     return (int) Math.clamp(heapBytes / BODIES_SHARE / 2, Math.min(BODY_BYTES_MIN, most), most);
   }
 
-  /** Together: an eighth of a small heap, and at least two of the largest. */
+  /** The limit of all bodies: an eighth of a small heap, and at least two of the largest. */
   public long bodyBytes(long most, long bodyBytesMax) {
     return Math.min(most, Math.max(2 * bodyBytesMax, heapBytes / BODIES_SHARE));
   }
@@ -95,7 +93,7 @@ public record HeapPlan(long heapBytes, long headBytesMax) {
   /** Says how much heap a node's data need, instead of running out of it at each start. */
   public static final class HeapWatchdog implements AutoCloseable {
 
-    /** What a collection leaves is full from here on: the next ones come ever faster. */
+    /** Above this share after a collection, collections follow ever faster. */
     private static final double FULL = 0.92;
 
     private static final Duration PAUSE = Duration.ofMillis(50);
@@ -115,10 +113,10 @@ public record HeapPlan(long heapBytes, long headBytesMax) {
       this.tooSmall = tooSmall;
     }
 
-    /** Memory of the Head so far, 0: unknown, and the part of the log in it, from 0 to 1. */
+    /** The Head's memory so far (0 if unknown), and the replayed share of the log, 0 to 1. */
     public record Progress(long headBytes, double part, boolean isOver) {
 
-      /** That of the replicas of a node; without any it has not begun. */
+      /** Over a node's replicas; without any, replay has not begun. */
       public static Progress of(List<ShardReplica> shards) {
         long headBytes = 0;
         double part = 1;
@@ -180,13 +178,13 @@ public record HeapPlan(long heapBytes, long headBytesMax) {
       closed.countDown();
     }
 
-    /** How full the heap is of what is really needed: that which a collection left. */
+    /** The share of the heap that was live after the last collection. */
     @FunctionalInterface
     public interface HeapUse {
 
       double afterCollection();
 
-      /** Of the part for what stays: collectors keep new objects in one that has no such figure. */
+      /** Measures the old generation: the young one has no such figure. */
       static HeapUse ofThisProcess() {
         List<MemoryPoolMXBean> old =
             ManagementFactory.getMemoryPoolMXBeans().stream()
