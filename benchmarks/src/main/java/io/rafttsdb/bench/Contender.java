@@ -164,6 +164,7 @@ sealed interface Contender {
                   String.valueOf(program),
                   "-storageDataPath=" + data.resolve("copy" + copy),
                   "-httpListenAddr=127.0.0.1:" + (port + copy),
+                  "-http.connTimeout=0", // else it closes connections after two minutes
                   "-retentionPeriod=10y"))
           .toList();
     }

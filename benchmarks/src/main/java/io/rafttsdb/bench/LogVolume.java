@@ -20,7 +20,8 @@ final class LogVolume {
   private final Contender contender;
   private final Map<Object, Long> sizes = new HashMap<>(); // by inode: a renamed file is the same
   private final CountDownLatch stop = new CountDownLatch(1);
-  private final Thread thread = new Thread(this::watch, "log-volume");
+  private final Thread thread =
+      Thread.ofPlatform().name("log-volume").daemon().unstarted(this::watch);
 
   private LogVolume(Path data, Contender contender) {
     this.data = data;
