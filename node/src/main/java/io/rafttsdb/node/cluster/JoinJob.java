@@ -5,13 +5,12 @@ import io.rafttsdb.node.cluster.BootstrapEndpoints.BootstrapPeers.PrepareAnswer;
 import io.rafttsdb.node.cluster.Identity.ClusterMember;
 import io.rafttsdb.node.cluster.MembershipChanges.ChangeResult;
 import io.rafttsdb.node.cluster.MembershipChanges.MembershipRules;
-import io.rafttsdb.node.cluster.MembershipChanges.RetriedChange;
+import io.rafttsdb.node.cluster.MembershipChanges.RoleChange;
 import io.rafttsdb.node.cluster.StatusEndpoint.NodeState;
 import io.rafttsdb.node.config.Address;
 import io.rafttsdb.node.config.NodeConfig.MemberAddress;
 import io.rafttsdb.node.http.PeerTransport.WrongNode;
 import io.rafttsdb.raft.Member;
-import io.rafttsdb.raft.RaftGroupAdmin;
 import io.rafttsdb.raft.RaftGroupAdmin.Membership;
 import io.rafttsdb.raft.ReplicaFailure.NotLeader;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
@@ -72,19 +71,18 @@ final class JoinJob {
   private final Identity.Joined cluster;
   private final List<ShardReplica> shards;
   private final ShardReplica replica;
-  private final RaftGroupAdmin admin;
-  private final RetriedChange changes;
   private final PeerClient peers;
   private volatile String step = "asking the node";
   private volatile @Nullable Member newcomer;
+
+  /** When the present wait began or last saw progress. Owned by the job's thread. */
+  private long progressNanos;
 
   JoinJob(JoinGoal goal, Identity.Joined cluster, List<ShardReplica> shards, PeerClient peers) {
     this.goal = goal;
     this.cluster = cluster;
     this.shards = shards;
     this.replica = shards.getFirst();
-    this.admin = replica.membership();
-    this.changes = new RetriedChange(replica);
     this.peers = peers;
   }
 
@@ -115,11 +113,12 @@ final class JoinJob {
   ChangeResult run() throws InterruptedException {
     MemberAddress node = goal.node();
     try {
-      String refusal = MembershipRules.addressRefusal(admin.present(), node);
+      String refusal = MembershipRules.addressRefusal(replica.membership().present(), node);
       if (!refusal.isEmpty()) {
         return new ChangeResult.Refused(refusal);
       }
-      if (goal.kind() == JoinGoal.Kind.REPLACE && admin.present().named(node.name()).isEmpty()) {
+      if (goal.kind() == JoinGoal.Kind.REPLACE
+          && replica.membership().present().named(node.name()).isEmpty()) {
         return new ChangeResult.NoMember("the cluster has no member " + node.name());
       }
       Member accepted = newMember();
@@ -144,7 +143,7 @@ final class JoinJob {
 
   private Member newMember() throws IOException, Ended, InterruptedException {
     List<ClusterMember> members = new ArrayList<>();
-    for (Member member : admin.present().all()) {
+    for (Member member : replica.membership().present().all()) {
       members.add(
           new ClusterMember(
               new MemberAddress(
@@ -174,7 +173,7 @@ final class JoinJob {
 
   private ChangeResult join(Member node)
       throws NotLeader, Unavailable, Ended, InterruptedException {
-    Membership now = admin.present();
+    Membership now = replica.membership().present();
     if (goal.kind() == JoinGoal.Kind.ADD) {
       String refusal = MembershipRules.addRefusal(now, goal.node(), node.incarnation());
       if (!refusal.isEmpty()) {
@@ -192,79 +191,36 @@ final class JoinJob {
               + "; ask again with the right address (raft)");
     }
     step = "the node receives the log";
-    changes.make(new JoinTarget(node, false));
+    give(node, RoleChange.Role.LISTENER);
     for (ShardReplica shard : shards) {
       awaitListed(node, shard);
       awaitCaughtUp(node, shard);
     }
     step = "the node becomes a voter";
-    changes.make(new JoinTarget(node, true));
+    give(node, RoleChange.Role.VOTER);
     awaitFollowed();
     return new ChangeResult.Done(node.name() + " is a voter now");
   }
 
   private void awaitRunning(Member node) throws Ended, InterruptedException {
-    long start = System.nanoTime();
-    while (stateOf(node).filter(NodeState::runs).isEmpty()) {
-      if (System.nanoTime() - start > START_LIMIT.toNanos()) {
-        throw ended(" has not started its replica within " + START_LIMIT.toSeconds() + " s");
-      }
-      Pause.of(PAUSE);
+    progress();
+    while (stateOf(node, replica).filter(NodeState::runs).isEmpty()) {
+      pause(START_LIMIT, " has not started its replica within " + START_LIMIT.toSeconds() + " s");
     }
   }
 
-  private Optional<NodeState> stateOf(Member node) throws InterruptedException {
-    return peers.state(cluster.clusterId(), node, 0);
+  /** Waits for the change as long as the node answers on both its ports. */
+  private void give(Member node, RoleChange.Role role)
+      throws NotLeader, Unavailable, InterruptedException {
+    progress();
+    new RoleChange(node, role).make(replica, () -> keepsAnswering(node));
   }
 
-  /**
-   * The target membership: the node is a voter or a listener. No other member has its name, except
-   * the lost voter while the node is only a listener.
-   */
-  private final class JoinTarget implements RetriedChange.Target {
-    private final Member node;
-    private final boolean votes;
-    private long seen = System.nanoTime();
-
-    JoinTarget(Member node, boolean votes) {
-      this.node = node;
-      this.votes = votes;
+  private boolean keepsAnswering(Member node) throws InterruptedException {
+    if (stateOf(node, replica).isPresent() && peers.isListening(goal.node().raft())) {
+      progress();
     }
-
-    @Override
-    public boolean isReached(Membership now) {
-      return votes ? now.isVoter(node) : now.contains(node.id());
-    }
-
-    @Override
-    public List<Member> voters(Membership now) {
-      return votes ? withNode(now.voters()) : now.voters();
-    }
-
-    @Override
-    public List<Member> listeners(Membership now) {
-      return votes ? others(now.listeners()) : withNode(now.listeners());
-    }
-
-    private List<Member> withNode(List<Member> members) {
-      List<Member> list = others(members);
-      list.add(node);
-      return list;
-    }
-
-    private List<Member> others(List<Member> members) {
-      List<Member> others = new ArrayList<>(members);
-      others.removeIf(member -> member.name().equals(node.name()));
-      return others;
-    }
-
-    @Override
-    public boolean shouldRetry() throws InterruptedException {
-      if (stateOf(node).isPresent() && peers.isListening(goal.node().raft())) {
-        seen = System.nanoTime();
-      }
-      return System.nanoTime() - seen < SILENCE_LIMIT.toNanos();
-    }
+    return !isStalled(SILENCE_LIMIT);
   }
 
   /**
@@ -272,46 +228,57 @@ final class JoinJob {
    * No index shows the progress of that transfer.
    */
   private void awaitListed(Member node, ShardReplica shard) throws Ended, InterruptedException {
-    long seen = System.nanoTime();
+    progress();
     while (!shard.membership().present().contains(node.id())) {
       step = "the node receives the log of shard " + shard.shard();
       requireLeading();
-      if (shard.leader() != null && stateOf(node).isPresent()) {
-        seen = System.nanoTime();
-      } else if (System.nanoTime() - seen > SILENCE_LIMIT.toNanos()) {
-        throw ended(
-            " has not received shard "
-                + shard.shard()
-                + ": the node does not answer, or the shard has no leader");
+      if (shard.leader() != null && stateOf(node, replica).isPresent()) {
+        progress();
       }
-      Pause.of(PAUSE);
+      pause(
+          SILENCE_LIMIT,
+          " has not received shard "
+              + shard.shard()
+              + ": the node does not answer, or the shard has no leader");
     }
   }
 
   private void awaitCaughtUp(Member node, ShardReplica shard) throws Ended, InterruptedException {
     long committed = shard.status().commitIndex();
     long applied = -1;
-    long moved = System.nanoTime();
+    progress();
     while (applied < committed) {
       requireLeading();
       long before = applied;
-      applied =
-          peers
-              .state(cluster.clusterId(), node, shard.shard())
-              .map(NodeState::appliedIndex)
-              .orElse(applied);
+      applied = stateOf(node, shard).map(NodeState::appliedIndex).orElse(applied);
       step =
           "the node catches up"
               + (shards.size() == 1 ? ", " : " in shard " + shard.shard() + ", ")
               + Math.max(0, committed - applied)
               + " entries are left";
       if (applied > before) {
-        moved = System.nanoTime();
-      } else if (System.nanoTime() - moved > STALL_LIMIT.toNanos()) {
-        throw ended(" stands still at entry " + applied + " of " + committed);
+        progress();
       }
-      Pause.of(PAUSE);
+      pause(STALL_LIMIT, " stands still at entry " + applied + " of " + committed);
     }
+  }
+
+  private void awaitFollowed() throws Ended, InterruptedException {
+    progress();
+    while (true) {
+      Optional<ShardReplica> lagging = ShardMembershipReconciler.lagging(shards);
+      if (lagging.isEmpty()) {
+        return;
+      }
+      String shard = "shard " + lagging.get().shard();
+      step = shard + " follows";
+      requireLeading();
+      pause(STALL_LIMIT, " is a voter in the first shard, and " + shard + " has not followed yet");
+    }
+  }
+
+  private Optional<NodeState> stateOf(Member node, ShardReplica shard) throws InterruptedException {
+    return peers.state(cluster.clusterId(), node, shard.shard());
   }
 
   private void requireLeading() throws Ended {
@@ -320,26 +287,19 @@ final class JoinJob {
     }
   }
 
-  private void awaitFollowed() throws Ended, InterruptedException {
-    long start = System.nanoTime();
-    while (true) {
-      Optional<ShardReplica> lagging = ShardMembershipReconciler.lagging(shards);
-      if (lagging.isEmpty()) {
-        return;
-      }
-      step = "shard " + lagging.get().shard() + " follows";
-      requireLeading();
-      if (System.nanoTime() - start > STALL_LIMIT.toNanos()) {
-        throw ended(
-            " is a voter in the first shard, and shard "
-                + lagging.get().shard()
-                + " has not followed yet");
-      }
-      Pause.of(PAUSE);
-    }
+  private void progress() {
+    progressNanos = System.nanoTime();
   }
 
-  private Ended ended(String why) {
-    return new Ended(new ChangeResult.NotNow(goal.node().name() + why));
+  private boolean isStalled(Duration limit) {
+    return System.nanoTime() - progressNanos > limit.toNanos();
+  }
+
+  /** Pauses before the next poll, or ends the job if there was no progress for too long. */
+  private void pause(Duration limit, String stalled) throws Ended, InterruptedException {
+    if (isStalled(limit)) {
+      throw new Ended(new ChangeResult.NotNow(goal.node().name() + stalled));
+    }
+    Pause.of(PAUSE);
   }
 }

@@ -172,7 +172,7 @@ final class MembershipChanges implements AutoCloseable {
             : new ChangeResult.NotNow(name + " leads, and no other voter is ready to");
       }
     }
-    new RetriedChange(replica).make(new RemovalTarget(leaving, deadline));
+    drop(leaving, replica, deadline);
     log.info("removed {}", leaving);
     return awaitShards(
         shards,
@@ -194,7 +194,7 @@ final class MembershipChanges implements AutoCloseable {
         return new ChangeResult.Refused(
             newcomer.name() + " is a voter by now; ask again to remove it");
       }
-      new RetriedChange(replica).make(new RemovalTarget(newcomer, deadline));
+      drop(newcomer, replica, deadline);
     }
     log.info("{} was ended", goal.text());
     return awaitShards(
@@ -216,40 +216,17 @@ final class MembershipChanges implements AutoCloseable {
       if (lagging.isEmpty()) {
         return new ChangeResult.Done(done);
       }
-      if (System.nanoTime() > deadline) {
+      if (System.nanoTime() - deadline > 0) {
         return new ChangeResult.Underway(done + "; shard " + lagging.get().shard() + " follows");
       }
       Pause.of(FOLLOW_PAUSE);
     }
   }
 
-  private record RemovalTarget(Member leaving, long deadlineNanos) implements RetriedChange.Target {
-
-    @Override
-    public boolean isReached(Membership now) {
-      return !now.contains(leaving.id());
-    }
-
-    @Override
-    public List<Member> voters(Membership now) {
-      return without(now.voters());
-    }
-
-    @Override
-    public List<Member> listeners(Membership now) {
-      return without(now.listeners());
-    }
-
-    private List<Member> without(List<Member> members) {
-      List<Member> left = new ArrayList<>(members);
-      left.removeIf(member -> member.id().equals(leaving.id()));
-      return left;
-    }
-
-    @Override
-    public boolean shouldRetry() {
-      return System.nanoTime() < deadlineNanos;
-    }
+  private static void drop(Member leaving, ShardReplica replica, long deadline)
+      throws NotLeader, Unavailable, InterruptedException {
+    new RoleChange(leaving, RoleChange.Role.NONE)
+        .make(replica, () -> System.nanoTime() - deadline < 0);
   }
 
   private static Set<String> answering(Member self, RaftGroupAdmin admin) {
@@ -308,44 +285,62 @@ final class MembershipChanges implements AutoCloseable {
     }
   }
 
-  /** Retries a change while another one is completing, as happens briefly on every new leader. */
-  record RetriedChange(ShardReplica replica) {
+  /** Gives a member a role in which it has no namesake, or removes it. */
+  record RoleChange(Member member, Role role) {
 
     private static final Duration PAUSE = Duration.ofMillis(100);
     private static final int TRIES_MAX = 30;
 
-    /**
-     * The desired membership. Evaluated before each attempt, since the other members may change.
-     */
-    interface Target {
-
-      boolean isReached(Membership now);
-
-      List<Member> voters(Membership now);
-
-      List<Member> listeners(Membership now);
-
-      boolean shouldRetry() throws InterruptedException;
+    enum Role {
+      /** Removes the lost voter of the same name in the same step. */
+      VOTER,
+      /** A lost voter of the same name stays. */
+      LISTENER,
+      NONE
     }
 
-    void make(Target target) throws NotLeader, Unavailable, InterruptedException {
+    /**
+     * Retries while another change is completing, as happens briefly on every new leader. Each
+     * attempt starts from the present members, since the others may change.
+     */
+    void make(ShardReplica replica, RaftGroupAdmin.WaitPolicy policy)
+        throws NotLeader, Unavailable, InterruptedException {
       for (int tries = 1; ; tries++) {
         Membership from = replica.membership().present();
-        if (from.settled() && target.isReached(from)) {
+        if (from.settled() && isReached(from)) {
           return;
         }
+        List<Member> voters =
+            role == Role.LISTENER ? from.voters() : changed(from.voters(), Role.VOTER);
+        List<Member> listeners = changed(from.listeners(), Role.LISTENER);
         try {
-          replica
-              .membership()
-              .change(from, target.voters(from), target.listeners(from), target::shouldRetry);
+          replica.membership().change(from, voters, listeners, policy);
           return;
         } catch (Unavailable e) {
-          if (tries == TRIES_MAX || !replica.isLeader() || !target.shouldRetry()) {
+          if (tries == TRIES_MAX || !replica.isLeader() || !policy.keepWaiting()) {
             throw e;
           }
         }
         Pause.of(PAUSE);
       }
+    }
+
+    private boolean isReached(Membership now) {
+      return switch (role) {
+        case VOTER -> now.isVoter(member);
+        case LISTENER -> now.contains(member.id());
+        case NONE -> !now.contains(member.id());
+      };
+    }
+
+    private List<Member> changed(List<Member> members, Role theirs) {
+      List<Member> changed = new ArrayList<>(members);
+      changed.removeIf(each ->
+          role == Role.NONE ? each.id().equals(member.id()) : each.name().equals(member.name()));
+      if (role == theirs) {
+        changed.add(member);
+      }
+      return changed;
     }
   }
 

@@ -181,7 +181,7 @@ public final class ShardMembershipReconciler implements AutoCloseable {
       List<Member> newcomers, ShardReplica home, ShardReplica shard) {
     if (newcomers.isEmpty()) {
       long deadline = System.nanoTime() + CHANGE_LIMIT.toNanos();
-      return () -> System.nanoTime() < deadline;
+      return () -> System.nanoTime() - deadline < 0;
     }
     return new CatchUpTimeout(
         newcomers, home.membership()::present, each -> answers(each, shard), System::nanoTime);
