@@ -9,6 +9,7 @@ import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.raft.ShardReplica;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -16,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,15 +25,17 @@ import org.slf4j.LoggerFactory;
  * Transfers leadership to a voter that has applied all committed entries, so that it can serve at
  * once.
  */
-record LeadershipTransfer(ShardReplica replica, Member self, PeerClient peers) {
+record LeadershipTransfer(ShardReplica replica, PeerClient peers) {
 
   private static final Logger log = LoggerFactory.getLogger(LeadershipTransfer.class);
   private static final Duration PAUSE = Duration.ofMillis(100);
   private static final Duration TRANSFER_LIMIT = Duration.ofSeconds(3);
 
-  List<Member> others() {
+  /** The other voters, or only the one that has this name. */
+  List<Member> others(@Nullable String name) {
     return replica.membership().present().voters().stream()
-        .filter(voter -> !voter.id().equals(self.id()))
+        .filter(voter -> !voter.id().equals(replica.self().id()))
+        .filter(voter -> name == null || voter.name().equals(name))
         .toList();
   }
 
@@ -40,14 +44,14 @@ record LeadershipTransfer(ShardReplica replica, Member self, PeerClient peers) {
       throws NotLeader, Unavailable, InterruptedException {
     long committed = replica.status().commitIndex();
     long deadline = System.nanoTime() + limit.toNanos();
-    while (System.nanoTime() < deadline) {
+    while (System.nanoTime() - deadline < 0) {
       Optional<Member> best = best(candidates, committed);
       if (best.isPresent()) {
         try {
           replica.membership().transfer(best.get(), TRANSFER_LIMIT);
           return best;
         } catch (Unavailable e) { // e.g. while a membership change completes
-          if (System.nanoTime() + TRANSFER_LIMIT.toNanos() > deadline || !replica.isLeader()) {
+          if (deadline - System.nanoTime() < TRANSFER_LIMIT.toNanos() || !replica.isLeader()) {
             throw e;
           }
         }
@@ -119,7 +123,7 @@ record LeadershipTransfer(ShardReplica replica, Member self, PeerClient peers) {
       this.peers = peers;
     }
 
-    void round(List<ShardReplica> shards, Member self, int priority, Map<String, Integer> fit)
+    void round(List<ShardReplica> shards, String self, int priority, Map<String, Integer> fit)
         throws InterruptedException {
       List<String> now = shards.stream().map(LeaderBalancer::leader).toList();
       if (!now.equals(leaders)) {
@@ -131,23 +135,18 @@ record LeadershipTransfer(ShardReplica replica, Member self, PeerClient peers) {
         return;
       }
       sinceNanos = System.nanoTime(); // even if nothing moves
-      for (Move move : plan(now, self.name(), priority, fit)) {
-        handOver(shards.get(move.shard()), self, move.to());
+      for (Move move : plan(now, self, priority, fit)) {
+        LeadershipTransfer transfer = new LeadershipTransfer(shards.get(move.shard()), peers);
+        List<Member> candidates = transfer.others(move.to());
+        if (!candidates.isEmpty()) {
+          transfer.tryHandOver(candidates, HAND_OVER_LIMIT);
+        }
       }
     }
 
     private static String leader(ShardReplica shard) {
       Member leader = shard.leader();
       return leader == null ? "" : leader.name();
-    }
-
-    private void handOver(ShardReplica shard, Member self, String to) throws InterruptedException {
-      LeadershipTransfer choice = new LeadershipTransfer(shard, self, peers);
-      List<Member> candidates =
-          choice.others().stream().filter(other -> other.name().equals(to)).toList();
-      if (!candidates.isEmpty()) {
-        choice.tryHandOver(candidates, HAND_OVER_LIMIT);
-      }
     }
 
     record Move(int shard, String to) {}
@@ -169,7 +168,8 @@ record LeadershipTransfer(ShardReplica replica, Member self, PeerClient peers) {
       int led = counts.getOrDefault(self, 0);
       List<Move> moves = new ArrayList<>();
       for (int shard = leaders.size() - 1; shard >= 0; shard--) {
-        String to = fewest(counts, best).orElseThrow();
+        String to =
+            Collections.min(best, Comparator.comparing(name -> counts.getOrDefault(name, 0)));
         if (own == highest && led - counts.getOrDefault(to, 0) < 2) {
           break;
         }
@@ -180,11 +180,6 @@ record LeadershipTransfer(ShardReplica replica, Member self, PeerClient peers) {
         }
       }
       return moves;
-    }
-
-    private static Optional<String> fewest(Map<String, Integer> counts, Set<String> names) {
-      return new TreeSet<>(names)
-          .stream().min(Comparator.comparingInt(name -> counts.getOrDefault(name, 0)));
     }
   }
 }

@@ -64,14 +64,7 @@ public final class MembersEndpoints implements AutoCloseable {
 
   /** The identity and the replicas of this node, once it has joined a cluster. */
   private record LocalNode(
-      Identity.Joined identity, ShardReplica replica, List<ShardReplica> shards) {
-    Member self() {
-      return replica.membership().present().all().stream()
-          .filter(member -> member.id().equals(identity.memberId()))
-          .findFirst()
-          .orElseThrow(() -> new IllegalStateException(identity.memberId() + " is no member"));
-    }
-  }
+      Identity.Joined identity, ShardReplica replica, List<ShardReplica> shards) {}
 
   @FunctionalInterface
   private interface LeaderAction {
@@ -157,7 +150,7 @@ public final class MembersEndpoints implements AutoCloseable {
         if (reply != null) {
           return reply;
         }
-        if (System.nanoTime() >= deadline) {
+        if (System.nanoTime() - deadline >= 0) {
           return HttpReply.unavailable("no leader is known");
         }
         Pause.of(NO_LEADER_PAUSE);
@@ -235,12 +228,12 @@ public final class MembersEndpoints implements AutoCloseable {
   private ChangeResult remove(HttpRequest request, LocalNode leader, Duration wait)
       throws InterruptedException {
     boolean forced = "true".equals(request.parameter("force"));
-    return changes.remove(request.segment("name"), forced, leader.self(), leader.shards);
+    return changes.remove(request.segment("name"), forced, leader.shards);
   }
 
   private ChangeResult moveLeader(HttpRequest request, LocalNode leader, Duration wait)
       throws InterruptedException {
-    return changes.moveLeader(request.parameter("to"), leader.self(), leader.replica, wait);
+    return changes.moveLeader(request.parameter("to"), leader.replica, wait);
   }
 
   private static JoinGoal goal(JoinGoal.Kind kind, String name, Address http, @Nullable String raft)

@@ -127,12 +127,12 @@ final class MembershipChanges implements AutoCloseable {
    * Removes a member, or cancels the addition or replacement of that name. After a cancellation the
    * lost voter stays a member.
    */
-  ChangeResult remove(String name, boolean forced, Member self, List<ShardReplica> shards)
+  ChangeResult remove(String name, boolean forced, List<ShardReplica> shards)
       throws InterruptedException {
     Optional<Running> underway = underway();
     try {
       if (underway.isEmpty()) {
-        return removeMember(name, forced, self, shards);
+        return removeMember(name, forced, shards);
       }
       JoinJob job = underway.get().job;
       return job.goal().node().name().equals(name)
@@ -145,12 +145,10 @@ final class MembershipChanges implements AutoCloseable {
     }
   }
 
-  private ChangeResult removeMember(
-      String name, boolean forced, Member self, List<ShardReplica> shards)
+  private ChangeResult removeMember(String name, boolean forced, List<ShardReplica> shards)
       throws NotLeader, Unavailable, InterruptedException {
     ShardReplica replica = shards.getFirst();
-    RaftGroupAdmin admin = replica.membership();
-    Membership now = admin.present();
+    Membership now = replica.membership().present();
     List<Member> named = now.named(name);
     if (named.isEmpty() && !ShardMembershipReconciler.areSettled(shards)) { // a retry
       return awaitShards(shards, deadline(), name + " is no member any more");
@@ -161,13 +159,13 @@ final class MembershipChanges implements AutoCloseable {
     long deadline = deadline();
     Member leaving = named.getLast(); // a listener before the voter that it was to replace
     if (now.isVoter(leaving)) {
-      String refusal = MembershipRules.removeRefusal(now, leaving, answering(self, admin), forced);
+      String refusal = MembershipRules.removeRefusal(now, leaving, answering(replica), forced);
       if (!refusal.isEmpty()) {
         return new ChangeResult.Refused(refusal);
       }
-      if (leaving.id().equals(self.id())) {
-        LeadershipTransfer choice = new LeadershipTransfer(replica, self, peers);
-        return choice.handOver(choice.others(), CHANGE_LIMIT).isPresent()
+      if (leaving.id().equals(replica.self().id())) {
+        LeadershipTransfer choice = new LeadershipTransfer(replica, peers);
+        return choice.handOver(choice.others(null), CHANGE_LIMIT).isPresent()
             ? new ChangeResult.LeaderElsewhere()
             : new ChangeResult.NotNow(name + " leads, and no other voter is ready to");
       }
@@ -229,36 +227,36 @@ final class MembershipChanges implements AutoCloseable {
         .make(replica, () -> System.nanoTime() - deadline < 0);
   }
 
-  private static Set<String> answering(Member self, RaftGroupAdmin admin) {
-    Set<String> answering = new HashSet<>(Set.of(self.id()));
-    for (Map.Entry<String, RaftGroupAdmin.Contact> contact : admin.contacts().entrySet()) {
-      if (contact.getValue().silentMs() < SILENCE_MAX.toMillis()) {
-        answering.add(contact.getKey());
+  private static Set<String> answering(ShardReplica leader) {
+    Map<String, RaftGroupAdmin.Contact> contacts = leader.membership().contacts();
+    Set<String> answering = new HashSet<>(Set.of(leader.self().id()));
+    contacts.forEach((id, contact) -> {
+      if (contact.silentMs() < SILENCE_MAX.toMillis()) {
+        answering.add(id);
       }
-    }
+    });
     return answering;
   }
 
   /** Transfers leadership to the named voter, or to the best one if {@code name} is null. */
-  ChangeResult moveLeader(@Nullable String name, Member self, ShardReplica replica, Duration limit)
+  ChangeResult moveLeader(@Nullable String name, ShardReplica replica, Duration limit)
       throws InterruptedException {
-    LeadershipTransfer choice = new LeadershipTransfer(replica, self, peers);
-    if (self.name().equals(name)) {
+    String self = replica.self().name();
+    LeadershipTransfer choice = new LeadershipTransfer(replica, peers);
+    if (self.equals(name)) {
       return new ChangeResult.Done(name + " leads");
     }
-    List<Member> candidates =
-        choice.others().stream().filter(v -> name == null || v.name().equals(name)).toList();
+    List<Member> candidates = choice.others(name);
     if (candidates.isEmpty()) {
       return name == null
-          ? new ChangeResult.Refused(self.name() + " leads, and there is no other voter")
+          ? new ChangeResult.Refused(self + " leads, and there is no other voter")
           : new ChangeResult.NoMember("the cluster has no voter " + name);
     }
     try {
-      return choice
-          .handOver(candidates, limit)
-          .<ChangeResult>map(leader -> new ChangeResult.Done(leader.name() + " leads now"))
-          .orElseGet(
-              () -> new ChangeResult.NotNow(self.name() + " leads still: " + notReady(candidates)));
+      Optional<Member> leader = choice.handOver(candidates, limit);
+      return leader.isPresent()
+          ? new ChangeResult.Done(leader.get().name() + " leads now")
+          : new ChangeResult.NotNow(self + " leads still: " + notReady(candidates));
     } catch (NotLeader e) {
       return new ChangeResult.LeaderElsewhere();
     } catch (Unavailable e) {
@@ -267,7 +265,7 @@ final class MembershipChanges implements AutoCloseable {
       }
       // A CPU-starved leader may be deposed during the transfer; the next leader continues.
       return name == null
-          ? new ChangeResult.Done(self.name() + " leads no more")
+          ? new ChangeResult.Done(self + " leads no more")
           : new ChangeResult.LeaderElsewhere();
     }
   }

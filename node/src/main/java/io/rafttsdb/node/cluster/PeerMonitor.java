@@ -134,7 +134,7 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
             disk.decideAsLeader(voters, self, answers, led.getFirst().membership().contacts()));
     boolean isClockOff = clock.verdict().kind() == ClockVerdict.Kind.UNFIT;
     if (withRoom.isEmpty() && !isClockOff) {
-      balancer.round(shards, shards.getFirst().self(), priority, fit(answers, rightClocks));
+      balancer.round(shards, self, priority, fit(answers, rightClocks));
       return;
     }
     Set<String> wanted = isClockOff ? rightClocks : withRoom;
@@ -163,7 +163,7 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
     handedOverNanos = System.nanoTime();
     log.warn("{}: another node should lead", why);
     for (ShardReplica shard : led) {
-      new LeadershipTransfer(shard, shard.self(), peers).tryHandOver(candidates, HAND_OVER_LIMIT);
+      new LeadershipTransfer(shard, peers).tryHandOver(candidates, HAND_OVER_LIMIT);
     }
   }
 

@@ -170,7 +170,7 @@ public final class ShardMembershipReconciler implements AutoCloseable {
   private void handOver(ShardReplica shard, List<Member> voters) throws InterruptedException {
     List<Member> others =
         voters.stream().filter(voter -> !voter.id().equals(shard.self().id())).toList();
-    new LeadershipTransfer(shard, shard.self(), peers).tryHandOver(others, HAND_OVER_LIMIT);
+    new LeadershipTransfer(shard, peers).tryHandOver(others, HAND_OVER_LIMIT);
   }
 
   /**
