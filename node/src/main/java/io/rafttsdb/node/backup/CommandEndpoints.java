@@ -3,10 +3,12 @@ package io.rafttsdb.node.backup;
 import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.node.backup.Backups.BackupFailure;
 import io.rafttsdb.node.backup.Backups.BackupFailure.Kind;
+import io.rafttsdb.node.cluster.LeaderProxy;
 import io.rafttsdb.node.cluster.Pause;
 import io.rafttsdb.node.cluster.PeerClient;
 import io.rafttsdb.node.cluster.PeerClient.CommandAnswer;
 import io.rafttsdb.node.cluster.ReplicaSlot;
+import io.rafttsdb.node.cluster.ReplicaSlot.ShardHandler;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
@@ -22,9 +24,9 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -46,7 +48,7 @@ public final class CommandEndpoints {
   static final int REFUSED = 409;
   private static final int BAD_REQUEST = 400;
   private static final int UNAVAILABLE = 503;
-  private static final int ANSWER_LIMIT_S = 10;
+  private static final Duration ANSWER_LIMIT = Duration.ofSeconds(10);
 
   private final ReplicaSlot slot;
   private final boolean isOpen;
@@ -60,86 +62,65 @@ public final class CommandEndpoints {
 
   public void register(Router.Builder router) {
     router
-        .add(
-            "POST",
-            FREEZE,
-            command((replica, request) -> replica.freeze(Ulid.parse(text(request, "name")))))
-        .add(
-            "POST",
-            RESTORE,
-            opened(
-                command((replica, request) ->
-                    replica.restore(number(request, "up_to"), number(request, "newest")))))
-        .add(
-            "POST",
-            ENTER,
-            opened(command((replica, request) -> replica.importBlock(block(request)))))
-        .add("POST", STAGE, opened(this::stage));
+        .post(FREEZE, handler(CommandEndpoints::freeze))
+        .post(RESTORE, opened(CommandEndpoints::restore))
+        .post(ENTER, opened((replica, request) -> reply(replica.importBlock(block(request)))))
+        .post(STAGE, opened(this::stage));
   }
 
-  private Router.Handler opened(Router.Handler handler) {
-    return request ->
-        isOpen
-            ? handler.handle(request)
-            : HttpReply.text(
-                REFUSED, "admin APIs disabled on this node: start it with --web.enable-admin-api");
+  private Router.Handler opened(ShardHandler handler) {
+    String refusal = "admin APIs disabled on this node: start it with --web.enable-admin-api";
+    return isOpen ? handler(handler) : _ -> HttpReply.text(REFUSED, refusal);
   }
 
-  @FunctionalInterface
-  private interface Proposal {
-    CompletableFuture<CommandResult> propose(ShardReplica replica, HttpRequest request);
-  }
-
-  private Router.Handler command(Proposal proposal) {
-    return request -> {
-      ShardReplica replica = slot.replica(request).orElse(null);
-      if (replica == null) {
-        return HttpReply.text(UNAVAILABLE, "this node is not ready");
-      }
+  private Router.Handler handler(ShardHandler handler) {
+    return slot.handler((replica, request) -> {
       try {
-        CommandResult result =
-            proposal.propose(replica, request).get(ANSWER_LIMIT_S, TimeUnit.SECONDS);
-        return switch (result) {
-          case CommandResult.Done done -> HttpReply.text(200, "done");
-          case CommandResult.Refused(String reason) -> HttpReply.text(REFUSED, reason);
-          case CommandResult.Committed committed -> throw new IllegalStateException("no command");
-        };
+        return handler.handle(replica, request);
       } catch (IllegalArgumentException e) {
         return HttpReply.text(BAD_REQUEST, String.valueOf(e.getMessage()));
-      } catch (ExecutionException e) {
-        if (e.getCause() instanceof ReplicaFailure failure) {
-          return HttpReply.text(UNAVAILABLE, String.valueOf(failure.getMessage()));
-        }
-        throw new IllegalStateException("expected a failure of the replica", e);
-      } catch (TimeoutException e) {
-        return HttpReply.text(UNAVAILABLE, "not committed within " + ANSWER_LIMIT_S + " s");
       }
-    };
+    });
   }
 
-  private HttpReply stage(HttpRequest request) throws InterruptedException {
-    ShardReplica replica = slot.replica(request).orElse(null);
-    if (replica == null) {
-      return HttpReply.text(UNAVAILABLE, "this node is not ready");
-    }
+  private static HttpReply freeze(ShardReplica replica, HttpRequest request)
+      throws InterruptedException {
+    return reply(replica.freeze(Ulid.parse(text(request, "name"))));
+  }
+
+  private static HttpReply restore(ShardReplica replica, HttpRequest request)
+      throws InterruptedException {
+    return reply(replica.restore(number(request, "up_to"), number(request, "newest")));
+  }
+
+  private static HttpReply reply(Future<CommandResult> proposed) throws InterruptedException {
     try {
-      BackupBlock block = block(request);
-      String from = text(request, "from");
-      Member source =
-          replica.membership().present().all().stream()
-              .filter(member -> member.id().equals(from))
-              .findFirst()
-              .orElseThrow(() -> new IllegalArgumentException(from + " is no member"));
-      boolean isStaged =
-          stagings.await(
-              block.ulid(),
-              () -> replica.imports().stage(block.ulid(), block.facts(), replica.on(source)),
-              Duration.ofSeconds(ANSWER_LIMIT_S));
-      return isStaged
+      return switch (LeaderProxy.awaitResult(proposed, ANSWER_LIMIT)) {
+        case CommandResult.Done _ -> HttpReply.text(200, "done");
+        case CommandResult.Refused(String reason) -> HttpReply.text(REFUSED, reason);
+        case CommandResult.Committed _ -> throw new IllegalStateException("no command");
+      };
+    } catch (ReplicaFailure e) {
+      return HttpReply.text(UNAVAILABLE, String.valueOf(e.getMessage()));
+    } catch (TimeoutException e) {
+      return HttpReply.text(UNAVAILABLE, "not committed within " + ANSWER_LIMIT.toSeconds() + " s");
+    }
+  }
+
+  private HttpReply stage(ShardReplica replica, HttpRequest request) throws InterruptedException {
+    BackupBlock block = block(request);
+    String from = text(request, "from");
+    Member source =
+        replica.membership().present().all().stream()
+            .filter(member -> member.id().equals(from))
+            .findFirst()
+            .orElseThrow(() -> new IllegalArgumentException(from + " is no member"));
+    Stagings.Staging staging =
+        () -> replica.imports().stage(block.ulid(), block.facts(), replica.on(source));
+    try {
+      return stagings.await(block.ulid(), staging, ANSWER_LIMIT)
           ? HttpReply.text(200, "staged")
           : HttpReply.text(UNDERWAY, "the block is on its way");
-    } catch (IllegalArgumentException e) {
-      return HttpReply.text(BAD_REQUEST, String.valueOf(e.getMessage()));
     } catch (IOException e) {
       return HttpReply.text(UNAVAILABLE, String.valueOf(e.getMessage()));
     }
@@ -242,8 +223,7 @@ public final class CommandEndpoints {
     private static final Duration PAUSE = Duration.ofMillis(250);
 
     void freeze(ShardReplica replica, Ulid name) throws BackupFailure, InterruptedException {
-      command(
-          replica, () -> replica.freeze(name), CommandEndpoints.FREEZE, Map.of("name", "" + name));
+      command(replica, () -> replica.freeze(name), FREEZE, Map.of("name", "" + name));
     }
 
     void restore(ShardReplica replica, long upToMs, long newestMs)
@@ -251,74 +231,64 @@ public final class CommandEndpoints {
       command(
           replica,
           () -> replica.restore(upToMs, newestMs),
-          CommandEndpoints.RESTORE,
+          RESTORE,
           Map.of("up_to", "" + upToMs, "newest", "" + newestMs));
     }
 
     void enter(ShardReplica replica, BackupBlock block) throws BackupFailure, InterruptedException {
-      command(
-          replica,
-          () -> replica.importBlock(block),
-          CommandEndpoints.ENTER,
-          CommandEndpoints.blockParameters(block));
+      command(replica, () -> replica.importBlock(block), ENTER, blockParameters(block));
     }
 
     private void command(
         ShardReplica replica,
-        Supplier<CompletableFuture<CommandResult>> here,
+        Supplier<Future<CommandResult>> here,
         String path,
         Map<String, String> parameters)
         throws BackupFailure, InterruptedException {
       long deadline = System.nanoTime() + COMMAND_LIMIT.toNanos();
       while (true) {
+        Duration left = Duration.ofNanos(Math.max(1, deadline - System.nanoTime()));
         String failure;
         try {
-          failure = tryOnce(replica, here, path, parameters, deadline);
+          failure =
+              replica.isLeader() ? await(here.get(), left) : ask(replica, path, parameters, left);
         } catch (IOException | TimeoutException e) {
           failure = e.toString();
         }
         if (failure.isEmpty()) {
           return;
         }
-        if (System.nanoTime() + PAUSE.toNanos() > deadline) {
+        if (deadline - System.nanoTime() < PAUSE.toNanos()) {
           throw new BackupFailure(Kind.NOT_NOW, "the leader did not do it: " + failure);
         }
         Pause.of(PAUSE);
       }
     }
 
-    /** Returns why the attempt failed, or an empty string on success. */
-    private String tryOnce(
-        ShardReplica replica,
-        Supplier<CompletableFuture<CommandResult>> here,
-        String path,
-        Map<String, String> parameters,
-        long deadline)
-        throws BackupFailure, IOException, InterruptedException, TimeoutException {
-      long leftNanos = Math.max(1, deadline - System.nanoTime());
-      if (replica.isLeader()) {
-        try {
-          CommandResult result = here.get().get(leftNanos, TimeUnit.NANOSECONDS);
-          if (result instanceof CommandResult.Refused(String reason)) {
-            throw new BackupFailure(Kind.REFUSED, reason);
-          }
-          return "";
-        } catch (ExecutionException e) {
-          if (e.getCause() instanceof ReplicaFailure failure) {
-            return failure.getMessage() + "";
-          }
-          throw new IllegalStateException("expected a failure of the replica", e);
+    /** Returns why the attempt failed, or an empty string on success; so does {@link #ask}. */
+    private static String await(Future<CommandResult> proposed, Duration limit)
+        throws BackupFailure, TimeoutException, InterruptedException {
+      try {
+        if (LeaderProxy.awaitResult(proposed, limit) instanceof CommandResult.Refused(String why)) {
+          throw new BackupFailure(Kind.REFUSED, why);
         }
+        return "";
+      } catch (ReplicaFailure e) {
+        return String.valueOf(e.getMessage());
       }
+    }
+
+    private String ask(
+        ShardReplica replica, String path, Map<String, String> parameters, Duration limit)
+        throws BackupFailure, IOException, InterruptedException {
       Member leader = replica.leader();
       if (leader == null) {
         return "no leader is known";
       }
-      CommandAnswer answer =
-          peers.command(leader, replica, path, parameters, Duration.ofNanos(leftNanos));
+      CommandAnswer answer = peers.command(leader, replica, path, parameters, limit);
       return switch (answer.status()) {
         case 200 -> "";
-        case CommandEndpoints.REFUSED -> throw new BackupFailure(Kind.REFUSED, answer.text());
+        case REFUSED -> throw new BackupFailure(Kind.REFUSED, answer.text());
         default -> leader.name() + " says " + answer.text();
       };
     }
@@ -326,12 +296,12 @@ public final class CommandEndpoints {
     /** Has a node fetch a block from this node's replica, and polls until it is done. */
     void stage(Member node, ShardReplica replica, BackupBlock block)
         throws IOException, InterruptedException {
-      Map<String, String> parameters = new HashMap<>(CommandEndpoints.blockParameters(block));
+      Map<String, String> parameters = new HashMap<>(blockParameters(block));
       parameters.put("from", replica.self().id());
       CommandAnswer answer;
       do {
-        answer = peers.command(node, replica, CommandEndpoints.STAGE, parameters, STAGE_LIMIT);
-      } while (answer.status() == CommandEndpoints.UNDERWAY);
+        answer = peers.command(node, replica, STAGE, parameters, STAGE_LIMIT);
+      } while (answer.status() == UNDERWAY);
       if (answer.status() != 200) {
         throw new IOException(node.name() + " says " + answer.text());
       }

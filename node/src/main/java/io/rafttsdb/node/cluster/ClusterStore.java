@@ -33,7 +33,7 @@ import java.util.concurrent.TimeoutException;
  * The cluster's key-value store, replicated in the first shard's log. Any node can read and change
  * it. Thread-safe.
  */
-public final class ClusterStore {
+public record ClusterStore(ReplicaSlot slot, PeerTransport peers) {
 
   private static final String PATH = "/api/v1/cluster/transaction";
   private static final Duration LIMIT = Duration.ofSeconds(10);
@@ -41,14 +41,6 @@ public final class ClusterStore {
   private static final int TAKEN = 200;
   private static final int OVERTAKEN = 409;
   private static final int REFUSED = 422;
-
-  private final ReplicaSlot slot;
-  private final PeerTransport peers;
-
-  public ClusterStore(ReplicaSlot slot, PeerTransport peers) {
-    this.slot = slot;
-    this.peers = peers;
-  }
 
   public void register(Router.Builder router) {
     router.post(PATH, this::answer);
@@ -68,7 +60,7 @@ public final class ClusterStore {
 
   /** A linearizable read: includes everything acknowledged before the call. */
   public List<KeyValue> read(String prefix) throws StoreUnavailable, InterruptedException {
-    ShardReplica home = home();
+    ShardReplica home = replica(0);
     try {
       long _ = home.awaitReadable(LIMIT);
     } catch (ReplicaFailure.Unavailable e) {
@@ -86,12 +78,12 @@ public final class ClusterStore {
     return slot.shards().size();
   }
 
-  private ShardReplica home() throws StoreUnavailable {
-    ShardReplica home = slot.replica().orElse(null);
-    if (home == null) {
-      throw new StoreUnavailable("this node is not ready: " + slot.notReadyReason());
+  private ShardReplica replica(int shard) throws StoreUnavailable {
+    List<ShardReplica> shards = slot.shards();
+    if (shard >= shards.size()) {
+      throw new StoreUnavailable(slot.refusal());
     }
-    return home;
+    return shards.get(shard);
   }
 
   /**
@@ -107,17 +99,13 @@ public final class ClusterStore {
    * @throws IllegalArgumentException if the leader refuses it, for example for exceeding a limit
    */
   public Committed commit(Transaction transaction) throws StoreUnavailable, InterruptedException {
-    return commit(home(), transaction);
+    return commit(replica(0), transaction);
   }
 
   /** Writes samples through the leader of the shard they belong to. */
   public Committed write(int shard, SampleBatch samples)
       throws StoreUnavailable, InterruptedException {
-    List<ShardReplica> shards = slot.shards();
-    if (shard >= shards.size()) {
-      throw new StoreUnavailable("this node is not ready: " + slot.notReadyReason());
-    }
-    return commit(shards.get(shard), new Transaction(List.of(), List.of(), samples));
+    return commit(replica(shard), new Transaction(List.of(), List.of(), samples));
   }
 
   private Committed commit(ShardReplica home, Transaction transaction)
@@ -204,7 +192,7 @@ public final class ClusterStore {
     }
     ShardReplica home = slot.replica(request).orElse(null);
     if (home == null) {
-      return HttpReply.text(503, "this node is not ready: " + slot.notReadyReason());
+      return HttpReply.text(503, slot.refusal());
     }
     if (!(command instanceof LogCommand.Commit(Transaction transaction))) {
       return HttpReply.text(400, "expected the bytes of a transaction");

@@ -31,31 +31,22 @@ public record ConsistencyEndpoints(ReplicaSlot slot) {
   /** The highest cluster version that the node knows. */
   static final String VERSION_HEADER = "X-Raft-Tsdb-Knows-Version";
 
-  private static final String NOT_READY = "this node is not ready";
-
   public void register(Router.Builder router) {
     router
-        .get(BLOCKS_PATH, this::blocks)
-        .get(BUILT_PATH, this::built)
-        .get(CHECK_PATH, this::check)
-        .get(SCRUB_PATH, this::scrubReport)
-        .post(SCRUB_PATH, this::scrub);
+        .get(BLOCKS_PATH, slot.handler((replica, _) -> blocks(replica)))
+        .get(BUILT_PATH, slot.handler(ConsistencyEndpoints::built))
+        .get(CHECK_PATH, slot.handler(ConsistencyEndpoints::check))
+        .get(SCRUB_PATH, slot.handler((replica, _) -> json(replica.scrubReport())))
+        .post(SCRUB_PATH, slot.handler((replica, _) -> scrub(replica)));
   }
 
-  private HttpReply built(HttpRequest request) {
-    return slot.replica(request)
-        .map(replica ->
-            PeerMessage.BUILT_BLOCKS
-                .reply(request, replica.builtBlocks())
-                .withHeader(VERSION_HEADER, Integer.toString(ClusterVersions.KNOWN)))
-        .orElseGet(() -> HttpReply.text(503, NOT_READY));
+  private static HttpReply built(ShardReplica replica, HttpRequest request) {
+    return PeerMessage.BUILT_BLOCKS
+        .reply(request, replica.builtBlocks())
+        .withHeader(VERSION_HEADER, Integer.toString(ClusterVersions.KNOWN));
   }
 
-  private HttpReply blocks(HttpRequest request) {
-    ShardReplica replica = slot.replica(request).orElse(null);
-    if (replica == null) {
-      return HttpReply.text(503, NOT_READY);
-    }
+  private static HttpReply blocks(ShardReplica replica) {
     Manifest manifest = replica.storage().manifest();
     return HttpReply.json(
         new JsonObject()
@@ -89,21 +80,13 @@ public record ConsistencyEndpoints(ReplicaSlot slot) {
     return facts == null ? json : PeerJson.withFacts(json, facts);
   }
 
-  private HttpReply check(HttpRequest request) {
-    return slot.replica(request)
-        .map(replica -> PeerMessage.CONSISTENCY.reply(request, replica.checkReport()))
-        .orElseGet(() -> HttpReply.text(503, NOT_READY));
+  private static HttpReply check(ShardReplica replica, HttpRequest request) {
+    return PeerMessage.CONSISTENCY.reply(request, replica.checkReport());
   }
 
-  private HttpReply scrub(HttpRequest request) {
-    slot.replica(request).ifPresent(ShardReplica::scrubNow);
-    return scrubReport(request);
-  }
-
-  private HttpReply scrubReport(HttpRequest request) {
-    return slot.replica(request)
-        .map(replica -> json(replica.scrubReport()))
-        .orElseGet(() -> HttpReply.text(503, NOT_READY));
+  private static HttpReply scrub(ShardReplica replica) {
+    replica.scrubNow();
+    return json(replica.scrubReport());
   }
 
   private static HttpReply json(ScrubReport report) {

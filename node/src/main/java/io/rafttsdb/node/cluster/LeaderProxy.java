@@ -2,11 +2,13 @@ package io.rafttsdb.node.cluster;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.PeerName.PeerAddress;
 import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.raft.Member;
+import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ShardReplica;
 import java.io.IOException;
 import java.net.URLEncoder;
@@ -19,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -56,23 +59,9 @@ public record LeaderProxy(PeerTransport client) {
   /** Forwards a request. If the leader does not answer, it may still have executed it. */
   public HttpReply pass(HttpRequest request, PeerAddress leader, Duration limit)
       throws IOException, InterruptedException {
-    return pass(request, request.parameters(), leader, limit);
-  }
-
-  /** Forwards a request with its shard parameter set to {@code shard}. */
-  public HttpReply pass(HttpRequest request, int shard, PeerAddress leader, Duration limit)
-      throws IOException, InterruptedException {
-    Map<String, List<String>> parameters = new LinkedHashMap<>(request.parameters());
-    parameters.put(ReplicaSlot.SHARD_PARAMETER, List.of(Integer.toString(shard)));
-    return pass(request, parameters, leader, limit);
-  }
-
-  private HttpReply pass(
-      HttpRequest request, Map<String, List<String>> parameters, PeerAddress leader, Duration limit)
-      throws IOException, InterruptedException {
     java.net.http.HttpRequest passed =
         client
-            .request(leader, request.path() + query(parameters))
+            .request(leader, request.path() + query(request.parameters()))
             .timeout(limit)
             .header(HOPS_HEADER, Integer.toString(hops(request) + 1))
             .method(request.method(), BodyPublishers.noBody())
@@ -91,6 +80,14 @@ public record LeaderProxy(PeerTransport client) {
         .orElse(reply);
   }
 
+  /** Forwards a request with its shard parameter set to {@code shard}. */
+  public HttpReply pass(HttpRequest request, int shard, PeerAddress leader, Duration limit)
+      throws IOException, InterruptedException {
+    Map<String, List<String>> parameters = new LinkedHashMap<>(request.parameters());
+    parameters.put(ReplicaSlot.SHARD_PARAMETER, List.of(Integer.toString(shard)));
+    return pass(request.withParameters(parameters), leader, limit);
+  }
+
   private static String query(Map<String, List<String>> parameters) {
     StringBuilder query = new StringBuilder();
     parameters.forEach((name, values) ->
@@ -101,6 +98,19 @@ public record LeaderProxy(PeerTransport client) {
                 .append('=')
                 .append(URLEncoder.encode(value, UTF_8))));
     return query.toString();
+  }
+
+  /** Waits for a command that this node has proposed as the leader. */
+  public static CommandResult awaitResult(Future<CommandResult> proposed, Duration limit)
+      throws ReplicaFailure, TimeoutException, InterruptedException {
+    try {
+      return proposed.get(limit.toNanos(), TimeUnit.NANOSECONDS);
+    } catch (ExecutionException e) {
+      if (e.getCause() instanceof ReplicaFailure failure) {
+        throw failure;
+      }
+      throw new IllegalStateException("expected a failure of the replica", e);
+    }
   }
 
   /** The leader changed before the old one answered. It may still have executed the request. */

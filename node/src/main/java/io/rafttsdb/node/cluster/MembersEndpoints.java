@@ -96,23 +96,22 @@ public final class MembersEndpoints implements AutoCloseable {
   private HttpReply members(HttpRequest request) throws InterruptedException {
     LocalNode here = here();
     if (here == null) {
-      return HttpReply.unavailable("this node is not ready: " + slot.notReadyReason());
+      return HttpReply.unavailable(slot.refusal());
     }
     if (here.replica.isLeader()) {
       return HttpReply.json(
           MembersReport.full(peers, here.identity, here.shards, changes.text()).toJson());
     }
     Member leader = here.replica.leader();
-    if ("true".equals(request.parameter("local"))
-        || leader == null
-        || !LeaderProxy.mayPass(request)) {
-      return HttpReply.json(MembersReport.local(here.identity, here.shards, "").toJson());
+    boolean isLocal = "true".equals(request.parameter("local"));
+    if (!isLocal && leader != null && LeaderProxy.mayPass(request)) {
+      try {
+        return proxy.pass(request, PeerAddress.of(here.identity.clusterId(), leader), GRACE);
+      } catch (IOException e) {
+        // what this node knows is better than nothing
+      }
     }
-    try {
-      return proxy.pass(request, PeerAddress.of(here.identity.clusterId(), leader), GRACE);
-    } catch (IOException e) {
-      return HttpReply.json(MembersReport.local(here.identity, here.shards, "").toJson());
-    }
+    return HttpReply.json(MembersReport.local(here.identity, here.shards).toJson());
   }
 
   /**
@@ -122,7 +121,7 @@ public final class MembersEndpoints implements AutoCloseable {
   private HttpReply status(HttpRequest request) throws InterruptedException {
     LocalNode here = here();
     if (here == null) {
-      return HttpReply.unavailable("this node is not ready: " + slot.notReadyReason());
+      return HttpReply.unavailable(slot.refusal());
     }
     String name = request.segment("name");
     String incarnation = request.parameter("incarnation");
@@ -165,7 +164,7 @@ public final class MembersEndpoints implements AutoCloseable {
       throws BadParameter, InterruptedException {
     LocalNode here = request.path().equals(LEADER_PATH) ? here(slot.replica(request)) : here();
     if (here == null) {
-      return HttpReply.unavailable("this node is not ready: " + slot.notReadyReason());
+      return HttpReply.unavailable(slot.refusal());
     }
     if (here.replica.isLeader()) {
       return reply(action.run(request, here, wait));

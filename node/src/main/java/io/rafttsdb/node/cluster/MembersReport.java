@@ -57,8 +57,8 @@ public record MembersReport(
   }
 
   /** A report from local state only; does not block. */
-  static MembersReport local(Identity.Joined identity, List<ShardReplica> shards, String change) {
-    return report(identity, shards, change, Map.of());
+  static MembersReport local(Identity.Joined identity, List<ShardReplica> shards) {
+    return report(identity, shards, "", Map.of());
   }
 
   /** A report with the applied index of each member; asks them all in parallel. */

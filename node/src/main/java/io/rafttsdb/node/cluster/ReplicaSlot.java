@@ -1,6 +1,8 @@
 package io.rafttsdb.node.cluster;
 
+import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
+import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.raft.RaftGroupAdmin.Membership;
@@ -21,16 +23,25 @@ public final class ReplicaSlot {
   /** Selects the shard in requests between nodes; defaults to the first. */
   public static final String SHARD_PARAMETER = "shard";
 
+  /** Longer than an election: this node is cut off, or there is no majority. */
+  static final Duration LEADERLESS_MAX = Duration.ofSeconds(10);
+
+  private static final String NOT_READY = "this node is not ready";
+
+  private final LongSupplier nanoTime;
   private volatile String waitingFor = "starting";
   private volatile List<ShardReplica> shards = List.of();
-  private final LeaderWatch watch;
+
+  /** When a shard was last seen to have a leader. */
+  private volatile long ledNanos;
 
   public ReplicaSlot() {
     this(System::nanoTime);
   }
 
   public ReplicaSlot(LongSupplier nanoTime) {
-    this.watch = new LeaderWatch(nanoTime);
+    this.nanoTime = nanoTime;
+    this.ledNanos = nanoTime.getAsLong();
   }
 
   public void waiting(String reason) {
@@ -43,7 +54,7 @@ public final class ReplicaSlot {
   }
 
   public void running(List<ShardReplica> started) {
-    boolean _ = watch.update(true); // time without a leader before the start does not count
+    ledNanos = nanoTime.getAsLong(); // time without a leader before the start does not count
     shards = List.copyOf(started);
   }
 
@@ -68,6 +79,24 @@ public final class ReplicaSlot {
         : Optional.empty();
   }
 
+  @FunctionalInterface
+  public interface ShardHandler {
+    HttpReply handle(ShardReplica replica, HttpRequest request) throws InterruptedException;
+  }
+
+  /** Answers from the replica of the shard that a request names, or with 503 if there is none. */
+  public Router.Handler handler(ShardHandler handler) {
+    return request -> {
+      ShardReplica replica = replica(request).orElse(null);
+      return replica == null ? HttpReply.text(503, NOT_READY) : handler.handle(replica, request);
+    };
+  }
+
+  /** What a client is told while the node has no replica. */
+  String refusal() {
+    return NOT_READY + ": " + notReadyReason();
+  }
+
   private static int number(String text) {
     try {
       return Integer.parseInt(text);
@@ -78,7 +107,7 @@ public final class ReplicaSlot {
 
   /**
    * Empty if the node can serve. A single leaderless shard is not a reason, as it is leaderless on
-   * the other nodes too; {@link LeaderWatch#LEADERLESS_MAX} without any leader is.
+   * the other nodes too; {@link #LEADERLESS_MAX} without any leader is.
    */
   public String notReadyReason() {
     List<ShardReplica> present = shards;
@@ -96,13 +125,23 @@ public final class ReplicaSlot {
     return checkLeader()
         ? ""
         : "it has known no leader for "
-            + LeaderWatch.LEADERLESS_MAX.toSeconds()
+            + LEADERLESS_MAX.toSeconds()
             + " s: it is cut off from the other members, or a majority of them does not run";
   }
 
-  /** Whether any shard had a leader recently. Must be called once a second. */
+  /**
+   * Whether any shard had a leader recently; if not, clients should go elsewhere. The node notices
+   * late: a follower forgets its leader when it stands for election, up to 6 s after it last heard
+   * from it, and a leader steps down when a majority has been silent for 3 s. Must be called once a
+   * second, as it can't see what happens between calls.
+   */
   public boolean checkLeader() {
-    return watch.update(hasLeader(shards));
+    boolean isLed = hasLeader(shards);
+    long now = nanoTime.getAsLong();
+    if (isLed) {
+      ledNanos = now;
+    }
+    return now - ledNanos < LEADERLESS_MAX.toNanos();
   }
 
   /**
@@ -115,35 +154,6 @@ public final class ReplicaSlot {
 
   private static boolean hasLeader(List<ShardReplica> shards) {
     return shards.stream().anyMatch(shard -> shard.leader() != null);
-  }
-
-  /**
-   * Tracks how long this node has known no leader of any shard, in which case clients should go
-   * elsewhere. The node notices late: a follower forgets its leader when it stands for election, up
-   * to 6 s after it last heard from it, and a leader steps down when a majority has been silent for
-   * 3 s. Thread-safe.
-   */
-  static final class LeaderWatch {
-
-    /** Longer than an election: this node is cut off, or there is no majority. */
-    static final Duration LEADERLESS_MAX = Duration.ofSeconds(10);
-
-    private final LongSupplier nanoTime;
-    private volatile long ledNanos;
-
-    LeaderWatch(LongSupplier nanoTime) {
-      this.nanoTime = nanoTime;
-      this.ledNanos = nanoTime.getAsLong();
-    }
-
-    /** Must be called once a second, as it can't see what happens between calls. */
-    boolean update(boolean isLed) {
-      long now = nanoTime.getAsLong();
-      if (isLed) {
-        ledNanos = now;
-      }
-      return now - ledNanos < LEADERLESS_MAX.toNanos();
-    }
   }
 
   /** The Raft, log and storage metrics of each replica. */

@@ -23,8 +23,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
@@ -46,7 +44,7 @@ public record SettingsEndpoint(ReplicaSlot slot, LeaderProxy leader, ClusterStor
 
   private HttpReply present(HttpRequest request) throws IOException {
     ShardReplica replica = slot.replica(request).orElse(null);
-    return replica == null ? notReady() : present(replica.storage());
+    return replica == null ? HttpReply.unavailable(slot.refusal()) : present(replica.storage());
   }
 
   private HttpReply present(Shard storage) throws IOException {
@@ -81,7 +79,7 @@ public record SettingsEndpoint(ReplicaSlot slot, LeaderProxy leader, ClusterStor
     } catch (IllegalArgumentException e) {
       return HttpReply.text(400, String.valueOf(e.getMessage()));
     } catch (StoreUnavailable e) {
-      return HttpReply.unavailable(e.getMessage() + "; the same may be asked again");
+      return askAgain(String.valueOf(e.getMessage()));
     }
   }
 
@@ -108,30 +106,27 @@ public record SettingsEndpoint(ReplicaSlot slot, LeaderProxy leader, ClusterStor
       throws IOException, InterruptedException {
     ShardReplica replica = slot.replica().orElse(null);
     if (replica == null) {
-      return notReady();
+      return HttpReply.unavailable(slot.refusal());
     }
-    return replica.isLeader()
-        ? change(replica, change.ofShards(slot.shards().size()))
-        : pass(request, replica);
-  }
-
-  private HttpReply change(ShardReplica replica, SettingsChange change)
-      throws IOException, InterruptedException {
+    if (!replica.isLeader()) {
+      return pass(request, replica);
+    }
     try {
       CommandResult result =
-          replica.configure(change).get(CHANGE_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
+          LeaderProxy.awaitResult(
+              replica.configure(change.ofShards(slot.shards().size())), CHANGE_LIMIT);
       return result instanceof CommandResult.Refused(String reason)
           ? HttpReply.unavailable(reason)
           : present(replica.storage());
-    } catch (ExecutionException e) {
-      if (e.getCause() instanceof ReplicaFailure failure) {
-        return HttpReply.unavailable(failure.getMessage() + "; the same may be asked again");
-      }
-      throw new IllegalStateException("expected a failure of the replica", e);
+    } catch (ReplicaFailure e) {
+      return askAgain(String.valueOf(e.getMessage()));
     } catch (TimeoutException e) {
-      return HttpReply.unavailable(
-          "not done within " + CHANGE_LIMIT.toSeconds() + " s; the same may be asked again");
+      return askAgain("not done within " + CHANGE_LIMIT.toSeconds() + " s");
     }
+  }
+
+  private static HttpReply askAgain(String failure) {
+    return HttpReply.unavailable(failure + "; the same may be asked again");
   }
 
   private HttpReply pass(HttpRequest request, ShardReplica replica) throws InterruptedException {
@@ -144,12 +139,7 @@ public record SettingsEndpoint(ReplicaSlot slot, LeaderProxy leader, ClusterStor
       return LeaderProxy.awaitAnswer(
           replica, to, () -> leader.pass(request, address, CHANGE_LIMIT));
     } catch (IOException e) {
-      return HttpReply.unavailable(
-          "the leader " + to.name() + " did not answer: " + e + "; the same may be asked again");
+      return askAgain("the leader " + to.name() + " did not answer: " + e);
     }
-  }
-
-  private HttpReply notReady() {
-    return HttpReply.unavailable("this node is not ready: " + slot.notReadyReason());
   }
 }

@@ -2,27 +2,28 @@ package io.rafttsdb.node.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.node.cluster.ReplicaSlot.LeaderWatch;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 final class LeaderWatchTest {
 
   private final AtomicLong nanos = new AtomicLong(Long.MAX_VALUE - 1); // it wraps, as the machine's
-  private final LeaderWatch watch = new LeaderWatch(nanos::get);
+  private final ReplicaSlot slot = new ReplicaSlot(nanos::get);
 
   @Test
   void anElectionIsNoReasonToGoElsewhere() {
-    long patience = LeaderWatch.LEADERLESS_MAX.toNanos();
+    long patience = ReplicaSlot.LEADERLESS_MAX.toNanos();
     nanos.addAndGet(patience - 1);
-    assertThat(watch.update(false)).isTrue();
+    assertThat(slot.checkLeader()).isTrue();
     nanos.incrementAndGet();
-    assertThat(watch.update(false)).isFalse();
-    assertThat(watch.update(true)).isTrue();
+    assertThat(slot.checkLeader()).isFalse();
+    slot.running(List.of());
+    assertThat(slot.checkLeader()).isTrue();
 
     nanos.addAndGet(patience - 1);
-    assertThat(watch.update(false)).as("since there was one").isTrue();
+    assertThat(slot.checkLeader()).as("since the start").isTrue();
     nanos.incrementAndGet();
-    assertThat(watch.update(false)).isFalse();
+    assertThat(slot.checkLeader()).isFalse();
   }
 }
