@@ -161,11 +161,9 @@ public final class Bootstrap {
     }
     foundCluster = joined.clusterId();
     String cluster = shown(peer) + " belongs to the cluster " + joined.clusterId();
-    if (joined.member(plan.name()).isPresent()
-        || missedIn.equals(
-            joined
-                .clusterId()
-                .toString())) { // the node may have been added after that list was made
+    // The node may have been added after that list was made.
+    boolean isMissed = missedIn.equals(joined.clusterId().toString());
+    if (joined.member(plan.name()).isPresent() || isMissed) {
       return new Outcome.Waiting(lostDataMessage(cluster + ", which"));
     }
     return new Outcome.Waiting(
@@ -200,8 +198,8 @@ public final class Bootstrap {
   private Outcome coordinate() throws IOException, InterruptedException {
     Identity.Prepared own = ownAttempt();
     PrepareRequest request = new PrepareRequest(own.attempt(), plan.members(), plan.shape());
-    Map<String, String> incarnations = new LinkedHashMap<>();
-    incarnations.put(own.name(), own.incarnation());
+    List<ClusterMember> members = new ArrayList<>();
+    members.add(new ClusterMember(plan.coordinator(), own.incarnation()));
     for (MemberAddress peer : plan.others()) {
       PrepareAnswer answer;
       try {
@@ -210,19 +208,12 @@ public final class Bootstrap {
         return new Outcome.Waiting(shown(peer) + " does not answer (" + e.getMessage() + ")");
       }
       switch (answer) {
-        case PrepareAnswer.Ready(String incarnation) -> incarnations.put(peer.name(), incarnation);
+        case PrepareAnswer.Ready(String incarnation) ->
+            members.add(new ClusterMember(peer, incarnation));
         case PrepareAnswer.Refused(String reason) -> {
           return new Outcome.Waiting(shown(peer) + " can't take part: " + reason);
         }
       }
-    }
-    List<ClusterMember> members = new ArrayList<>();
-    for (MemberAddress member : plan.members()) {
-      String incarnation = incarnations.get(member.name());
-      if (incarnation == null) {
-        throw new IllegalStateException("no incarnation of " + member.name());
-      }
-      members.add(new ClusterMember(member, incarnation));
     }
     return decide(own, members);
   }
@@ -349,10 +340,6 @@ public final class Bootstrap {
    */
   record BootstrapPlan(
       String name, List<MemberAddress> members, ClusterShape shape, boolean joins, String scheme) {
-
-    BootstrapPlan(String name, List<MemberAddress> members, ClusterShape shape) {
-      this(name, members, shape, false, "http");
-    }
 
     BootstrapPlan {
       members = List.copyOf(members);

@@ -28,7 +28,7 @@ final class CheckedText {
   private static final String CRC_FIELD = "crc32c";
 
   private final String kind;
-  private final List<Field> fields;
+  private final List<Field> fields = new ArrayList<>();
 
   private record Field(String name, String value) {}
 
@@ -44,13 +44,13 @@ final class CheckedText {
     }
   }
 
-  CheckedText(String kind) {
-    this(kind, new ArrayList<>());
+  @FunctionalInterface
+  interface Reader<S, T> {
+    T read(S source) throws Malformed;
   }
 
-  private CheckedText(String kind, List<Field> fields) {
+  CheckedText(String kind) {
     this.kind = kind;
-    this.fields = fields;
   }
 
   /** Adds a field; a name may occur more than once. */
@@ -64,7 +64,7 @@ final class CheckedText {
   }
 
   byte[] toBytes() {
-    StringBuilder text = new StringBuilder(header(kind, VERSION)).append('\n');
+    StringBuilder text = new StringBuilder(header(kind)).append('\n');
     for (Field field : fields) {
       text.append(field.name).append(" = ").append(field.value).append('\n');
     }
@@ -76,10 +76,9 @@ final class CheckedText {
   static CheckedText parse(String kind, byte[] bytes) throws Malformed {
     String text = new String(bytes, UTF_8);
     String[] lines = text.split("\n", -1);
-    if (!lines[0].equals(header(kind, VERSION))) {
+    if (!lines[0].equals(header(kind))) {
       String first = lines[0].length() > 80 ? lines[0].substring(0, 80) + "..." : lines[0];
-      throw new Malformed(
-          "begins with \"" + first + "\", expected \"" + header(kind, VERSION) + "\"");
+      throw new Malformed("begins with \"" + first + "\", expected \"" + header(kind) + "\"");
     }
     int end = text.lastIndexOf(CRC_FIELD + " = ");
     if (end < 0 || lines.length < 3 || !lines[lines.length - 1].isEmpty()) {
@@ -90,15 +89,15 @@ final class CheckedText {
     if (!expected.equals(found)) {
       throw new Malformed("says " + expected + ", but its bytes give " + found);
     }
-    List<Field> fields = new ArrayList<>();
+    CheckedText parsed = new CheckedText(kind);
     for (String line : List.of(lines).subList(1, lines.length - 2)) {
       int equals = line.indexOf(" = ");
       if (equals < 0) {
         throw new Malformed("has the line \"" + line + "\", expected name = value");
       }
-      fields.add(new Field(line.substring(0, equals), line.substring(equals + 3)));
+      parsed.fields.add(new Field(line.substring(0, equals), line.substring(equals + 3)));
     }
-    return new CheckedText(kind, fields);
+    return parsed;
   }
 
   String one(String name) throws Malformed {
@@ -113,8 +112,16 @@ final class CheckedText {
     return fields.stream().filter(field -> field.name.equals(name)).map(Field::value).toList();
   }
 
-  private static String header(String kind, int version) {
-    return "raft-tsdb " + kind + " " + version;
+  <T> List<T> all(String name, Reader<String, T> reader) throws Malformed {
+    List<T> values = new ArrayList<>();
+    for (String value : all(name)) {
+      values.add(reader.read(value));
+    }
+    return values;
+  }
+
+  private static String header(String kind) {
+    return "raft-tsdb " + kind + " " + VERSION;
   }
 
   private static String crc(byte[] bytes) {

@@ -11,7 +11,6 @@ import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaConfig;
 import io.rafttsdb.storage.model.Settings;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
@@ -152,12 +151,8 @@ public sealed interface Identity {
                 .with("incarnation", prepared.incarnation())
                 .with("attempt", prepared.attempt());
         case Identity.Joined joined -> {
-          joined
-              .shape()
-              .in(
-                  text.with("state", "joined")
-                      .with("name", joined.name())
-                      .with("cluster", joined.clusterId()));
+          text.with("state", "joined").with("name", joined.name());
+          joined.shape().in(text.with("cluster", joined.clusterId()));
           for (ClusterMember member : joined.members()) {
             text.with("member", memberLine(member));
           }
@@ -188,7 +183,7 @@ public sealed interface Identity {
                   UUID.fromString(text.one("cluster")),
                   name,
                   ClusterShape.from(text),
-                  members(text),
+                  text.all("member", IdentityText::memberOf),
                   origin(text));
           case "removed" ->
               new Identity.Removed(
@@ -214,17 +209,12 @@ public sealed interface Identity {
       return Identity.Origin.ADDED;
     }
 
-    static List<ClusterMember> members(CheckedText text) throws Malformed {
-      List<ClusterMember> members = new ArrayList<>();
-      for (String line : text.all("member")) {
-        int blank = line.indexOf(' ');
-        if (blank < 0) {
-          throw new Malformed("has the member \"" + line + "\", expected incarnation and address");
-        }
-        members.add(
-            new ClusterMember(addressOf(line.substring(blank + 1)), line.substring(0, blank)));
+    static ClusterMember memberOf(String line) throws Malformed {
+      int blank = line.indexOf(' ');
+      if (blank < 0) {
+        throw new Malformed("has the member \"" + line + "\", expected incarnation and address");
       }
-      return members;
+      return new ClusterMember(addressOf(line.substring(blank + 1)), line.substring(0, blank));
     }
 
     /** {@code incarnation name http raft}. */
@@ -243,11 +233,7 @@ public sealed interface Identity {
         throw new Malformed(
             "has the member \"" + line + "\", expected name, HTTP and Raft address");
       }
-      try {
-        return new MemberAddress(parts[0], Address.parse(parts[1]), Address.parse(parts[2]));
-      } catch (IllegalArgumentException e) {
-        throw new Malformed(String.valueOf(e.getMessage()), e);
-      }
+      return new MemberAddress(parts[0], Address.parse(parts[1]), Address.parse(parts[2]));
     }
   }
 

@@ -14,8 +14,11 @@ import java.util.Set;
  * Detects that this node was removed from the cluster. When the leader dismisses it or is silent,
  * the node asks the other members, and believes one that has a later, settled membership without
  * it. Such an entry is written only after a majority has the change.
+ *
+ * @param shards in shard order; the members of the first shard are those of the cluster
  */
-public final class MembershipWatch {
+public record MembershipWatch(
+    PeerClient peers, Identity.Joined identity, List<ShardReplica> shards) {
 
   private static final Duration PERIOD = Duration.ofSeconds(1);
   private static final Duration SILENCE_MAX = Duration.ofSeconds(5);
@@ -34,25 +37,10 @@ public final class MembershipWatch {
     STOPPED
   }
 
-  private final PeerClient peers;
-  private final Identity.Joined identity;
-  private final List<ShardReplica> shards;
-  private final ShardReplica replica;
-  private final String selfId;
-  private boolean wasMember;
-
-  /** {@code shards} is in shard order; the members of the first shard are those of the cluster. */
-  public MembershipWatch(PeerClient peers, Identity.Joined identity, List<ShardReplica> shards) {
-    this.peers = peers;
-    this.identity = identity;
-    this.shards = List.copyOf(shards);
-    this.replica = shards.getFirst();
-    this.selfId = identity.memberId();
-    this.wasMember = identity.origin() == Identity.Origin.FOUNDED;
-  }
-
   /** Blocks while the node is a member, or on its way to become one. */
   public End awaitEnd() throws InterruptedException {
+    ShardReplica replica = shards.getFirst();
+    boolean wasMember = identity.origin() == Identity.Origin.FOUNDED;
     int stoppedRounds = 0;
     while (true) {
       Pause.of(PERIOD);
@@ -62,7 +50,8 @@ public final class MembershipWatch {
       Membership own = replica.membership().present();
       boolean dismissed = replica.isDismissed();
       boolean waits = replica.isWaitingToBegin();
-      wasMember |= dismissed || (own.index() != Membership.NO_ENTRY && own.contains(selfId));
+      wasMember |=
+          dismissed || (own.index() != Membership.NO_ENTRY && own.contains(identity.memberId()));
       if (shards.stream().anyMatch(this::needsRestart)) {
         return End.RESTART;
       }
@@ -79,7 +68,7 @@ public final class MembershipWatch {
   }
 
   private boolean needsRestart(ShardReplica shard) {
-    return shard.isWaitingToBegin() && shard.membership().present().contains(selfId);
+    return shard.isWaitingToBegin() && shard.membership().present().contains(identity.memberId());
   }
 
   private boolean isRemoved(Membership own) throws InterruptedException {
@@ -87,7 +76,7 @@ public final class MembershipWatch {
       Optional<MembersReport> report = peers.members(identity.clusterId(), http);
       if (report.isPresent()
           && report.get().settled()
-          && report.get().leavesOut(selfId, identity.clusterId(), own.index())) {
+          && report.get().leavesOut(identity.memberId(), identity.clusterId(), own.index())) {
         return true;
       }
     }

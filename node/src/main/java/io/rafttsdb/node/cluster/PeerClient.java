@@ -233,10 +233,13 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
 
   @FunctionalInterface
   interface Question<M, A> {
-    A ask(M member) throws InterruptedException;
+    A ask(M member) throws IOException, InterruptedException;
   }
 
-  /** Asks the members in parallel, each on its own thread, and waits for all answers. */
+  /**
+   * Asks the members in parallel, each on its own thread, and waits for all answers. Those whose
+   * question ends in an IOException are left out.
+   */
   static <M, A> Map<M, A> askAll(List<M> members, Question<M, A> question)
       throws InterruptedException {
     Map<M, FutureTask<A>> questions = new LinkedHashMap<>();
@@ -250,7 +253,9 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
       try {
         answers.put(each.getKey(), each.getValue().get());
       } catch (ExecutionException e) {
-        throw new IllegalStateException("asking " + each.getKey(), e.getCause());
+        if (!(e.getCause() instanceof IOException)) {
+          throw new IllegalStateException("asking " + each.getKey(), e.getCause());
+        }
       }
     }
     return answers;
@@ -263,20 +268,10 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
         replica.membership().present().all().stream()
             .filter(member -> !member.id().equals(replica.self().id()))
             .toList();
-    return askAll(
-            others,
-            member -> {
-              try {
-                byte[] answer = get(PeerAddress.of(replica.clusterId(), member), path);
-                return Optional.of(JsonObject.parse(answer, reader));
-              } catch (IOException e) {
-                return Optional.<A>empty();
-              }
-            })
-        .values()
-        .stream()
-        .flatMap(Optional::stream)
-        .toList();
+    UUID cluster = replica.clusterId();
+    Question<Member, A> question =
+        member -> JsonObject.parse(get(PeerAddress.of(cluster, member), path), reader);
+    return List.copyOf(askAll(others, question).values());
   }
 
   byte[] status(PeerAddress node) throws IOException, InterruptedException {

@@ -39,7 +39,11 @@ import org.jspecify.annotations.Nullable;
  * nodes of the first release. Those send no {@code Accept: application/json} and reject JSON
  * requests, which are then repeated as text.
  */
-public final class PeerMessage<T> {
+public record PeerMessage<T>(
+    Function<T, JsonObject> toJson,
+    JsonObject.Reader<T> fromJson,
+    Function<T, byte[]> toText,
+    CheckedText.Reader<byte[], T> fromText) {
 
   static final PeerMessage<Identity> IDENTITY =
       new PeerMessage<>(
@@ -62,27 +66,6 @@ public final class PeerMessage<T> {
   static final PeerMessage<List<BlockFile>> BLOCK_FILES =
       new PeerMessage<>(
           PeerJson::ofFiles, PeerJson::files, EarlierText::ofFiles, EarlierText::files);
-
-  private final Function<T, JsonObject> toJson;
-  private final JsonObject.Reader<T> fromJson;
-  private final Function<T, byte[]> toText;
-  private final TextReader<T> fromText;
-
-  @FunctionalInterface
-  private interface TextReader<T> {
-    T read(byte[] text) throws Malformed;
-  }
-
-  private PeerMessage(
-      Function<T, JsonObject> toJson,
-      JsonObject.Reader<T> fromJson,
-      Function<T, byte[]> toText,
-      TextReader<T> fromText) {
-    this.toJson = toJson;
-    this.fromJson = fromJson;
-    this.toText = toText;
-    this.fromText = fromText;
-  }
 
   byte[] json(T message) {
     return toJson.apply(message).toBytes();
@@ -111,6 +94,10 @@ public final class PeerMessage<T> {
         : HttpReply.of(200, HttpReply.TEXT, text(answer));
   }
 
+  private static Digest digest(String hex) {
+    return Digest.of(HexFormat.of().parseHex(hex));
+  }
+
   /**
    * The text messages of the first release (a08e595), whose nodes neither send nor ask for JSON and
    * reject it with 400. This can go once no cluster is upgraded from that release any more, except
@@ -134,10 +121,7 @@ public final class PeerMessage<T> {
 
     static PrepareRequest prepareRequest(byte[] bytes) throws Malformed {
       CheckedText text = CheckedText.parse("prepare", bytes);
-      List<MemberAddress> members = new ArrayList<>();
-      for (String line : text.all("member")) {
-        members.add(IdentityText.addressOf(line));
-      }
+      List<MemberAddress> members = text.all("member", IdentityText::addressOf);
       return new PrepareRequest(text.one("attempt"), members, ClusterShape.from(text));
     }
 
@@ -157,7 +141,7 @@ public final class PeerMessage<T> {
           UUID.fromString(text.one("cluster")),
           ClusterShape.from(text),
           IdentityText.addressOf(text.one("node")),
-          IdentityText.members(text));
+          text.all("member", IdentityText::memberOf));
     }
 
     /** {@code state = INDEX NAME SHA256} for each hash, oldest first. */
@@ -174,20 +158,17 @@ public final class PeerMessage<T> {
 
     static ConsistencyReport consistencyReport(byte[] bytes) throws Malformed {
       CheckedText text = CheckedText.parse("check", bytes);
-      List<StateHash> hashes = new ArrayList<>();
-      for (String state : text.all("state")) {
-        String[] parts = state.split(" ", -1);
-        if (parts.length != 3) {
-          throw new Malformed("has the state \"" + state + "\"");
-        }
-        hashes.add(new StateHash(Long.parseLong(parts[0]), Ulid.parse(parts[1]), digest(parts[2])));
-      }
+      List<StateHash> hashes = text.all("state", EarlierText::stateHash);
       return new ConsistencyReport(
           Long.parseLong(text.one("applied")), Long.parseLong(text.one("settled")), hashes);
     }
 
-    private static Digest digest(String hex) {
-      return Digest.of(HexFormat.of().parseHex(hex));
+    private static StateHash stateHash(String line) throws Malformed {
+      String[] parts = line.split(" ", -1);
+      if (parts.length != 3) {
+        throw new Malformed("has the state \"" + line + "\"");
+      }
+      return new StateHash(Long.parseLong(parts[0]), Ulid.parse(parts[1]), digest(parts[2]));
     }
 
     /** A line {@code ULID SHA256 BYTES SERIES CHUNKS SAMPLES} for each block. */
@@ -387,7 +368,7 @@ public final class PeerMessage<T> {
                   new StateHash(
                       state.number("index"),
                       Ulid.parse(state.text("name")),
-                      Digest.of(HexFormat.of().parseHex(state.text("sha256"))))));
+                      digest(state.text("sha256")))));
     }
 
     public static JsonObject withFacts(JsonObject block, BlockFacts facts) {
@@ -401,7 +382,7 @@ public final class PeerMessage<T> {
 
     public static BlockFacts facts(JsonObject block) throws IOException {
       return new BlockFacts(
-          Digest.of(HexFormat.of().parseHex(block.text("checksum"))),
+          digest(block.text("checksum")),
           block.number("sizeBytes"),
           block.number("series"),
           block.number("chunks"),

@@ -10,7 +10,6 @@ import io.rafttsdb.raft.ShardReplica;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -293,7 +292,9 @@ public final class ShardMembershipReconciler implements AutoCloseable {
         now.voters().stream().filter(voter -> !home.isVoter(voter)).forEach(voters::add);
       }
       List<Member> listeners = new ArrayList<>(pending);
-      home.listeners().stream().filter(each -> !has(voters, each)).forEach(listeners::add);
+      home.listeners().stream()
+          .filter(each -> !ids(voters).contains(each.id()))
+          .forEach(listeners::add);
       listeners.removeIf(each -> !now.contains(each.id()));
       return new ReconcileStep(voters, listeners);
     }
@@ -322,12 +323,8 @@ public final class ShardMembershipReconciler implements AutoCloseable {
       return new ReconcileStep(home.voters(), home.listeners()).isReached(shard);
     }
 
-    private static boolean has(List<Member> members, Member member) {
-      return members.stream().anyMatch(each -> each.id().equals(member.id()));
-    }
-
     private static Set<String> ids(List<Member> members) {
-      return members.stream().map(Member::id).collect(Collectors.toCollection(HashSet::new));
+      return members.stream().map(Member::id).collect(Collectors.toSet());
     }
   }
 }

@@ -31,7 +31,8 @@ import java.util.function.Consumer;
 /**
  * Fetches reports, snapshots and blocks from a shard's other replicas. The caller verifies them.
  */
-public final class ShardPeers implements PeerReports, SnapshotSource {
+public record ShardPeers(PeerTransport transport, UUID cluster, int shard)
+    implements PeerReports, SnapshotSource {
 
   private static final Duration REPORT_LIMIT = Duration.ofSeconds(2);
   private static final int REPORT_BYTES_MAX = 4 << 20;
@@ -39,16 +40,6 @@ public final class ShardPeers implements PeerReports, SnapshotSource {
 
   /** A file transfer is aborted when the peer sends nothing for this long. */
   private static final Duration STALL_LIMIT = Duration.ofSeconds(30);
-
-  private final PeerTransport transport;
-  private final UUID cluster;
-  private final String shard;
-
-  public ShardPeers(PeerTransport transport, UUID cluster, int shard) {
-    this.transport = transport;
-    this.cluster = cluster;
-    this.shard = ReplicaSlot.SHARD_PARAMETER + "=" + shard;
-  }
 
   @Override
   public Map<Ulid, BlockFacts> builtBlocks(Member peer) throws IOException, InterruptedException {
@@ -84,19 +75,19 @@ public final class ShardPeers implements PeerReports, SnapshotSource {
 
       @Override
       public byte[] snapshotManifest() throws IOException {
-        return manifest(peer, SnapshotEndpoints.SNAPSHOT_PATH + "?" + shard);
+        return manifest(peer, SnapshotEndpoints.SNAPSHOT_PATH + "?" + ofShard());
       }
 
       @Override
       public byte[] pinSnapshot() throws IOException {
-        return manifest(peer, SnapshotEndpoints.SNAPSHOT_PATH + "?pin=true&" + shard);
+        return manifest(peer, SnapshotEndpoints.SNAPSHOT_PATH + "?pin=true&" + ofShard());
       }
 
       @Override
       public InputStream openSnapshotFile(String snapshot, String path, long offset)
           throws IOException {
         String parameters =
-            "?snapshot=" + encoded(snapshot) + "&path=" + encoded(path) + "&" + shard;
+            "?snapshot=" + encoded(snapshot) + "&path=" + encoded(path) + "&" + ofShard();
         return range(peer, SnapshotEndpoints.SNAPSHOT_FILE_PATH + parameters, offset);
       }
 
@@ -112,9 +103,13 @@ public final class ShardPeers implements PeerReports, SnapshotSource {
       @Override
       public InputStream openBlockFile(Ulid ulid, String name, long offset) throws IOException {
         String path = blockPath(SnapshotEndpoints.BLOCK_FILE_PATH, ulid);
-        return range(peer, path + "?name=" + encoded(name) + "&" + shard, offset);
+        return range(peer, path + "?name=" + encoded(name) + "&" + ofShard(), offset);
       }
     };
+  }
+
+  private String ofShard() {
+    return ReplicaSlot.SHARD_PARAMETER + "=" + shard;
   }
 
   private static String blockPath(String pattern, Ulid ulid) {
@@ -135,7 +130,7 @@ public final class ShardPeers implements PeerReports, SnapshotSource {
       throws IOException, InterruptedException {
     HttpRequest request =
         transport
-            .request(PeerAddress.of(cluster, peer), path + "?" + shard)
+            .request(PeerAddress.of(cluster, peer), path + "?" + ofShard())
             .header("Accept", HttpReply.JSON)
             .timeout(limit)
             .build();

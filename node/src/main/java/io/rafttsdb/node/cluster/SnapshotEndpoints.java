@@ -30,6 +30,11 @@ public record SnapshotEndpoints(Function<HttpRequest, Optional<ServedFiles>> fil
   static final String SNAPSHOT_FILE_PATH = "/api/v1/cluster/snapshot/file";
   static final String BLOCK_PATH = "/api/v1/cluster/block/{ulid}";
   static final String BLOCK_FILE_PATH = "/api/v1/cluster/block/{ulid}/file";
+  private static final Pattern FROM = Pattern.compile("bytes=(\\d{1,18})-");
+  private static final int OK = 200;
+  private static final int PARTIAL_CONTENT = 206;
+  private static final int NOT_FOUND = 404;
+  private static final int RANGE_NOT_SATISFIABLE = 416;
 
   public void register(Router.Builder router) {
     router
@@ -60,7 +65,7 @@ public record SnapshotEndpoints(Function<HttpRequest, Optional<ServedFiles>> fil
       return HttpReply.text(400, "expected the parameters snapshot and path");
     }
     ServedFiles served = files.apply(request).orElse(null);
-    return ServedFile.answer(
+    return serve(
         request, () -> served == null ? Optional.empty() : served.openSnapshotFile(snapshot, path));
   }
 
@@ -84,59 +89,48 @@ public record SnapshotEndpoints(Function<HttpRequest, Optional<ServedFiles>> fil
     }
     Ulid ulid = Ulid.parse(request.segment("ulid"));
     ServedFiles served = files.apply(request).orElse(null);
-    return ServedFile.answer(
+    return serve(
         request, () -> served == null ? Optional.empty() : served.openBlockFile(ulid, name));
   }
 
+  /** Opens the file afresh on each call; empty if it does not exist. */
+  @FunctionalInterface
+  private interface Opening {
+    Optional<FileChannel> open() throws IOException;
+  }
+
   /** Serves a file. {@code Range: bytes=N-} resumes a download; other ranges are ignored. */
-  static final class ServedFile {
-    private static final Pattern FROM = Pattern.compile("bytes=(\\d{1,18})-");
-    private static final int OK = 200;
-    private static final int PARTIAL_CONTENT = 206;
-    private static final int NOT_FOUND = 404;
-    private static final int RANGE_NOT_SATISFIABLE = 416;
-
-    private ServedFile() {}
-
-    /** Opens the file afresh on each call; empty if it does not exist. */
-    @FunctionalInterface
-    interface Opening {
-      Optional<FileChannel> open() throws IOException;
+  private static HttpReply serve(HttpRequest request, Opening opening) throws IOException {
+    long sizeBytes;
+    try (FileChannel file = opening.open().orElse(null)) {
+      if (file == null) {
+        return HttpReply.text(NOT_FOUND, "this node has no such file");
+      }
+      sizeBytes = file.size();
     }
-
-    static HttpReply answer(HttpRequest request, Opening opening) throws IOException {
-      long sizeBytes;
-      try (FileChannel file = opening.open().orElse(null)) {
-        if (file == null) {
-          return HttpReply.text(NOT_FOUND, "this node has no such file");
-        }
-        sizeBytes = file.size();
-      }
-      long offset = offset(request.header("Range"));
-      if (offset < 0) {
-        return HttpReply.streamed(OK, HttpReply.BINARY, out -> write(opening, 0, out));
-      }
-      if (offset >= sizeBytes) {
-        return HttpReply.text(RANGE_NOT_SATISFIABLE, "the file has " + sizeBytes + " bytes")
-            .withHeader("Content-Range", "bytes */" + sizeBytes);
-      }
-      return HttpReply.streamed(
-              PARTIAL_CONTENT, HttpReply.BINARY, out -> write(opening, offset, out))
-          .withHeader("Content-Range", "bytes " + offset + "-" + (sizeBytes - 1) + "/" + sizeBytes);
+    long offset = offset(request.header("Range"));
+    if (offset < 0) {
+      return HttpReply.streamed(OK, HttpReply.BINARY, out -> write(opening, 0, out));
     }
-
-    /** Negative if the whole file is requested. */
-    private static long offset(@Nullable String range) {
-      Matcher from = FROM.matcher(range == null ? "" : range.strip());
-      return from.matches() ? Long.parseLong(from.group(1)) : -1;
+    if (offset >= sizeBytes) {
+      return HttpReply.text(RANGE_NOT_SATISFIABLE, "the file has " + sizeBytes + " bytes")
+          .withHeader("Content-Range", "bytes */" + sizeBytes);
     }
+    return HttpReply.streamed(PARTIAL_CONTENT, HttpReply.BINARY, out -> write(opening, offset, out))
+        .withHeader("Content-Range", "bytes " + offset + "-" + (sizeBytes - 1) + "/" + sizeBytes);
+  }
 
-    /** Reopens the file, so that a reply that is never sent leaks no file descriptor. */
-    private static void write(Opening opening, long offset, OutputStream out) throws IOException {
-      try (FileChannel file =
-          opening.open().orElseThrow(() -> new IOException("the file has gone"))) {
-        var _ = Channels.newInputStream(file.position(offset)).transferTo(out);
-      }
+  /** Negative if the whole file is requested. */
+  private static long offset(@Nullable String range) {
+    Matcher from = FROM.matcher(range == null ? "" : range.strip());
+    return from.matches() ? Long.parseLong(from.group(1)) : -1;
+  }
+
+  /** Reopens the file, so that a reply that is never sent leaks no file descriptor. */
+  private static void write(Opening opening, long offset, OutputStream out) throws IOException {
+    try (FileChannel file =
+        opening.open().orElseThrow(() -> new IOException("the file has gone"))) {
+      var _ = Channels.newInputStream(file.position(offset)).transferTo(out);
     }
   }
 }

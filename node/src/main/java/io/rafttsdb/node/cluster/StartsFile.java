@@ -104,11 +104,13 @@ record StartsFile(
       String[] parts = split(line);
       told.put(parts[0], StartMark.parse(parts[1]));
     }
-    return new StartsFile(
-        StartHistory.parse(text.all("start")),
-        others,
-        told,
-        String.join("; ", text.all("refusal")));
+    List<StartMark> starts = text.all("start", StartMark::parse);
+    try {
+      return new StartsFile(
+          new StartHistory(starts), others, told, String.join("; ", text.all("refusal")));
+    } catch (IllegalArgumentException e) {
+      throw new Malformed("has " + e.getMessage(), e);
+    }
   }
 
   private static String[] split(String line) throws Malformed {
@@ -133,18 +135,6 @@ record StartsFile(
         if (starts.get(i).number() != starts.get(i - 1).number() + 1) {
           throw new IllegalArgumentException("starts not one after the other: " + starts);
         }
-      }
-    }
-
-    static StartHistory parse(List<String> lines) throws Malformed {
-      List<StartMark> starts = new ArrayList<>();
-      for (String line : lines) {
-        starts.add(StartMark.parse(line));
-      }
-      try {
-        return new StartHistory(starts);
-      } catch (IllegalArgumentException e) {
-        throw new Malformed("has " + e.getMessage(), e);
       }
     }
 

@@ -53,7 +53,9 @@ final class SimulatedNodes {
     }
     for (MemberAddress member : members) {
       Node node =
-          new Node(new BootstrapPlan(member.name(), members, new ClusterShape(7_200_000, 2)));
+          new Node(
+              new BootstrapPlan(
+                  member.name(), members, new ClusterShape(7_200_000, 2), false, "http"));
       nodes.add(node);
       byName.put(member.name(), node);
     }
