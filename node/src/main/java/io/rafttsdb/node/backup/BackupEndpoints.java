@@ -1,5 +1,7 @@
 package io.rafttsdb.node.backup;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.rafttsdb.node.backup.Backups.BackupFailure;
 import io.rafttsdb.node.backup.Backups.Extent;
 import io.rafttsdb.node.backup.Imports.Uploads;
@@ -14,10 +16,10 @@ import io.rafttsdb.node.monitor.DiskGauge;
 import io.rafttsdb.node.monitor.DiskGauge.DiskState;
 import io.rafttsdb.node.query.AdminEndpoints.AdminApi;
 import io.rafttsdb.node.query.ApiError;
-import io.rafttsdb.node.query.JsonOutput;
 import io.rafttsdb.node.query.Permits;
 import io.rafttsdb.node.query.PrometheusApi;
 import io.rafttsdb.node.query.ReadParameters;
+import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.snapshot.BackupArchive;
@@ -30,7 +32,6 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
@@ -86,36 +87,67 @@ public final class BackupEndpoints {
       router
           .add(method, SNAPSHOT, limited(permits, this::snapshot))
           .add(method, IMPORT, limited(permits, this::importBlocks))
-          .add(method, RESTORE, PrometheusApi.handler(this::restore));
+          .add(method, RESTORE, handler(this::restore));
     }
     router
-        .add("GET", SNAPSHOT, PrometheusApi.handler(this::list))
-        .add("DELETE", SNAPSHOT, PrometheusApi.handler(this::delete))
+        .add("GET", SNAPSHOT, handler(this::list))
+        .add("DELETE", SNAPSHOT, handler(this::delete))
         .add("GET", SNAPSHOT + "/file", limited(filePermits, this::piece))
-        .add("GET", UPLOAD, PrometheusApi.handler(this::uploaded))
-        .add("POST", UPLOAD, PrometheusApi.handler(this::upload));
+        .add("GET", UPLOAD, handler(this::uploaded))
+        .add("POST", UPLOAD, handler(this::upload));
   }
 
-  private static Router.Handler limited(Permits permits, PrometheusApi.Endpoint endpoint) {
+  /** An IOException that an endpoint does not explain itself is one of reading the backups. */
+  @FunctionalInterface
+  private interface Endpoint {
+    HttpReply answer(HttpRequest request)
+        throws ApiError, BackupFailure, IOException, InterruptedException;
+  }
+
+  private static Router.Handler handler(Endpoint endpoint) {
+    return PrometheusApi.handler(request -> answer(endpoint, request));
+  }
+
+  private static Router.Handler limited(Permits permits, Endpoint endpoint) {
     return PrometheusApi.handler(
-        request -> permits.call(Permits.WAIT_MAX, () -> endpoint.answer(request)));
+        request -> permits.call(Permits.WAIT_MAX, () -> answer(endpoint, request)));
   }
 
-  private HttpReply snapshot(HttpRequest request) throws ApiError, InterruptedException {
+  private static HttpReply answer(Endpoint endpoint, HttpRequest request)
+      throws ApiError, InterruptedException {
+    try {
+      return endpoint.answer(request);
+    } catch (BackupFailure e) {
+      throw new ApiError(
+          switch (e.kind()) {
+            case NOT_NOW -> ApiError.Type.UNAVAILABLE;
+            case REFUSED -> ApiError.Type.EXECUTION;
+          },
+          e.getMessage());
+    } catch (NoSuchFileException e) {
+      throw new ApiError(ApiError.Type.EXECUTION, "this node has no " + e.getMessage());
+    } catch (IOException e) {
+      throw new ApiError(ApiError.Type.INTERNAL, "the backups can't be read: " + e);
+    }
+  }
+
+  private static HttpReply success(JsonObject data) {
+    String json = new JsonObject().with("status", "success").with("data", data).toLine();
+    return HttpReply.streamed(200, HttpReply.JSON, out -> out.write(json.getBytes(UTF_8)));
+  }
+
+  private HttpReply snapshot(HttpRequest request)
+      throws ApiError, BackupFailure, InterruptedException {
     List<ShardReplica> shards = shards();
     if (!(bootstrap.identity() instanceof Identity.Joined joined)) {
       throw new ApiError(ApiError.Type.UNAVAILABLE, "this node belongs to no cluster");
     }
-    Extent extent = extent(request);
-    String name;
     try {
-      name = backups.take(joined.clusterId().toString(), shards, extent);
-    } catch (BackupFailure e) {
-      throw error(e);
+      String name = backups.take(joined.clusterId().toString(), shards, extent(request));
+      return success(new JsonObject().with("name", name));
     } catch (IOException e) {
       throw new ApiError(ApiError.Type.INTERNAL, "the backup could not be written: " + e);
     }
-    return named(name);
   }
 
   /** Accepts the values of Go's ParseBool, as Prometheus does. */
@@ -128,29 +160,20 @@ public final class BackupEndpoints {
     };
   }
 
-  private HttpReply importBlocks(HttpRequest request) throws ApiError, InterruptedException {
+  private HttpReply importBlocks(HttpRequest request)
+      throws ApiError, BackupFailure, InterruptedException {
     List<ShardReplica> shards = shards();
     boolean isSent = request.parameter("block") != null;
-    List<Imports.Done> blocks;
-    try {
-      blocks =
-          isSent
-              ? importUploaded(shards, request)
-              : imports.run(shards, directory(request), extraLabels(request));
-    } catch (BackupFailure e) {
-      throw error(e);
-    }
-    return PrometheusApi.success(json -> {
-      json.raw("{\"blocks\":[");
-      for (int i = 0; i < blocks.size(); i++) {
-        json.raw(i == 0 ? "{\"ulid\":" : ",{\"ulid\":");
-        json.string(blocks.get(i).ulid().toString());
-        json.raw(",\"result\":");
-        json.string(blocks.get(i).result().name().toLowerCase(Locale.ROOT));
-        json.raw("}");
-      }
-      json.raw("]}");
-    });
+    List<Imports.Done> blocks =
+        isSent
+            ? importUploaded(shards, request)
+            : imports.run(shards, directory(request), extraLabels(request));
+    return success(new JsonObject().with("blocks", blocks.stream().map(this::json).toList()));
+  }
+
+  private JsonObject json(Imports.Done block) {
+    String result = block.result().name().toLowerCase(Locale.ROOT);
+    return new JsonObject().with("ulid", block.ulid()).with("result", result);
   }
 
   /** Imports an uploaded block, then deletes it unless the import may be retried. */
@@ -195,34 +218,33 @@ public final class BackupEndpoints {
   private HttpReply uploaded(HttpRequest request) throws ApiError {
     Ulid block = block(request);
     boolean isKnown = Imports.isKnown(shards(), block);
-    SortedMap<String, Long> sizes;
     try {
-      sizes = uploads.sizes(block);
+      JsonObject data = new JsonObject().with("known", isKnown).with("files", uploads.sizes(block));
+      // Tells the sender that this node will not drop a block's labels.
+      return success(data.with("takesLabels", true));
     } catch (IOException e) {
       throw new ApiError(ApiError.Type.INTERNAL, "what is here can't be read: " + e);
     }
-    return PrometheusApi.success(json -> {
-      json.raw("{\"known\":" + isKnown + ",\"files\":");
-      write(json, sizes);
-      // Tells the sender that this node will not drop a block's labels.
-      json.raw(",\"takesLabels\":true}");
-    });
   }
 
-  private HttpReply upload(HttpRequest request) throws ApiError {
+  private HttpReply upload(HttpRequest request) throws ApiError, BackupFailure {
     Ulid block = block(request);
     var _ = shards();
     ReadParameters parameters = new ReadParameters(request);
+    long offset = offset(parameters);
     try {
-      long offset = Long.parseLong(parameters.text("offset"));
       long size = uploads.take(block, parameters.text("file"), offset, request.body());
-      return PrometheusApi.success(json -> json.raw("{\"size\":" + size + "}"));
-    } catch (NumberFormatException e) {
-      throw ApiError.badParameter("offset", "expected a number of bytes");
-    } catch (BackupFailure e) {
-      throw error(e);
+      return success(new JsonObject().with("size", size));
     } catch (IOException e) {
       throw new ApiError(ApiError.Type.INTERNAL, "it could not be written: " + e);
+    }
+  }
+
+  private static long offset(ReadParameters parameters) throws ApiError {
+    try {
+      return Long.parseLong(parameters.text("offset"));
+    } catch (NumberFormatException e) {
+      throw ApiError.badParameter("offset", "expected a number of bytes");
     }
   }
 
@@ -238,32 +260,25 @@ public final class BackupEndpoints {
    * Prepares the restore of a backup: the one in {@code dir} on this node, or the one whose
    * description is the body, which may or may not be in {@code dir}.
    */
-  private HttpReply restore(HttpRequest request) throws ApiError, InterruptedException {
+  private HttpReply restore(HttpRequest request)
+      throws ApiError, BackupFailure, InterruptedException {
     List<ShardReplica> shards = shards();
     Path directory = directory(request);
     // Any other body may be a form with the dir parameter.
     boolean isSent = HttpReply.BINARY.equals(request.header("Content-Type"));
-    BackupDescription backup;
-    boolean isHere;
     try {
-      backup = isSent ? sent(request.body()) : Imports.read(directory);
-      isHere = !isSent || isHere(directory, backup);
+      BackupDescription backup = isSent ? sent(request.body()) : Imports.read(directory);
+      boolean isHere = !isSent || isHere(directory, backup);
       imports.restore(shards, backup);
-    } catch (BackupFailure e) {
-      throw error(e);
+      return success(
+          new JsonObject()
+              .with("name", backup.name())
+              .with("upToMs", backup.upToMs())
+              .with("here", isHere)
+              .with("blocks", backup.blocks().stream().map(BackupBlock::ulid).toList()));
     } catch (IOException e) {
       throw ApiError.badParameter("dir", "it can't be read on this node: " + e);
     }
-    List<BackupBlock> blocks = backup.blocks();
-    return PrometheusApi.success(json -> {
-      json.raw("{\"name\":");
-      json.string(backup.name());
-      json.raw(",\"upToMs\":" + backup.upToMs());
-      json.raw(",\"here\":" + isHere);
-      json.raw(",\"blocks\":");
-      json.strings(blocks.stream().map(block -> block.ulid().toString()).toList());
-      json.raw("}");
-    });
   }
 
   private static BackupDescription sent(byte[] description) throws BackupFailure {
@@ -313,85 +328,27 @@ public final class BackupEndpoints {
     throw ApiError.badParameter("dir", "expected an absolute directory of this node, got " + text);
   }
 
-  private static ApiError error(BackupFailure e) {
-    return new ApiError(
-        switch (e.kind()) {
-          case NOT_NOW -> ApiError.Type.UNAVAILABLE;
-          case REFUSED -> ApiError.Type.EXECUTION;
-        },
-        e.getMessage());
-  }
-
-  private HttpReply list(HttpRequest request) throws ApiError {
+  private HttpReply list(HttpRequest request) throws ApiError, IOException {
     var _ = admin.shards();
     String name = new ReadParameters(request).text("name");
-    try {
-      if (name.isEmpty()) {
-        List<String> names = backups.names();
-        return PrometheusApi.success(json -> {
-          json.raw("{\"names\":");
-          json.strings(names);
-          json.raw("}");
-        });
-      }
-      Map<String, Long> files = backups.files(name);
-      return PrometheusApi.success(json -> {
-        json.raw("{\"files\":");
-        write(json, files);
-        json.raw("}");
-      });
-    } catch (IOException e) {
-      throw error(e);
-    }
+    return success(
+        name.isEmpty()
+            ? new JsonObject().with("names", backups.names())
+            : new JsonObject().with("files", backups.files(name)));
   }
 
-  private static void write(JsonOutput json, Map<String, Long> sizes) throws IOException {
-    String before = "{";
-    for (Map.Entry<String, Long> file : sizes.entrySet()) {
-      json.raw(before);
-      json.string(file.getKey());
-      json.raw(":" + file.getValue());
-      before = ",";
-    }
-    json.raw(sizes.isEmpty() ? "{}" : "}");
-  }
-
-  private HttpReply piece(HttpRequest request) throws ApiError {
+  private HttpReply piece(HttpRequest request) throws ApiError, IOException {
     var _ = admin.shards();
     ReadParameters parameters = new ReadParameters(request);
-    try {
-      long offset = Long.parseLong(parameters.text("offset"));
-      byte[] piece = backups.read(parameters.text("name"), parameters.text("file"), offset);
-      return HttpReply.of(200, HttpReply.BINARY, piece);
-    } catch (NumberFormatException e) {
-      throw ApiError.badParameter("offset", "expected a number of bytes");
-    } catch (IOException e) {
-      throw error(e);
-    }
+    long offset = offset(parameters);
+    byte[] piece = backups.read(parameters.text("name"), parameters.text("file"), offset);
+    return HttpReply.of(200, HttpReply.BINARY, piece);
   }
 
-  private HttpReply delete(HttpRequest request) throws ApiError {
+  private HttpReply delete(HttpRequest request) throws ApiError, IOException {
     var _ = admin.shards();
     String name = new ReadParameters(request).text("name");
-    try {
-      backups.delete(name);
-    } catch (IOException e) {
-      throw error(e);
-    }
-    return named(name);
-  }
-
-  private static HttpReply named(String backup) {
-    return PrometheusApi.success(json -> {
-      json.raw("{\"name\":");
-      json.string(backup);
-      json.raw("}");
-    });
-  }
-
-  private static ApiError error(IOException e) {
-    return e instanceof NoSuchFileException
-        ? new ApiError(ApiError.Type.EXECUTION, "this node has no " + e.getMessage())
-        : new ApiError(ApiError.Type.INTERNAL, "the backups can't be read: " + e);
+    backups.delete(name);
+    return success(new JsonObject().with("name", name));
   }
 }

@@ -26,8 +26,8 @@ public final class JsonObject {
   private final Map<String, @Nullable Object> fields = new LinkedHashMap<>();
 
   /**
-   * A value is a number, boolean, object, a list of these, or null; anything else is written as its
-   * {@code toString}.
+   * A value is a number, boolean, object or map, a list of these, or null; anything else is written
+   * as its {@code toString}.
    */
   public JsonObject with(String name, @Nullable Object value) {
     fields.put(name, value);
@@ -60,10 +60,11 @@ public final class JsonObject {
   private static void write(JsonGenerator json, @Nullable Object value) throws IOException {
     switch (value) {
       case null -> json.writeNull();
-      case JsonObject object -> {
+      case JsonObject object -> write(json, object.fields);
+      case Map<?, ?> fields -> {
         json.writeStartObject();
-        for (Map.Entry<String, @Nullable Object> field : object.fields.entrySet()) {
-          json.writeFieldName(field.getKey());
+        for (Map.Entry<?, ?> field : fields.entrySet()) {
+          json.writeFieldName(String.valueOf(field.getKey()));
           write(json, field.getValue());
         }
         json.writeEndObject();
