@@ -31,6 +31,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -121,11 +122,16 @@ public final class Backups {
 
   SortedMap<String, Long> files(String name) throws IOException {
     Path backup = find(name);
+    return sizes(backup, path -> isFile(backup, path));
+  }
+
+  /** The sizes of the wanted files under a directory, by their relative paths. */
+  static SortedMap<String, Long> sizes(Path root, Predicate<String> isWanted) throws IOException {
     SortedMap<String, Long> sizes = new TreeMap<>();
-    try (Stream<Path> all = Files.walk(backup)) {
+    try (Stream<Path> all = Files.walk(root)) {
       for (Path file : all.toList()) {
-        String path = backup.relativize(file).toString();
-        if (isFile(backup, path)) {
+        String path = root.relativize(file).toString();
+        if (isWanted.test(path)) {
           sizes.put(path, Files.size(file));
         }
       }

@@ -109,7 +109,12 @@ final class Imports {
     try {
       List<Done> done = new ArrayList<>();
       for (Path block : blocks(directory)) {
-        done.add(importBlock(shards, block, extraLabels));
+        Ulid ulid = Ulid.parse(String.valueOf(block.getFileName()));
+        try {
+          done.add(new Done(ulid, importBlock(shards, ulid, block, extraLabels)));
+        } catch (IOException e) {
+          throw new BackupFailure(Kind.REFUSED, "block " + ulid + ": " + why(e));
+        }
       }
       return done;
     } finally {
@@ -137,10 +142,14 @@ final class Imports {
     return Ulid.isUlid(String.valueOf(directory.getFileName())) && Files.isDirectory(directory);
   }
 
-  private Done importBlock(List<ShardReplica> all, Path directory, Map<String, String> extraLabels)
-      throws BackupFailure, InterruptedException {
-    Ulid ulid = Ulid.parse(String.valueOf(directory.getFileName()));
-    BlockLabels labels = labels(ulid, directory, extraLabels);
+  private Result importBlock(
+      List<ShardReplica> all, Ulid ulid, Path directory, Map<String, String> extraLabels)
+      throws BackupFailure, IOException, InterruptedException {
+    ThanosMeta thanos = ThanosMeta.read(directory);
+    if (thanos.isDownsampled()) {
+      throw new BackupFailure(Kind.REFUSED, "block " + ulid + " " + thanos.whyNotTaken());
+    }
+    BlockLabels labels = BlockLabels.of(thanos.labels(), extraLabels);
     try (ForeignBlock foreign = ForeignBlock.open(directory, labels, all.size())) {
       Instant end = Instant.ofEpochMilli(foreign.endMs());
       if (end.isAfter(clock.instant().plus(AHEAD_MAX))) {
@@ -153,7 +162,7 @@ final class Imports {
         Result result = importParts(shards, foreign);
         log.info("{} block {} of {} {}", result, ulid, directory, labels);
         release(shards, foreign);
-        return new Done(ulid, result);
+        return result;
       } catch (ReplicaFailure.Unavailable e) {
         throw new BackupFailure(Kind.NOT_NOW, "block " + ulid + ": " + e.getMessage());
       } catch (BackupFailure e) {
@@ -168,21 +177,6 @@ final class Imports {
         // A part that was not released may have been committed, so it is kept for a while.
         shards.forEach(shard -> shard.imports().leave(foreign.nameIn(shard.shard())));
       }
-    } catch (IOException e) {
-      throw new BackupFailure(Kind.REFUSED, "block " + ulid + ": " + why(e));
-    }
-  }
-
-  private static BlockLabels labels(Ulid ulid, Path directory, Map<String, String> extraLabels)
-      throws BackupFailure {
-    try {
-      ThanosMeta thanos = ThanosMeta.read(directory);
-      if (thanos.isDownsampled()) {
-        throw new BackupFailure(Kind.REFUSED, "block " + ulid + " " + thanos.whyNotTaken());
-      }
-      return BlockLabels.of(thanos.labels(), extraLabels);
-    } catch (IOException e) {
-      throw new BackupFailure(Kind.REFUSED, "block " + ulid + ": " + why(e));
     }
   }
 
@@ -309,16 +303,10 @@ final class Imports {
     }
 
     synchronized SortedMap<String, Long> sizes(Ulid block) throws IOException {
-      SortedMap<String, Long> sizes = new TreeMap<>();
       Path root = of(block);
-      if (Files.isDirectory(root)) {
-        for (Path file : walk(root)) {
-          if (Files.isRegularFile(file)) {
-            sizes.put(root.relativize(file).toString(), Files.size(file));
-          }
-        }
-      }
-      return sizes;
+      return Files.isDirectory(root)
+          ? Backups.sizes(root, path -> Files.isRegularFile(root.resolve(path)))
+          : new TreeMap<>();
     }
 
     /**
@@ -366,16 +354,11 @@ final class Imports {
 
     private static void deleteAll(Path root) throws IOException {
       if (Files.exists(root)) {
-        for (Path path : walk(root).reversed()) {
-          Files.delete(path);
+        try (Stream<Path> all = Files.walk(root)) {
+          for (Path path : all.sorted(Comparator.reverseOrder()).toList()) { // contents first
+            Files.delete(path);
+          }
         }
-      }
-    }
-
-    /** Lists each directory before its contents. */
-    private static List<Path> walk(Path root) throws IOException {
-      try (Stream<Path> all = Files.walk(root)) {
-        return all.sorted(Comparator.naturalOrder()).toList();
       }
     }
   }
