@@ -9,7 +9,6 @@ import io.rafttsdb.node.config.PrometheusDuration;
 import io.rafttsdb.node.http.PeerName;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaConfig;
-import io.rafttsdb.storage.model.Settings;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
@@ -252,11 +251,8 @@ public sealed interface Identity {
 
     /** The configured shape, with the defaults for a new cluster. */
     static ClusterShape of(NodeConfig config) {
-      Duration range = config.blockRange();
       Integer shards = config.shards();
-      return new ClusterShape(
-          range == null ? Settings.BLOCK_RANGE_DEFAULT_MS : range.toMillis(),
-          shards == null ? 1 : shards);
+      return new ClusterShape(config.firstBlockRangeMs(), shards == null ? 1 : shards);
     }
 
     CheckedText in(CheckedText text) {

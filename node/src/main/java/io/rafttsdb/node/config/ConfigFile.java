@@ -91,12 +91,8 @@ final class ConfigFile {
     private final Set<String> keys = new TreeSet<>();
     private final Set<String> objects = new TreeSet<>();
 
-    private KnownKeys() {}
-
-    static KnownKeys of(Config reference) {
-      KnownKeys known = new KnownKeys();
-      known.add("", reference.root());
-      return known;
+    KnownKeys(Config reference) {
+      add("", reference.root());
     }
 
     private void add(String prefix, ConfigObject object) {
@@ -112,11 +108,7 @@ final class ConfigFile {
     }
 
     /** Throws for the first unknown key, with its location and the closest known key. */
-    void check(Config config) throws ConfigError {
-      check("", config.root());
-    }
-
-    private void check(String prefix, ConfigObject object) throws ConfigError {
+    void check(String prefix, ConfigObject object) throws ConfigError {
       for (Map.Entry<String, ConfigValue> entry : new TreeMap<>(object).entrySet()) {
         ConfigValue value = entry.getValue();
         String key = prefix + entry.getKey();

@@ -68,7 +68,7 @@ public final class ConfigReader {
     } catch (ConfigException e) {
       throw new ConfigError(String.valueOf(e.getMessage()), e);
     }
-    ConfigFile.KnownKeys.of(reference).check(own);
+    new ConfigFile.KnownKeys(reference).check("", own.root());
     Config said = flags(flags).withFallback(own);
     refuseTypographicQuotes(said);
     Config all = said.withFallback(reference).getConfig(ROOT);
@@ -141,7 +141,7 @@ public final class ConfigReader {
           config.hasPath("query.cache-bytes-max")
               ? bytes("query.cache-bytes-max")
               : HeapPlan.queryCacheBytesMaxOf(Runtime.getRuntime().maxMemory()),
-          ruleFiles(),
+          typed("rule_files", config::getStringList, "a list of files"),
           new AlertmanagerAccess(
               optional("alertmanager.user", text -> text),
               optional("alertmanager.secret-file", ConfigReader::readable),
@@ -150,14 +150,6 @@ public final class ConfigReader {
           security());
     } catch (IllegalArgumentException e) {
       throw new ConfigError("configuration: " + e.getMessage(), e);
-    }
-  }
-
-  private List<String> ruleFiles() throws ConfigError {
-    try {
-      return config.getStringList("rule_files");
-    } catch (ConfigException e) {
-      throw wrong("rule_files", "expected a list of files: " + e.getMessage(), e);
     }
   }
 
@@ -267,12 +259,8 @@ public final class ConfigReader {
   }
 
   private List<MemberAddress> members() throws ConfigError {
-    List<? extends Config> configs;
-    try {
-      configs = config.getConfigList("members");
-    } catch (ConfigException e) {
-      throw wrong("members", "expected a list of { name, http, raft }: " + e.getMessage(), e);
-    }
+    List<? extends Config> configs =
+        typed("members", config::getConfigList, "a list of { name, http, raft }");
     List<MemberAddress> members = new ArrayList<>();
     for (int i = 0; i < configs.size(); i++) {
       members.add(member(configs.get(i), "members[" + i + "]"));
@@ -311,10 +299,15 @@ public final class ConfigReader {
   }
 
   private boolean bool(String key) throws ConfigError {
+    return typed(key, config::getBoolean, "true or false");
+  }
+
+  /** A value that HOCON itself converts. */
+  private <T> T typed(String key, Function<String, T> getter, String expected) throws ConfigError {
     try {
-      return config.getBoolean(key);
+      return getter.apply(key);
     } catch (ConfigException e) {
-      throw wrong(key, "expected true or false: " + e.getMessage(), e);
+      throw wrong(key, "expected " + expected + ": " + e.getMessage(), e);
     }
   }
 
@@ -350,8 +343,7 @@ public final class ConfigReader {
 
   private static ConfigError wrong(
       String place, String key, String what, @Nullable Throwable cause) {
-    String message = place + ": " + ROOT + "." + key + ": " + what;
-    return cause == null ? new ConfigError(message) : new ConfigError(message, cause);
+    return new ConfigError(place + ": " + ROOT + "." + key + ": " + what, cause);
   }
 
   /** What is wrong with the configuration, and where. The node does not start (exit code 2). */
@@ -362,7 +354,7 @@ public final class ConfigReader {
       super(message);
     }
 
-    public ConfigError(String message, Throwable cause) {
+    public ConfigError(String message, @Nullable Throwable cause) {
       super(message, cause);
     }
   }

@@ -1,14 +1,11 @@
 package io.rafttsdb.node.config;
 
-import io.rafttsdb.node.config.NodeConfig.AlertmanagerAccess;
-import io.rafttsdb.node.config.NodeConfig.BackupPolicy;
 import io.rafttsdb.node.config.NodeConfig.MemberAddress;
 import io.rafttsdb.node.config.NodeConfig.SecurityFiles;
 import io.rafttsdb.promql.parse.Feature;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Settings.SettingsChange;
 import java.math.BigDecimal;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -27,76 +24,65 @@ public final class ConfigText {
   /** Strings that need no quotes in YAML. */
   private static final Pattern PLAIN = Pattern.compile("[a-z][a-zA-Z0-9_./-]*|[0-9]+[a-zA-Z]*");
 
-  private static final String NOTHING = "null";
-
   private ConfigText() {}
 
   /** The effective value of each key of {@code reference.conf}, except the members. */
   static Map<String, String> of(NodeConfig config) {
     Map<String, String> texts = new LinkedHashMap<>();
-    texts.put("name", config.name());
-    texts.put("http-address", config.httpBind().toString());
-    texts.put("raft-address", config.raftBind().toString());
-    texts.put("join", Boolean.toString(config.join()));
-    texts.put("shards", orNothing(config.shards(), String::valueOf));
-    texts.put("admin-api", Boolean.toString(config.adminApi()));
-    texts.put("leader-priority", Integer.toString(config.leaderPriority()));
-    texts.put("leader-lease", Boolean.toString(config.leaderLease()));
-    texts.put(
-        "enable-feature",
-        config.features().stream().map(Feature::word).sorted().collect(Collectors.joining(",")));
-    SecurityFiles security = config.security();
-    texts.put("security.certificate", file(security, SecurityFiles::certificate));
-    texts.put("security.private-key", file(security, SecurityFiles::privateKey));
-    texts.put("security.node-authorities", file(security, SecurityFiles::nodeAuthorities));
-    texts.put("security.users", file(security, SecurityFiles::users));
-    texts.put("storage.path", config.storagePath().toString());
-    texts.put(
-        "storage.min-block-duration", orNothing(config.blockRange(), PrometheusDuration::format));
-    SettingsChange settings = config.settings();
-    texts.put(
-        "storage.retention-time", orNothing(settings.retentionMs(), ConfigText::milliseconds));
-    texts.put(
-        "storage.retention-size", orNothing(settings.retentionBytes(), PrometheusSize::format));
-    texts.put(
-        "storage.out-of-order-window",
-        orNothing(settings.outOfOrderWindowMs(), ConfigText::milliseconds));
-    texts.put("storage.block-range-factor", orNothing(settings.rangeFactor(), String::valueOf));
-    texts.put(
-        "storage.background-bytes-per-second",
-        Long.toString(config.blockPolicy().bytesPerSecond()));
-    texts.put("storage.head-bytes-max", Long.toString(config.headBytesMax()));
-    texts.put("storage.snapshot-log-bytes", Long.toString(config.snapshotLogBytes()));
-    texts.put("storage.free-bytes-margin", Long.toString(config.freeBytesMargin()));
-    texts.put("query.slow-log-threshold", PrometheusDuration.format(config.slowQueryThreshold()));
-    texts.put("query.cache-bytes-max", Long.toString(config.queryCacheBytesMax()));
-    texts.put("rule_files", String.join(", ", config.ruleFiles()));
-    AlertmanagerAccess alertmanagers = config.alertmanagers();
-    texts.put("alertmanager.user", orNothing(alertmanagers.user(), user -> user));
-    texts.put("alertmanager.secret-file", orNothing(alertmanagers.secretFile(), Path::toString));
-    texts.put("alertmanager.authorities", orNothing(alertmanagers.authorities(), Path::toString));
-    BackupPolicy backups = config.backups();
-    texts.put("backup.directory", orNothing(backups.directory(), Path::toString));
-    texts.put("backup.interval", PrometheusDuration.format(backups.interval()));
-    texts.put("backup.keep", Integer.toString(backups.keep()));
-    texts.put("backup.keep-for", orNothing(backups.keepFor(), PrometheusDuration::format));
-    Duration interval = config.selfMonitoringInterval();
-    texts.put("self-monitoring.enabled", Boolean.toString(interval != null));
-    texts.put("self-monitoring.interval", orNothing(interval, PrometheusDuration::format));
+    values(config).forEach((key, value) -> texts.put(key, text(value)));
     return texts;
   }
 
-  private static String file(
-      @Nullable SecurityFiles security, Function<SecurityFiles, Path> which) {
-    return orNothing(security, files -> which.apply(files).toString());
+  private static Map<String, @Nullable Object> values(NodeConfig config) {
+    Map<String, @Nullable Object> values = new LinkedHashMap<>();
+    values.put("name", config.name());
+    values.put("http-address", config.httpBind());
+    values.put("raft-address", config.raftBind());
+    values.put("join", config.join());
+    values.put("shards", config.shards());
+    values.put("admin-api", config.adminApi());
+    values.put("leader-priority", config.leaderPriority());
+    values.put("leader-lease", config.leaderLease());
+    values.put(
+        "enable-feature",
+        config.features().stream().map(Feature::word).sorted().collect(Collectors.joining(",")));
+    SecurityFiles security = config.security();
+    values.put("security.certificate", map(security, SecurityFiles::certificate));
+    values.put("security.private-key", map(security, SecurityFiles::privateKey));
+    values.put("security.node-authorities", map(security, SecurityFiles::nodeAuthorities));
+    values.put("security.users", map(security, SecurityFiles::users));
+    values.put("storage.path", config.storagePath());
+    values.put("storage.min-block-duration", config.blockRange());
+    SettingsChange named = config.settings();
+    values.put("storage.retention-time", map(named.retentionMs(), Duration::ofMillis));
+    values.put("storage.retention-size", map(named.retentionBytes(), PrometheusSize::format));
+    values.put("storage.out-of-order-window", map(named.outOfOrderWindowMs(), Duration::ofMillis));
+    values.put("storage.block-range-factor", named.rangeFactor());
+    values.put("storage.background-bytes-per-second", config.blockPolicy().bytesPerSecond());
+    values.put("storage.head-bytes-max", config.headBytesMax());
+    values.put("storage.snapshot-log-bytes", config.snapshotLogBytes());
+    values.put("storage.free-bytes-margin", config.freeBytesMargin());
+    values.put("query.slow-log-threshold", config.slowQueryThreshold());
+    values.put("query.cache-bytes-max", config.queryCacheBytesMax());
+    values.put("rule_files", String.join(", ", config.ruleFiles()));
+    values.put("alertmanager.user", config.alertmanagers().user());
+    values.put("alertmanager.secret-file", config.alertmanagers().secretFile());
+    values.put("alertmanager.authorities", config.alertmanagers().authorities());
+    values.put("backup.directory", config.backups().directory());
+    values.put("backup.interval", config.backups().interval());
+    values.put("backup.keep", config.backups().keep());
+    values.put("backup.keep-for", config.backups().keepFor());
+    values.put("self-monitoring.enabled", config.selfMonitoringInterval() != null);
+    values.put("self-monitoring.interval", config.selfMonitoringInterval());
+    return values;
   }
 
-  private static <T> String orNothing(@Nullable T value, Function<? super T, String> writer) {
-    return value == null ? NOTHING : writer.apply(value);
+  private static <T> @Nullable Object map(@Nullable T value, Function<T, Object> present) {
+    return value == null ? null : present.apply(value);
   }
 
-  private static String milliseconds(long ms) {
-    return PrometheusDuration.format(Duration.ofMillis(ms));
+  static String text(@Nullable Object value) {
+    return value instanceof Duration time ? PrometheusDuration.format(time) : String.valueOf(value);
   }
 
   /** The configuration as YAML, with the cluster's settings if the node already knows them. */
@@ -142,35 +128,19 @@ public final class ConfigText {
     Map<String, String> flags = new TreeMap<>();
     ConfigReader.FLAGS.forEach(
         (flag, key) -> flags.put(flag.substring("--".length()), texts.getOrDefault(key, "")));
-    Settings present = settings == null ? config.firstSettings(blockRangeMs(config)) : settings;
-    flags.put("storage.tsdb.min-block-duration", milliseconds(present.blockRangeMs()));
-    flags.put("storage.tsdb.retention.time", retentionTime(present, "0s"));
-    flags.put("storage.tsdb.retention.size", retentionSize(present, "0B"));
+    Settings present =
+        settings == null ? config.firstSettings(config.firstBlockRangeMs()) : settings;
+    flags.put("storage.tsdb.min-block-duration", SettingsText.duration(present.blockRangeMs()));
+    flags.put("storage.tsdb.retention.time", SettingsText.retentionTime(present, "0s"));
+    flags.put("storage.tsdb.retention.size", SettingsText.retentionSize(present, "0B"));
     return flags;
-  }
-
-  private static long blockRangeMs(NodeConfig config) {
-    Duration range = config.blockRange();
-    return range == null ? Settings.BLOCK_RANGE_DEFAULT_MS : range.toMillis();
   }
 
   /** The retention, such as {@code 15d or 10GB}; empty if it is unlimited. */
   public static String retention(Settings settings) {
-    String time = retentionTime(settings, "");
-    String size = retentionSize(settings, "");
+    String time = SettingsText.retentionTime(settings, "");
+    String size = SettingsText.retentionSize(settings, "");
     return time + (time.isEmpty() || size.isEmpty() ? "" : " or ") + size;
-  }
-
-  private static String retentionTime(Settings settings, String unlimited) {
-    return settings.retentionMs() == Settings.UNLIMITED
-        ? unlimited
-        : milliseconds(settings.retentionMs());
-  }
-
-  private static String retentionSize(Settings settings, String unlimited) {
-    return settings.retentionBytes() == Settings.UNLIMITED
-        ? unlimited
-        : PrometheusSize.format(settings.retentionBytes());
   }
 
   /**

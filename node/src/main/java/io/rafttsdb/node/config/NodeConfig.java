@@ -78,49 +78,42 @@ public record NodeConfig(
       throw new IllegalArgumentException(
           "http-address and raft-address are both " + httpBind + ", expected two ports");
     }
-    Settings _ =
-        settings.over(
-            new Settings(
-                blockRange == null ? Settings.BLOCK_RANGE_DEFAULT_MS : blockRange.toMillis(), 0));
+    Settings _ = settings.over(new Settings(blockRangeMs(blockRange), 0));
     if (shards != null && (shards < 1 || shards > ReplicaConfig.SHARDS_MAX)) {
-      throw new IllegalArgumentException(
-          "shards of " + shards + ", expected 1 to " + ReplicaConfig.SHARDS_MAX);
+      throw wrong("shards", shards, "1 to " + ReplicaConfig.SHARDS_MAX);
     }
     if (leaderPriority < 0 || leaderPriority > LEADER_PRIORITY_MAX) {
-      throw new IllegalArgumentException(
-          "leader-priority of " + leaderPriority + ", expected 0 to " + LEADER_PRIORITY_MAX);
+      throw wrong("leader-priority", leaderPriority, "0 to " + LEADER_PRIORITY_MAX);
     }
     if (headBytesMax < HEAD_BYTES_MIN) {
-      throw new IllegalArgumentException(
-          ("storage.head-bytes-max of " + headBytesMax + " bytes, expected at least ")
-              + HEAD_BYTES_MIN);
+      throw wrong("storage.head-bytes-max", headBytesMax + " bytes", "at least " + HEAD_BYTES_MIN);
     }
     if (snapshotLogBytes < SNAPSHOT_LOG_BYTES_MIN || snapshotLogBytes > SNAPSHOT_LOG_BYTES_MAX) {
-      throw new IllegalArgumentException(
-          "storage.snapshot-log-bytes of " + snapshotLogBytes + " bytes, expected 64KiB to 16GiB");
+      throw wrong("storage.snapshot-log-bytes", snapshotLogBytes + " bytes", "64KiB to 16GiB");
     }
     if (freeBytesMargin < 0) {
-      throw new IllegalArgumentException(
-          "storage.free-bytes-margin of " + freeBytesMargin + " bytes, expected 0 or more");
+      throw wrong("storage.free-bytes-margin", freeBytesMargin + " bytes", "0 or more");
     }
     if (selfMonitoringInterval != null
         && (selfMonitoringInterval.compareTo(SELF_MONITORING_MIN) < 0
             || selfMonitoringInterval.compareTo(SELF_MONITORING_MAX) > 0)) {
-      throw new IllegalArgumentException(
-          "self-monitoring.interval of "
-              + PrometheusDuration.format(selfMonitoringInterval)
-              + ", expected 1s to 1h");
+      throw wrong("self-monitoring.interval", selfMonitoringInterval, "1s to 1h");
     }
+  }
+
+  private static IllegalArgumentException wrong(String key, Object value, String expected) {
+    return new IllegalArgumentException(
+        key + " of " + ConfigText.text(value) + ", expected " + expected);
   }
 
   private static void checkBackups(BackupPolicy backups, Path storagePath) {
     Path directory = backups.directory();
     Path data = storagePath.toAbsolutePath().normalize();
     if (directory != null && directory.toAbsolutePath().normalize().startsWith(data)) {
-      throw new IllegalArgumentException(
-          "backup.directory of "
-              + directory
-              + ", expected one outside of storage.path, which a backup should outlive");
+      throw wrong(
+          "backup.directory",
+          directory,
+          "one outside of storage.path, which a backup should outlive");
     }
   }
 
@@ -151,6 +144,15 @@ public record NodeConfig(
     }
   }
 
+  /** The block range of a new cluster. */
+  public long firstBlockRangeMs() {
+    return blockRangeMs(blockRange);
+  }
+
+  private static long blockRangeMs(@Nullable Duration range) {
+    return range == null ? Settings.BLOCK_RANGE_DEFAULT_MS : range.toMillis();
+  }
+
   /** The settings of a new cluster. A size limit alone disables the default time limit. */
   public Settings firstSettings(long blockRangeMs) {
     Settings defaults = new Settings(blockRangeMs, 0);
@@ -169,20 +171,16 @@ public record NodeConfig(
     private static final Duration INTERVAL_MIN = Duration.ofSeconds(1);
     private static final Duration INTERVAL_MAX = Duration.ofDays(366);
 
-    public static final BackupPolicy NONE = new BackupPolicy(null, Duration.ofHours(6), 28, null);
-
     public BackupPolicy {
       if (interval.compareTo(INTERVAL_MIN) < 0 || interval.compareTo(INTERVAL_MAX) > 0) {
-        throw new IllegalArgumentException(
-            "backup.interval of " + PrometheusDuration.format(interval) + ", expected 1s to 366d");
+        throw wrong("backup.interval", interval, "1s to 366d");
       }
       if (keep < 1) {
-        throw new IllegalArgumentException("backup.keep of " + keep + ", expected 1 or more");
+        throw wrong("backup.keep", keep, "1 or more");
       }
       if (keepFor != null && keepFor.compareTo(interval) < 0) {
-        throw new IllegalArgumentException(
-            ("backup.keep-for of " + PrometheusDuration.format(keepFor))
-                + (", expected at least backup.interval, " + PrometheusDuration.format(interval)));
+        throw wrong(
+            "backup.keep-for", keepFor, "at least backup.interval, " + ConfigText.text(interval));
       }
     }
   }
@@ -197,15 +195,13 @@ public record NodeConfig(
   public record AlertmanagerAccess(
       @Nullable String user, @Nullable Path secretFile, @Nullable Path authorities) {
 
-    public static final AlertmanagerAccess OPEN = new AlertmanagerAccess(null, null, null);
-
     public AlertmanagerAccess {
       if (user != null && secretFile == null) {
         throw new IllegalArgumentException(
             "alertmanager.user needs the file with its password, alertmanager.secret-file");
       }
       if (user != null && user.indexOf(':') >= 0) {
-        throw new IllegalArgumentException("alertmanager.user of " + user + ", expected no colon");
+        throw wrong("alertmanager.user", user, "no colon");
       }
     }
   }

@@ -3,16 +3,18 @@ package io.rafttsdb.node.config;
 import io.rafttsdb.node.relabel.RelabelRules;
 import java.net.URI;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The cluster's settings for rules and alerts.
@@ -74,35 +76,19 @@ public record RuleSettings(
 
   /** A copy with the named settings replaced by values parsed from text. */
   public RuleSettings with(Map<String, String> texts) {
-    String url = texts.get(EXTERNAL_URL);
-    String labels = texts.get(EXTERNAL_LABELS);
-    String relabeling = texts.get(ALERT_RELABEL_CONFIGS);
-    String addresses = texts.get(ALERTMANAGERS);
     return new RuleSettings(
-        duration(texts, INTERVAL, interval),
-        duration(texts, QUERY_OFFSET, queryOffset),
-        duration(texts, CATCH_UP, catchUp),
-        url == null ? externalUrl : url.isBlank() ? "" : address(EXTERNAL_URL, url).toString(),
-        labels == null ? externalLabels : labels(labels),
-        relabeling == null ? alertRelabeling : relabeling(relabeling),
-        addresses == null ? alertmanagers : addresses(addresses));
+        value(texts, INTERVAL, PrometheusDuration::parse, interval),
+        value(texts, QUERY_OFFSET, PrometheusDuration::parse, queryOffset),
+        value(texts, CATCH_UP, PrometheusDuration::parse, catchUp),
+        value(texts, EXTERNAL_URL, url -> url.isBlank() ? "" : "" + address(url), externalUrl),
+        value(texts, EXTERNAL_LABELS, RuleSettings::labels, externalLabels),
+        value(texts, ALERT_RELABEL_CONFIGS, RelabelRules::parse, alertRelabeling),
+        value(texts, ALERTMANAGERS, RuleSettings::addresses, alertmanagers));
   }
 
-  private static Duration duration(Map<String, String> texts, String name, Duration otherwise) {
-    String text = texts.get(name);
-    try {
-      return text == null ? otherwise : PrometheusDuration.parse(text);
-    } catch (IllegalArgumentException e) {
-      throw new IllegalArgumentException(name + ": " + e.getMessage(), e);
-    }
-  }
-
-  private static RelabelRules relabeling(String yaml) {
-    try {
-      return RelabelRules.parse(yaml);
-    } catch (IllegalArgumentException e) {
-      throw new IllegalArgumentException(ALERT_RELABEL_CONFIGS + ": " + e.getMessage(), e);
-    }
+  private static <T> T value(
+      Map<String, String> texts, String name, Function<String, T> reader, T otherwise) {
+    return Objects.requireNonNullElse(SettingsText.value(texts, name, reader), otherwise);
   }
 
   private static SortedMap<String, String> labels(String text) {
@@ -111,7 +97,7 @@ public record RuleSettings(
       String[] parted = each.split("=", 2);
       if (parted.length < 2 || !parted[0].matches("[a-zA-Z_][a-zA-Z0-9_]*")) {
         throw new IllegalArgumentException(
-            EXTERNAL_LABELS + ": expected name=value, with commas between several, got " + each);
+            "expected name=value, with commas between several, got " + each);
       }
       labels.put(parted[0], parted[1]);
     }
@@ -119,24 +105,17 @@ public record RuleSettings(
   }
 
   private static List<URI> addresses(String text) {
-    List<URI> addresses = new ArrayList<>();
-    for (String each : parts(text)) {
-      addresses.add(address(ALERTMANAGERS, each));
-    }
-    return addresses;
+    return parts(text).stream().map(RuleSettings::address).toList();
   }
 
   private static List<String> parts(String text) {
-    List<String> parts = new ArrayList<>();
-    for (String each : text.split(",", -1)) {
-      if (!each.isBlank()) {
-        parts.add(each.strip());
-      }
-    }
-    return parts;
+    return Stream.of(text.split(",", -1))
+        .filter(each -> !each.isBlank())
+        .map(String::strip)
+        .toList();
   }
 
-  private static URI address(String name, String text) {
+  private static URI address(String text) {
     try {
       URI address = URI.create(text.strip().replaceAll("/+$", ""));
       String scheme = String.valueOf(address.getScheme());
@@ -150,7 +129,7 @@ public record RuleSettings(
       // reported below
     }
     throw new IllegalArgumentException(
-        name + ": expected an address such as http://alerts.example:9093, got " + text);
+        "expected an address such as http://alerts.example:9093, got " + text);
   }
 
   public Map<String, String> texts() {

@@ -122,7 +122,8 @@ public final class SettingsText {
     }
   }
 
-  private static <T> @Nullable T value(
+  /** Null if there is no such value; a failure names the setting. */
+  static <T> @Nullable T value(
       Map<String, String> values, String name, Function<String, T> reader) {
     String text = values.get(name);
     try {
@@ -151,31 +152,34 @@ public final class SettingsText {
   /** All settings by name, in the order in which they are shown. */
   public static Map<String, String> of(Settings settings) {
     Map<String, String> texts = new LinkedHashMap<>();
-    texts.put(BLOCK_RANGE, PrometheusDuration.format(Duration.ofMillis(settings.blockRangeMs())));
-    texts.put(
-        OUT_OF_ORDER_WINDOW,
-        PrometheusDuration.format(Duration.ofMillis(settings.outOfOrderWindowMs())));
-    texts.put(
-        RETENTION_TIME,
-        settings.retentionMs() == Settings.UNLIMITED
-            ? NO_LIMIT
-            : PrometheusDuration.format(Duration.ofMillis(settings.retentionMs())));
-    texts.put(
-        RETENTION_SIZE,
-        settings.retentionBytes() == Settings.UNLIMITED
-            ? NO_LIMIT
-            : PrometheusSize.format(settings.retentionBytes()));
+    texts.put(BLOCK_RANGE, duration(settings.blockRangeMs()));
+    texts.put(OUT_OF_ORDER_WINDOW, duration(settings.outOfOrderWindowMs()));
+    texts.put(RETENTION_TIME, retentionTime(settings, NO_LIMIT));
+    texts.put(RETENTION_SIZE, retentionSize(settings, NO_LIMIT));
     texts.put(BLOCK_RANGE_FACTOR, Integer.toString(settings.rangeFactor()));
     IngestSettings ingest = settings.ingest();
     texts.put(REPLICA_LABEL, ingest.replicaLabel());
     texts.put(CLUSTER_LABEL, ingest.clusterLabel());
-    texts.put(
-        FAILOVER_TIMEOUT, PrometheusDuration.format(Duration.ofMillis(ingest.failoverTimeoutMs())));
+    texts.put(FAILOVER_TIMEOUT, duration(ingest.failoverTimeoutMs()));
     texts.put(CLUSTERS_MAX, Integer.toString(ingest.clustersMax()));
     texts.put(RELABEL_CONFIGS, ingest.relabelConfigs());
     texts.put(SERIES_MAX, limit(ingest.seriesMax()));
     texts.put(SERIES_OF_METRIC_MAX, limit(ingest.seriesOfMetricMax()));
     return texts;
+  }
+
+  static String duration(long ms) {
+    return PrometheusDuration.format(Duration.ofMillis(ms));
+  }
+
+  static String retentionTime(Settings settings, String unlimited) {
+    long ms = settings.retentionMs();
+    return ms == Settings.UNLIMITED ? unlimited : duration(ms);
+  }
+
+  static String retentionSize(Settings settings, String unlimited) {
+    long bytes = settings.retentionBytes();
+    return bytes == Settings.UNLIMITED ? unlimited : PrometheusSize.format(bytes);
   }
 
   private static String limit(long series) {

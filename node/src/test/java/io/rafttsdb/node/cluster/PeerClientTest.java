@@ -179,8 +179,8 @@ final class PeerClientTest {
               Duration.ZERO,
               0,
               List.of(),
-              AlertmanagerAccess.OPEN,
-              BackupPolicy.NONE,
+              new AlertmanagerAccess(null, null, null),
+              new BackupPolicy(null, Duration.ofHours(6), 28, null),
               null);
       assertThat(refusal(other, directory)).contains("belongs to the node node1");
     }
@@ -379,8 +379,8 @@ final class PeerClientTest {
         Duration.ZERO,
         0,
         List.of(),
-        AlertmanagerAccess.OPEN,
-        BackupPolicy.NONE,
+        new AlertmanagerAccess(null, null, null),
+        new BackupPolicy(null, Duration.ofHours(6), 28, null),
         null);
   }
 
