@@ -90,7 +90,7 @@ public final class NodeAuthority {
           NAME,
           AUTHORITY_DAYS,
           List.of("-ext", "bc:critical=ca:true", "-ext", "ku:critical=keyCertSign,cRLSign"));
-      write(certificate(), "CERTIFICATE", first(open(store), NAME).getEncoded());
+      write(certificate(), "CERTIFICATE", open(store).getCertificate(NAME).getEncoded());
       Files.setPosixFilePermissions(store, PosixFilePermissions.fromString("rw-------"));
       Files.move(store, store());
     } catch (GeneralSecurityException e) {
@@ -121,7 +121,7 @@ public final class NodeAuthority {
       extensions.addAll(List.of("-ext", "ku:critical=digitalSignature"));
       keytool(store, node, NODE_DAYS, extensions);
       KeyStore made = open(store);
-      X509Certificate certificate = first(made, node);
+      X509Certificate certificate = (X509Certificate) made.getCertificate(node);
       byte[] key = made.getKey(node, PASSWORD.toCharArray()).getEncoded();
       write(certificate(node), "CERTIFICATE", certificate.getEncoded());
       write(privateKey(node), "PRIVATE KEY", key);
@@ -150,11 +150,6 @@ public final class NodeAuthority {
       opened.load(in, PASSWORD.toCharArray());
     }
     return opened;
-  }
-
-  private static X509Certificate first(KeyStore store, String name)
-      throws GeneralSecurityException {
-    return (X509Certificate) store.getCertificate(name);
   }
 
   private static void keytool(Path store, String name, int days, List<String> more)

@@ -15,7 +15,6 @@ import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
@@ -37,8 +36,8 @@ final class NodeKeys {
       X509ExtendedKeyManager key, X509ExtendedTrustManager trust, Instant expiry) {}
 
   private final ReloadedFiles<Loaded> files;
-  private final X509ExtendedKeyManager key;
-  private final X509ExtendedTrustManager trust;
+  private final X509ExtendedKeyManager key = new ReloadedKey();
+  private final X509ExtendedTrustManager trust = new ReloadedTrust();
 
   NodeKeys(SecurityFiles where, LongSupplier nanos) throws IOException {
     this.files =
@@ -46,8 +45,6 @@ final class NodeKeys {
             List.of(where.certificate(), where.privateKey(), where.nodeAuthorities()),
             () -> load(where),
             nanos);
-    this.key = new ReloadedKey(() -> files.get().key);
-    this.trust = new ReloadedTrust(() -> files.get().trust);
   }
 
   private static Loaded load(SecurityFiles where) throws IOException {
@@ -117,107 +114,95 @@ final class NodeKeys {
   }
 
   /** Delegates to the current key, so that new connections use a renewed certificate. */
-  static final class ReloadedKey extends X509ExtendedKeyManager {
-
-    private final Supplier<X509ExtendedKeyManager> current;
-
-    ReloadedKey(Supplier<X509ExtendedKeyManager> current) {
-      this.current = current;
-    }
+  private final class ReloadedKey extends X509ExtendedKeyManager {
 
     @Override
     public String @Nullable [] getClientAliases(String type, Principal @Nullable [] issuers) {
-      return current.get().getClientAliases(type, issuers);
+      return files.get().key.getClientAliases(type, issuers);
     }
 
     @Override
     public @Nullable String chooseClientAlias(
         String[] types, Principal @Nullable [] issuers, @Nullable Socket socket) {
-      return current.get().chooseClientAlias(types, issuers, socket);
+      return files.get().key.chooseClientAlias(types, issuers, socket);
     }
 
     @Override
     public @Nullable String chooseEngineClientAlias(
         String[] types, Principal @Nullable [] issuers, @Nullable SSLEngine engine) {
-      return current.get().chooseEngineClientAlias(types, issuers, engine);
+      return files.get().key.chooseEngineClientAlias(types, issuers, engine);
     }
 
     @Override
     public String @Nullable [] getServerAliases(String type, Principal @Nullable [] issuers) {
-      return current.get().getServerAliases(type, issuers);
+      return files.get().key.getServerAliases(type, issuers);
     }
 
     @Override
     public @Nullable String chooseServerAlias(
         String type, Principal @Nullable [] issuers, @Nullable Socket socket) {
-      return current.get().chooseServerAlias(type, issuers, socket);
+      return files.get().key.chooseServerAlias(type, issuers, socket);
     }
 
     @Override
     public @Nullable String chooseEngineServerAlias(
         String type, Principal @Nullable [] issuers, @Nullable SSLEngine engine) {
-      return current.get().chooseEngineServerAlias(type, issuers, engine);
+      return files.get().key.chooseEngineServerAlias(type, issuers, engine);
     }
 
     @Override
     public X509Certificate @Nullable [] getCertificateChain(String alias) {
-      return current.get().getCertificateChain(alias);
+      return files.get().key.getCertificateChain(alias);
     }
 
     @Override
     public @Nullable PrivateKey getPrivateKey(String alias) {
-      return current.get().getPrivateKey(alias);
+      return files.get().key.getPrivateKey(alias);
     }
   }
 
   /** Delegates to the current CAs. */
-  static final class ReloadedTrust extends X509ExtendedTrustManager {
-
-    private final Supplier<X509ExtendedTrustManager> current;
-
-    ReloadedTrust(Supplier<X509ExtendedTrustManager> current) {
-      this.current = current;
-    }
+  private final class ReloadedTrust extends X509ExtendedTrustManager {
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type)
         throws CertificateException {
-      current.get().checkClientTrusted(chain, type);
+      files.get().trust.checkClientTrusted(chain, type);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket)
         throws CertificateException {
-      current.get().checkClientTrusted(chain, type, socket);
+      files.get().trust.checkClientTrusted(chain, type, socket);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
         throws CertificateException {
-      current.get().checkClientTrusted(chain, type, engine);
+      files.get().trust.checkClientTrusted(chain, type, engine);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type)
         throws CertificateException {
-      current.get().checkServerTrusted(chain, type);
+      files.get().trust.checkServerTrusted(chain, type);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket)
         throws CertificateException {
-      current.get().checkServerTrusted(chain, type, socket);
+      files.get().trust.checkServerTrusted(chain, type, socket);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine)
         throws CertificateException {
-      current.get().checkServerTrusted(chain, type, engine);
+      files.get().trust.checkServerTrusted(chain, type, engine);
     }
 
     @Override
     public X509Certificate[] getAcceptedIssuers() {
-      return current.get().getAcceptedIssuers();
+      return files.get().trust.getAcceptedIssuers();
     }
   }
 }

@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.rafttsdb.node.http.ServerSecurity.UserLabel;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.EnumSet;
@@ -87,14 +86,8 @@ public record User(String name, Set<Role> roles, String secretHash, @Nullable Us
   }
 
   public String line() {
-    List<Role> sorted = new ArrayList<>(roles);
-    sorted.sort(null);
-    return name
-        + " "
-        + sorted.stream().map(Role::word).collect(Collectors.joining(","))
-        + " "
-        + secretHash
-        + (label == null ? "" : " " + label);
+    String words = roles.stream().sorted().map(Role::word).collect(Collectors.joining(","));
+    return name + " " + words + " " + secretHash + (label == null ? "" : " " + label);
   }
 
   boolean may(Role role) {
