@@ -129,8 +129,13 @@ public final class Node implements AutoCloseable {
   private final HttpServer server;
   private final RaftLifecycle raft;
   private final CompletableFuture<NodeEnd> end = new CompletableFuture<>();
-  private @Nullable SelfMonitor selfMonitor;
   private boolean closed;
+
+  /**
+   * Set under the lock of {@link #raft}, which {@link #close} takes before it reads this, and never
+   * afterwards.
+   */
+  private @Nullable SelfMonitor selfMonitor;
 
   private Node(
       NodeConfig config,
