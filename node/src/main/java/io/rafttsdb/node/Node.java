@@ -160,13 +160,7 @@ public final class Node implements AutoCloseable {
     this.head = new HeadGauge(slot::shards, config.headBytesMax(), System::nanoTime);
     this.monitor =
         new PeerMonitor(
-            bootstrap,
-            slot,
-            peers,
-            diskMonitor(freeSpace, random),
-            clockGauge,
-            head,
-            config.leaderPriority());
+            slot, peers, diskMonitor(freeSpace, random), clockGauge, head, config.leaderPriority());
 
     ReplicaActivity activity = new ReplicaActivity(System::nanoTime);
     this.write =
@@ -198,7 +192,7 @@ public final class Node implements AutoCloseable {
         new Backups(directory.path(), peers, clock, config.blockPolicy().bytesPerSecond());
     this.backups =
         new BackupEndpoints(
-            bootstrap, slot, localBackups, peers, directory.path(), clock, disk, config.adminApi());
+            slot, localBackups, peers, directory.path(), clock, disk, config.adminApi());
     this.backupSchedule =
         new BackupSchedule(config.backups(), localBackups, bootstrap, slot, disk, clock);
     this.members = new MembersEndpoints(bootstrap, slot, peers, new LeaderProxy(transport));

@@ -5,8 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.rafttsdb.node.backup.Backups.BackupFailure;
 import io.rafttsdb.node.backup.Backups.Extent;
 import io.rafttsdb.node.backup.Imports.Uploads;
-import io.rafttsdb.node.cluster.Bootstrap;
-import io.rafttsdb.node.cluster.Identity;
 import io.rafttsdb.node.cluster.PeerClient;
 import io.rafttsdb.node.cluster.ReplicaSlot;
 import io.rafttsdb.node.http.HttpReply;
@@ -48,7 +46,6 @@ public final class BackupEndpoints {
   private static final String UPLOAD = "/api/v1/admin/tsdb/upload";
   private static final String EXTRA_LABEL = "extra_label";
 
-  private final Bootstrap bootstrap;
   private final Backups backups;
   private final Imports imports;
   private final Uploads uploads;
@@ -63,7 +60,6 @@ public final class BackupEndpoints {
 
   /** Also removes what a crash left unfinished. */
   public BackupEndpoints(
-      Bootstrap bootstrap,
       ReplicaSlot slot,
       Backups backups,
       PeerClient peers,
@@ -72,7 +68,6 @@ public final class BackupEndpoints {
       DiskGauge disk,
       boolean isOpen)
       throws IOException {
-    this.bootstrap = bootstrap;
     this.backups = backups;
     this.imports = new Imports(peers, clock);
     this.uploads = new Uploads(data);
@@ -138,12 +133,8 @@ public final class BackupEndpoints {
 
   private HttpReply snapshot(HttpRequest request)
       throws ApiError, BackupFailure, InterruptedException {
-    List<ShardReplica> shards = shards();
-    if (!(bootstrap.identity() instanceof Identity.Joined joined)) {
-      throw new ApiError(ApiError.Type.UNAVAILABLE, "this node belongs to no cluster");
-    }
     try {
-      String name = backups.take(joined.clusterId().toString(), shards, extent(request));
+      String name = backups.take(shards(), extent(request));
       return success(new JsonObject().with("name", name));
     } catch (IOException e) {
       throw new ApiError(ApiError.Type.INTERNAL, "the backup could not be written: " + e);

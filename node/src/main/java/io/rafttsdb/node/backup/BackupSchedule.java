@@ -212,7 +212,7 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
         retryAt = null;
         return; // another node made one between the check and the claim
       }
-      Path staged = backups.stage(cluster, slot.shards());
+      Path staged = backups.stage(slot.shards());
       try {
         byte[] description = Files.readAllBytes(staged.resolve(BackupDirectory.DESCRIPTION));
         Path copy = turn.copy(description, BackupSource.of(staged));

@@ -98,18 +98,17 @@ public final class Backups {
     directory.sweep();
   }
 
-  String take(String clusterId, List<ShardReplica> shards, Extent extent)
+  String take(List<ShardReplica> shards, Extent extent)
       throws BackupFailure, IOException, InterruptedException {
-    String name = take(directory, clusterId, shards, extent);
+    String name = take(directory, shards, extent);
     log.info("backup {}", root.resolve(name));
     return name;
   }
 
   /** Makes a full backup to be copied elsewhere. It stays until {@link #unstage}. */
-  Path stage(String clusterId, List<ShardReplica> shards)
-      throws BackupFailure, IOException, InterruptedException {
+  Path stage(List<ShardReplica> shards) throws BackupFailure, IOException, InterruptedException {
     Files.createDirectories(root);
-    return root.resolve(STAGED).resolve(take(staged, clusterId, shards, Extent.ALL));
+    return root.resolve(STAGED).resolve(take(staged, shards, Extent.ALL));
   }
 
   void unstage(Path backup) throws IOException {
@@ -180,25 +179,22 @@ public final class Backups {
     return TIME.parse(name.substring(0, name.indexOf('-')), Instant::from);
   }
 
-  private String take(
-      BackupDirectory into, String clusterId, List<ShardReplica> shards, Extent extent)
+  private String take(BackupDirectory into, List<ShardReplica> shards, Extent extent)
       throws BackupFailure, IOException, InterruptedException {
     if (!exclusive.tryAcquire()) {
       throw new BackupFailure(Kind.NOT_NOW, "another backup is being made on this node");
     }
     try {
-      return takeExclusively(into, clusterId, shards, extent);
+      return takeExclusively(into, shards, extent);
     } finally {
       exclusive.release();
     }
   }
 
-  private String takeExclusively(
-      BackupDirectory into, String clusterId, List<ShardReplica> shards, Extent extent)
+  private String takeExclusively(BackupDirectory into, List<ShardReplica> shards, Extent extent)
       throws BackupFailure, IOException, InterruptedException {
-    ShardReplica first = shards.getFirst();
-    String name =
-        TIME.format(clock.instant()) + "-" + HexFormat.of().toHexDigits(first.drawName().low());
+    String suffix = HexFormat.of().toHexDigits(shards.getFirst().drawName().low());
+    String name = TIME.format(clock.instant()) + "-" + suffix;
     List<SnapshotRequests.Ticket> tickets = new ArrayList<>();
     try {
       for (ShardReplica shard : shards) {
@@ -210,12 +206,7 @@ public final class Backups {
       for (SnapshotRequests.Ticket ticket : tickets) {
         ticket.await(APPLY_LIMIT);
       }
-      List<Optional<Ulid>> heads =
-          shards.stream()
-              .map(shard ->
-                  extent == Extent.ALL ? Optional.of(shard.drawName()) : Optional.<Ulid>empty())
-              .toList();
-      write(into, name, clusterId, first.self().name(), tickets, heads);
+      write(into, name, shards, tickets, extent);
     } catch (TimeoutException e) {
       throw new BackupFailure(
           Kind.NOT_NOW,
@@ -250,19 +241,21 @@ public final class Backups {
   private static void write(
       BackupDirectory into,
       String name,
-      String clusterId,
-      String node,
+      List<ShardReplica> shards,
       List<SnapshotRequests.Ticket> tickets,
-      List<Optional<Ulid>> heads)
+      Extent extent)
       throws IOException, InterruptedException {
     Path blocks = into.begin(name);
     try {
-      List<ShardBackup> shards = new ArrayList<>();
-      for (int i = 0; i < tickets.size(); i++) {
-        shards.add(tickets.get(i).write(blocks, heads.get(i)));
+      List<ShardBackup> written = new ArrayList<>();
+      for (int i = 0; i < shards.size(); i++) {
+        Optional<Ulid> head =
+            extent == Extent.ALL ? Optional.of(shards.get(i).drawName()) : Optional.empty();
+        written.add(tickets.get(i).write(blocks, head));
       }
-      byte[] description = new BackupDescription(name, clusterId, node, shards).toBytes();
-      var _ = into.publish(name, description);
+      String cluster = shards.getFirst().clusterId().toString();
+      String node = shards.getFirst().self().name();
+      var _ = into.publish(name, new BackupDescription(name, cluster, node, written).toBytes());
     } catch (IOException | InterruptedException | RuntimeException e) {
       into.abandon(name);
       throw e;

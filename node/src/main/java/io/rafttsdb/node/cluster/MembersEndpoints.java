@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,38 +81,25 @@ public final class MembersEndpoints implements AutoCloseable {
     }
   }
 
-  private @Nullable LocalNode here() {
-    return here(slot.replica());
-  }
-
-  private @Nullable LocalNode here(Optional<ShardReplica> replica) {
-    List<ShardReplica> shards = slot.shards();
-    return replica.isPresent()
-            && !shards.isEmpty()
-            && bootstrap.identity() instanceof Identity.Joined joined
-        ? new LocalNode(joined, replica.get(), shards)
-        : null;
-  }
-
   private HttpReply members(HttpRequest request) throws InterruptedException {
-    LocalNode here = here();
-    if (here == null) {
+    List<ShardReplica> shards = slot.shards();
+    if (shards.isEmpty()) {
       return HttpReply.unavailable(slot.refusal());
     }
-    if (here.replica.isLeader()) {
-      return HttpReply.json(
-          MembersReport.full(peers, here.identity, here.shards, changes.text()).toJson());
+    ShardReplica replica = shards.getFirst();
+    if (replica.isLeader()) {
+      return HttpReply.json(MembersReport.full(peers, shards, changes.text()).toJson());
     }
-    Member leader = here.replica.leader();
+    Member leader = replica.leader();
     boolean isLocal = "true".equals(request.parameter("local"));
     if (!isLocal && leader != null && LeaderProxy.mayPass(request)) {
       try {
-        return proxy.pass(request, PeerAddress.of(here.identity.clusterId(), leader), GRACE);
+        return proxy.pass(request, PeerAddress.of(replica.clusterId(), leader), GRACE);
       } catch (IOException e) {
         // what this node knows is better than nothing
       }
     }
-    return HttpReply.json(MembersReport.local(here.identity, here.shards).toJson());
+    return HttpReply.json(MembersReport.local(shards).toJson());
   }
 
   /**
@@ -119,20 +107,20 @@ public final class MembersEndpoints implements AutoCloseable {
    * network.
    */
   private HttpReply status(HttpRequest request) throws InterruptedException {
-    LocalNode here = here();
-    if (here == null) {
+    ShardReplica replica = slot.replica().orElse(null);
+    if (replica == null) {
       return HttpReply.unavailable(slot.refusal());
     }
     String name = request.segment("name");
     String incarnation = request.parameter("incarnation");
     Optional<Member> member =
-        here.replica.membership().present().named(name).stream()
+        replica.membership().present().named(name).stream()
             .filter(each -> incarnation == null || each.incarnation().equals(incarnation))
             .findFirst();
     if (member.isEmpty()) {
       return HttpReply.text(404, "the cluster has no member " + name);
     }
-    PeerAddress node = PeerAddress.of(here.identity.clusterId(), member.get());
+    PeerAddress node = PeerAddress.of(replica.clusterId(), member.get());
     try {
       return HttpReply.of(200, HttpReply.JSON, peers.status(node));
     } catch (IOException e) {
@@ -162,14 +150,18 @@ public final class MembersEndpoints implements AutoCloseable {
   /** Null while there is no leader or leadership is moving. */
   private @Nullable HttpReply tryOnce(HttpRequest request, LeaderAction action, Duration wait)
       throws BadParameter, InterruptedException {
-    LocalNode here = request.path().equals(LEADER_PATH) ? here(slot.replica(request)) : here();
-    if (here == null) {
+    ShardReplica replica =
+        (request.path().equals(LEADER_PATH) ? slot.replica(request) : slot.replica()).orElse(null);
+    List<ShardReplica> shards = slot.shards();
+    if (replica == null
+        || shards.isEmpty()
+        || !(bootstrap.identity() instanceof Identity.Joined joined)) {
       return HttpReply.unavailable(slot.refusal());
     }
-    if (here.replica.isLeader()) {
-      return reply(action.run(request, here, wait));
+    if (replica.isLeader()) {
+      return reply(action.run(request, new LocalNode(joined, replica, shards), wait));
     }
-    Member leader = here.replica.leader();
+    Member leader = replica.leader();
     if (leader == null) {
       return null;
     }
@@ -177,8 +169,7 @@ public final class MembersEndpoints implements AutoCloseable {
       return HttpReply.unavailable("leadership moves; ask again");
     }
     try {
-      return proxy.pass(
-          request, PeerAddress.of(here.identity.clusterId(), leader), wait.plus(GRACE));
+      return proxy.pass(request, PeerAddress.of(replica.clusterId(), leader), wait.plus(GRACE));
     } catch (IOException e) {
       return HttpReply.unavailable(
           "the leader " + leader.name() + " did not answer, it may go on: " + e);
@@ -199,7 +190,7 @@ public final class MembersEndpoints implements AutoCloseable {
   private ChangeResult add(HttpRequest request, LocalNode leader, Duration wait)
       throws BadParameter, InterruptedException {
     String name = required(request, "name");
-    Address http = address("http", required(request, "http"));
+    String http = required(request, "http");
     JoinGoal goal = goal(JoinGoal.Kind.ADD, name, http, request.parameter("raft"));
     return changes.join(goal, leader.identity, leader.shards, wait);
   }
@@ -213,14 +204,11 @@ public final class MembersEndpoints implements AutoCloseable {
     }
     String http = request.parameter("http");
     String raft = request.parameter("raft");
-    JoinGoal goal =
-        http == null
-            ? goal(
-                JoinGoal.Kind.REPLACE,
-                name,
-                Address.parse(lost.getFirst().httpAddress()),
-                raft == null ? lost.getFirst().raftAddress() : raft)
-            : goal(JoinGoal.Kind.REPLACE, name, address("http", http), raft);
+    if (http == null) {
+      http = lost.getFirst().httpAddress();
+      raft = raft == null ? lost.getFirst().raftAddress() : raft;
+    }
+    JoinGoal goal = goal(JoinGoal.Kind.REPLACE, name, http, raft);
     return changes.join(goal, leader.identity, leader.shards, wait);
   }
 
@@ -235,20 +223,24 @@ public final class MembersEndpoints implements AutoCloseable {
     return changes.moveLeader(request.parameter("to"), leader.replica, wait);
   }
 
-  private static JoinGoal goal(JoinGoal.Kind kind, String name, Address http, @Nullable String raft)
+  private static JoinGoal goal(JoinGoal.Kind kind, String name, String http, @Nullable String raft)
       throws BadParameter {
+    Address at = parsed("http", http, Address::parse);
     try {
-      Address raftAddress =
-          raft == null ? http.withPort(http.port() + RAFT_PORT_OFFSET) : address("raft", raft);
-      return new JoinGoal(kind, new MemberAddress(name, http, raftAddress));
+      Address raftAt =
+          raft == null
+              ? at.withPort(at.port() + RAFT_PORT_OFFSET)
+              : parsed("raft", raft, Address::parse);
+      return new JoinGoal(kind, new MemberAddress(name, at, raftAt));
     } catch (IllegalArgumentException e) {
       throw new BadParameter(String.valueOf(e.getMessage()));
     }
   }
 
-  private static Address address(String name, String text) throws BadParameter {
+  private static <T> T parsed(String name, String text, Function<String, T> parser)
+      throws BadParameter {
     try {
-      return Address.parse(text);
+      return parser.apply(text);
     } catch (IllegalArgumentException e) {
       throw new BadParameter(name + ": " + e.getMessage());
     }
@@ -264,15 +256,8 @@ public final class MembersEndpoints implements AutoCloseable {
 
   private static Duration wait(HttpRequest request) throws BadParameter {
     String text = request.parameter("wait");
-    if (text == null) {
-      return WAIT_DEFAULT;
-    }
-    try {
-      Duration wait = PrometheusDuration.parse(text);
-      return wait.compareTo(WAIT_MAX) < 0 ? wait : WAIT_MAX;
-    } catch (IllegalArgumentException e) {
-      throw new BadParameter("wait: " + e.getMessage());
-    }
+    Duration wait = text == null ? WAIT_DEFAULT : parsed("wait", text, PrometheusDuration::parse);
+    return wait.compareTo(WAIT_MAX) < 0 ? wait : WAIT_MAX;
   }
 
   /** Aborts a change in progress. Repeating the request, here or on the next leader, resumes it. */

@@ -57,19 +57,19 @@ public record MembersReport(
   }
 
   /** A report from local state only; does not block. */
-  static MembersReport local(Identity.Joined identity, List<ShardReplica> shards) {
-    return report(identity, shards, "", Map.of());
+  static MembersReport local(List<ShardReplica> shards) {
+    return report(shards, "", Map.of());
   }
 
   /** A report with the applied index of each member; asks them all in parallel. */
-  static MembersReport full(
-      PeerClient peers, Identity.Joined identity, List<ShardReplica> shards, String change)
+  static MembersReport full(PeerClient peers, List<ShardReplica> shards, String change)
       throws InterruptedException {
     Map<String, Long> applied = new HashMap<>();
+    ShardReplica replica = shards.getFirst();
     peers
-        .states(identity.clusterId(), shards.getFirst().membership().present().all())
+        .states(replica.clusterId(), replica.membership().present().all())
         .forEach((member, state) -> applied.put(member.id(), state.appliedIndex()));
-    return report(identity, shards, change, applied);
+    return report(shards, change, applied);
   }
 
   private static String following(List<ShardReplica> shards) {
@@ -80,18 +80,14 @@ public record MembersReport(
   }
 
   private static MembersReport report(
-      Identity.Joined identity,
-      List<ShardReplica> shards,
-      String change,
-      Map<String, Long> applied) {
+      List<ShardReplica> shards, String change, Map<String, Long> applied) {
     ShardReplica replica = shards.getFirst();
     Membership present = replica.membership().present();
     ReplicaStatus status = replica.status();
     Map<String, RaftGroupAdmin.Contact> contacts = replica.membership().contacts();
-    String self = identity.memberId();
     List<Line> lines = new ArrayList<>();
     for (Member member : present.all()) {
-      boolean isSelf = member.id().equals(self);
+      boolean isSelf = member.id().equals(replica.self().id());
       RaftGroupAdmin.Contact contact = contacts.get(member.id());
       long appliedIndex =
           isSelf ? status.appliedIndex() : applied.getOrDefault(member.id(), UNKNOWN);
@@ -107,7 +103,7 @@ public record MembersReport(
               isSelf ? 0 : contact == null ? UNKNOWN : contact.silentMs()));
     }
     return new MembersReport(
-        identity.clusterId().toString(),
+        replica.clusterId().toString(),
         present.index(),
         ShardMembershipReconciler.areSettled(shards),
         change.isEmpty() ? following(shards) : change,

@@ -41,7 +41,6 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
 
   private static final Duration HAND_OVER_PAUSE = Duration.ofSeconds(10);
 
-  private final Bootstrap bootstrap;
   private final ReplicaSlot slot;
   private final PeerClient peers;
   private final DiskMonitor disk;
@@ -60,14 +59,12 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
   private long handedOverNanos = System.nanoTime() - HAND_OVER_PAUSE.toNanos();
 
   public PeerMonitor(
-      Bootstrap bootstrap,
       ReplicaSlot slot,
       PeerClient peers,
       DiskMonitor disk,
       ClockGauge clock,
       HeadGauge head,
       int priority) {
-    this.bootstrap = bootstrap;
     this.slot = slot;
     this.peers = peers;
     this.disk = disk;
@@ -95,8 +92,8 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
     try {
       boolean _ = slot.checkLeader();
       List<ShardReplica> shards = slot.shards();
-      if (!shards.isEmpty() && bootstrap.identity() instanceof Identity.Joined joined) {
-        evaluate(shards, joined.name());
+      if (!shards.isEmpty()) {
+        evaluate(shards, shards.getFirst().self().name());
       } else {
         disk.clearPlan();
         health.update(Set.of(), Set.of()); // no peer is polled
