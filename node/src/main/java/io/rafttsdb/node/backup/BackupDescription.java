@@ -54,7 +54,7 @@ record BackupDescription(String name, String clusterId, String node, List<ShardB
             .with("name", name)
             .with("clusterId", clusterId)
             .with("node", node)
-            .with("shards", shards.stream().map(BackupDescription::json).toList());
+            .with("shards", shards, BackupDescription::json);
     String text = new String(json.toBytes(), UTF_8);
     String body = text.substring(0, text.lastIndexOf('}')).stripTrailing();
     return (body + CRC_LINE + crc(body) + "\"\n}\n").getBytes(UTF_8);
@@ -70,7 +70,7 @@ record BackupDescription(String name, String clusterId, String node, List<ShardB
     if (shard.upToMs() != Long.MIN_VALUE) {
       json.with("upToMs", shard.upToMs()).with("newestMs", shard.newestMs());
     }
-    return json.with("blocks", shard.blocks().stream().map(BackupDescription::json).toList());
+    return json.with("blocks", shard.blocks(), BackupDescription::json);
   }
 
   private static JsonObject json(BackupBlock block) {

@@ -159,10 +159,10 @@ public final class BackupEndpoints {
         isSent
             ? importUploaded(shards, request)
             : imports.run(shards, directory(request), extraLabels(request));
-    return success(new JsonObject().with("blocks", blocks.stream().map(this::json).toList()));
+    return success(new JsonObject().with("blocks", blocks, BackupEndpoints::json));
   }
 
-  private JsonObject json(Imports.Done block) {
+  private static JsonObject json(Imports.Done block) {
     String result = block.result().name().toLowerCase(Locale.ROOT);
     return new JsonObject().with("ulid", block.ulid()).with("result", result);
   }

@@ -50,23 +50,17 @@ public record ConsistencyEndpoints(ReplicaSlot slot) {
     Manifest manifest = replica.storage().manifest();
     return HttpReply.json(
         new JsonObject()
-            .with(
-                "blocks",
-                manifest.parts().stream()
-                    .map(part ->
-                        json(part, manifest.deletesOf(part).size(), replica.hasBlock(part.ulid())))
-                    .toList())
+            .with("blocks", manifest.parts(), part -> json(part, manifest, replica))
             .with(
                 "compactions",
-                manifest.compactions().stream()
-                    .map(ordered ->
-                        new JsonObject()
-                            .with("result", ordered.result())
-                            .with("sources", ordered.sources()))
-                    .toList()));
+                manifest.compactions(),
+                each ->
+                    new JsonObject()
+                        .with("result", each.result())
+                        .with("sources", each.sources())));
   }
 
-  private static JsonObject json(ManifestPart part, int deletes, boolean isHere) {
+  private static JsonObject json(ManifestPart part, Manifest manifest, ShardReplica replica) {
     JsonObject json =
         new JsonObject()
             .with("ulid", part.ulid())
@@ -74,8 +68,8 @@ public record ConsistencyEndpoints(ReplicaSlot slot) {
             .with("minTimeMs", part.minMs())
             .with("maxTimeMs", part.endMs())
             .with("level", part.level())
-            .with("deletes", deletes)
-            .with("here", isHere);
+            .with("deletes", manifest.deletesOf(part).size())
+            .with("here", replica.hasBlock(part.ulid()));
     BlockFacts facts = part.facts();
     return facts == null ? json : PeerJson.withFacts(json, facts);
   }

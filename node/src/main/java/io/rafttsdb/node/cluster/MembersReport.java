@@ -116,7 +116,7 @@ public record MembersReport(
         .with("index", index)
         .with("settled", settled)
         .with("change", change)
-        .with("members", members.stream().map(MembersReport::json).toList());
+        .with("members", members, MembersReport::json);
   }
 
   private static JsonObject json(Line line) {

@@ -266,7 +266,7 @@ public record PeerMessage<T>(
                 .with("attempt", attempt);
         case Identity.Joined joined ->
             with(joined.shape(), json.with("state", "joined").with("cluster", joined.clusterId()))
-                .with("members", joined.members().stream().map(PeerJson::json).toList())
+                .with("members", joined.members(), PeerJson::json)
                 .with("origin", joined.origin());
         case Identity.Removed(UUID cluster, _, String incarnation) ->
             json.with("state", "removed").with("cluster", cluster).with("incarnation", incarnation);
@@ -295,7 +295,7 @@ public record PeerMessage<T>(
 
     static JsonObject of(PrepareRequest request) {
       return with(request.shape(), new JsonObject().with("attempt", request.attempt()))
-          .with("members", request.members().stream().map(PeerJson::json).toList());
+          .with("members", request.members(), PeerJson::json);
     }
 
     static PrepareRequest prepareRequest(JsonObject json) throws IOException {
@@ -306,7 +306,7 @@ public record PeerMessage<T>(
     static JsonObject of(Invitation invitation) {
       return with(invitation.shape(), new JsonObject().with("cluster", invitation.clusterId()))
           .with("node", json(invitation.node()))
-          .with("members", invitation.members().stream().map(PeerJson::json).toList());
+          .with("members", invitation.members(), PeerJson::json);
     }
 
     static Invitation invitation(JsonObject json) throws IOException {
@@ -332,7 +332,7 @@ public record PeerMessage<T>(
       StartMark remembered = message.remembered();
       return new JsonObject()
           .with("from", message.from())
-          .with("starts", message.history().starts().stream().map(PeerJson::json).toList())
+          .with("starts", message.history().starts(), PeerJson::json)
           .with("remembered", remembered == null ? null : json(remembered));
     }
 
@@ -347,15 +347,14 @@ public record PeerMessage<T>(
       return new JsonObject()
           .with("appliedIndex", report.appliedIndex())
           .with("settledIndex", report.settledIndex())
-          .with(
-              "hashes",
-              report.hashes().stream()
-                  .map(state ->
-                      new JsonObject()
-                          .with("index", state.index())
-                          .with("name", state.name())
-                          .with("sha256", state.hash()))
-                  .toList());
+          .with("hashes", report.hashes(), PeerJson::json);
+    }
+
+    private static JsonObject json(StateHash state) {
+      return new JsonObject()
+          .with("index", state.index())
+          .with("name", state.name())
+          .with("sha256", state.hash());
     }
 
     static ConsistencyReport consistencyReport(JsonObject json) throws IOException {
@@ -404,15 +403,11 @@ public record PeerMessage<T>(
     }
 
     static JsonObject ofFiles(List<BlockFile> files) {
-      return new JsonObject()
-          .with(
-              "files",
-              files.stream()
-                  .map(file ->
-                      new JsonObject()
-                          .with("name", file.name())
-                          .with("sizeBytes", file.sizeBytes()))
-                  .toList());
+      return new JsonObject().with("files", files, PeerJson::json);
+    }
+
+    private static JsonObject json(BlockFile file) {
+      return new JsonObject().with("name", file.name()).with("sizeBytes", file.sizeBytes());
     }
 
     static List<BlockFile> files(JsonObject json) throws IOException {

@@ -88,8 +88,7 @@ public record StatusEndpoint(
         .with("timeMs", clock.timeMs())
         .with("cpu", wait.isStarved() ? "starved" : "enough")
         .with("cpuWait", Math.round(wait.share() * 100) / 100.0)
-        .with(
-            "shards", shards.stream().map(shard -> raft(new JsonObject(), shard.status())).toList())
+        .with("shards", shards, shard -> raft(new JsonObject(), shard.status()))
         .with("members", replica == null ? members(identity) : members(replica));
     return HttpReply.json(status);
   }

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +33,10 @@ public final class JsonObject {
   public JsonObject with(String name, @Nullable Object value) {
     fields.put(name, value);
     return this;
+  }
+
+  public <T> JsonObject with(String name, List<T> values, Function<T, JsonObject> writer) {
+    return with(name, values.stream().map(writer).toList());
   }
 
   /** Indented, with a trailing newline. */
