@@ -108,7 +108,9 @@ final class LookupEndpoints {
 
   private HttpReply labels(HttpRequest request) throws ApiError, InterruptedException {
     return answer(
-        request, (storage, selections, _) -> storage.labelNames(selections), JsonOutput::strings);
+        request,
+        (storage, selections, memory) -> strings(memory, () -> storage.labelNames(selections)),
+        JsonOutput::strings);
   }
 
   private HttpReply values(HttpRequest request) throws ApiError, InterruptedException {

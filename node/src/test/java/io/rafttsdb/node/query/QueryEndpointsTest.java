@@ -294,6 +294,17 @@ class QueryEndpointsTest {
   }
 
   @Test
+  void labelNamesAreChargedToTheReadMemory() throws Exception {
+    try (ReadServer small = new ReadServer(1 << 20)) {
+      for (int i = 0; i < 5_000; i++) {
+        small.store(Labels.of("__name__", "m", "label" + i, "a"), 1);
+      }
+      assertThat(small.get("label/label1/values").statusCode()).isEqualTo(200);
+      assertThat(small.get("labels").statusCode()).isEqualTo(422);
+    }
+  }
+
+  @Test
   void everyReadTellsTheStateThatItSaw() throws Exception {
     String index = Long.toString(server.index());
     for (HttpResponse<String> answer :
