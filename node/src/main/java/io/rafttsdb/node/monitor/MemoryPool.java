@@ -24,7 +24,7 @@ public final class MemoryPool {
 
   private static final long STEP_BYTES = 1 << 20;
 
-  /** A single request leaves an eighth of the pool for small ones. */
+  /** A request that waits leaves an eighth of the pool for small ones. */
   private static final int OTHERS_SHARE = 8;
 
   private final LongSupplier bytesMax;
@@ -95,6 +95,11 @@ public final class MemoryPool {
     }
   }
 
+  /**
+   * The most that one request may wait for. More is granted if it is free, and otherwise refused as
+   * too large: the pool shrinks as the Heads grow, so a request for exactly this much may already
+   * be above it.
+   */
   public long oneBytesMax() {
     long max = bytesMax.getAsLong();
     return max - max / OTHERS_SHARE;

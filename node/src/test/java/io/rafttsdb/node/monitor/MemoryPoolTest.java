@@ -64,6 +64,16 @@ final class MemoryPoolTest {
   }
 
   @Test
+  void theLimitOfOneRequestIsOnWaitingAndNotOnWhatIsFree() throws Exception {
+    long most = pool.oneBytesMax();
+    max.addAndGet(-MIB); // the Head has grown since the request asked for the limit
+    try (MemoryPool.Share share = pool.take(most, LONG)) {
+      share.add(max.get());
+      assertThat(refusalOf(() -> take(most, LONG)).kind()).isEqualTo(Kind.TOO_LARGE);
+    }
+  }
+
+  @Test
   void whoHasAShareNeverWaitsForMore() throws Exception {
     try (MemoryPool.Share one = pool.take(60 * MIB, LONG);
         MemoryPool.Share other = pool.take(40 * MIB, LONG)) {
