@@ -7,6 +7,7 @@ import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.monitor.MemoryPool;
 import io.rafttsdb.promql.PromQl;
+import io.rafttsdb.promql.ast.NumberText;
 import io.rafttsdb.promql.parse.Parser.ParseError;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
@@ -177,7 +178,7 @@ final class FederationEndpoint {
       } else {
         line.setLength(line.length() - 1);
       }
-      line.append("} ").append(FloatText.general(value));
+      line.append("} ").append(NumberText.general(value));
       line.append(' ').append(timestampMs).append('\n');
       out.write(line.toString().getBytes(UTF_8));
     }

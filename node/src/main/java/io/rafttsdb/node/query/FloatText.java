@@ -2,7 +2,7 @@ package io.rafttsdb.node.query;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import java.math.BigDecimal;
+import io.rafttsdb.promql.ast.NumberText;
 
 /**
  * Sample values as Prometheus writes them: the fewest digits that read back as the same number, in
@@ -36,11 +36,6 @@ public final class FloatText {
   private static final byte[] NAN = "NaN".getBytes(US_ASCII);
   private static final byte[] INFINITE = "Inf".getBytes(US_ASCII);
 
-  /** Go uses an exponent outside this range of powers of ten. */
-  private static final int EXPONENT_MIN = -4;
-
-  private static final int EXPONENT_END = 6;
-
   private FloatText() {}
 
   /** Writes a value at an offset with {@link #BYTES_MAX} bytes of room; returns the end. */
@@ -70,7 +65,10 @@ public final class FloatText {
     if (abs >= JAVA_PLAIN_MIN && abs < JAVA_PLAIN_END) {
       return copy(Double.toString(abs).getBytes(US_ASCII), out, at);
     }
-    return new Digits(abs).write(out, at, abs < PLAIN_MIN || abs >= PLAIN_END);
+    Digits digits = new Digits(abs);
+    return abs < PLAIN_MIN || abs >= PLAIN_END
+        ? digits.withExponent(out, at)
+        : digits.plain(out, at);
   }
 
   /** Writes a fractional number given in ten-thousandths; returns the end. */
@@ -117,30 +115,20 @@ public final class FloatText {
 
   /** Formats like Go's {@code %g}, with the fewest digits that identify the value. */
   public static String general(double value) {
-    if (Double.isNaN(value)) {
-      return "NaN";
+    return NumberText.general(value);
+  }
+
+  /** Formats like Go's {@code %e}, with the fewest digits that identify the value. */
+  public static String scientific(double value) {
+    if (!Double.isFinite(value)) {
+      return of(value);
     }
-    if (Double.isInfinite(value)) {
-      return value > 0 ? "+Inf" : "-Inf";
-    }
-    String sign = Double.doubleToRawLongBits(value) < 0 ? "-" : "";
     if (value == 0) {
-      return sign + "0";
+      return of(value) + "e+00";
     }
-    BigDecimal shortest = new BigDecimal(of(Math.abs(value))).stripTrailingZeros();
-    int exponent = shortest.precision() - shortest.scale() - 1;
-    if (exponent >= EXPONENT_MIN && exponent < EXPONENT_END) {
-      return sign + shortest.toPlainString();
-    }
-    String digits = shortest.unscaledValue().toString();
-    String fraction = digits.length() > 1 ? "." + digits.substring(1) : "";
-    int size = Math.abs(exponent);
-    return sign
-        + digits.charAt(0)
-        + fraction
-        + (exponent < 0 ? "e-" : "e+")
-        + (size < 10 ? "0" : "")
-        + size;
+    byte[] bytes = new byte[BYTES_MAX];
+    int end = new Digits(Math.abs(value)).withExponent(bytes, 0);
+    return (value < 0 ? "-" : "") + new String(bytes, 0, end, US_ASCII);
   }
 
   private static int copy(byte[] text, byte[] out, int at) {
@@ -155,21 +143,11 @@ public final class FloatText {
     private int pointAt;
 
     Digits(double value) {
-      read(Double.toString(value));
       // Java gives two digits even where one would do, which only affects subnormal numbers.
-      if (count == 2 && value < Double.MIN_NORMAL) {
-        Digits one = rounded();
-        if (Double.parseDouble(one.scientific()) == value) {
-          digits[0] = one.digits[0];
-          count = 1;
-          pointAt = one.pointAt;
-        }
-      }
-    }
-
-    private Digits() {}
-
-    private void read(String text) {
+      String text =
+          value < Double.MIN_NORMAL
+              ? NumberText.general(value).replace('e', 'E')
+              : Double.toString(value);
       int exponentAt = text.indexOf('E');
       int end = exponentAt < 0 ? text.length() : exponentAt;
       int exponent = exponentAt < 0 ? 0 : Integer.parseInt(text, end + 1, text.length(), 10);
@@ -189,25 +167,6 @@ public final class FloatText {
         count--;
       }
       pointAt += exponent;
-    }
-
-    /** Two digits rounded to one. */
-    private Digits rounded() {
-      Digits one = new Digits();
-      int digit = digits[0] - '0' + (digits[1] >= '5' ? 1 : 0);
-      one.count = 1;
-      one.digits[0] = (byte) ('0' + (digit == 10 ? 1 : digit));
-      one.pointAt = pointAt + (digit == 10 ? 1 : 0);
-      return one;
-    }
-
-    private String scientific() {
-      byte[] bytes = new byte[BYTES_MAX];
-      return new String(bytes, 0, write(bytes, 0, true), US_ASCII);
-    }
-
-    int write(byte[] out, int at, boolean withExponent) {
-      return withExponent ? withExponent(out, at) : plain(out, at);
     }
 
     private int plain(byte[] out, int at) {

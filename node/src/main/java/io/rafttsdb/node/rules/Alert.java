@@ -1,10 +1,9 @@
 package io.rafttsdb.node.rules;
 
+import io.rafttsdb.node.query.FloatText;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.model.Labels;
 import java.io.IOException;
-import java.math.BigDecimal;
-import java.math.BigInteger;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
@@ -173,22 +172,7 @@ record Alert(
 
   /** As Go prints it: {@code 1e+00}. */
   String valueText() {
-    if (Double.isNaN(value)) {
-      return "NaN";
-    }
-    if (Double.isInfinite(value)) {
-      return value > 0 ? "+Inf" : "-Inf";
-    }
-    BigDecimal decimal = new BigDecimal(Double.toString(Math.abs(value))).stripTrailingZeros();
-    BigInteger digits = decimal.unscaledValue();
-    String text = digits.toString();
-    int exponent = digits.signum() == 0 ? 0 : text.length() - 1 - decimal.scale();
-    return (Math.copySign(1, value) < 0 ? "-" : "")
-        + text.charAt(0)
-        + (text.length() > 1 ? "." + text.substring(1) : "")
-        + (exponent < 0 ? "e-" : "e+")
-        + (Math.abs(exponent) < 10 ? "0" : "")
-        + Math.abs(exponent);
+    return FloatText.scientific(value);
   }
 
   JsonObject json() {

@@ -111,7 +111,8 @@ final class AlertingRuleTest {
   @ParameterizedTest
   @CsvSource({
     "1, 1e+00", "0, 0e+00", "-0.5, -5e-01", "12345.678, 1.2345678e+04", "1e300, 1e+300",
-    "0.1, 1e-01", "NaN, NaN", "Infinity, +Inf", "-Infinity, -Inf", "100, 1e+02"
+    "0.1, 1e-01", "NaN, NaN", "Infinity, +Inf", "-Infinity, -Inf", "100, 1e+02",
+    "4.9e-324, 5e-324", "-0.0, -0e+00"
   })
   void valuesAreWrittenAsGoDoes(double value, String text) throws RuleFailure {
     assertThat(next(group(0, 0), List.of(), 1, value).getFirst().valueText()).isEqualTo(text);
