@@ -13,9 +13,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Writes JSON as Prometheus does, through a buffer of its own. It does not track nesting: the
- * caller writes brackets, colons and commas by {@link #raw}. Not thread-safe. Call {@link #flush}
- * at the end.
+ * Writes JSON as Prometheus does, through a buffer of its own. An object is written by {@link
+ * #open}, its fields and {@link #close}; loops over series and samples write their punctuation by
+ * {@link #raw}, which is faster. Not thread-safe. Call {@link #flush} at the end.
  */
 public final class JsonOutput {
   private static final int BUFFER_BYTES = 16 << 10;
@@ -28,6 +28,9 @@ public final class JsonOutput {
   private final OutputStream out;
   private final byte[] buffer = new byte[BUFFER_BYTES];
   private int length;
+
+  /** Whether the innermost open object has no field yet. */
+  private boolean isEmptyObject;
 
   JsonOutput(OutputStream out) {
     this.out = out;
@@ -69,6 +72,44 @@ public final class JsonOutput {
   private void one(char c) throws IOException {
     reserve(1);
     buffer[length++] = (byte) c;
+  }
+
+  public JsonOutput open() throws IOException {
+    one('{');
+    isEmptyObject = true;
+    return this;
+  }
+
+  /** Begins a field of the open object; the caller writes its value. */
+  public JsonOutput key(String name) throws IOException {
+    if (!isEmptyObject) {
+      comma();
+    }
+    isEmptyObject = false;
+    string(name);
+    one(':');
+    return this;
+  }
+
+  public JsonOutput field(String name, String value) throws IOException {
+    key(name).string(value);
+    return this;
+  }
+
+  public JsonOutput field(String name, long value) throws IOException {
+    key(name).raw(Long.toString(value));
+    return this;
+  }
+
+  public JsonOutput field(String name, boolean value) throws IOException {
+    key(name).raw(Boolean.toString(value));
+    return this;
+  }
+
+  public JsonOutput close() throws IOException {
+    one('}');
+    isEmptyObject = false;
+    return this;
   }
 
   /** Writes a quoted and escaped string. */
@@ -128,32 +169,25 @@ public final class JsonOutput {
   }
 
   public <T> void array(Collection<T> elements, Part<T> writer) throws IOException {
-    raw("[");
-    separated(elements, writer);
-    raw("]");
-  }
-
-  public <T> void object(Map<String, T> fields, Part<T> writer) throws IOException {
-    raw("{");
-    separated(
-        fields.entrySet(),
-        field -> {
-          string(field.getKey());
-          raw(":");
-          writer.write(field.getValue());
-        });
-    raw("}");
-  }
-
-  private <T> void separated(Collection<T> parts, Part<T> writer) throws IOException {
+    one('[');
     boolean isFirst = true;
-    for (T part : parts) {
+    for (T element : elements) {
       if (!isFirst) {
         comma();
       }
-      writer.write(part);
+      writer.write(element);
       isFirst = false;
     }
+    one(']');
+  }
+
+  public <T> void object(Map<String, T> fields, Part<T> writer) throws IOException {
+    open();
+    for (Map.Entry<String, T> field : fields.entrySet()) {
+      key(field.getKey());
+      writer.write(field.getValue());
+    }
+    close();
   }
 
   public void strings(List<String> texts) throws IOException {

@@ -8,6 +8,7 @@ import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.ast.Expr.VectorSelector;
 import io.rafttsdb.promql.ast.Quoting;
+import io.rafttsdb.storage.model.Exemplar;
 import io.rafttsdb.storage.model.Exemplar.SelectedExemplars;
 import io.rafttsdb.storage.model.Exemplar.SelectedExemplars.SeriesExemplars;
 import io.rafttsdb.storage.model.Labels;
@@ -193,13 +194,9 @@ final class LookupEndpoints {
     json.object(
         byName,
         family -> {
-          json.raw("[{\"type\":");
-          json.string(family.type().text());
-          json.raw(",\"unit\":");
-          json.string(family.unit());
-          json.raw(",\"help\":");
-          json.string(family.help());
-          json.raw("}]");
+          json.raw("[");
+          json.open().field("type", family.type().text()).field("unit", family.unit());
+          json.field("help", family.help()).close().raw("]");
         });
   }
 
@@ -233,34 +230,26 @@ final class LookupEndpoints {
       series.addAll(shard.series());
     }
     series.sort(Comparator.comparing(SeriesExemplars::labels));
-    return read.mark(PrometheusApi.success(json -> writeExemplars(json, series)), indexes);
+    return read.mark(
+        PrometheusApi.success(json -> json.array(series, each -> write(json, each))), indexes);
   }
 
   private static long bytes(SeriesExemplars series) {
     return series.labels().canonical().length + (long) EXEMPLAR_BYTES * series.exemplars().size();
   }
 
-  private static void writeExemplars(JsonOutput json, List<SeriesExemplars> series)
-      throws IOException {
-    json.array(
-        series,
-        each -> {
-          json.raw("{\"seriesLabels\":");
-          json.labels(each.labels());
-          json.raw(",\"exemplars\":");
-          json.array(
-              each.exemplars(),
-              exemplar -> {
-                json.raw("{\"labels\":");
-                json.labels(exemplar.labels());
-                json.raw(",\"value\":");
-                json.string(FloatText.of(exemplar.value()));
-                json.raw(",\"timestamp\":");
-                json.time(exemplar.timestampMs());
-                json.raw("}");
-              });
-          json.raw("}");
-        });
+  private static void write(JsonOutput json, SeriesExemplars series) throws IOException {
+    json.open().key("seriesLabels").labels(series.labels());
+    json.key("exemplars").array(series.exemplars(), exemplar -> write(json, exemplar));
+    json.close();
+  }
+
+  private static void write(JsonOutput json, Exemplar exemplar) throws IOException {
+    json.open().key("labels").labels(exemplar.labels());
+    json.field("value", FloatText.of(exemplar.value()))
+        .key("timestamp")
+        .time(exemplar.timestampMs());
+    json.close();
   }
 
   private static final String PREFIX = "U__";

@@ -28,148 +28,130 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /** A parsed query as Prometheus's JSON of its syntax tree, the keys in alphabetical order. */
-final class ParseTree {
-  private final String query;
-  private final JsonOutput json;
+record ParseTree(String query, JsonOutput json) {
 
-  private ParseTree(String query, JsonOutput json) {
-    this.query = query;
-    this.json = json;
-  }
-
-  static void write(String query, Expr expr, JsonOutput json) throws IOException {
-    new ParseTree(query, json).expr(expr);
-  }
-
-  private void expr(@Nullable Expr expr) throws IOException {
+  void write(@Nullable Expr expr) throws IOException {
+    if (expr == null) {
+      json.raw("null");
+      return;
+    }
+    json.open();
     switch (expr) {
-      case null -> json.raw("null");
-      case NumberLiteral number -> literal("numberLiteral", NumberText.plain(number.value()));
-      case StringLiteral string -> literal("stringLiteral", string.value());
-      case VectorSelector selector -> {
-        selector(selector, null);
-        json.raw("\"vectorSelector\"}");
-      }
-      case MatrixSelector matrix -> {
-        selector(matrix.selector(), matrix);
-        json.raw("\"matrixSelector\"}");
-      }
+      case NumberLiteral number -> number(number.value());
+      case StringLiteral string -> json.field("type", "stringLiteral").field("val", string.value());
+      case VectorSelector selector -> selector(selector, null).field("type", "vectorSelector");
+      case MatrixSelector matrix ->
+          selector(matrix.selector(), matrix).field("type", "matrixSelector");
       case Subquery subquery -> subquery(subquery);
       case Call call -> call(call);
       case Aggregation aggregation -> aggregation(aggregation);
       case Binary binary -> binary(binary);
-      case Unary unary -> {
-        json.raw("{\"expr\":");
-        expr(unary.operand());
-        json.raw(",\"op\":\"" + (unary.minus() ? '-' : '+') + "\",\"type\":\"unaryExpr\"}");
-      }
-      case Paren paren -> {
-        json.raw("{\"expr\":");
-        expr(paren.inner());
-        json.raw(",\"type\":\"parenExpr\"}");
-      }
+      case Unary unary ->
+          child("expr", unary.operand())
+              .field("op", unary.minus() ? "-" : "+")
+              .field("type", "unaryExpr");
+      case Paren paren -> child("expr", paren.inner()).field("type", "parenExpr");
     }
+    json.close();
   }
 
-  private void literal(String type, String value) throws IOException {
-    json.raw("{\"type\":\"" + type + "\",\"val\":");
-    json.string(value);
-    json.raw("}");
+  private JsonOutput child(String key, @Nullable Expr expr) throws IOException {
+    json.key(key);
+    write(expr);
+    return json;
   }
 
-  /** Writes everything but the value of "type" and the closing brace. */
-  private void selector(VectorSelector selector, @Nullable MatrixSelector matrix)
+  private void number(double value) throws IOException {
+    json.field("type", "numberLiteral").field("val", NumberText.plain(value));
+  }
+
+  private JsonOutput selector(VectorSelector selector, @Nullable MatrixSelector matrix)
       throws IOException {
     // Prometheus reports a name only if it precedes the braces, and then lists its matcher last.
     String name = query.charAt(selector.span().start()) == '{' ? null : selector.metricName();
     List<Matcher> matchers = new ArrayList<>(selector.matchers());
     if (name != null) {
-      Matcher first = matchers.removeFirst();
-      matchers.addLast(first);
+      matchers.addLast(matchers.removeFirst());
     }
-    RangeEnds ends = selector.modifiers().ends();
-    json.raw("{\"anchored\":" + (ends == RangeEnds.ANCHORED) + ",\"matchers\":");
-    json.array(
-        matchers,
-        matcher -> {
-          json.raw("{\"name\":");
-          json.string(matcher.name());
-          json.raw(",\"type\":\"" + matcher.type().symbol() + "\",\"value\":");
-          json.string(matcher.value());
-          json.raw("}");
-        });
-    json.raw(",\"name\":");
-    json.string(name == null ? "" : name);
     Modifiers modifiers = selector.modifiers();
-    offset(modifiers);
+    json.field("anchored", modifiers.ends() == RangeEnds.ANCHORED);
+    json.key("matchers").array(matchers, this::matcher);
+    json.field("name", name == null ? "" : name);
+    duration("offset", modifiers.offsetMs(), modifiers.offsetExpr());
     if (matrix != null) {
-      range(matrix.rangeMs(), matrix.rangeExpr());
+      duration("range", matrix.rangeMs(), matrix.rangeExpr());
     }
-    json.raw(",\"smoothed\":" + (ends == RangeEnds.SMOOTHED) + "," + startOrEnd(modifiers));
-    json.raw(timestamp(modifiers) + "\"type\":");
+    json.field("smoothed", modifiers.ends() == RangeEnds.SMOOTHED);
+    startOrEnd(modifiers);
+    return timestamp(modifiers);
   }
 
-  private static String startOrEnd(Modifiers modifiers) {
-    return switch (modifiers.at()) {
-      case Modifiers.At.Start() -> "\"startOrEnd\":\"start\",";
-      case Modifiers.At.End() -> "\"startOrEnd\":\"end\",";
-      case null, default -> "\"startOrEnd\":null,";
-    };
+  private void matcher(Matcher matcher) throws IOException {
+    json.open().field("name", matcher.name()).field("type", matcher.type().symbol());
+    json.field("value", matcher.value()).close();
   }
 
-  private static String timestamp(Modifiers modifiers) {
-    return modifiers.at() instanceof Modifiers.At.Time(long timeMs)
-        ? "\"timestamp\":" + timeMs + ","
-        : "\"timestamp\":null,";
+  private void startOrEnd(Modifiers modifiers) throws IOException {
+    json.key("startOrEnd");
+    switch (modifiers.at()) {
+      case Modifiers.At.Start() -> json.string("start");
+      case Modifiers.At.End() -> json.string("end");
+      case null, default -> json.raw("null");
+    }
+  }
+
+  private JsonOutput timestamp(Modifiers modifiers) throws IOException {
+    json.key("timestamp")
+        .raw(
+            modifiers.at() instanceof Modifiers.At.Time(long timeMs)
+                ? Long.toString(timeMs)
+                : "null");
+    return json;
   }
 
   private void subquery(Subquery subquery) throws IOException {
     Modifiers modifiers = subquery.modifiers();
-    json.raw("{\"expr\":");
-    expr(subquery.operand());
-    offset(modifiers);
-    range(subquery.rangeMs(), subquery.rangeExpr());
-    json.raw("," + startOrEnd(modifiers) + "\"step\":" + subquery.stepMs() + ",\"stepExpr\":");
-    duration(subquery.stepExpr());
-    json.raw("," + timestamp(modifiers) + "\"type\":\"subquery\"}");
+    child("expr", subquery.operand());
+    duration("offset", modifiers.offsetMs(), modifiers.offsetExpr());
+    duration("range", subquery.rangeMs(), subquery.rangeExpr());
+    startOrEnd(modifiers);
+    duration("step", subquery.stepMs(), subquery.stepExpr());
+    timestamp(modifiers).field("type", "subquery");
   }
 
-  private void offset(Modifiers modifiers) throws IOException {
-    json.raw(",\"offset\":" + modifiers.offsetMs() + ",\"offsetExpr\":");
-    duration(modifiers.offsetExpr());
+  /** A duration has two fields: its value, and the expression that gave it. */
+  private void duration(String key, long durationMs, @Nullable DurationExpr expr)
+      throws IOException {
+    json.field(key, durationMs);
+    duration(key + "Expr", expr);
   }
 
-  private void range(long rangeMs, @Nullable DurationExpr expr) throws IOException {
-    json.raw(",\"range\":" + rangeMs + ",\"rangeExpr\":");
-    duration(expr);
-  }
-
-  private void duration(@Nullable DurationExpr expr) throws IOException {
+  private void duration(String key, @Nullable DurationExpr expr) throws IOException {
+    json.key(key);
     switch (expr) {
       case null -> json.raw("null");
       case DurationExpr.Literal(double seconds, boolean duration) -> {
-        json.raw("{\"duration\":" + duration + ",\"type\":\"numberLiteral\",\"val\":");
-        json.string(NumberText.plain(seconds));
-        json.raw("}");
+        json.open().field("duration", duration);
+        number(seconds);
+        json.close();
       }
       case DurationExpr.Operation operation -> {
-        json.raw("{\"lhs\":");
-        duration(operation.left());
-        json.raw(",\"op\":\"" + operation.op().symbol() + "\",\"rhs\":");
-        duration(operation.right());
-        json.raw(",\"type\":\"durationExpr\",\"wrapped\":" + operation.wrapped() + "}");
+        json.open();
+        duration("lhs", operation.left());
+        json.field("op", operation.op().symbol());
+        duration("rhs", operation.right());
+        json.field("type", "durationExpr").field("wrapped", operation.wrapped()).close();
       }
     }
   }
 
   private void call(Call call) throws IOException {
-    json.raw("{\"args\":");
-    json.array(call.arguments(), this::expr);
     Signature signature = Functions.of(call.function()).signature();
-    json.raw(",\"func\":{\"argTypes\":");
-    json.strings(signature.arguments().stream().map(ParseTree::word).toList());
-    json.raw(",\"name\":\"" + call.function() + "\",\"returnType\":\"" + word(signature.result()));
-    json.raw("\",\"variadic\":" + signature.optional() + "},\"type\":\"call\"}");
+    json.key("args").array(call.arguments(), this::write);
+    json.key("func").open();
+    json.key("argTypes").array(signature.arguments(), type -> json.string(word(type)));
+    json.field("name", call.function()).field("returnType", word(signature.result()));
+    json.field("variadic", signature.optional()).close().field("type", "call");
   }
 
   private static String word(ValueType type) {
@@ -182,53 +164,42 @@ final class ParseTree {
   }
 
   private void aggregation(Aggregation aggregation) throws IOException {
-    json.raw("{\"expr\":");
-    expr(aggregation.operand());
-    json.raw(",\"grouping\":");
-    json.strings(aggregation.grouping());
-    json.raw(",\"op\":\"" + aggregation.op().word() + "\",\"param\":");
-    expr(aggregation.parameter());
-    json.raw(",\"type\":\"aggregation\",\"without\":" + aggregation.without() + "}");
+    child("expr", aggregation.operand());
+    json.key("grouping").strings(aggregation.grouping());
+    json.field("op", aggregation.op().word());
+    child("param", aggregation.parameter());
+    json.field("type", "aggregation").field("without", aggregation.without());
   }
 
   private void binary(Binary binary) throws IOException {
-    json.raw("{\"bool\":" + binary.returnBool() + ",\"lhs\":");
-    expr(binary.left());
-    json.raw(",\"matching\":");
+    json.field("bool", binary.returnBool());
+    child("lhs", binary.left()).key("matching");
     if (Types.of(binary.left()) == ValueType.SCALAR
         || Types.of(binary.right()) == ValueType.SCALAR) {
       json.raw("null");
     } else {
       matching(binary.matching());
     }
-    json.raw(",\"op\":");
-    json.string(binary.op().symbol());
-    json.raw(",\"rhs\":");
-    expr(binary.right());
-    json.raw(",\"type\":\"binaryExpr\"}");
-  }
-
-  /** NaN and infinities are written as strings. */
-  private void fillValue(@Nullable Double value) throws IOException {
-    if (value == null) {
-      json.raw("null");
-    } else if (Double.isNaN(value) || Double.isInfinite(value)) {
-      json.string(NumberText.plain(value));
-    } else {
-      json.raw(NumberText.plain(value));
-    }
+    json.field("op", binary.op().symbol());
+    child("rhs", binary.right()).field("type", "binaryExpr");
   }
 
   private void matching(VectorMatching matching) throws IOException {
     String cardinality = matching.cardinality().name().toLowerCase(Locale.ROOT).replace('_', '-');
-    json.raw("{\"card\":\"" + cardinality + "\",\"fillValues\":{\"lhs\":");
-    fillValue(matching.fillLeft());
-    json.raw(",\"rhs\":");
-    fillValue(matching.fillRight());
-    json.raw("},\"include\":");
-    json.strings(matching.include());
-    json.raw(",\"labels\":");
-    json.strings(matching.labels());
-    json.raw(",\"on\":" + matching.on() + "}");
+    json.open().field("card", cardinality).key("fillValues").open();
+    fillValue("lhs", matching.fillLeft());
+    fillValue("rhs", matching.fillRight());
+    json.close().key("include").strings(matching.include());
+    json.key("labels").strings(matching.labels());
+    json.field("on", matching.on()).close();
+  }
+
+  /** NaN and infinities are written as strings. */
+  private void fillValue(String key, @Nullable Double value) throws IOException {
+    if (value == null || Double.isFinite(value)) {
+      json.key(key).raw(value == null ? "null" : NumberText.plain(value));
+    } else {
+      json.field(key, NumberText.plain(value));
+    }
   }
 }

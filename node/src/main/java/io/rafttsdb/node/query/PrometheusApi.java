@@ -82,21 +82,15 @@ public final class PrometheusApi {
         HttpReply.JSON,
         out -> {
           JsonOutput json = new JsonOutput(out);
-          json.raw("{\"status\":\"success\",\"data\":");
-          data.write(json);
-          annotations(json, ",\"warnings\":", warnings);
-          annotations(json, ",\"infos\":", infos);
-          json.raw("}");
-          json.flush();
+          data.write(json.open().field("status", "success").key("data"));
+          if (!warnings.isEmpty()) {
+            json.key("warnings").strings(warnings);
+          }
+          if (!infos.isEmpty()) {
+            json.key("infos").strings(infos);
+          }
+          json.close().flush();
         });
-  }
-
-  private static void annotations(JsonOutput json, String key, List<String> texts)
-      throws IOException {
-    if (!texts.isEmpty()) {
-      json.raw(key);
-      json.strings(texts);
-    }
   }
 
   /** The reply to a failure of the engine or the storage. An unexpected one is logged. */
@@ -111,11 +105,8 @@ public final class PrometheusApi {
   static HttpReply error(ApiError error) {
     byte[] body =
         JsonOutput.bytes(json -> {
-          json.raw("{\"status\":\"error\",\"errorType\":");
-          json.string(error.type().text());
-          json.raw(",\"error\":");
-          json.string(String.valueOf(error.getMessage()));
-          json.raw("}");
+          json.open().field("status", "error").field("errorType", error.type().text());
+          json.field("error", String.valueOf(error.getMessage())).close();
         });
     return retryable(error, HttpReply.of(error.type().status(), HttpReply.JSON, body));
   }

@@ -334,7 +334,7 @@ final class QueryEndpoint implements Router.Handler {
   private HttpReply parse(HttpRequest request) throws ApiError {
     String query = new ReadParameters(request).text("query");
     Expr expr = engine.parse(query);
-    return PrometheusApi.success(json -> ParseTree.write(query, expr, json));
+    return PrometheusApi.success(json -> new ParseTree(query, json).write(expr));
   }
 
   /** Logs slow queries to a dedicated logger, one JSON object per line. Thread-safe. */
@@ -370,21 +370,13 @@ final class QueryEndpoint implements Router.Handler {
     private static String line(Asked asked, Duration duration, long samples, String status) {
       byte[] json =
           JsonOutput.bytes(out -> {
-            out.raw("{\"query\":");
-            out.string(shortened(asked.query));
-            out.raw(",\"start\":");
-            out.time(asked.startMs);
-            out.raw(",\"end\":");
-            out.time(asked.endMs);
-            out.raw(",\"step\":");
-            out.time(asked.stepMs);
-            out.raw(",\"duration\":");
-            out.time(duration.toMillis());
-            out.raw(",\"samples\":" + samples + ",\"client\":");
-            out.string(asked.client);
-            out.raw(",\"status\":");
-            out.string(status);
-            out.raw("}");
+            out.open().field("query", shortened(asked.query));
+            out.key("start").time(asked.startMs);
+            out.key("end").time(asked.endMs);
+            out.key("step").time(asked.stepMs);
+            out.key("duration").time(duration.toMillis());
+            out.field("samples", samples).field("client", asked.client).field("status", status);
+            out.close();
           });
       return new String(json, UTF_8);
     }

@@ -98,9 +98,7 @@ final class ResultJson {
   /** For scalars and strings Prometheus writes the time as a plain JSON number. */
   private static void single(JsonOutput json, String type, long timeMs, String value)
       throws IOException {
-    json.raw("{\"resultType\":\"" + type + "\",\"result\":[");
-    json.raw(FloatText.of(timeMs / 1000.0));
-    json.raw(",");
+    json.raw("{\"resultType\":\"" + type + "\",\"result\":[" + FloatText.of(timeMs / 1000.0) + ",");
     json.string(value);
     json.raw("]");
   }
@@ -230,39 +228,30 @@ final class ResultJson {
 
     void write(JsonOutput json) throws IOException {
       long evaluatedNanos = stats.preparationNanos() + stats.evaluationNanos();
-      json.raw(
-          "{\"timings\":{\"evalTotalTime\":"
-              + seconds(evaluatedNanos)
-              // Results are produced in order, so sorting takes no time.
-              + ",\"resultSortTime\":0,\"queryPreparationTime\":"
-              + seconds(stats.preparationNanos())
-              + ",\"innerEvalTime\":"
-              + seconds(stats.evaluationNanos())
-              + ",\"execQueueTime\":"
-              + seconds(queueNanos)
-              + ",\"execTotalTime\":"
-              + seconds(evaluatedNanos)
-              + "},\"samples\":{");
+      json.open().key("timings").open();
+      json.key("evalTotalTime").raw(seconds(evaluatedNanos));
+      json.field("resultSortTime", 0); // results are produced in order
+      json.key("queryPreparationTime").raw(seconds(stats.preparationNanos()));
+      json.key("innerEvalTime").raw(seconds(stats.evaluationNanos()));
+      json.key("execQueueTime").raw(seconds(queueNanos));
+      json.key("execTotalTime").raw(seconds(evaluatedNanos));
+      json.close().key("samples").open();
       if (perStep) {
-        steps(json);
+        steps(json.key("totalQueryableSamplesPerStep"));
       }
-      json.raw(
-          "\"totalQueryableSamples\":"
-              + stats.samples()
-              + ",\"peakSamples\":"
-              + stats.peakSamples()
-              + "}}");
+      json.field("totalQueryableSamples", stats.samples());
+      json.field("peakSamples", stats.peakSamples()).close().close();
     }
 
     private void steps(JsonOutput json) throws IOException {
-      json.raw("\"totalQueryableSamplesPerStep\":[");
+      json.raw("[");
       long[] samples = stats.samplesPerStep();
       for (int step = 0; step < samples.length; step++) {
         json.raw(step == 0 ? "[" : ",[");
         json.time(startMs + step * stepMs);
         json.raw("," + samples[step] + "]");
       }
-      json.raw("],");
+      json.raw("]");
     }
 
     private static String seconds(long nanos) {

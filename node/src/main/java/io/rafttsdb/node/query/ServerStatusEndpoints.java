@@ -95,31 +95,22 @@ public final class ServerStatusEndpoints {
     Instant start = Instant.ofEpochMilli(ManagementFactory.getRuntimeMXBean().getStartTime());
     Settings present = settings.get();
     String retention = present == null ? "" : ConfigText.retention(present);
-    return PrometheusApi.success(json -> {
-      text(json, "{\"startTime\":", start.toString());
-      text(json, ",\"CWD\":", Path.of("").toAbsolutePath().toString());
-      text(json, ",\"hostname\":", hostName());
-      text(json, ",\"serverTime\":", clock.instant().toString());
-      json.raw(",\"reloadConfigSuccess\":true");
-      text(json, ",\"lastConfigTime\":", start.truncatedTo(ChronoUnit.SECONDS).toString());
-      json.raw(
-          ",\"corruptionCount\":"
-              + corruptions.getAsLong()
-              + ",\"goroutineCount\":"
-              + ManagementFactory.getThreadMXBean().getThreadCount()
-              + ",\"GOMAXPROCS\":"
-              + Runtime.getRuntime().availableProcessors()
-              + ",\"GOMEMLIMIT\":"
-              + Runtime.getRuntime().maxMemory()
-              + ",\"GOGC\":\"\",\"GODEBUG\":\"\"");
-      text(json, ",\"storageRetention\":", retention);
-      json.raw("}");
-    });
-  }
-
-  private static void text(JsonOutput json, String key, String value) throws IOException {
-    json.raw(key);
-    json.string(value);
+    return PrometheusApi.success(json ->
+        json.open()
+            .field("startTime", start.toString())
+            .field("CWD", Path.of("").toAbsolutePath().toString())
+            .field("hostname", hostName())
+            .field("serverTime", clock.instant().toString())
+            .field("reloadConfigSuccess", true)
+            .field("lastConfigTime", start.truncatedTo(ChronoUnit.SECONDS).toString())
+            .field("corruptionCount", corruptions.getAsLong())
+            .field("goroutineCount", ManagementFactory.getThreadMXBean().getThreadCount())
+            .field("GOMAXPROCS", Runtime.getRuntime().availableProcessors())
+            .field("GOMEMLIMIT", Runtime.getRuntime().maxMemory())
+            .field("GOGC", "")
+            .field("GODEBUG", "")
+            .field("storageRetention", retention)
+            .close());
   }
 
   private static String hostName() {
@@ -152,13 +143,13 @@ public final class ServerStatusEndpoints {
   private static HttpReply buildInfo() {
     String own = ServerStatusEndpoints.class.getPackage().getImplementationVersion();
     return PrometheusApi.success(json -> {
-      json.raw("{\"version\":");
-      json.string(PROMETHEUS_VERSION);
-      json.raw(
-          ",\"revision\":\"\",\"branch\":\"\",\"buildUser\":\"\",\"buildDate\":\"\""
-              + ",\"goVersion\":\"\",\"raftTsdbVersion\":");
-      json.string(own == null ? "unknown" : own);
-      json.raw(",\"features\":{\"ruler_config_api\":\"true\"}}"); // a string, as in Mimir
+      json.open().field("version", PROMETHEUS_VERSION);
+      for (String unknown : List.of("revision", "branch", "buildUser", "buildDate", "goVersion")) {
+        json.field(unknown, "");
+      }
+      json.field("raftTsdbVersion", own == null ? "unknown" : own);
+      json.key("features").open().field("ruler_config_api", "true"); // a string, as in Mimir
+      json.close().close();
     });
   }
 

@@ -12,7 +12,6 @@ import io.rafttsdb.storage.model.HeadStats;
 import io.rafttsdb.storage.model.HeadStats.LabelCounts;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Labels.Bytewise;
-import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -65,26 +64,24 @@ final class TsdbStatusEndpoint {
             .flatMap(shard -> shard.manifest().parts().stream())
             .filter(part -> part.facts() != null && !part.facts().isEmpty())
             .toList();
-    return view.mark(PrometheusApi.success(json -> writeBlocks(json, blocks)), indexes);
+    HttpReply reply =
+        PrometheusApi.success(json -> {
+          json.open().key("blocks").array(blocks, block -> write(json, block));
+          json.close();
+        });
+    return view.mark(reply, indexes);
   }
 
-  /** Writes each block in the form of its meta.json. */
-  private static void writeBlocks(JsonOutput json, List<ManifestPart> blocks) throws IOException {
-    json.raw("{\"blocks\":");
-    json.array(
-        blocks,
-        block -> {
-          BlockFacts facts = Objects.requireNonNull(block.facts());
-          json.raw("{\"ulid\":");
-          json.string(block.ulid().toString());
-          json.raw(",\"minTime\":" + block.minMs() + ",\"maxTime\":" + block.endMs());
-          json.raw(",\"stats\":{\"numSamples\":" + facts.samples());
-          json.raw(",\"numSeries\":" + facts.series() + ",\"numChunks\":" + facts.chunks());
-          json.raw("},\"compaction\":{\"level\":" + block.level() + ",\"sources\":");
-          json.strings(block.sources().stream().map(Ulid::toString).toList());
-          json.raw("},\"version\":" + BlockMeta.VERSION + "}");
-        });
-    json.raw("}");
+  /** Writes a block in the form of its meta.json. */
+  private static void write(JsonOutput json, ManifestPart block) throws IOException {
+    BlockFacts facts = Objects.requireNonNull(block.facts());
+    json.open().field("ulid", block.ulid().toString());
+    json.field("minTime", block.minMs()).field("maxTime", block.endMs());
+    json.key("stats").open().field("numSamples", facts.samples());
+    json.field("numSeries", facts.series()).field("numChunks", facts.chunks()).close();
+    json.key("compaction").open().field("level", block.level());
+    json.key("sources").array(block.sources(), source -> json.string(source.toString()));
+    json.close().field("version", BlockMeta.VERSION).close();
   }
 
   private HttpReply answer(HttpRequest request) throws ApiError, InterruptedException {
@@ -118,35 +115,24 @@ final class TsdbStatusEndpoint {
 
   private static void write(JsonOutput json, List<HeadStats> stats, Cardinality cardinality)
       throws IOException {
-    json.raw(
-        "{\"headStats\":{\"numSeries\":"
-            + stats.stream().mapToLong(HeadStats::seriesCount).sum()
-            + ",\"numLabelPairs\":"
-            + cardinality.pairCount()
-            + ",\"chunkCount\":"
-            + stats.stream().mapToLong(HeadStats::chunkCount).sum()
-            + ",\"minTime\":"
-            + stats.stream().mapToLong(HeadStats::minMs).min().orElse(Long.MAX_VALUE)
-            + ",\"maxTime\":"
-            + stats.stream().mapToLong(HeadStats::maxMs).max().orElse(Long.MIN_VALUE)
-            + "}");
-    counts(json, "seriesCountByMetricName", cardinality.seriesByMetric());
-    counts(json, "labelValueCountByLabelName", cardinality.valuesByLabel());
-    counts(json, "memoryInBytesByLabelName", cardinality.bytesByLabel());
-    counts(json, "seriesCountByLabelValuePair", cardinality.seriesByPair());
-    json.raw("}");
-  }
-
-  private static void counts(JsonOutput json, String key, List<Cardinality.Count> counts)
-      throws IOException {
-    json.raw(",\"" + key + "\":");
-    json.array(
-        counts,
-        count -> {
-          json.raw("{\"name\":");
-          json.string(count.name());
-          json.raw(",\"value\":" + count.value() + "}");
-        });
+    json.open()
+        .key("headStats")
+        .open()
+        .field("numSeries", stats.stream().mapToLong(HeadStats::seriesCount).sum())
+        .field("numLabelPairs", cardinality.pairCount())
+        .field("chunkCount", stats.stream().mapToLong(HeadStats::chunkCount).sum())
+        .field(
+            "minTime", stats.stream().mapToLong(HeadStats::minMs).reduce(Long.MAX_VALUE, Math::min))
+        .field(
+            "maxTime", stats.stream().mapToLong(HeadStats::maxMs).reduce(Long.MIN_VALUE, Math::max))
+        .close();
+    JsonOutput.Part<Cardinality.Count> count =
+        each -> json.open().field("name", each.name()).field("value", each.value()).close();
+    json.key("seriesCountByMetricName").array(cardinality.seriesByMetric(), count);
+    json.key("labelValueCountByLabelName").array(cardinality.valuesByLabel(), count);
+    json.key("memoryInBytesByLabelName").array(cardinality.bytesByLabel(), count);
+    json.key("seriesCountByLabelValuePair").array(cardinality.seriesByPair(), count);
+    json.close();
   }
 
   /**

@@ -12,11 +12,11 @@ import io.rafttsdb.node.query.ReadParameters;
 import io.rafttsdb.node.rules.GroupStatus.RuleStatus;
 import io.rafttsdb.node.rules.RuleStore.StoredGroup;
 import io.rafttsdb.promql.PromQl;
+import io.rafttsdb.promql.ast.NumberText;
 import io.rafttsdb.promql.ast.Printer;
 import io.rafttsdb.promql.parse.Parser.ParseError;
 import io.rafttsdb.storage.model.Matcher;
 import java.io.IOException;
-import java.math.BigDecimal;
 import java.net.URI;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -131,9 +131,8 @@ final class RuleListing {
       store.alerts(each.key()).stream().filter(Alert::isActive).forEach(active::add);
     }
     return PrometheusApi.success(json -> {
-      json.raw("{\"alerts\":");
-      json.array(active, alert -> write(json, alert));
-      json.raw("}");
+      json.open().key("alerts").array(active, alert -> write(json, alert));
+      json.close();
     });
   }
 
@@ -142,14 +141,10 @@ final class RuleListing {
     List<URI> addresses =
         request.userLabel() == null ? store.settings().alertmanagers() : List.of();
     return PrometheusApi.success(json -> {
-      json.raw("{\"activeAlertmanagers\":");
-      json.array(
-          addresses,
-          address -> {
-            text(json, "{\"url\":", address + Alertmanager.PATH);
-            json.raw("}");
-          });
-      json.raw(",\"droppedAlertmanagers\":[]}");
+      json.open().key("activeAlertmanagers");
+      json.array(addresses, url -> json.open().field("url", url + Alertmanager.PATH).close());
+      json.key("droppedAlertmanagers").strings(List.of());
+      json.close();
     });
   }
 
@@ -168,13 +163,11 @@ final class RuleListing {
     }
     List<ShownGroup> now = shown.subList(0, Math.min(shown.size(), page.limit));
     return PrometheusApi.success(json -> {
-      json.raw("{\"groups\":");
-      json.array(now, group -> write(json, group, excludesAlerts));
+      json.open().key("groups").array(now, group -> write(json, group, excludesAlerts));
       if (now.size() < shown.size()) {
-        json.raw(",\"groupNextToken\":");
-        json.string(token(shown.get(now.size()).stored));
+        json.field("groupNextToken", token(shown.get(now.size()).stored));
       }
-      json.raw("}");
+      json.close();
     });
   }
 
@@ -280,77 +273,64 @@ final class RuleListing {
   private void write(JsonOutput json, ShownGroup shown, boolean excludesAlerts) throws IOException {
     RuleGroup group = shown.stored.group();
     GroupStatus status = shown.status;
-    text(json, "{\"name\":", group.name());
-    text(json, ",\"file\":", shown.stored.namespace());
-    json.raw(",\"rules\":");
-    json.array(shown.rules, rule -> write(json, rule, excludesAlerts));
-    long intervalMs =
-        group.intervalMs() == 0 ? store.settings().interval().toMillis() : group.intervalMs();
-    json.raw(",\"interval\":" + seconds(intervalMs) + ",\"limit\":" + group.limit());
+    json.open().field("name", group.name()).field("file", shown.stored.namespace());
+    json.key("rules").array(shown.rules, rule -> write(json, rule, excludesAlerts));
+    json.key("interval").raw(seconds(shown.stored.plan(store.settings()).intervalMs()));
+    json.field("limit", group.limit());
     writeTimes(
         json, status == null ? 0 : status.nanos(), status == null ? null : status.evaluatedMs());
-    json.raw("}");
+    json.close();
   }
 
   /** {@code lastMs} is null if never evaluated. */
   private static void writeTimes(JsonOutput json, long nanos, @Nullable Long lastMs)
       throws IOException {
-    json.raw(",\"evaluationTime\":" + number(nanos / 1e9));
-    text(
-        json,
-        ",\"lastEvaluation\":",
-        lastMs == null ? NEVER : Instant.ofEpochMilli(lastMs).toString());
+    json.key("evaluationTime").raw(NumberText.plain(nanos / 1e9));
+    json.field("lastEvaluation", lastMs == null ? NEVER : Instant.ofEpochMilli(lastMs).toString());
   }
 
   private void write(JsonOutput json, ShownRule shown, boolean excludesAlerts) throws IOException {
     Rule rule = shown.rule;
     RuleStatus status = shown.status;
-    json.raw("{");
+    json.open();
     if (rule.isAlert()) {
-      json.raw("\"state\":\"" + shown.state() + "\",");
+      json.field("state", shown.state());
     }
-    text(json, "\"name\":", rule.name());
-    text(json, ",\"query\":", query(rule));
+    json.field("name", rule.name()).field("query", query(rule));
     if (rule.isAlert()) {
-      json.raw(",\"duration\":" + seconds(rule.forMs()));
-      json.raw(",\"keepFiringFor\":" + seconds(rule.keepFiringForMs()));
+      json.key("duration").raw(seconds(rule.forMs()));
+      json.key("keepFiringFor").raw(seconds(rule.keepFiringForMs()));
     }
-    json.raw(",\"labels\":");
-    json.object(shown.labels, json::string);
+    json.key("labels").object(shown.labels, json::string);
     if (rule.isAlert()) {
-      json.raw(",\"annotations\":");
-      json.object(rule.annotations(), json::string);
-      json.raw(",\"alerts\":");
+      json.key("annotations").object(rule.annotations(), json::string);
       if (excludesAlerts) {
-        json.raw("null");
+        json.key("alerts").raw("null");
       } else {
-        json.array(shown.alerts, alert -> write(json, alert));
+        json.key("alerts").array(shown.alerts, alert -> write(json, alert));
       }
     }
-    text(json, ",\"health\":", status == null ? "unknown" : status.isOk() ? "ok" : "err");
+    json.field("health", status == null ? "unknown" : status.isOk() ? "ok" : "err");
     if (status != null && !status.isOk()) {
-      text(json, ",\"lastError\":", status.error());
+      json.field("lastError", status.error());
     }
     if (status != null && status.read() >= 0) { // vmalert's field
-      json.raw(",\"lastSeriesFetched\":" + status.read());
+      json.field("lastSeriesFetched", status.read());
     }
     writeTimes(
         json, status == null ? 0 : status.nanos(), status == null ? null : status.evaluatedMs());
-    json.raw(rule.isAlert() ? ",\"type\":\"alerting\"}" : ",\"type\":\"recording\"}");
+    json.field("type", rule.isAlert() ? "alerting" : "recording").close();
   }
 
   private static void write(JsonOutput json, Alert alert) throws IOException {
-    json.raw("{\"labels\":");
-    json.object(alert.labels(), json::string);
-    json.raw(",\"annotations\":");
-    json.object(alert.annotations(), json::string);
-    json.raw(",\"state\":\"" + alert.state().text() + "\"");
-    text(json, ",\"activeAt\":", Instant.ofEpochMilli(alert.activeMs()).toString());
+    json.open().key("labels").object(alert.labels(), json::string);
+    json.key("annotations").object(alert.annotations(), json::string);
+    json.field("state", alert.state().text());
+    json.field("activeAt", Instant.ofEpochMilli(alert.activeMs()).toString());
     if (alert.keptMs() > 0) {
-      text(json, ",\"keepFiringSince\":", Instant.ofEpochMilli(alert.keptMs()).toString());
+      json.field("keepFiringSince", Instant.ofEpochMilli(alert.keptMs()).toString());
     }
-    text(json, ",\"value\":", alert.valueText());
-    json.raw("}");
+    json.field("value", alert.valueText()).close();
   }
 
   /**
@@ -365,17 +345,7 @@ final class RuleListing {
     }
   }
 
-  private static void text(JsonOutput json, String key, String value) throws IOException {
-    json.raw(key);
-    json.string(value);
-  }
-
   private static String seconds(long ms) {
-    return number(ms / 1000.0);
-  }
-
-  /** Without an exponent. */
-  private static String number(double value) {
-    return new BigDecimal(Double.toString(value)).stripTrailingZeros().toPlainString();
+    return NumberText.plain(ms / 1000.0);
   }
 }

@@ -93,6 +93,10 @@ final class RuleStore {
       return new GroupKey(namespace, group.name());
     }
 
+    SlotPlan plan(RuleSettings settings) {
+      return SlotPlan.of(key(), group, settings);
+    }
+
     static SortedMap<String, List<RuleGroup>> byNamespace(List<StoredGroup> groups) {
       SortedMap<String, List<RuleGroup>> namespaces = new TreeMap<>();
       for (StoredGroup each : groups) {
