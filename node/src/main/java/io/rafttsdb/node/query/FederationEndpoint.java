@@ -31,8 +31,10 @@ import java.util.regex.Pattern;
  * {@code GET /federate}: the newest sample of each selected series, for another Prometheus to
  * scrape, in the text format. As in Prometheus, stale series and native histograms are left out,
  * since that format can't express them. Errors are plain text.
+ *
+ * @param lookback older samples are left out
  */
-final class FederationEndpoint {
+record FederationEndpoint(PromQl engine, Reads reads, Duration lookback, InstantSource clock) {
 
   /** Memory of a sample, excluding its label text. */
   private static final int SAMPLE_BYTES = 128;
@@ -40,28 +42,11 @@ final class FederationEndpoint {
   /** The escaping scheme in Accept and Content-Type that leaves names as they are. */
   private static final String ANY_NAME = "allow-utf-8";
 
-  private final PromQl engine;
-  private final Reads reads;
-  private final Duration lookback;
-  private final InstantSource clock;
-
-  /** Samples older than the lookback are left out. */
-  FederationEndpoint(PromQl engine, Reads reads, Duration lookback, InstantSource clock) {
-    this.engine = engine;
-    this.reads = reads;
-    this.lookback = lookback;
-    this.clock = clock;
-  }
-
   void register(Router.Builder router) {
     router.get("/federate", PrometheusApi.plainTextHandler(this::answer));
   }
 
-  private record Newest(Labels labels, double value, long timestampMs) {
-    String name() {
-      return labels.metricName();
-    }
-  }
+  private record Newest(Labels labels, double value, long timestampMs) {}
 
   private HttpReply answer(HttpRequest request) throws ApiError, InterruptedException {
     long nowMs = clock.millis();
@@ -118,7 +103,9 @@ final class FederationEndpoint {
         }
       }
     }
-    all.sort(Comparator.comparing(Newest::name).thenComparing(Newest::labels));
+    all.sort(
+        Comparator.comparing((Newest each) -> each.labels.metricName())
+            .thenComparing(Newest::labels));
     return all;
   }
 

@@ -3,7 +3,7 @@ package io.rafttsdb.node.query;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
-import io.rafttsdb.node.monitor.MemoryPool;
+import io.rafttsdb.node.query.Reads.Read;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.ast.Expr.VectorSelector;
@@ -25,34 +25,24 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
-import java.util.function.Supplier;
+import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
  * {@code series}, {@code labels}, the values of a label, {@code metadata} of metrics, and {@code
  * query_exemplars}.
  */
-final class LookupEndpoints {
+record LookupEndpoints(PromQl engine, Reads reads) {
 
   /** Memory of a string or label set excluding its text, with its slots in sets and lists. */
-  private static final int ENTRY_BYTES = 128;
-
-  /** A lookup of names or values reserves one part in this many of the free memory. */
-  private static final int LOOKUP_PART = 8;
+  static final int ENTRY_BYTES = 128;
 
   /** Memory of a series with exemplars, excluding its labels. */
   private static final int SERIES_BYTES = 160;
 
   /** Memory of a reference to an exemplar; the storage owns the exemplar itself. */
   private static final int EXEMPLAR_BYTES = 16;
-
-  private final PromQl engine;
-  private final Reads reads;
-
-  LookupEndpoints(PromQl engine, Reads reads) {
-    this.engine = engine;
-    this.reads = reads;
-  }
 
   void register(Router.Builder router) {
     router
@@ -65,12 +55,7 @@ final class LookupEndpoints {
 
   @FunctionalInterface
   private interface Lookup<T> {
-    List<T> in(ShardedStorage storage, List<Selection> selections, MemoryPool.Share memory);
-  }
-
-  @FunctionalInterface
-  private interface ArrayWriter<T> {
-    void write(JsonOutput json, List<T> found) throws IOException;
+    List<T> in(Read read, List<Selection> selections) throws ApiError, InterruptedException;
   }
 
   private HttpReply series(HttpRequest request) throws ApiError, InterruptedException {
@@ -78,19 +63,21 @@ final class LookupEndpoints {
       throw ApiError.badData("no match[] parameter provided");
     }
     return answer(
-        request, LookupEndpoints::series, (json, series) -> json.array(series, json::labels));
+        request,
+        (read, selections) -> read.call(() -> series(read, selections)),
+        json -> json::labels);
   }
 
   /** The matching series, sorted and distinct, limited only by memory. */
-  private static List<Labels> series(
-      ShardedStorage storage, List<Selection> selections, MemoryPool.Share memory) {
-    try (ShardedStorage.Querier querier = storage.querier(memory, Integer.MAX_VALUE)) {
+  private static List<Labels> series(Read read, List<Selection> selections) {
+    try (ShardedStorage.Querier querier =
+        read.storage().querier(read.memory(), Integer.MAX_VALUE)) {
       List<List<SeriesView>> found = querier.select(selections);
       Collection<Labels> all = found.size() == 1 ? new ArrayList<>() : new TreeSet<>();
       for (List<SeriesView> series : found) {
         for (SeriesView view : series) {
           Labels labels = view.labels();
-          memory.add(ENTRY_BYTES + labels.canonical().length);
+          read.memory().add(ENTRY_BYTES + labels.canonical().length);
           all.add(labels);
         }
       }
@@ -98,20 +85,8 @@ final class LookupEndpoints {
     }
   }
 
-  /** Reserves memory up front, since the number of strings is only known afterwards. */
-  private static List<String> strings(MemoryPool.Share memory, Supplier<List<String>> lookup) {
-    long reserved = memory.addPartOfFree(LOOKUP_PART);
-    List<String> found = lookup.get();
-    memory.remove(reserved);
-    found.forEach(text -> memory.add(ENTRY_BYTES + text.length()));
-    return found;
-  }
-
   private HttpReply labels(HttpRequest request) throws ApiError, InterruptedException {
-    return answer(
-        request,
-        (storage, selections, memory) -> strings(memory, () -> storage.labelNames(selections)),
-        JsonOutput::strings);
+    return strings(request, ShardedStorage::labelNames);
   }
 
   private HttpReply values(HttpRequest request) throws ApiError, InterruptedException {
@@ -119,14 +94,23 @@ final class LookupEndpoints {
     if (!isUnicode(name)) {
       throw ApiError.badData("invalid label name: " + Quoting.quote(name));
     }
-    return answer(
-        request,
-        (storage, selections, memory) ->
-            strings(memory, () -> storage.labelValues(name, selections)),
-        JsonOutput::strings);
+    return strings(request, (storage, selections) -> storage.labelValues(name, selections));
   }
 
-  private <T> HttpReply answer(HttpRequest request, Lookup<T> lookup, ArrayWriter<T> writer)
+  private HttpReply strings(
+      HttpRequest request, BiFunction<ShardedStorage, List<Selection>, List<String>> lookup)
+      throws ApiError, InterruptedException {
+    Lookup<String> charged =
+        (read, selections) -> {
+          List<String> found = read.lookUp(() -> lookup.apply(read.storage(), selections));
+          found.forEach(text -> read.memory().add(ENTRY_BYTES + text.length()));
+          return found;
+        };
+    return answer(request, charged, json -> json::string);
+  }
+
+  private <T> HttpReply answer(
+      HttpRequest request, Lookup<T> lookup, Function<JsonOutput, JsonOutput.Part<T>> writer)
       throws ApiError, InterruptedException {
     request.client().whenGone(Thread.currentThread()::interrupt);
     ReadParameters parameters = new ReadParameters(request);
@@ -142,14 +126,14 @@ final class LookupEndpoints {
           List<Long> indexes = read.storage().publishedIndexes();
           List<T> found = List.of();
           if (startMs <= endMs) {
-            List<Selection> selections = ReadParameters.selections(matcherSets, startMs, endMs);
-            found = read.call(() -> lookup.in(read.storage(), selections, read.memory()));
+            found = lookup.in(read, ReadParameters.selections(matcherSets, startMs, endMs));
           }
           boolean isTruncated = limit > 0 && found.size() > limit;
           List<T> sent = isTruncated ? found.subList(0, limit) : found;
           List<String> warnings = isTruncated ? List.of(PrometheusApi.TRUNCATED) : List.of();
           return read.mark(
-              PrometheusApi.success(json -> writer.write(json, sent), warnings, List.of()),
+              PrometheusApi.success(
+                  json -> json.array(sent, writer.apply(json)), warnings, List.of()),
               indexes);
         });
   }
@@ -160,16 +144,14 @@ final class LookupEndpoints {
    */
   private HttpReply metadata(HttpRequest request) throws ApiError, InterruptedException {
     ReadParameters parameters = new ReadParameters(request);
-    long limit = numberOrNone(parameters, "limit");
-    long _ = numberOrNone(parameters, "limit_per_metric"); // a metric has only one entry
+    long limit = parameters.number("limit"); // negative: no limit
+    long _ = parameters.number("limit_per_metric"); // a metric has only one entry
     String metric = parameters.text("metric");
     return reads.answer(
         Reads.Kind.LOOKUP,
         parameters.demand(),
         read -> {
-          long reserved = read.memory().addPartOfFree(LOOKUP_PART);
-          List<SelectedMetadata> shards = read.call(() -> read.storage().metadata());
-          read.memory().remove(reserved);
+          List<SelectedMetadata> shards = read.lookUp(read.storage()::metadata);
           Stream<MetricMetadata> families =
               shards.stream()
                   .flatMap(shard -> shard.families().stream())
@@ -179,12 +161,6 @@ final class LookupEndpoints {
               PrometheusApi.success(json -> writeMetadata(json, sent)),
               shards.stream().map(SelectedMetadata::index).toList());
         });
-  }
-
-  /** The parameter's value, or -1 if it is absent; a negative limit means no limit. */
-  private static long numberOrNone(ReadParameters parameters, String name) throws ApiError {
-    String text = parameters.text(name);
-    return text.isEmpty() ? -1 : ReadParameters.number(text, name + " must be a number");
   }
 
   private static void writeMetadata(JsonOutput json, List<MetricMetadata> families)
@@ -218,7 +194,7 @@ final class LookupEndpoints {
   }
 
   private static HttpReply exemplars(
-      Reads.Read read, List<List<Matcher>> selectors, long startMs, long endMs) {
+      Read read, List<List<Matcher>> selectors, long startMs, long endMs) {
     List<SelectedExemplars> shards = read.storage().exemplars(selectors, startMs, endMs);
     List<Long> indexes = shards.stream().map(SelectedExemplars::index).toList();
     if (selectors.isEmpty()) { // Prometheus returns no result here either

@@ -16,11 +16,12 @@ import java.time.OffsetDateTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Typed access to a request's parameters. An empty one counts as absent, as in Prometheus. */
-public final class ReadParameters {
+public record ReadParameters(HttpRequest request) {
 
   static final String SELECTORS = "match[]";
 
@@ -46,12 +47,6 @@ public final class ReadParameters {
   private static final int NANO_DIGITS = 9;
   private static final BigDecimal NANOS_MAX = BigDecimal.valueOf(Long.MAX_VALUE);
   private static final int TEXT_LENGTH_MAX = 64;
-
-  private final HttpRequest request;
-
-  public ReadParameters(HttpRequest request) {
-    this.request = request;
-  }
 
   /** Empty if the parameter is absent. */
   public String text(String name) {
@@ -114,27 +109,29 @@ public final class ReadParameters {
     return text(name).isEmpty() ? null : duration(name);
   }
 
-  /** Parses an integer; {@code words} is the error message if that fails. */
-  static long number(String text, String words) throws ApiError {
+  /** An integer, or {@code absent}; {@code invalid} gives the error for any other text. */
+  public long number(String name, long absent, Function<String, ApiError> invalid) throws ApiError {
+    String text = text(name);
     try {
-      return Long.parseLong(text);
+      return text.isEmpty() ? absent : Long.parseLong(text);
     } catch (NumberFormatException e) {
-      throw ApiError.badData(words);
+      throw invalid.apply(text);
     }
+  }
+
+  /** An integer of any sign, or -1 if the parameter is absent. */
+  long number(String name) throws ApiError {
+    return number(name, -1, _ -> ApiError.badData(name + " must be a number"));
   }
 
   /** Maximum number of results; 0 means no limit. */
   int limit() throws ApiError {
-    String text = text("limit");
-    if (text.isEmpty()) {
-      return 0;
-    }
-    long limit;
-    try {
-      limit = Long.parseLong(text);
-    } catch (NumberFormatException e) {
-      throw ApiError.badParameter("limit", "expected a whole number, got \"" + text + "\"");
-    }
+    long limit =
+        number(
+            "limit",
+            0,
+            text ->
+                ApiError.badParameter("limit", "expected a whole number, got \"" + text + "\""));
     if (limit < 0) {
       throw ApiError.badParameter("limit", "limit must be non-negative");
     }

@@ -23,6 +23,7 @@ import java.util.UUID;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -46,6 +47,9 @@ class Reads {
   private static final Duration INDEX_WAIT_MAX = Duration.ofSeconds(10);
 
   private static final int RUNS_MAX = 3;
+
+  /** A lookup of unknown size reserves one part in this many of the free memory. */
+  private static final int LOOKUP_PART = 8;
 
   /** Attempts of a read whose storage is replaced by a received snapshot each time. */
   private static final int ENGINES_MAX = 3;
@@ -205,6 +209,19 @@ class Reads {
     /** Runs the expensive part of the read under a permit. */
     <T> T call(Permits.Work<T> work) throws ApiError, InterruptedException {
       return permits.call(left(), work);
+    }
+
+    /**
+     * Runs a lookup under a permit, with memory reserved up front: its size is only known
+     * afterwards.
+     */
+    <T> T lookUp(Supplier<T> lookup) throws ApiError, InterruptedException {
+      return call(() -> {
+        long reserved = memory.addPartOfFree(LOOKUP_PART);
+        T found = lookup.get();
+        memory.remove(reserved);
+        return found;
+      });
     }
 
     HttpReply mark(HttpReply reply, List<Long> indexes) {

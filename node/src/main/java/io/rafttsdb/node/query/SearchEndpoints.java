@@ -19,13 +19,14 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.OptionalDouble;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
  * {@code search/metric_names}, {@code search/label_names} and {@code search/label_values}: fuzzy
  * search for autocompletion. Results are sent in batches, one JSON object per line.
  */
-final class SearchEndpoints {
+record SearchEndpoints(PromQl engine, Reads reads, InstantSource clock) {
 
   private static final int TEXTS_MAX = 32;
   private static final int LIMIT_DEFAULT = 100;
@@ -34,23 +35,7 @@ final class SearchEndpoints {
   private static final int PERCENT = 100;
   private static final Duration RANGE_DEFAULT = Duration.ofHours(1);
 
-  /** A search reserves one part in this many of the free memory, as its size is not yet known. */
-  private static final int SEARCH_PART = 8;
-
-  /** Memory of a returned name, excluding its text. */
-  private static final int ENTRY_BYTES = 128;
-
   private static final List<String> SUFFIXES = List.of("_bucket", "_sum", "_count");
-
-  private final PromQl engine;
-  private final Reads reads;
-  private final InstantSource clock;
-
-  SearchEndpoints(PromQl engine, Reads reads, InstantSource clock) {
-    this.engine = engine;
-    this.reads = reads;
-    this.clock = clock;
-  }
 
   void register(Router.Builder router) {
     router
@@ -59,23 +44,7 @@ final class SearchEndpoints {
         .getOrPost("/api/v1/search/label_values", PrometheusApi.handler(this::labelValues));
   }
 
-  @FunctionalInterface
-  private interface Lookup {
-    List<String> in(ShardedStorage storage, List<Selection> selections);
-  }
-
   private record Found(String name, double score) {}
-
-  private record Form(
-      String key, boolean byScore, boolean isDescending, boolean withScore, boolean withMetadata) {
-
-    Comparator<Found> order() {
-      Comparator<Found> byName = Comparator.comparing(Found::name);
-      return byScore
-          ? Comparator.comparingDouble(Found::score).reversed().thenComparing(byName)
-          : isDescending ? byName.reversed() : byName;
-    }
-  }
 
   private HttpReply metricNames(HttpRequest request) throws ApiError, InterruptedException {
     boolean withMetadata = isTrue(new ReadParameters(request), "include_metadata", false);
@@ -99,13 +68,18 @@ final class SearchEndpoints {
         request, "value", false, (storage, selections) -> storage.labelValues(label, selections));
   }
 
-  private HttpReply answer(HttpRequest request, String key, boolean withMetadata, Lookup lookup)
+  private HttpReply answer(
+      HttpRequest request,
+      String key,
+      boolean withMetadata,
+      BiFunction<ShardedStorage, List<Selection>, List<String>> lookup)
       throws ApiError, InterruptedException {
     ReadParameters parameters = new ReadParameters(request);
-    NameSearch search = search(request, parameters);
-    Form form = form(parameters, key, withMetadata, !search.texts().isEmpty());
-    int limit = number(parameters, "limit", LIMIT_DEFAULT, LIMIT_MAX);
-    int batch = number(parameters, "batch_size", BATCH_DEFAULT, Integer.MAX_VALUE);
+    NameSearch search = search(parameters);
+    Comparator<Found> order = order(parameters, !search.texts().isEmpty());
+    boolean withScore = isTrue(parameters, "include_score", false);
+    int limit = number(parameters, "limit", LIMIT_DEFAULT, 1, LIMIT_MAX);
+    int batch = number(parameters, "batch_size", BATCH_DEFAULT, 1, Integer.MAX_VALUE);
     List<Selection> selections = selections(parameters);
     Reads.Demand demand = parameters.demand();
     request.client().whenGone(Thread.currentThread()::interrupt);
@@ -115,25 +89,21 @@ final class SearchEndpoints {
         read -> {
           ShardedStorage storage = read.storage();
           List<Long> indexes = storage.publishedIndexes();
-          long reserved = read.memory().addPartOfFree(SEARCH_PART);
           List<Found> found =
-              read.call(() -> fitting(lookup.in(storage, selections), search, form));
-          read.memory().remove(reserved);
+              read.lookUp(() -> fitting(lookup.apply(storage, selections), search, order));
           List<Found> sent = found.subList(0, Math.min(limit, found.size()));
-          sent.forEach(each -> read.memory().add(ENTRY_BYTES + each.name.length()));
+          sent.forEach(each -> read.memory().add(LookupEndpoints.ENTRY_BYTES + each.name.length()));
           Map<String, MetricMetadata> families =
               withMetadata ? read.call(() -> families(storage)) : Map.of();
-          boolean hasMore = found.size() > limit;
+          Results results =
+              new Results(key, sent, batch, withScore, families, found.size() > limit);
           return read.mark(
-              HttpReply.streamed(
-                  200,
-                  "application/x-ndjson",
-                  out -> write(out, form, sent, batch, families, hasMore)),
-              indexes);
+              HttpReply.streamed(200, "application/x-ndjson", results::write), indexes);
         });
   }
 
-  private static List<Found> fitting(List<String> names, NameSearch search, Form form) {
+  private static List<Found> fitting(
+      List<String> names, NameSearch search, Comparator<Found> order) {
     List<Found> found = new ArrayList<>();
     for (String name : names) {
       OptionalDouble score = search.score(name);
@@ -141,7 +111,7 @@ final class SearchEndpoints {
         found.add(new Found(name, score.getAsDouble()));
       }
     }
-    found.sort(form.order());
+    found.sort(order);
     return found;
   }
 
@@ -155,9 +125,11 @@ final class SearchEndpoints {
     return ReadParameters.selections(parameters.matcherSets(engine), startMs, endMs);
   }
 
-  private static NameSearch search(HttpRequest request, ReadParameters parameters) throws ApiError {
+  private static NameSearch search(ReadParameters parameters) throws ApiError {
     List<String> texts =
-        request.parameterValues("search[]").stream().filter(text -> !text.isEmpty()).toList();
+        parameters.request().parameterValues("search[]").stream()
+            .filter(text -> !text.isEmpty())
+            .toList();
     if (texts.size() > TEXTS_MAX) {
       throw ApiError.badParameter(
           "search[]", "expected at most " + TEXTS_MAX + ", got " + texts.size());
@@ -168,32 +140,30 @@ final class SearchEndpoints {
           case "jarowinkler" -> NameSearch.Algorithm.JAROWINKLER;
           default -> throw unexpected(parameters, "fuzz_alg", "subsequence or jarowinkler");
         };
-    int threshold = number(parameters, "fuzz_threshold", 0, PERCENT);
+    int threshold = number(parameters, "fuzz_threshold", 0, 0, PERCENT);
     return new NameSearch(
         texts, algorithm, threshold / (double) PERCENT, isTrue(parameters, "case_sensitive", true));
   }
 
-  private static Form form(
-      ReadParameters parameters, String key, boolean withMetadata, boolean hasTexts)
+  private static Comparator<Found> order(ReadParameters parameters, boolean hasTexts)
       throws ApiError {
-    boolean byScore =
-        switch (parameters.text("sort_by")) {
-          case "", "alpha" -> false;
-          case "score" -> true;
-          default -> throw unexpected(parameters, "sort_by", "alpha or score");
-        };
+    Comparator<Found> byName = Comparator.comparing(Found::name);
     String direction = parameters.text("sort_dir");
-    if (byScore && (!hasTexts || !direction.isEmpty())) {
-      throw ApiError.badParameter("sort_by", "score goes with search[], and without sort_dir");
-    }
-    boolean isDescending =
-        switch (direction) {
-          case "", "asc" -> false;
-          case "dsc" -> true;
-          default -> throw unexpected(parameters, "sort_dir", "asc or dsc");
-        };
-    boolean withScore = isTrue(parameters, "include_score", false);
-    return new Form(key, byScore, isDescending, withScore, withMetadata);
+    return switch (parameters.text("sort_by")) {
+      case "", "alpha" ->
+          switch (direction) {
+            case "", "asc" -> byName;
+            case "dsc" -> byName.reversed();
+            default -> throw unexpected(parameters, "sort_dir", "asc or dsc");
+          };
+      case "score" -> {
+        if (!hasTexts || !direction.isEmpty()) {
+          throw ApiError.badParameter("sort_by", "score goes with search[], and without sort_dir");
+        }
+        yield Comparator.comparingDouble(Found::score).reversed().thenComparing(byName);
+      }
+      default -> throw unexpected(parameters, "sort_by", "alpha or score");
+    };
   }
 
   private static ApiError unexpected(ReadParameters parameters, String name, String expected) {
@@ -211,21 +181,14 @@ final class SearchEndpoints {
     };
   }
 
-  private static int number(ReadParameters parameters, String name, int absent, int max)
+  private static int number(ReadParameters parameters, String name, int absent, int min, int max)
       throws ApiError {
-    String text = parameters.text(name);
-    if (text.isEmpty()) {
-      return absent;
+    String expected = "a whole number up to " + max;
+    long number = parameters.number(name, absent, _ -> unexpected(parameters, name, expected));
+    if (number < min || number > max) {
+      throw unexpected(parameters, name, expected);
     }
-    try {
-      int number = Integer.parseInt(text);
-      if (number >= (name.equals("fuzz_threshold") ? 0 : 1) && number <= max) {
-        return number;
-      }
-    } catch (NumberFormatException e) {
-      // Reported below, like a number out of range.
-    }
-    throw unexpected(parameters, name, "a whole number up to " + max);
+    return (int) number;
   }
 
   private static Map<String, MetricMetadata> families(ShardedStorage storage) {
@@ -236,55 +199,51 @@ final class SearchEndpoints {
     return families;
   }
 
-  /** A metric's metadata, by its own name or that of its histogram or summary. */
-  private static @Nullable MetricMetadata metadata(
-      Map<String, MetricMetadata> families, String metric) {
-    MetricMetadata found = families.get(metric);
-    for (String suffix : SUFFIXES) {
-      if (found == null && metric.endsWith(suffix)) {
-        found = families.get(metric.substring(0, metric.length() - suffix.length()));
-      }
-    }
-    return found;
-  }
-
-  private static void write(
-      OutputStream out,
-      Form form,
+  /** {@code families} is empty unless metadata were asked for. */
+  private record Results(
+      String key,
       List<Found> found,
       int batch,
+      boolean withScore,
       Map<String, MetricMetadata> families,
-      boolean hasMore)
-      throws IOException {
-    JsonOutput json = new JsonOutput(out);
-    int next = 0;
-    do {
-      json.raw("{\"results\":");
-      int end = (int) Math.min(found.size(), (long) next + batch);
-      json.array(
-          found.subList(next, end),
-          each -> {
-            json.raw("{\"" + form.key + "\":");
-            json.string(each.name);
-            if (form.withScore) {
-              json.raw(",\"score\":" + FloatText.of(each.score));
-            }
-            MetricMetadata metadata = form.withMetadata ? metadata(families, each.name) : null;
-            if (metadata != null) {
-              json.raw(",\"type\":");
-              json.string(metadata.type().text());
-              json.raw(",\"help\":");
-              json.string(metadata.help());
-              json.raw(",\"unit\":");
-              json.string(metadata.unit());
-            }
-            json.raw("}");
-          });
-      json.raw("}\n");
-      next = end;
-    } while (next < found.size());
-    json.raw("{\"status\":\"success\",\"has_more\":" + hasMore + "}\n");
-    json.flush();
+      boolean hasMore) {
+
+    void write(OutputStream out) throws IOException {
+      JsonOutput json = new JsonOutput(out);
+      int next = 0;
+      do {
+        int end = (int) Math.min(found.size(), (long) next + batch);
+        json.open().key("results").array(found.subList(next, end), each -> write(json, each));
+        json.close().raw("\n");
+        next = end;
+      } while (next < found.size());
+      json.open().field("status", "success").field("has_more", hasMore).close().raw("\n");
+      json.flush();
+    }
+
+    private void write(JsonOutput json, Found one) throws IOException {
+      json.open().field(key, one.name);
+      if (withScore) {
+        json.key("score").raw(FloatText.of(one.score));
+      }
+      MetricMetadata metadata = families.isEmpty() ? null : metadata(one.name);
+      if (metadata != null) {
+        json.field("type", metadata.type().text());
+        json.field("help", metadata.help()).field("unit", metadata.unit());
+      }
+      json.close();
+    }
+
+    /** A metric's metadata, by its own name or that of its histogram or summary. */
+    private @Nullable MetricMetadata metadata(String metric) {
+      MetricMetadata family = families.get(metric);
+      for (String suffix : SUFFIXES) {
+        if (family == null && metric.endsWith(suffix)) {
+          family = families.get(metric.substring(0, metric.length() - suffix.length()));
+        }
+      }
+      return family;
+    }
   }
 
   /**

@@ -32,8 +32,14 @@ import org.jspecify.annotations.Nullable;
  * The endpoints that describe the server: {@code status/config}, {@code status/flags}, {@code
  * status/runtimeinfo}, {@code features} and those with constant answers, as far as a node has
  * equivalents of Prometheus's values.
+ *
+ * @param settings gives null until the node knows the cluster's settings
  */
-public final class ServerStatusEndpoints {
+public record ServerStatusEndpoints(
+    NodeConfig config,
+    Supplier<@Nullable Settings> settings,
+    LongSupplier corruptions,
+    InstantSource clock) {
 
   /** Gives the host name on Linux without a DNS lookup. */
   private static final Path HOST_NAME = Path.of("/proc/sys/kernel/hostname");
@@ -42,23 +48,6 @@ public final class ServerStatusEndpoints {
   private static final String PROMETHEUS_VERSION = "3.14.0";
 
   private static final String LOG_IS_READ = "{\"min\":0,\"max\":0,\"current\":0}";
-
-  private final NodeConfig config;
-  private final Supplier<@Nullable Settings> settings;
-  private final LongSupplier corruptions;
-  private final InstantSource clock;
-
-  /** {@code settings} gives null until the node knows the cluster's settings. */
-  public ServerStatusEndpoints(
-      NodeConfig config,
-      Supplier<@Nullable Settings> settings,
-      LongSupplier corruptions,
-      InstantSource clock) {
-    this.corruptions = corruptions;
-    this.config = config;
-    this.settings = settings;
-    this.clock = clock;
-  }
 
   public void register(Router.Builder router) {
     new FeaturesEndpoint(config.features(), config.adminApi()).register(router);
@@ -163,10 +152,7 @@ public final class ServerStatusEndpoints {
 
   private static HttpReply targetMetadata(HttpRequest request, PromQl engine) throws ApiError {
     ReadParameters parameters = new ReadParameters(request);
-    String limit = parameters.text("limit");
-    if (!limit.isEmpty()) {
-      long _ = ReadParameters.number(limit, "limit must be a number");
-    }
+    long _ = parameters.number("limit");
     var _ = parameters.matcherSets(engine, "match_target");
     return fixed("[]");
   }

@@ -14,7 +14,6 @@ import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Labels.Bytewise;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -25,7 +24,7 @@ import java.util.TreeSet;
  * {@code status/tsdb}: size and cardinality of this node's Heads; {@code status/tsdb/blocks}: its
  * blocks.
  */
-final class TsdbStatusEndpoint {
+record TsdbStatusEndpoint(Reads reads) {
 
   private static final int LIMIT_DEFAULT = 10;
 
@@ -43,12 +42,6 @@ final class TsdbStatusEndpoint {
    */
   private static final Reads.Demand LOCAL_STATE =
       new Reads.Demand(Consistency.STALE, null, "", null);
-
-  private final Reads reads;
-
-  TsdbStatusEndpoint(Reads reads) {
-    this.reads = reads;
-  }
 
   void register(Router.Builder router) {
     router
@@ -85,7 +78,7 @@ final class TsdbStatusEndpoint {
   }
 
   private HttpReply answer(HttpRequest request) throws ApiError, InterruptedException {
-    int limit = limit(new ReadParameters(request).text("limit"));
+    int limit = limit(new ReadParameters(request));
     return reads.answer(
         Reads.Kind.QUERY,
         LOCAL_STATE,
@@ -101,12 +94,9 @@ final class TsdbStatusEndpoint {
         });
   }
 
-  private static int limit(String text) throws ApiError {
-    if (text.isEmpty()) {
-      return LIMIT_DEFAULT;
-    }
+  private static int limit(ReadParameters parameters) throws ApiError {
     String words = "limit must be a positive number";
-    long limit = ReadParameters.number(text, words);
+    long limit = parameters.number("limit", LIMIT_DEFAULT, _ -> ApiError.badData(words));
     if (limit <= 0) {
       throw ApiError.badData(words);
     }
@@ -172,9 +162,7 @@ final class TsdbStatusEndpoint {
       }
 
       List<Count> sorted() {
-        List<Count> all = new ArrayList<>(smallestFirst);
-        all.sort(LARGEST_FIRST);
-        return all;
+        return smallestFirst.stream().sorted(LARGEST_FIRST).toList();
       }
     }
 
@@ -209,19 +197,19 @@ final class TsdbStatusEndpoint {
     private void count(String name) {
       long[] valuesAndBytes = new long[2];
       for (int i = 0; i < shards.size(); i++) {
-        int shard = i;
-        shards
-            .get(shard)
-            .forEachValue(
-                name,
-                (value, here) -> {
-                  if (!isBefore(shard, name, value)) {
-                    long series = here + after(shard, name, value);
-                    pair(name, value, series);
-                    valuesAndBytes[0]++;
-                    valuesAndBytes[1] += series * (bytes(name) + bytes(value) + LENGTHS_BYTES);
-                  }
-                });
+        List<LabelCounts> earlier = shards.subList(0, i);
+        List<LabelCounts> later = shards.subList(i + 1, shards.size());
+        LabelCounts shard = shards.get(i);
+        shard.forEachValue(
+            name,
+            (value, here) -> {
+              if (seriesOf(earlier, name, value) == 0) {
+                long series = here + seriesOf(later, name, value);
+                pair(name, value, series);
+                valuesAndBytes[0]++;
+                valuesAndBytes[1] += series * (bytes(name) + bytes(value) + LENGTHS_BYTES);
+              }
+            });
       }
       pairCount += valuesAndBytes[0];
       if (valuesAndBytes[0] > 0) {
@@ -234,14 +222,10 @@ final class TsdbStatusEndpoint {
       return text.getBytes(StandardCharsets.UTF_8).length;
     }
 
-    private boolean isBefore(int shard, String name, String value) {
-      return shards.subList(0, shard).stream().anyMatch(each -> each.seriesOf(name, value) > 0);
-    }
-
-    private long after(int shard, String name, String value) {
+    private static long seriesOf(List<LabelCounts> shards, String name, String value) {
       long series = 0;
-      for (LabelCounts later : shards.subList(shard + 1, shards.size())) {
-        series += later.seriesOf(name, value);
+      for (LabelCounts shard : shards) {
+        series += shard.seriesOf(name, value);
       }
       return series;
     }

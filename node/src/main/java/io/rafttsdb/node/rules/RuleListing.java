@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * {@code GET /api/v1/rules}, {@code /alerts} and {@code /alertmanagers}, in Prometheus's format.
  */
-final class RuleListing {
+record RuleListing(RuleStore store, PromQl engine) {
 
   /** The spellings that Go's ParseBool accepts. */
   private static final Set<String> TRUE = Set.of("1", "t", "T", "true", "True", "TRUE");
@@ -47,14 +47,6 @@ final class RuleListing {
   /** Prometheus's order. */
   private static final Comparator<StoredGroup> BY_NAMES =
       Comparator.comparing(StoredGroup::namespace).thenComparing(each -> each.group().name());
-
-  private final RuleStore store;
-  private final PromQl engine;
-
-  RuleListing(RuleStore store, PromQl engine) {
-    this.store = store;
-    this.engine = engine;
-  }
 
   /**
    * The request's filter on rules.
@@ -149,19 +141,20 @@ final class RuleListing {
   }
 
   HttpReply rules(HttpRequest request) throws ApiError, InterruptedException {
-    Filter filter = filter(request);
-    boolean excludesAlerts = excludesAlerts(request);
-    Page page = page(request);
+    ReadParameters parameters = new ReadParameters(request);
+    Filter filter = filter(parameters);
+    boolean excludesAlerts = excludesAlerts(parameters);
+    int limit = groupLimit(parameters);
     List<StoredGroup> groups = groups(request);
     Map<StoredGroup, GroupStatus> status = store.statuses(groups);
     List<ShownGroup> shown = new ArrayList<>();
-    for (StoredGroup group : page.rest(groups)) {
+    for (StoredGroup group : from(parameters.text("group_next_token"), groups)) {
       ShownGroup each = shown(group, status.get(group), filter);
       if (!each.rules.isEmpty()) {
         shown.add(each);
       }
     }
-    List<ShownGroup> now = shown.subList(0, Math.min(shown.size(), page.limit));
+    List<ShownGroup> now = shown.subList(0, Math.min(shown.size(), limit));
     return PrometheusApi.success(json -> {
       json.open().key("groups").array(now, group -> write(json, group, excludesAlerts));
       if (now.size() < shown.size()) {
@@ -171,8 +164,8 @@ final class RuleListing {
     });
   }
 
-  private Filter filter(HttpRequest request) throws ApiError {
-    ReadParameters parameters = new ReadParameters(request);
+  private Filter filter(ReadParameters parameters) throws ApiError {
+    HttpRequest request = parameters.request();
     String type = parameters.text("type").toLowerCase(Locale.ROOT);
     if (!Set.of("", "alert", "record").contains(type)) {
       throw ApiError.badParameter("type", "not supported value \"" + type + "\"");
@@ -185,59 +178,41 @@ final class RuleListing {
         parameters.matcherSets(engine));
   }
 
-  private static boolean excludesAlerts(HttpRequest request) throws ApiError {
-    String text = new ReadParameters(request).text("exclude_alerts");
+  private static boolean excludesAlerts(ReadParameters parameters) throws ApiError {
+    String text = parameters.text("exclude_alerts");
     if (!TRUE.contains(text) && !FALSE.contains(text)) {
       throw ApiError.badParameter("exclude_alerts", "expected true or false, got \"" + text + "\"");
     }
     return TRUE.contains(text);
   }
 
-  /**
-   * A page of groups.
-   *
-   * @param first the token of its first group; empty for the first page
-   */
-  private record Page(int limit, String first) {
-
-    List<StoredGroup> rest(List<StoredGroup> groups) throws ApiError {
-      if (first.isEmpty()) {
-        return groups;
-      }
-      for (int i = 0; i < groups.size(); i++) {
-        if (token(groups.get(i)).equals(first)) {
-          return groups.subList(i, groups.size());
-        }
-      }
+  /** The groups from the one with this token on; all for an empty token. */
+  private static List<StoredGroup> from(String first, List<StoredGroup> groups) throws ApiError {
+    List<StoredGroup> rest =
+        groups.stream().dropWhile(each -> !first.isEmpty() && !token(each).equals(first)).toList();
+    if (rest.isEmpty() && !first.isEmpty()) {
       throw ApiError.badParameter(
           "group_next_token",
           "invalid group_next_token '" + first + "'. were rule groups changed?");
     }
+    return rest;
   }
 
-  private static Page page(HttpRequest request) throws ApiError {
-    ReadParameters parameters = new ReadParameters(request);
-    String limit = parameters.text("group_limit");
-    String token = parameters.text("group_next_token");
-    if (limit.isEmpty()) {
-      if (!token.isEmpty()) {
-        throw ApiError.badParameter(
-            "group_next_token",
-            "group_limit needs to be present in order to paginate over the groups");
-      }
-      return new Page(Integer.MAX_VALUE, "");
-    }
-    long groups;
-    try {
-      groups = Long.parseLong(limit);
-    } catch (NumberFormatException e) {
+  private static int groupLimit(ReadParameters parameters) throws ApiError {
+    String name = "group_limit";
+    if (parameters.text(name).isEmpty() && !parameters.text("group_next_token").isEmpty()) {
       throw ApiError.badParameter(
-          "group_limit", "group_limit needs to be a valid number, got \"" + limit + "\"");
+          "group_next_token",
+          "group_limit needs to be present in order to paginate over the groups");
     }
-    if (groups <= 0) {
-      throw ApiError.badParameter("group_limit", "group_limit needs to be greater than 0");
+    String noNumber = "group_limit needs to be a valid number, got \"";
+    long limit =
+        parameters.number(
+            name, Long.MAX_VALUE, text -> ApiError.badParameter(name, noNumber + text + "\""));
+    if (limit <= 0) {
+      throw ApiError.badParameter(name, "group_limit needs to be greater than 0");
     }
-    return new Page((int) Math.min(groups, Integer.MAX_VALUE), token);
+    return (int) Math.min(limit, Integer.MAX_VALUE);
   }
 
   /** Computed as in recent Prometheus versions; opaque to clients. */
