@@ -27,7 +27,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
@@ -157,11 +156,7 @@ public final class AdminEndpoints {
 
     public List<ShardReplica> shards() throws ApiError {
       requireEnabled();
-      List<ShardReplica> shards = slot.shards();
-      if (shards.isEmpty()) {
-        throw ApiError.unavailable("this node is not ready: " + slot.notReadyReason());
-      }
-      return shards;
+      return Reads.readyShards(slot);
     }
 
     /** The shard that the request names, or all shards. */
@@ -210,27 +205,16 @@ public final class AdminEndpoints {
      */
     HttpReply answer(HttpRequest request, List<ShardReplica> shards, Work work, Duration limit)
         throws ApiError, InterruptedException {
-      List<FutureTask<HttpReply>> others = new ArrayList<>();
-      for (ShardReplica shard : shards.subList(1, shards.size())) {
-        FutureTask<HttpReply> task = new FutureTask<>(() -> answer(request, shard, work, limit));
-        others.add(task);
-        Thread.ofVirtual().name("admin-shard-" + shard.shard()).start(task);
-      }
-      try {
-        HttpReply first = answer(request, shards.getFirst(), work, limit);
-        for (FutureTask<HttpReply> task : others) {
-          HttpReply next = task.get();
-          first = first.status() / 100 == 2 ? next : first;
-        }
-        return first;
-      } catch (ExecutionException e) {
-        if (e.getCause() instanceof ApiError failure) {
-          throw failure;
-        }
-        throw new IllegalStateException("a shard's work failed in an unknown way", e);
-      } finally {
-        others.forEach(task -> task.cancel(true));
-      }
+      List<HttpReply> replies =
+          Reads.onEachShard(
+              shards,
+              "admin-shard-",
+              "a shard's work",
+              shard -> answer(request, shard, work, limit));
+      return replies.stream()
+          .filter(reply -> reply.status() / 100 != 2)
+          .findFirst()
+          .orElse(replies.getLast());
     }
 
     private HttpReply answer(HttpRequest request, ShardReplica shard, Work work, Duration limit)

@@ -46,7 +46,11 @@ public final class PrometheusApi {
       } catch (ApiError e) {
         return error(e);
       } catch (RuntimeException e) {
-        return error(request, e);
+        ApiError error = ApiError.of(e);
+        if (error.type() == ApiError.Type.INTERNAL) {
+          log.error("{} {} failed", request.method(), request.path(), e);
+        }
+        return error(error);
       }
     }
 
@@ -93,16 +97,7 @@ public final class PrometheusApi {
         });
   }
 
-  /** The reply to a failure of the engine or the storage. An unexpected one is logged. */
-  static HttpReply error(HttpRequest request, RuntimeException failure) {
-    ApiError error = ApiError.of(failure);
-    if (error.type() == ApiError.Type.INTERNAL) {
-      log.error("{} {} failed", request.method(), request.path(), failure);
-    }
-    return error(error);
-  }
-
-  static HttpReply error(ApiError error) {
+  private static HttpReply error(ApiError error) {
     byte[] body =
         JsonOutput.bytes(json -> {
           json.open().field("status", "error").field("errorType", error.type().text());

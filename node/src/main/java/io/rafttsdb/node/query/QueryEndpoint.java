@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.http.ServerSecurity.UserLabel;
 import io.rafttsdb.node.monitor.MemoryPool;
 import io.rafttsdb.node.monitor.MemoryPool.MemoryRefused;
 import io.rafttsdb.node.query.Reads.Read;
@@ -29,80 +30,39 @@ import org.slf4j.LoggerFactory;
  * {@code query} and {@code query_range}, with deadlines and the slow query log; also {@code
  * format_query} and {@code parse_query}.
  */
-final class QueryEndpoint implements Router.Handler {
-
-  private static final String RANGE_PATH = "/api/v1/query_range";
+record QueryEndpoint(
+    PromQl engine, RangeCache cache, Reads reads, SlowQueries slow, InstantSource clock) {
 
   /** Maximum points per series of a range query, minus one. */
   private static final long STEPS_MAX = 11_000;
 
-  private final PromQl engine;
-  private final RangeCache cache;
-  private final QueryLimits limits;
-  private final Reads reads;
-  private final SlowQueries slow;
-  private final InstantSource clock;
-
-  QueryEndpoint(
-      PromQl engine,
-      RangeCache cache,
-      QueryLimits limits,
-      Reads reads,
-      SlowQueries slow,
-      InstantSource clock) {
-    this.engine = engine;
-    this.cache = cache;
-    this.limits = limits;
-    this.reads = reads;
-    this.slow = slow;
-    this.clock = clock;
-  }
-
   void register(Router.Builder router) {
     router
-        .getOrPost("/api/v1/query", this)
-        .getOrPost(RANGE_PATH, this)
+        .getOrPost("/api/v1/query", PrometheusApi.handler(this::instant))
+        .getOrPost("/api/v1/query_range", PrometheusApi.handler(this::range))
         .getOrPost("/api/v1/format_query", PrometheusApi.handler(this::format))
         .getOrPost("/api/v1/parse_query", PrometheusApi.handler(this::parse));
   }
 
-  @Override
-  public HttpReply handle(HttpRequest request) throws InterruptedException {
-    try {
-      return request.path().equals(RANGE_PATH) ? range(request) : instant(request);
-    } catch (ApiError e) {
-      return PrometheusApi.error(e);
-    } catch (RuntimeException e) {
-      return PrometheusApi.error(request, e);
-    }
-  }
-
-  @Override
-  public boolean computes() {
-    return true;
-  }
-
-  /** A limit of 0 sends all series. {@code bypassesCache}: a cached result must not be used. */
-  private record Query(
+  /**
+   * An instant query has a step of 0. The user sees only series with {@code label}; null means all
+   * series.
+   */
+  record Query(
+      String text,
       Expr expr,
-      SlowQueries.Asked asked,
-      int limit,
-      Reads.Demand demand,
+      long startMs,
+      long endMs,
+      long stepMs,
       QueryLimits within,
-      Stats stats,
-      boolean bypassesCache) {}
+      @Nullable UserLabel label) {
 
-  enum Stats {
-    NONE,
-    SUMS,
-    EACH_STEP;
+    long steps() {
+      return stepMs == 0 ? 1 : (endMs - startMs) / stepMs + 1;
+    }
 
-    /** Any non-empty value asks for totals, as in Prometheus. */
-    static Stats of(String parameter) {
-      if (parameter.isEmpty()) {
-        return NONE;
-      }
-      return parameter.equals("all") ? EACH_STEP : SUMS;
+    long timeMs(long step) {
+      return startMs + step * stepMs;
     }
   }
 
@@ -110,7 +70,7 @@ final class QueryEndpoint implements Router.Handler {
     ReadParameters parameters = new ReadParameters(request);
     int limit = parameters.limit();
     long timeMs = parameters.timeMs("time", clock.millis());
-    return answer(request, parameters, limit, timeMs, timeMs, 0);
+    return answer(parameters, limit, timeMs, timeMs, 0);
   }
 
   private HttpReply range(HttpRequest request) throws ApiError, InterruptedException {
@@ -121,7 +81,7 @@ final class QueryEndpoint implements Router.Handler {
     if (endMs < startMs) {
       throw ApiError.badParameter("end", "end timestamp must not be before start time");
     }
-    return answer(request, parameters, limit, startMs, endMs, stepMs(parameters, startMs, endMs));
+    return answer(parameters, limit, startMs, endMs, stepMs(parameters, startMs, endMs));
   }
 
   private static long stepMs(ReadParameters parameters, long startMs, long endMs) throws ApiError {
@@ -144,66 +104,44 @@ final class QueryEndpoint implements Router.Handler {
     return stepMs;
   }
 
-  private QueryLimits within(ReadParameters parameters) throws ApiError {
-    QueryLimits within = limits;
+  private static QueryLimits within(ReadParameters parameters) throws ApiError {
+    QueryLimits within = QueryLimits.DEFAULT;
     Duration timeout = parameters.optionalDuration("timeout");
-    if (timeout != null && timeout.compareTo(limits.timeout()) < 0) {
+    if (timeout != null && timeout.compareTo(within.timeout()) < 0) {
       within = within.withTimeout(timeout.isNegative() ? Duration.ZERO : timeout);
     }
-    Duration lookback = lookback(parameters);
-    return lookback == null ? within : within.withLookback(lookback);
+    Duration lookback = lookback(parameters.text("lookback_delta"));
+    return lookback.toMillis() > 0 ? within.withLookback(lookback) : within;
   }
 
-  /** The requested lookback, or null for the default. */
-  private static @Nullable Duration lookback(ReadParameters parameters) throws ApiError {
-    String text = parameters.text("lookback_delta");
-    if (text.isEmpty()) {
-      return null;
-    }
+  /** The requested lookback; zero or less for the default. */
+  private static Duration lookback(String text) throws ApiError {
     try {
-      Duration lookback = ReadParameters.parseDuration(text);
-      return lookback.toMillis() > 0 ? lookback : null;
+      return text.isEmpty() ? Duration.ZERO : ReadParameters.parseDuration(text);
     } catch (IllegalArgumentException e) {
       throw ApiError.badData("error parsing lookback delta duration: " + e.getMessage());
     }
   }
 
-  /** An instant query has a step of 0. */
   private HttpReply answer(
-      HttpRequest request,
-      ReadParameters parameters,
-      int limit,
-      long startMs,
-      long endMs,
-      long stepMs)
+      ReadParameters parameters, int limit, long startMs, long endMs, long stepMs)
       throws ApiError, InterruptedException {
     QueryLimits within = within(parameters);
-    String text = parameters.text("query");
-    Stats stats = Stats.of(parameters.text("stats"));
     Reads.Demand demand = parameters.demand();
+    String text = parameters.text("query");
     Query query =
-        new Query(
-            engine.parse(text),
-            new SlowQueries.Asked(text, startMs, endMs, stepMs, request.client().address()),
-            limit,
-            demand,
-            within,
-            stats,
-            stats != Stats.NONE || parameters.bypassesCache());
-    request.client().whenGone(Thread.currentThread()::interrupt);
-    return answer(query);
-  }
-
-  private HttpReply answer(Query query) throws ApiError, InterruptedException {
+        new Query(text, engine.parse(text), startMs, endMs, stepMs, within, demand.label());
+    parameters.request().client().whenGone(Thread.currentThread()::interrupt);
+    String client = parameters.request().client().address();
     long beginNanos = System.nanoTime();
     AtomicLong samples = new AtomicLong();
     String status = "success";
     try {
       return reads.answer(
           Reads.Kind.QUERY,
-          query.demand,
-          query.within.timeout(),
-          read -> answer(query, read, samples));
+          demand,
+          within.timeout(),
+          read -> answer(query, parameters, limit, read, samples));
     } catch (ApiError e) {
       status = e.type().text();
       throw e;
@@ -214,33 +152,27 @@ final class QueryEndpoint implements Router.Handler {
       status = ApiError.Type.CANCELED.text();
       throw e;
     } finally {
-      Duration duration = Duration.ofNanos(System.nanoTime() - beginNanos);
-      slow.ended(query.asked, duration, samples.get(), status);
+      slow.ended(
+          query, client, Duration.ofNanos(System.nanoTime() - beginNanos), samples.get(), status);
     }
   }
 
-  private HttpReply answer(Query query, Read read, AtomicLong samples)
+  private HttpReply answer(
+      Query query, ReadParameters parameters, int limit, Read read, AtomicLong samples)
       throws ApiError, InterruptedException {
     if (read.left().isZero()) {
       throw new QueryTimedOut();
     }
+    String stats = parameters.text("stats"); // any value asks for totals, as in Prometheus
+    boolean isCached = query.stepMs > 0 && stats.isEmpty() && !parameters.bypassesCache();
     try (Permits.Permit permit = read.permit();
         Querier series = read.querier()) {
       long waitedNanos = read.elapsedNanos();
-      RangeCache.Answer answer = evaluate(query, read, permit, series);
-      QueryResult result = answer.result();
-      samples.set(result.stats().samples());
-      SlowQueries.Asked asked = query.asked;
-      ResultJson.@Nullable Stats stats =
-          query.stats == Stats.NONE
-              ? null
-              : new ResultJson.Stats(
-                  result.stats(),
-                  query.stats == Stats.EACH_STEP,
-                  asked.startMs(),
-                  asked.stepMs(),
-                  waitedNanos);
-      ResultJson json = new ResultJson(asked.query(), answer, query.limit, stats);
+      RangeCache.Answer answer = permit.call(() -> evaluate(query, isCached, read, series));
+      samples.set(answer.result().stats().samples());
+      ResultJson.@Nullable Stats shown =
+          stats.isEmpty() ? null : new ResultJson.Stats(stats.equals("all"), waitedNanos);
+      ResultJson json = new ResultJson(query, answer, limit, shown);
       return read.mark(
           PrometheusApi.success(json::write, json.warnings(), json.infos()),
           answer.holdsAfter().isEmpty() ? series.indexes() : answer.holdsAfter());
@@ -248,68 +180,47 @@ final class QueryEndpoint implements Router.Handler {
   }
 
   /** Evaluates the query, then releases all its memory except that of the result. */
-  private RangeCache.Answer evaluate(Query query, Read read, Permits.Permit permit, Querier series)
-      throws ApiError, InterruptedException {
-    MemoryPool.Share memory = read.memory();
-    long beforeBytes = memory.usedBytes();
-    QueryLimits left = query.within.withTimeout(read.left());
-    SlowQueries.Asked asked = query.asked;
+  private RangeCache.Answer evaluate(Query query, boolean isCached, Read read, Querier series)
+      throws ApiError {
+    MemoryPool.Share share = read.memory();
+    long beforeBytes = share.usedBytes();
+    SharedMemory memory = new SharedMemory(share);
+    LongFunction<QueryResult> evaluation =
+        startMs -> {
+          series.close(); // releases the selection of a discarded partial evaluation
+          QueryLimits left = query.within.withTimeout(read.left());
+          return query.stepMs == 0
+              ? engine.instant(query.expr, startMs, series, left, memory)
+              : engine.range(query.expr, startMs, query.endMs, query.stepMs, series, left, memory);
+        };
     try {
       RangeCache.Answer answer =
-          permit.call(() ->
-              asked.stepMs() == 0
-                  ? RangeCache.Answer.of(
-                      engine.instant(
-                          query.expr, asked.startMs(), series, left, new SharedMemory(memory)))
-                  : range(query, read, series));
+          isCached
+              ? cache.evaluate(query, read.storage(), memory, evaluation)
+              : RangeCache.Answer.of(evaluation.apply(query.startMs));
       series.close();
-      memory.remove(memory.usedBytes() - beforeBytes - answer.result().stats().resultBytes());
+      share.remove(share.usedBytes() - beforeBytes - answer.result().stats().resultBytes());
       return answer;
     } catch (MemoryRefused e) {
       if (e.kind() == MemoryRefused.Kind.TAKEN) {
         throw e;
       }
-      throw new ApiError(ApiError.Type.EXECUTION, size(asked, series) + e.getMessage());
+      throw new ApiError(
+          ApiError.Type.EXECUTION, size(query.steps(), series.count()) + e.getMessage());
     }
-  }
-
-  private RangeCache.Answer range(Query query, Read read, Querier series) {
-    SlowQueries.Asked asked = query.asked;
-    SharedMemory memory = new SharedMemory(read.memory());
-    LongFunction<QueryResult> evaluation =
-        startMs -> {
-          series.close(); // releases the selection of a discarded partial evaluation
-          QueryLimits left = query.within.withTimeout(read.left());
-          return engine.range(
-              query.expr, startMs, asked.endMs(), asked.stepMs(), series, left, memory);
-        };
-    if (query.bypassesCache) {
-      return RangeCache.Answer.of(evaluation.apply(asked.startMs()));
-    }
-    RangeCache.RangeQuery range =
-        new RangeCache.RangeQuery(
-            asked.query(),
-            query.expr,
-            asked.startMs(),
-            asked.endMs(),
-            asked.stepMs(),
-            query.within,
-            query.demand.label());
-    return cache.evaluate(range, read.storage(), memory, evaluation);
   }
 
   /** Describes the query's size for an error message, so that the user can reduce it. */
-  private static String size(SlowQueries.Asked asked, Querier series) {
-    long steps = asked.stepMs() == 0 ? 1 : (asked.endMs() - asked.startMs()) / asked.stepMs() + 1;
-    if (series.count() == 0) {
+  private static String size(long steps, long series) {
+    if (series == 0) {
       return "the query selects too many series: ";
     }
     return "the query asks for "
         + steps
         + " steps of "
-        + series.count()
+        + series
         + " series, "
-        + ((steps * series.count() * Double.BYTES) >> 20)
+        + ((steps * series * Double.BYTES) >> 20)
         + " MiB for a value of each: ";
   }
 
@@ -353,32 +264,26 @@ final class QueryEndpoint implements Router.Handler {
       this.threshold = threshold;
     }
 
-    /** An instant query has a step of 0; {@code client} is the client's address. */
-    record Asked(String query, long startMs, long endMs, long stepMs, String client) {}
-
     long count() {
       return count.sum();
     }
 
-    void ended(Asked asked, Duration duration, long samples, String status) {
-      if (threshold.isPositive() && duration.compareTo(threshold) > 0) {
-        count.increment();
-        log.info("{}", line(asked, duration, samples, status));
+    /** {@code client} is the client's address. */
+    void ended(Query query, String client, Duration duration, long samples, String status) {
+      if (!threshold.isPositive() || duration.compareTo(threshold) <= 0) {
+        return;
       }
-    }
-
-    private static String line(Asked asked, Duration duration, long samples, String status) {
-      byte[] json =
-          JsonOutput.bytes(out -> {
-            out.open().field("query", shortened(asked.query));
-            out.key("start").time(asked.startMs);
-            out.key("end").time(asked.endMs);
-            out.key("step").time(asked.stepMs);
-            out.key("duration").time(duration.toMillis());
-            out.field("samples", samples).field("client", asked.client).field("status", status);
-            out.close();
+      count.increment();
+      byte[] line =
+          JsonOutput.bytes(json -> {
+            json.open().field("query", shortened(query.text));
+            json.key("start").time(query.startMs);
+            json.key("end").time(query.endMs);
+            json.key("step").time(query.stepMs);
+            json.key("duration").time(duration.toMillis());
+            json.field("samples", samples).field("client", client).field("status", status).close();
           });
-      return new String(json, UTF_8);
+      log.info("{}", new String(line, UTF_8));
     }
 
     private static String shortened(String query) {

@@ -3,9 +3,8 @@ package io.rafttsdb.node.query;
 import io.rafttsdb.node.http.ServerSecurity.UserLabel;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
+import io.rafttsdb.node.query.QueryEndpoint.Query;
 import io.rafttsdb.promql.PromQl;
-import io.rafttsdb.promql.QueryLimits;
-import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.value.Annotations;
 import io.rafttsdb.promql.value.Annotations.Annotation;
 import io.rafttsdb.promql.value.JoinedRanges;
@@ -19,7 +18,7 @@ import java.time.Duration;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.SequencedMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongFunction;
@@ -55,7 +54,8 @@ final class RangeCache implements MetricSource {
   private final ReentrantLock lock = new ReentrantLock();
 
   // Guarded by lock.
-  private final Map<Key, Cached> results = new LinkedHashMap<>(16, 0.75f, true); // LRU order
+  private final SequencedMap<Key, Cached> results =
+      new LinkedHashMap<>(16, 0.75f, true); // LRU order
   private long bytes;
 
   private final LongAdder hits = new LongAdder();
@@ -68,31 +68,8 @@ final class RangeCache implements MetricSource {
     this.bytesMax = bytesMax;
   }
 
-  /** A range query. The user sees only series with {@code label}; null means all series. */
-  record RangeQuery(
-      String text,
-      Expr expr,
-      long startMs,
-      long endMs,
-      long stepMs,
-      QueryLimits within,
-      @Nullable UserLabel label) {
-
-    Key key() {
-      return new Key(text, stepMs, within.lookback().toMillis(), label);
-    }
-
-    long steps() {
-      return (endMs - startMs) / stepMs + 1;
-    }
-
-    long timeMs(long step) {
-      return startMs + step * stepMs;
-    }
-  }
-
   /** Shared by queries that differ only in their time range. */
-  record Key(String query, long stepMs, long lookbackMs, @Nullable UserLabel label) {}
+  private record Key(String query, long stepMs, long lookbackMs, @Nullable UserLabel label) {}
 
   /**
    * The answer to a query.
@@ -107,55 +84,45 @@ final class RangeCache implements MetricSource {
     }
   }
 
-  /** When a result was last used, and its value in JSON once the query has been repeated. */
-  private static final class Use {
-    private long nanos = System.nanoTime();
-    private byte @Nullable [] printed;
-
-    private long bytes() {
-      return printed == null ? 0 : printed.length;
-    }
-  }
-
   /**
    * A cached result, with a mark for each shard: only later entries can have changed the result.
-   *
-   * @param use guarded by lock
    */
-  private record Cached(
-      long startMs,
-      long lastMs,
-      Matrix matrix,
-      List<Annotation> warnings,
-      List<Annotation> infos,
-      List<Mark> marks,
-      long bytes,
-      Use use) {
+  private static final class Cached {
+    private final long startMs;
+    private final long lastMs;
+    private final Matrix matrix;
+    private final List<Annotation> warnings;
+    private final List<Annotation> infos;
+    private final List<Mark> marks;
+    private final long bytes;
 
-    static Cached of(RangeQuery query, QueryResult result, List<Mark> marks) {
-      Matrix matrix = (Matrix) result.value();
-      long bytes =
+    // Guarded by lock: when it was last used, and its value in JSON once the query was repeated.
+    private long usedNanos = System.nanoTime();
+    private byte @Nullable [] printed;
+
+    Cached(Query query, QueryResult result, List<Mark> marks) {
+      this.startMs = query.startMs();
+      this.lastMs = query.timeMs(query.steps() - 1);
+      this.matrix = (Matrix) result.value();
+      this.warnings = result.warnings();
+      this.infos = result.infos();
+      this.marks = marks;
+      this.bytes =
           RESULT_BYTES
-              + (long) Character.BYTES * query.text.length()
+              + (long) Character.BYTES * query.text().length()
               + matrix.memoryBytes()
-              + bytes(result.warnings())
-              + bytes(result.infos());
-      long lastMs = query.timeMs(query.steps() - 1);
-      return new Cached(
-          query.startMs,
-          lastMs,
-          matrix,
-          result.warnings(),
-          result.infos(),
-          marks,
-          bytes,
-          new Use());
+              + bytes(warnings)
+              + bytes(infos);
     }
 
     /** The whole result, with statistics that show no work. */
     QueryResult result(long resultBytes) {
       return new QueryResult(
           matrix, warnings, infos, new QueryStats(new long[0], 0, resultBytes, 0, 0));
+    }
+
+    long bytesWithPrinted() {
+      return bytes + (printed == null ? 0 : printed.length);
     }
 
     private static long bytes(List<Annotation> annotations) {
@@ -165,14 +132,15 @@ final class RangeCache implements MetricSource {
 
   /** {@code evaluation} evaluates from a given step's time on, each time on a fresh selection. */
   Answer evaluate(
-      RangeQuery query,
+      Query query,
       ShardedStorage storage,
       QueryMemory memory,
       LongFunction<QueryResult> evaluation) {
-    if (bytesMax == 0 || !engine.isDivisible(query.expr, query.stepMs)) {
-      return Answer.of(evaluation.apply(query.startMs));
+    if (bytesMax == 0 || !engine.isDivisible(query.expr(), query.stepMs())) {
+      return Answer.of(evaluation.apply(query.startMs()));
     }
-    Key key = query.key();
+    Key key =
+        new Key(query.text(), query.stepMs(), query.within().lookback().toMillis(), query.label());
     Cached cached = find(key);
     List<Long> indexes = storage.publishedIndexes(); // before checking for changes
     if (cached != null && isUnchanged(cached, query, storage)) {
@@ -187,16 +155,16 @@ final class RangeCache implements MetricSource {
         cached == null ? null : continued(cached, query, storage, memory, evaluation);
     if (result == null) {
       misses.increment();
-      result = evaluation.apply(query.startMs);
+      result = evaluation.apply(query.startMs());
     }
     keep(key, query, result, marks);
     return Answer.of(result);
   }
 
   /** Whether the query has the cached steps, and none of their samples has changed. */
-  private boolean isUnchanged(Cached cached, RangeQuery query, ShardedStorage storage) {
+  private boolean isUnchanged(Cached cached, Query query, ShardedStorage storage) {
     long last = query.steps() - 1;
-    return cached.startMs == query.startMs
+    return cached.startMs == query.startMs()
         && cached.lastMs == query.timeMs(last)
         && newestSampleMs(query, last) < storage.changedFromMs(cached.marks);
   }
@@ -208,7 +176,7 @@ final class RangeCache implements MetricSource {
     byte[] printed;
     lock.lock();
     try {
-      printed = cached.use.printed;
+      printed = cached.printed;
       if (printed == null && (enough > bytesMax / RESULT_SHARE || !hasRoom(enough))) {
         return null;
       }
@@ -225,10 +193,9 @@ final class RangeCache implements MetricSource {
     memory.reserve(printed.length);
     lock.lock();
     try {
-      Cached present = results.get(key); // perhaps a newer one, or none
-      boolean isThere = present != null && present.use.equals(cached.use);
-      if (isThere && cached.use.printed == null && hasRoom(printed.length)) {
-        cached.use.printed = printed;
+      boolean isThere = cached.equals(results.get(key)); // there may be a newer one, or none
+      if (isThere && cached.printed == null && hasRoom(printed.length)) {
+        cached.printed = printed;
         bytes += printed.length;
       }
     } finally {
@@ -243,10 +210,10 @@ final class RangeCache implements MetricSource {
     Iterator<Cached> oldest = results.values().iterator();
     while (bytes + wanted > bytesMax && oldest.hasNext()) {
       Cached next = oldest.next();
-      if (now - next.use.nanos < IDLE_MAX.toNanos()) {
+      if (now - next.usedNanos < IDLE_MAX.toNanos()) {
         break;
       }
-      bytes -= next.bytes + next.use.bytes();
+      bytes -= next.bytesWithPrinted();
       oldest.remove();
     }
     return bytes + wanted <= bytesMax;
@@ -255,7 +222,7 @@ final class RangeCache implements MetricSource {
   /** Joins the cached steps that are still valid with newly evaluated ones; null if impossible. */
   private @Nullable QueryResult continued(
       Cached cached,
-      RangeQuery query,
+      Query query,
       ShardedStorage storage,
       QueryMemory memory,
       LongFunction<QueryResult> evaluation) {
@@ -266,8 +233,9 @@ final class RangeCache implements MetricSource {
     long laterMs = query.timeMs(steps);
     QueryResult later = evaluation.apply(laterMs);
     List<Annotation> warnings =
-        Annotations.join(cached.warnings, query.startMs, later.warnings(), laterMs);
-    List<Annotation> infos = Annotations.join(cached.infos, query.startMs, later.infos(), laterMs);
+        Annotations.join(cached.warnings, query.startMs(), later.warnings(), laterMs);
+    List<Annotation> infos =
+        Annotations.join(cached.infos, query.startMs(), later.infos(), laterMs);
     // Late samples may have arrived before the evaluation selected its series.
     if (newestSampleMs(query, steps - 1) >= storage.changedFromMs(cached.marks)
         || warnings == null
@@ -278,7 +246,7 @@ final class RangeCache implements MetricSource {
     (steps + NEW_STEPS_MIN == query.steps() ? hits : partialHits).increment();
     memory.reserve(cached.bytes);
     Matrix joined =
-        JoinedRanges.join(cached.matrix, query.startMs, (Matrix) later.value(), laterMs);
+        JoinedRanges.join(cached.matrix, query.startMs(), (Matrix) later.value(), laterMs);
     QueryStats stats = later.stats();
     return new QueryResult(
         joined,
@@ -293,14 +261,15 @@ final class RangeCache implements MetricSource {
   }
 
   /** How many leading steps are cached and read no sample at or after {@code changedFromMs}. */
-  private long validSteps(Cached cached, RangeQuery query, long changedFromMs) {
-    if (query.startMs < cached.startMs || (query.startMs - cached.startMs) % query.stepMs != 0) {
+  private long validSteps(Cached cached, Query query, long changedFromMs) {
+    if (query.startMs() < cached.startMs
+        || (query.startMs() - cached.startMs) % query.stepMs() != 0) {
       return 0;
     }
     long held = 0;
     long end =
         Math.min(
-            Math.floorDiv(cached.lastMs - query.startMs, query.stepMs) + 1,
+            Math.floorDiv(cached.lastMs - query.startMs(), query.stepMs()) + 1,
             query.steps() - NEW_STEPS_MIN);
     while (held < end) {
       long step = held + (end - held) / 2;
@@ -313,8 +282,8 @@ final class RangeCache implements MetricSource {
     return held;
   }
 
-  private long newestSampleMs(RangeQuery query, long step) {
-    return engine.newestSampleMs(query.expr, query.timeMs(step), query.stepMs, query.within);
+  private long newestSampleMs(Query query, long step) {
+    return engine.newestSampleMs(query.expr(), query.timeMs(step), query.stepMs(), query.within());
   }
 
   private static boolean hasHistograms(QueryResult result) {
@@ -326,7 +295,7 @@ final class RangeCache implements MetricSource {
     try {
       Cached found = results.get(key);
       if (found != null) {
-        found.use.nanos = System.nanoTime();
+        found.usedNanos = System.nanoTime();
       }
       return found;
     } finally {
@@ -334,8 +303,8 @@ final class RangeCache implements MetricSource {
     }
   }
 
-  private void keep(Key key, RangeQuery query, QueryResult result, List<Mark> marks) {
-    Cached made = Cached.of(query, result, marks);
+  private void keep(Key key, Query query, QueryResult result, List<Mark> marks) {
+    Cached made = new Cached(query, result, marks);
     boolean isCacheable =
         query.steps() > NEW_STEPS_MIN
             && made.bytes <= bytesMax / RESULT_SHARE
@@ -343,13 +312,9 @@ final class RangeCache implements MetricSource {
     lock.lock();
     try {
       Cached before = isCacheable ? results.put(key, made) : results.remove(key);
-      bytes +=
-          (isCacheable ? made.bytes : 0) - (before == null ? 0 : before.bytes + before.use.bytes());
-      Iterator<Cached> oldest = results.values().iterator();
+      bytes += (isCacheable ? made.bytes : 0) - (before == null ? 0 : before.bytesWithPrinted());
       while (bytes > bytesMax) {
-        Cached next = oldest.next();
-        bytes -= next.bytes + next.use.bytes();
-        oldest.remove();
+        bytes -= results.pollFirstEntry().getValue().bytesWithPrinted();
       }
     } finally {
       lock.unlock();

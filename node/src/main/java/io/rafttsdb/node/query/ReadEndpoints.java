@@ -79,19 +79,18 @@ public final class ReadEndpoints implements MetricSource {
   }
 
   public void register(Router.Builder router) {
-    QueryLimits limits = QueryLimits.DEFAULT;
-    new QueryEndpoint(engine, cache, limits, reads, slow, clock).register(router);
+    new QueryEndpoint(engine, cache, reads, slow, clock).register(router);
     new LookupEndpoints(engine, reads).register(router);
     new SearchEndpoints(engine, reads, clock).register(router);
     new RemoteReadEndpoint(reads).register(router);
-    new FederationEndpoint(engine, reads, limits.lookback(), clock).register(router);
+    new FederationEndpoint(engine, reads, QueryLimits.DEFAULT.lookback(), clock).register(router);
     new TsdbStatusEndpoint(reads).register(router);
     ServerStatusEndpoints.registerConstant(router, engine);
   }
 
   /** For the evaluation of rules. */
   public RuleQueries ofRules() {
-    return new RuleQueries(reads, engine, QueryLimits.DEFAULT);
+    return new RuleQueries(reads, engine);
   }
 
   @Override
@@ -135,14 +134,13 @@ public final class ReadEndpoints implements MetricSource {
     sink.counter(name, help, memory.refusedTooLarge(), "reason", "too_large");
   }
 
-  private static void collect(MetricSink sink, String kind, Permits permits) {
-    sink.gauge("raft_tsdb_queries_running", "Being answered.", permits.running(), "kind", kind);
-    sink.gauge("raft_tsdb_queries_waiting", "Waiting for a turn.", permits.waiting(), "kind", kind);
+  private static void collect(MetricSink all, String kind, Permits permits) {
+    MetricSink sink = all.with("kind", kind);
+    sink.gauge("raft_tsdb_queries_running", "Being answered.", permits.running());
+    sink.gauge("raft_tsdb_queries_waiting", "Waiting for a turn.", permits.waiting());
     sink.counter(
         "raft_tsdb_queries_refused_total",
         "Answered with 503, as no turn came in time.",
-        permits.refused(),
-        "kind",
-        kind);
+        permits.refused());
   }
 }

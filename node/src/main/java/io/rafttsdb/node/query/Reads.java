@@ -10,6 +10,7 @@ import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaConfig;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.model.QueryFailure.EngineClosed;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -307,24 +308,17 @@ class Reads {
 
   /** Waits until every shard satisfies the demand. Tests override it to read without Raft. */
   View await(Demand demand, Duration timeout) throws ApiError, InterruptedException {
-    List<ShardReplica> shards = slot.shards();
-    if (shards.isEmpty()) {
-      throw ApiError.unavailable("this node is not ready: " + slot.notReadyReason());
-    }
+    List<ShardReplica> shards = readyShards(slot);
     ShardReplica home = shards.getFirst();
     ReadToken token =
         demand.token().isEmpty() ? null : ReadToken.parse(demand.token(), home.clusterId());
     Duration wait = timeout.compareTo(INDEX_WAIT_MAX) < 0 ? timeout : INDEX_WAIT_MAX;
-    if (shards.size() == 1) {
-      await(home, demand, token, wait);
-    } else {
-      awaitAll(shards, forSeveralShards(demand), token, wait);
-    }
+    Demand ofEach = shards.size() == 1 ? demand : forSeveralShards(demand);
+    List<Shard> storages =
+        onEachShard(
+            shards, "read-shard-", "a read index", shard -> await(shard, ofEach, token, wait));
     return new View(
-        new ShardedStorage(shards.stream().map(ShardReplica::storage).toList()),
-        demand.consistency(),
-        clock.millis(),
-        home.clusterId());
+        new ShardedStorage(storages), demand.consistency(), clock.millis(), home.clusterId());
   }
 
   /** Shards may have different leaders, so a leader read becomes a linearizable one. */
@@ -334,40 +328,55 @@ class Reads {
         : demand;
   }
 
-  /** Waits for all shards concurrently. */
-  private void awaitAll(
-      List<ShardReplica> shards, Demand demand, @Nullable ReadToken token, Duration wait)
+  static List<ShardReplica> readyShards(ReplicaSlot slot) throws ApiError {
+    List<ShardReplica> shards = slot.shards();
+    if (shards.isEmpty()) {
+      throw ApiError.unavailable("this node is not ready: " + slot.notReadyReason());
+    }
+    return shards;
+  }
+
+  @FunctionalInterface
+  interface ShardWork<T> {
+    T run(ShardReplica shard) throws ApiError, InterruptedException;
+  }
+
+  /**
+   * Runs work on all shards concurrently, the first on the caller's thread. The first failure in
+   * shard order is thrown, and interrupts the rest.
+   *
+   * @param what names the work in an error
+   */
+  static <T> List<T> onEachShard(
+      List<ShardReplica> shards, String threadPrefix, String what, ShardWork<T> work)
       throws ApiError, InterruptedException {
-    List<FutureTask<Boolean>> others = new ArrayList<>();
+    List<FutureTask<T>> others = new ArrayList<>();
     for (ShardReplica shard : shards.subList(1, shards.size())) {
-      FutureTask<Boolean> waiting =
-          new FutureTask<>(() -> {
-            await(shard, demand, token, wait);
-            return true;
-          });
-      others.add(waiting);
-      Thread.ofVirtual().name("read-shard-" + shard.shard()).start(waiting);
+      others.add(new FutureTask<>(() -> work.run(shard)));
+      Thread.ofVirtual().name(threadPrefix + shard.shard()).start(others.getLast());
     }
     try {
-      await(shards.getFirst(), demand, token, wait);
-      for (FutureTask<Boolean> waiting : others) {
-        boolean _ = waiting.get();
+      List<T> results = new ArrayList<>();
+      results.add(work.run(shards.getFirst()));
+      for (FutureTask<T> task : others) {
+        results.add(task.get());
       }
+      return results;
     } catch (ExecutionException e) {
       if (e.getCause() instanceof ApiError refused) {
         throw refused;
       }
-      throw new IllegalStateException("a read index failed in an unknown way", e);
+      throw new IllegalStateException(what + " failed in an unknown way", e);
     } finally {
-      others.forEach(waiting -> waiting.cancel(true));
+      others.forEach(task -> task.cancel(true));
     }
   }
 
   /** A barrier that passed, and its start time: the replica has all that was committed by then. */
   private record Barrier(ShardReplica replica, long nanos) {}
 
-  /** Returns once the replica has what a read has to see. */
-  private void await(ShardReplica replica, Demand demand, @Nullable ReadToken token, Duration wait)
+  /** Returns the replica's storage once it has what a read has to see. */
+  private Shard await(ShardReplica replica, Demand demand, @Nullable ReadToken token, Duration wait)
       throws ApiError, InterruptedException {
     if (replica.isDiverged()) { // even for a stale read
       throw ApiError.unavailable(replica.status().reason());
@@ -395,6 +404,7 @@ class Reads {
         throw ApiError.unavailable("the cluster has no entry " + seen + ", which the token names");
       }
     }
+    return replica.storage();
   }
 
   private boolean isWithin(ShardReplica replica, Duration max) {

@@ -23,25 +23,18 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 
 /**
  * {@code POST /api/v1/read}: remote read, stale markers included, bit for bit; with plain samples
  * in one message, or with chunks, streamed. Errors are plain text, as Prometheus's are.
  */
-final class RemoteReadEndpoint {
+record RemoteReadEndpoint(Reads reads) {
 
   /** Maximum size of a decompressed request. */
   private static final int REQUEST_BYTES_MAX = 1 << 20;
 
   /** How long a client may take to read a stream, which pins the data behind it. */
   private static final Duration STREAM_TIME_MAX = Duration.ofMinutes(30);
-
-  private final Reads reads;
-
-  RemoteReadEndpoint(Reads reads) {
-    this.reads = reads;
-  }
 
   void register(Router.Builder router) {
     router.post("/api/v1/read", PrometheusApi.plainTextHandler(this::answer));
@@ -71,20 +64,30 @@ final class RemoteReadEndpoint {
     HttpReply reply =
         switch (asked.responseType()) {
           case SAMPLES -> {
-            try (captured) {
-              yield samples(asked, permit, series, read.memory());
+            try (permit;
+                captured) {
+              yield samples(asked, series, read.memory());
             }
           }
-          case STREAMED_XOR_CHUNKS -> chunks(asked, permit, captured, series, read.memory());
+          case STREAMED_XOR_CHUNKS ->
+              HttpReply.streamed(
+                  200,
+                  ChunkedReadStream.CONTENT_TYPE,
+                  out -> {
+                    // The stream holds the permit and the querier until it has been written.
+                    try (permit;
+                        captured) {
+                      write(asked, series, new ChunkedReadStream(out, read.memory()));
+                    } catch (MissingBlock | UnreadableChunks | MemoryRefused e) {
+                      throw new HttpReply.BodyFailure(PrometheusApi.plainText(ApiError.of(e)), e);
+                    }
+                  });
         };
     return read.mark(reply, captured.indexes());
   }
 
   private static HttpReply samples(
-      RemoteReadRequest read,
-      Permits.Permit permit,
-      List<List<SeriesView>> series,
-      MemoryPool.Share share)
+      RemoteReadRequest read, List<List<SeriesView>> series, MemoryPool.Share share)
       throws ApiError {
     long beforeBytes = share.usedBytes();
     RemoteReadResponse response = new RemoteReadResponse(share);
@@ -97,32 +100,8 @@ final class RemoteReadEndpoint {
     }
     byte[] body = response.compressed();
     share.remove(share.usedBytes() - beforeBytes - body.length);
-    permit.close();
-    return new HttpReply(
-        200,
-        "application/x-protobuf",
-        Map.of("Content-Encoding", "snappy"),
-        new HttpReply.Bytes(body));
-  }
-
-  /** The permit and the querier are released when the stream has been written. */
-  private static HttpReply chunks(
-      RemoteReadRequest read,
-      Permits.Permit permit,
-      ShardedStorage.Querier captured,
-      List<List<SeriesView>> series,
-      MemoryPool.Share share) {
-    return HttpReply.streamed(
-        200,
-        ChunkedReadStream.CONTENT_TYPE,
-        out -> {
-          try (permit;
-              captured) {
-            write(read, series, new ChunkedReadStream(out, share));
-          } catch (MissingBlock | UnreadableChunks | MemoryRefused e) {
-            throw new HttpReply.BodyFailure(PrometheusApi.plainText(ApiError.of(e)), e);
-          }
-        });
+    return HttpReply.of(200, "application/x-protobuf", body)
+        .withHeader("Content-Encoding", "snappy");
   }
 
   private static void write(

@@ -1,10 +1,10 @@
 package io.rafttsdb.node.query;
 
+import io.rafttsdb.node.query.QueryEndpoint.Query;
 import io.rafttsdb.promql.ast.NumberText;
 import io.rafttsdb.promql.value.Annotations.Annotation;
 import io.rafttsdb.promql.value.Histogram;
 import io.rafttsdb.promql.value.Histogram.Bucket;
-import io.rafttsdb.promql.value.QueryResult;
 import io.rafttsdb.promql.value.QueryResult.QueryStats;
 import io.rafttsdb.promql.value.Value;
 import io.rafttsdb.promql.value.Value.Points;
@@ -13,29 +13,25 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The result of a query as Prometheus writes it. */
-final class ResultJson {
+/**
+ * The result of a query as Prometheus writes it.
+ *
+ * @param limit 0 sends all series
+ * @param stats null if none were asked for
+ */
+record ResultJson(Query query, RangeCache.Answer answer, int limit, @Nullable Stats stats) {
 
   /** Annotations of one kind beyond this number are only counted. */
   private static final int ANNOTATIONS_MAX = 10;
 
-  private final String query;
-  private final QueryResult result;
-  private final byte @Nullable [] printed;
-  private final int limit;
-  private final @Nullable Stats stats;
-
-  /** A limit of 0 sends all series. Annotations refer to positions in {@code query}. */
-  ResultJson(String query, RangeCache.Answer answer, int limit, @Nullable Stats stats) {
-    this.stats = stats;
-    this.query = query;
-    this.result = answer.result();
-    this.printed = answer.printed();
-    this.limit = limit;
-  }
+  /**
+   * @param perStep whether to include the sample count of each step
+   * @param queueNanos how long the query waited before it was evaluated
+   */
+  record Stats(boolean perStep, long queueNanos) {}
 
   List<String> warnings() {
-    List<String> warnings = texts(result.warnings(), "warning");
+    List<String> warnings = texts(answer.result().warnings(), "warning");
     if (isTruncated()) {
       warnings.add(PrometheusApi.TRUNCATED);
     }
@@ -43,14 +39,14 @@ final class ResultJson {
   }
 
   List<String> infos() {
-    return texts(result.infos(), "info");
+    return texts(answer.result().infos(), "info");
   }
 
   private List<String> texts(List<Annotation> annotations, String kind) {
     List<String> texts = new ArrayList<>();
     annotations.stream()
         .limit(ANNOTATIONS_MAX)
-        .forEach(annotation -> texts.add(annotation.in(query)));
+        .forEach(annotation -> texts.add(annotation.in(query.text())));
     int more = annotations.size() - ANNOTATIONS_MAX;
     if (more > 0) {
       texts.add(more + " more " + kind + " annotations omitted");
@@ -59,7 +55,7 @@ final class ResultJson {
   }
 
   private boolean isTruncated() {
-    return switch (result.value()) {
+    return switch (answer.result().value()) {
       case Value.Vector vector -> isTruncated(vector.elements().size());
       case Value.Matrix matrix -> isTruncated(matrix.series().size());
       case Value.Scalar _, Value.StringValue _ -> false;
@@ -75,12 +71,13 @@ final class ResultJson {
   }
 
   void write(JsonOutput json) throws IOException {
-    switch (result.value()) {
+    switch (answer.result().value()) {
       case Value.Scalar(long timeMs, double value) ->
           single(json, "scalar", timeMs, NumberText.plain(value));
       case Value.StringValue(long timeMs, String value) -> single(json, "string", timeMs, value);
       case Value.Vector vector -> vector(json, vector);
       case Value.Matrix matrix -> {
+        byte[] printed = answer.printed();
         if (printed == null || isTruncated()) {
           matrix(json, sent(matrix.series()));
         } else {
@@ -90,7 +87,7 @@ final class ResultJson {
     }
     if (stats != null) {
       json.raw(",\"stats\":");
-      stats.write(json);
+      stats(json, answer.result().stats(), stats);
     }
     json.raw("}");
   }
@@ -216,46 +213,35 @@ final class ResultJson {
     json.raw("\"");
   }
 
-  /**
-   * What a query cost, as Prometheus writes it. Times are in seconds.
-   *
-   * @param perStep whether to include the sample count of each step
-   * @param queueNanos how long the query waited before it was evaluated
-   */
-  record Stats(QueryStats stats, boolean perStep, long startMs, long stepMs, long queueNanos) {
-
-    private static final double NANOS = 1e9;
-
-    void write(JsonOutput json) throws IOException {
-      long evaluatedNanos = stats.preparationNanos() + stats.evaluationNanos();
-      json.open().key("timings").open();
-      json.key("evalTotalTime").raw(seconds(evaluatedNanos));
-      json.field("resultSortTime", 0); // results are produced in order
-      json.key("queryPreparationTime").raw(seconds(stats.preparationNanos()));
-      json.key("innerEvalTime").raw(seconds(stats.evaluationNanos()));
-      json.key("execQueueTime").raw(seconds(queueNanos));
-      json.key("execTotalTime").raw(seconds(evaluatedNanos));
-      json.close().key("samples").open();
-      if (perStep) {
-        steps(json.key("totalQueryableSamplesPerStep"));
-      }
-      json.field("totalQueryableSamples", stats.samples());
-      json.field("peakSamples", stats.peakSamples()).close().close();
+  /** What the query cost, as Prometheus writes it. Times are in seconds. */
+  private void stats(JsonOutput json, QueryStats stats, Stats shown) throws IOException {
+    long evaluatedNanos = stats.preparationNanos() + stats.evaluationNanos();
+    json.open().key("timings").open();
+    json.key("evalTotalTime").raw(seconds(evaluatedNanos));
+    json.field("resultSortTime", 0); // results are produced in order
+    json.key("queryPreparationTime").raw(seconds(stats.preparationNanos()));
+    json.key("innerEvalTime").raw(seconds(stats.evaluationNanos()));
+    json.key("execQueueTime").raw(seconds(shown.queueNanos));
+    json.key("execTotalTime").raw(seconds(evaluatedNanos));
+    json.close().key("samples").open();
+    if (shown.perStep) {
+      steps(json.key("totalQueryableSamplesPerStep"), stats.samplesPerStep());
     }
+    json.field("totalQueryableSamples", stats.samples());
+    json.field("peakSamples", stats.peakSamples()).close().close();
+  }
 
-    private void steps(JsonOutput json) throws IOException {
-      json.raw("[");
-      long[] samples = stats.samplesPerStep();
-      for (int step = 0; step < samples.length; step++) {
-        json.raw(step == 0 ? "[" : ",[");
-        json.time(startMs + step * stepMs);
-        json.raw("," + samples[step] + "]");
-      }
-      json.raw("]");
+  private void steps(JsonOutput json, long[] samples) throws IOException {
+    json.raw("[");
+    for (int step = 0; step < samples.length; step++) {
+      json.raw(step == 0 ? "[" : ",[");
+      json.time(query.timeMs(step));
+      json.raw("," + samples[step] + "]");
     }
+    json.raw("]");
+  }
 
-    private static String seconds(long nanos) {
-      return FloatText.of(nanos / NANOS);
-    }
+  private static String seconds(long nanos) {
+    return FloatText.of(nanos / 1e9);
   }
 }

@@ -37,12 +37,10 @@ public final class RuleQueries {
 
   private final Reads reads;
   private final PromQl engine;
-  private final QueryLimits limits;
 
-  RuleQueries(Reads reads, PromQl engine, QueryLimits limits) {
+  RuleQueries(Reads reads, PromQl engine) {
     this.reads = reads;
     this.engine = engine;
-    this.limits = limits;
   }
 
   public Expr parse(String expr) {
@@ -59,7 +57,7 @@ public final class RuleQueries {
     ShardedStorage storage = reads.view(LINEARIZABLE).storage();
     return reads
         .permits(Reads.Kind.RULE_GROUP)
-        .call(limits.timeout(), () -> work.with(new View(storage)));
+        .call(QueryLimits.DEFAULT.timeout(), () -> work.with(new View(storage)));
   }
 
   /** The storage for the rules of one group. Not thread-safe. */
@@ -80,7 +78,7 @@ public final class RuleQueries {
       try (MemoryPool.Share share = reads.memory().take(QUERY_BYTES, MEMORY_WAIT);
           ShardedStorage.Querier series = storage.querier(share)) {
         return engine.instant(
-            expr, timeMs, additions.apply(series), limits, new SharedMemory(share));
+            expr, timeMs, additions.apply(series), QueryLimits.DEFAULT, new SharedMemory(share));
       } catch (RuntimeException e) {
         throw ApiError.of(e);
       }

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.node.monitor.MemoryPool;
-import io.rafttsdb.node.query.RangeCache.RangeQuery;
+import io.rafttsdb.node.query.QueryEndpoint.Query;
 import io.rafttsdb.node.query.ShardedStorage.Querier;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.PromQl.SeriesSource;
@@ -145,7 +145,7 @@ class RangeCacheTest {
       change(random);
       publish();
       for (int i = 0; i < 3; i++) {
-        RangeQuery query = query(panels.get(random.nextInt(PANELS)), random);
+        Query query = query(panels.get(random.nextInt(PANELS)), random);
         boolean isOvertaken = random.nextInt(8) == 0;
         RangeCache.Answer kept =
             ask(query, () -> scrape(random, random.nextInt(2) * 100_000L), isOvertaken);
@@ -161,11 +161,11 @@ class RangeCacheTest {
   }
 
   /** As dashboards ask: the last minutes, from step to step. */
-  private RangeQuery query(String text, SplittableRandom random) {
+  private Query query(String text, SplittableRandom random) {
     long endMs = Math.floorDiv(nowMs, STEP_MS) * STEP_MS + random.nextInt(20) / 19 * STEP_MS;
     endMs += random.nextInt(20) == 0 ? random.nextLong(STEP_MS) : 0; // by a client that does not
     long rangeMs = random.nextInt(10) == 0 ? R : 2 * R;
-    return new RangeQuery(
+    return new Query(
         text, engine.parse(text), endMs - rangeMs, endMs, STEP_MS, QueryLimits.DEFAULT, null);
   }
 
@@ -280,7 +280,7 @@ class RangeCacheTest {
 
   /** Entries come just before the query selects its series, or just after it. */
   @SuppressWarnings("try") // closed before each evaluation, as the endpoint does
-  private RangeCache.Answer ask(RangeQuery query, Runnable entry, boolean isOvertaken)
+  private RangeCache.Answer ask(Query query, Runnable entry, boolean isOvertaken)
       throws InterruptedException {
     ShardedStorage storage = new ShardedStorage(List.of(shard, other));
     try (MemoryPool.Share share = memory.take(1 << 20, Duration.ofSeconds(1));
@@ -307,7 +307,7 @@ class RangeCacheTest {
     }
   }
 
-  private QueryResult anew(RangeQuery query) throws InterruptedException {
+  private QueryResult anew(Query query) throws InterruptedException {
     ShardedStorage storage = new ShardedStorage(List.of(shard, other));
     try (MemoryPool.Share share = memory.take(1 << 20, Duration.ofSeconds(1));
         Querier series = storage.querier(share)) {
@@ -315,8 +315,8 @@ class RangeCacheTest {
     }
   }
 
-  private static String text(RangeQuery query, RangeCache.Answer answer) {
-    ResultJson json = new ResultJson(query.text(), answer, 0, null);
+  private static String text(Query query, RangeCache.Answer answer) {
+    ResultJson json = new ResultJson(query, answer, 0, null);
     return new String(JsonOutput.bytes(json::write), UTF_8) + json.warnings() + json.infos();
   }
 
@@ -327,8 +327,8 @@ class RangeCacheTest {
       nowMs += STEP_MS;
       scrape(random, 0);
     }
-    RangeQuery query =
-        new RangeQuery(
+    Query query =
+        new Query(
             "rate(g[2m])",
             engine.parse("rate(g[2m])"),
             START_MS,
@@ -363,12 +363,11 @@ class RangeCacheTest {
       nowMs += STEP_MS;
       scrape(random, 0);
     }
-    List<RangeQuery> asked = new ArrayList<>();
+    List<Query> asked = new ArrayList<>();
     for (int i = 0; i < 1_000; i++) {
       String text = "g + " + i;
       asked.add(
-          new RangeQuery(
-              text, engine.parse(text), START_MS, nowMs, STEP_MS, QueryLimits.DEFAULT, null));
+          new Query(text, engine.parse(text), START_MS, nowMs, STEP_MS, QueryLimits.DEFAULT, null));
       var _ = ask(asked.getLast(), () -> {}, false);
       assertThat(cache.bytes()).isBetween(1L, 1L << 20);
     }

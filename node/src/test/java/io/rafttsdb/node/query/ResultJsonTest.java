@@ -78,7 +78,7 @@ class ResultJsonTest {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     JsonOutput json = new JsonOutput(bytes);
     new ResultJson(
-            "h",
+            SlowQueriesTest.query("h", 0, 0, 0),
             RangeCache.Answer.of(
                 new QueryResult(
                     value, List.of(), List.of(), new QueryStats(new long[0], 0, 0, 0, 0))),

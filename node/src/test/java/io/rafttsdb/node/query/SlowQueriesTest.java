@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.LoggedLines;
+import io.rafttsdb.node.query.QueryEndpoint.Query;
 import io.rafttsdb.node.query.QueryEndpoint.SlowQueries;
+import io.rafttsdb.promql.PromQl;
+import io.rafttsdb.promql.QueryLimits;
 import io.rafttsdb.storage.model.Labels;
 import java.net.Socket;
 import java.net.URI;
@@ -23,15 +26,20 @@ class SlowQueriesTest {
   @RegisterExtension
   final LoggedLines lines = new LoggedLines("io.rafttsdb.node.query.SlowQueries");
 
+  /** For code that prints a query and does not evaluate it. */
+  static Query query(String text, long startMs, long endMs, long stepMs) {
+    QueryLimits limits = QueryLimits.DEFAULT;
+    return new Query(text, new PromQl(limits).parse("1"), startMs, endMs, stepMs, limits, null);
+  }
+
   @Test
   void whatTakesLongerThanTheThresholdIsLoggedInOneLine() {
     SlowQueries slow = new SlowQueries(SECOND);
-    SlowQueries.Asked asked =
-        new SlowQueries.Asked("up{a=\"\n\"}", 1_500, 61_500, 15_000, "10.0.0.7");
-    slow.ended(asked, SECOND, 5, "success");
+    Query asked = query("up{a=\"\n\"}", 1_500, 61_500, 15_000);
+    slow.ended(asked, "10.0.0.7", SECOND, 5, "success");
     assertThat(lines.all()).isEmpty();
 
-    slow.ended(asked, SECOND.plusMillis(250), 5, "timeout");
+    slow.ended(asked, "10.0.0.7", SECOND.plusMillis(250), 5, "timeout");
     assertThat(lines.all())
         .containsExactly(
             "{\"query\":\"up{a=\\\"\\n\\\"}\",\"start\":1.500,\"end\":61.500,\"step\":15,"
@@ -42,8 +50,7 @@ class SlowQueriesTest {
   @Test
   void aLongQueryIsShortened() {
     new SlowQueries(SECOND)
-        .ended(
-            new SlowQueries.Asked("x".repeat(1 << 20), 0, 0, 0, ""), SECOND.plusNanos(1), 0, "ok");
+        .ended(query("x".repeat(1 << 20), 0, 0, 0), "", SECOND.plusNanos(1), 0, "ok");
     assertThat(lines.all().getFirst())
         .hasSizeLessThan(SlowQueries.QUERY_LENGTH_MAX + 200)
         .contains("xxx... (1048576 characters)\"");
@@ -52,7 +59,7 @@ class SlowQueriesTest {
   @Test
   void withoutAThresholdNothingIsLogged() {
     SlowQueries none = new SlowQueries(Duration.ZERO);
-    none.ended(new SlowQueries.Asked("up", 0, 0, 0, ""), Duration.ofDays(1), 0, "success");
+    none.ended(query("up", 0, 0, 0), "", Duration.ofDays(1), 0, "success");
     assertThat(lines.all()).isEmpty();
   }
 
