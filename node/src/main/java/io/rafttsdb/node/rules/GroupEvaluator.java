@@ -165,7 +165,7 @@ final class GroupEvaluator implements MetricSource {
             ? new Notifier.Marked(evaluation.alerts(), List.of())
             : Notifier.mark(evaluation.alerts(), due.slotMs(), forceResend);
     RuleStore.Evaluated evaluated =
-        new RuleStore.Evaluated(status, alertsBefore, alerts.all(), evaluation.recorded().batch());
+        new RuleStore.Evaluated(status, alertsBefore, alerts.all(), evaluation.recorded());
     Committed committed = unavailable(() -> store.commit(group, before, evaluated));
     if (!committed.isTaken()) {
       return false;
@@ -230,7 +230,7 @@ final class GroupEvaluator implements MetricSource {
           ends.end(storage.seriesAt(metrics, status.sampleMs()));
           return true;
         });
-    store.end(key, last, ends.batch());
+    store.end(key, last, ends);
   }
 
   /** Drops the state of all other groups. */

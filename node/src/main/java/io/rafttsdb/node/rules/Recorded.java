@@ -2,7 +2,6 @@ package io.rafttsdb.node.rules;
 
 import io.rafttsdb.promql.PromQl.SeriesSource;
 import io.rafttsdb.storage.model.Labels;
-import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleCursor;
@@ -11,10 +10,13 @@ import io.rafttsdb.storage.model.Samples;
 import io.rafttsdb.storage.model.Samples.SampleKind;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.SeriesView;
+import io.rafttsdb.storage.shard.ShardRouting;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -45,9 +47,11 @@ final class Recorded {
     gone.forEach(labels -> add(labels, new Result(Samples.STALE, null)));
   }
 
-  SampleBatch batch() {
-    SampleBatch.Builder batch = new SampleBatch.Builder();
+  ShardedSamples byShard(int shards) {
+    Map<Integer, SampleBatch.Builder> builders = new HashMap<>();
     results.forEach((labels, result) -> {
+      int shard = ShardRouting.shardOf(labels, shards);
+      SampleBatch.Builder batch = builders.computeIfAbsent(shard, _ -> new SampleBatch.Builder());
       batch.series(labels);
       if (result.histogram == null) {
         batch.sample(timeMs, result.bits);
@@ -55,7 +59,9 @@ final class Recorded {
         batch.histogram(timeMs, result.histogram);
       }
     });
-    return batch.build();
+    Map<Integer, SampleBatch> parts = new TreeMap<>();
+    builders.forEach((shard, batch) -> parts.put(shard, batch.build()));
+    return new ShardedSamples(parts);
   }
 
   /** A view of the storage that includes these results. */
@@ -76,7 +82,7 @@ final class Recorded {
     }
     SortedMap<Labels, Result> added = new TreeMap<>();
     results.forEach((labels, result) -> {
-      if (selection.matchers().stream().allMatch(each -> matches(labels, each))) {
+      if (selection.matchers().stream().allMatch(each -> each.matches(labels.get(each.name())))) {
         added.put(labels, result);
       }
     });
@@ -91,11 +97,6 @@ final class Recorded {
     added.forEach((labels, result) -> all.add(new Extended(labels, null, timeMs, result)));
     all.sort(Comparator.comparing(SeriesView::labels));
     return all;
-  }
-
-  private static boolean matches(Labels labels, Matcher matcher) {
-    String value = labels.get(matcher.name());
-    return matcher.matches(value == null ? "" : value);
   }
 
   /** A stored series, if there is one, plus the recorded sample. */

@@ -7,21 +7,19 @@ import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.query.PrometheusApi;
-import io.rafttsdb.node.rules.RuleStore.Change;
 import io.rafttsdb.node.rules.RuleStore.StoredGroup;
-import io.rafttsdb.promql.PromQl;
-import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
 
 /**
  * Mimir's ruler API, which mimirtool, Alloy and Grafana use to read and change rules: {@code
  * /config/v1/rules}, and {@code /rules} for older versions of Grafana. The messages are Mimir's
  * too: Grafana detects from them that rules are editable.
  */
-final class RuleEndpoints {
+record RuleEndpoints(RuleStore store, RuleListing listing) {
 
   private static final List<String> PATHS = List.of("/config/v1/rules", "/rules");
 
@@ -29,17 +27,6 @@ final class RuleEndpoints {
 
   private static final String ACCEPTED =
       "{\"status\":\"success\",\"data\":null,\"errorType\":\"\",\"error\":\"\"}";
-
-  private final RuleStore store;
-  private final RuleListing listing;
-
-  /**
-   * @param engine parses selectors and expressions
-   */
-  RuleEndpoints(RuleStore store, PromQl engine) {
-    this.store = store;
-    this.listing = new RuleListing(store, engine);
-  }
 
   void register(Router.Builder router) {
     router
@@ -68,7 +55,7 @@ final class RuleEndpoints {
       try {
         return endpoint.answer(request);
       } catch (StoreUnavailable e) {
-        return HttpReply.text(503, String.valueOf(e.getMessage())).withHeader("Retry-After", "1");
+        return HttpReply.unavailable(String.valueOf(e.getMessage()));
       } catch (IllegalArgumentException e) {
         return HttpReply.text(400, String.valueOf(e.getMessage()));
       }
@@ -127,7 +114,7 @@ final class RuleEndpoints {
   /** Adds a group, or replaces the one with the same name. */
   private HttpReply put(HttpRequest request) throws StoreUnavailable, InterruptedException {
     RuleGroup group = RuleFile.parseGroup(new String(request.body(), UTF_8));
-    store.change(List.of(new Change.Put(namespace(names(request)), group)));
+    store.change(namespace(names(request)), groups -> groups.put(group.name(), group));
     return accepted();
   }
 
@@ -139,21 +126,19 @@ final class RuleEndpoints {
     String namespace = namespace(names(request));
     List<RuleGroup> wanted = RuleFile.parse(new String(request.body(), UTF_8));
     List<RuleGroup> present = ofNamespace(namespace).stream().map(StoredGroup::group).toList();
-    Set<String> names = wanted.stream().map(RuleGroup::name).collect(Collectors.toSet());
-    List<Change> changes = new ArrayList<>();
-    for (RuleGroup group : present) {
-      if (!names.contains(group.name())) {
-        changes.add(new Change.Delete(namespace, group.name()));
-      }
+    Set<String> gone = new HashSet<>();
+    present.forEach(group -> gone.add(group.name()));
+    wanted.forEach(group -> gone.remove(group.name()));
+    List<RuleGroup> changed = wanted.stream().filter(group -> !present.contains(group)).toList();
+    if (gone.isEmpty() && changed.isEmpty()) {
+      return accepted();
     }
-    for (RuleGroup group : wanted) {
-      if (!present.contains(group)) {
-        changes.add(new Change.Put(namespace, group));
-      }
-    }
-    if (!changes.isEmpty()) {
-      store.change(changes);
-    }
+    store.change(
+        namespace,
+        groups -> {
+          groups.keySet().removeAll(gone);
+          changed.forEach(group -> groups.put(group.name(), group));
+        });
     return accepted();
   }
 
@@ -163,14 +148,14 @@ final class RuleEndpoints {
       if (ofNamespace(names.getFirst()).isEmpty()) {
         return HttpReply.text(404, "group namespace does not exist");
       }
-      store.change(List.of(new Change.DeleteNamespace(names.getFirst())));
+      store.change(names.getFirst(), Map::clear);
       return accepted();
     }
     StoredGroup group = group(names).orElse(null);
     if (group == null) {
       return noGroup();
     }
-    store.change(List.of(new Change.Delete(group.namespace(), group.group().name())));
+    store.change(group.namespace(), groups -> groups.remove(names.getLast()));
     return accepted();
   }
 

@@ -10,6 +10,8 @@ import io.rafttsdb.node.query.JsonOutput;
 import io.rafttsdb.node.query.PrometheusApi;
 import io.rafttsdb.node.query.ReadParameters;
 import io.rafttsdb.node.rules.GroupStatus.RuleStatus;
+import io.rafttsdb.node.rules.RuleStore.GroupKey;
+import io.rafttsdb.node.rules.RuleStore.Slot;
 import io.rafttsdb.node.rules.RuleStore.StoredGroup;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.ast.NumberText;
@@ -146,10 +148,11 @@ record RuleListing(RuleStore store, PromQl engine) {
     boolean excludesAlerts = excludesAlerts(parameters);
     int limit = groupLimit(parameters);
     List<StoredGroup> groups = groups(request);
-    Map<StoredGroup, GroupStatus> status = store.statuses(groups);
+    Map<GroupKey, Slot> slots = store.slots();
     List<ShownGroup> shown = new ArrayList<>();
     for (StoredGroup group : from(parameters.text("group_next_token"), groups)) {
-      ShownGroup each = shown(group, status.get(group), filter);
+      Slot last = slots.get(group.key());
+      ShownGroup each = shown(group, last == null ? null : last.status(), filter);
       if (!each.rules.isEmpty()) {
         shown.add(each);
       }

@@ -10,6 +10,7 @@ import io.rafttsdb.node.config.RuleSettings;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Transaction;
+import io.rafttsdb.storage.model.Transaction.Change;
 import io.rafttsdb.storage.model.Transaction.Condition;
 import io.rafttsdb.storage.model.Transaction.KeyValue;
 import java.io.IOException;
@@ -21,10 +22,13 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,16 +48,37 @@ final class RuleStore {
   /** Attempts at a contended change; more than the concurrent writers that occur in practice. */
   private static final int TRIES_MAX = 20;
 
-  private record Parsed(long revision, List<RuleGroup> groups) {}
+  /** What the values of some keys parse to. Cached: they are read several times a second. */
+  private static final class Parsed<T> {
+    private record Known<T>(long revision, T value) {}
 
-  private record KnownAlerts(long revision, List<Alert> alerts) {}
+    private final ConcurrentMap<String, Known<T>> byKey = new ConcurrentHashMap<>();
+    private final Function<KeyValue, T> parser;
+
+    Parsed(Function<KeyValue, T> parser) {
+      this.parser = parser;
+    }
+
+    T of(KeyValue value) {
+      return byKey.compute(
+              value.key(),
+              (_, known) ->
+                  known != null && known.revision == value.revision()
+                      ? known
+                      : new Known<>(value.revision(), parser.apply(value)))
+          .value;
+    }
+  }
 
   private record KnownSettings(List<KeyValue> values, RuleSettings read) {}
 
   private final ClusterStore store;
-  private final ConcurrentMap<String, Parsed> parsed = new ConcurrentHashMap<>(); // by key
-  private final ConcurrentMap<String, Slot> evaluated = new ConcurrentHashMap<>(); // by key
-  private final ConcurrentMap<String, KnownAlerts> alerts = new ConcurrentHashMap<>(); // by key
+  private final Parsed<List<RuleGroup>> parsed = new Parsed<>(each -> RuleFile.parse(each.value()));
+  private final Parsed<Slot> slots =
+      new Parsed<>(
+          each -> new Slot(json(each, "the state of rules", GroupStatus::of), each.revision()));
+  private final Parsed<List<Alert>> alerts =
+      new Parsed<>(each -> json(each, "alerts", json -> json.list("alerts", Alert::of)));
 
   private volatile KnownSettings settings = new KnownSettings(List.of(), RuleSettings.DEFAULT);
 
@@ -106,17 +131,6 @@ final class RuleStore {
     }
   }
 
-  /** A change to the rules; {@code Put} replaces a group of the same name. */
-  public sealed interface Change {
-    String namespace();
-
-    record Put(String namespace, RuleGroup group) implements Change {}
-
-    record Delete(String namespace, String group) implements Change {}
-
-    record DeleteNamespace(String namespace) implements Change {}
-  }
-
   private static String encoded(String name) {
     return URLEncoder.encode(name, UTF_8);
   }
@@ -139,38 +153,11 @@ final class RuleStore {
     List<StoredGroup> groups = new ArrayList<>();
     for (KeyValue each : values) {
       String namespace = decoded(each.key().substring(RULES.length()));
-      for (RuleGroup group : parsed(each)) {
+      for (RuleGroup group : parsed.of(each)) {
         groups.add(new StoredGroup(namespace, group, each.revision()));
       }
     }
     return groups;
-  }
-
-  /** Cached: values are read several times a second and rarely change. */
-  private List<RuleGroup> parsed(KeyValue value) {
-    return parsed.compute(
-            value.key(),
-            (_, known) ->
-                known != null && known.revision == value.revision()
-                    ? known
-                    : new Parsed(value.revision(), RuleFile.parse(value.value())))
-        .groups;
-  }
-
-  /**
-   * The status of each group as applied on this node; groups that were never evaluated are left
-   * out.
-   */
-  public Map<StoredGroup, GroupStatus> statuses(List<StoredGroup> groups) {
-    Map<GroupKey, Slot> slots = slots();
-    Map<StoredGroup, GroupStatus> statuses = new LinkedHashMap<>();
-    for (StoredGroup each : groups) {
-      Slot slot = slots.get(each.key());
-      if (slot != null) {
-        statuses.put(each, slot.status());
-      }
-    }
-    return statuses;
   }
 
   /**
@@ -194,49 +181,28 @@ final class RuleStore {
   }
 
   Map<GroupKey, Slot> slots() {
-    Map<GroupKey, Slot> slots = new HashMap<>();
-    for (KeyValue each : store.applied(SLOTS)) {
-      Slot slot =
-          evaluated.compute(
-              each.key(),
-              (_, known) ->
-                  known != null && known.revision == each.revision() ? known : slot(each));
-      slots.put(GroupKey.ofSlot(each.key()), slot);
-    }
-    return slots;
-  }
-
-  private static Slot slot(KeyValue value) {
-    try {
-      return new Slot(
-          JsonObject.parse(value.value().getBytes(UTF_8), GroupStatus::of), value.revision());
-    } catch (IOException e) {
-      throw new UncheckedIOException("the state of rules can't be read: " + value.key(), e);
-    }
+    Map<GroupKey, Slot> all = new HashMap<>();
+    store.applied(SLOTS).forEach(each -> all.put(GroupKey.ofSlot(each.key()), slots.of(each)));
+    return all;
   }
 
   /** Alerts of a group, as this node has applied them. */
   List<Alert> alerts(GroupKey key) {
-    String name = key.alertsKey();
-    for (KeyValue each : store.applied(name)) {
-      if (each.key().equals(name)) {
-        return alerts.compute(
-                name,
-                (_, known) ->
-                    known != null && known.revision == each.revision() ? known : alerts(each))
-            .alerts;
-      }
-    }
-    return List.of();
+    return withKey(key.alertsKey(), store.applied(key.alertsKey()))
+        .map(alerts::of)
+        .orElse(List.of());
   }
 
-  private static KnownAlerts alerts(KeyValue value) {
+  /** The store finds values by prefix, and one name may be the prefix of another. */
+  private static Optional<KeyValue> withKey(String key, List<KeyValue> values) {
+    return values.stream().filter(each -> each.key().equals(key)).findFirst();
+  }
+
+  private static <T> T json(KeyValue value, String what, JsonObject.Reader<T> reader) {
     try {
-      return new KnownAlerts(
-          value.revision(),
-          JsonObject.parse(value.value().getBytes(UTF_8), json -> json.list("alerts", Alert::of)));
+      return JsonObject.parse(value.value().getBytes(UTF_8), reader);
     } catch (IOException e) {
-      throw new UncheckedIOException("alerts can't be read: " + value.key(), e);
+      throw new UncheckedIOException(what + " can't be read: " + value.key(), e);
     }
   }
 
@@ -248,7 +214,7 @@ final class RuleStore {
 
   /** The result of a slot; {@code alertsBefore} are the alerts that it started from. */
   record Evaluated(
-      GroupStatus status, List<Alert> alertsBefore, List<Alert> alerts, SampleBatch samples) {}
+      GroupStatus status, List<Alert> alertsBefore, List<Alert> alerts, Recorded samples) {}
 
   /**
    * Commits the result of a slot atomically, unless another node committed it first or the rules
@@ -259,13 +225,13 @@ final class RuleStore {
   Committed commit(StoredGroup group, @Nullable Slot before, Evaluated evaluated)
       throws StoreUnavailable, InterruptedException {
     GroupKey key = group.key();
-    ShardedSamples sharded = ShardedSamples.of(evaluated.samples, store.shards());
+    ShardedSamples sharded = evaluated.samples.byShard(store.shards());
     String others = sharded.others();
-    List<Transaction.Change> changes = new ArrayList<>();
-    changes.add(new Transaction.Change(key.slotKey(), evaluated.status.json().toLine()));
-    changes.add(new Transaction.Change(key.samplesKey(), others.isEmpty() ? null : others));
+    List<Change> changes = new ArrayList<>();
+    changes.add(new Change(key.slotKey(), evaluated.status.json().toLine()));
+    changes.add(new Change(key.samplesKey(), others.isEmpty() ? null : others));
     if (!evaluated.alerts.equals(evaluated.alertsBefore)) {
-      changes.add(new Transaction.Change(key.alertsKey(), text(evaluated.alerts)));
+      changes.add(new Change(key.alertsKey(), text(evaluated.alerts)));
     }
     Committed committed =
         store.commit(
@@ -283,20 +249,19 @@ final class RuleStore {
   }
 
   /** Writes the stale markers of a deleted group and removes its evaluation state. */
-  void end(GroupKey key, Slot last, SampleBatch ends)
-      throws StoreUnavailable, InterruptedException {
+  void end(GroupKey key, Slot last, Recorded ends) throws StoreUnavailable, InterruptedException {
     deliverLast(key);
     delivered.remove(key.samplesKey());
-    ShardedSamples sharded = ShardedSamples.of(ends, store.shards());
+    ShardedSamples sharded = ends.byShard(store.shards());
     deliver(sharded);
     var _ =
         store.commit(
             new Transaction(
                 List.of(new Condition(key.slotKey(), last.revision)),
                 List.of(
-                    new Transaction.Change(key.slotKey(), null),
-                    new Transaction.Change(key.alertsKey(), null),
-                    new Transaction.Change(key.samplesKey(), null)),
+                    new Change(key.slotKey(), null),
+                    new Change(key.alertsKey(), null),
+                    new Change(key.samplesKey(), null)),
                 sharded.parts().get(0)));
   }
 
@@ -304,11 +269,9 @@ final class RuleStore {
    * Delivers the last slot's samples to their shards, in case the node that committed it could not.
    */
   void deliverLast(GroupKey key) throws StoreUnavailable, InterruptedException {
-    for (KeyValue each : store.applied(key.samplesKey())) {
-      if (each.key().equals(key.samplesKey())
-          && !each.value().equals(delivered.get(key.samplesKey()))) {
-        deliver(key, each.value(), ShardedSamples.parse(each.value()));
-      }
+    KeyValue last = withKey(key.samplesKey(), store.applied(key.samplesKey())).orElse(null);
+    if (last != null && !last.value().equals(delivered.get(key.samplesKey()))) {
+      deliver(key, last.value(), ShardedSamples.parse(last.value()));
     }
   }
 
@@ -331,13 +294,24 @@ final class RuleStore {
   }
 
   /**
-   * Applies all changes atomically.
+   * Changes the groups of a namespace atomically. {@code edit} gets them by name, in order, and
+   * runs again if another change came first.
    *
    * @throws IllegalArgumentException if the store is full, or a member is too old to support rules
    */
-  public void change(List<Change> changes) throws StoreUnavailable, InterruptedException {
+  void change(String namespace, Consumer<Map<String, RuleGroup>> edit)
+      throws StoreUnavailable, InterruptedException {
+    String key = RULES + encoded(namespace);
     for (int tries = 0; tries < TRIES_MAX; tries++) {
-      if (store.commit(transaction(store.read(RULES), changes)).isTaken()) {
+      Optional<KeyValue> present = withKey(key, store.read(key));
+      Map<String, RuleGroup> groups = new LinkedHashMap<>();
+      present.map(parsed::of).orElse(List.of()).forEach(each -> groups.put(each.name(), each));
+      edit.accept(groups);
+      Condition unchanged =
+          new Condition(key, present.map(KeyValue::revision).orElse(KeyValue.ABSENT));
+      String text = groups.isEmpty() ? null : RuleFile.write(List.copyOf(groups.values()));
+      List<Change> changes = List.of(new Change(key, text));
+      if (store.commit(new Transaction(List.of(unchanged), changes, null)).isTaken()) {
         return;
       }
     }
@@ -354,45 +328,14 @@ final class RuleStore {
       return false;
     }
     List<Condition> conditions = new ArrayList<>();
-    List<Transaction.Change> values = new ArrayList<>();
+    List<Change> values = new ArrayList<>();
     conditions.add(new Condition(FILLED, KeyValue.ABSENT));
-    values.add(new Transaction.Change(FILLED, "yes"));
+    values.add(new Change(FILLED, "yes"));
     namespaces.forEach((namespace, groups) -> {
       String key = RULES + encoded(namespace);
       conditions.add(new Condition(key, KeyValue.ABSENT));
-      values.add(new Transaction.Change(key, RuleFile.write(groups)));
+      values.add(new Change(key, RuleFile.write(groups)));
     });
     return store.commit(new Transaction(conditions, values, null)).isTaken();
-  }
-
-  private Transaction transaction(List<KeyValue> present, List<Change> changes) {
-    Map<String, Long> revisions = new HashMap<>();
-    Map<String, Map<String, RuleGroup>> namespaces = new HashMap<>();
-    for (KeyValue each : present) {
-      revisions.put(each.key(), each.revision());
-      Map<String, RuleGroup> groups = new LinkedHashMap<>();
-      parsed(each).forEach(group -> groups.put(group.name(), group));
-      namespaces.put(each.key(), groups);
-    }
-    Map<String, Map<String, RuleGroup>> changed = new TreeMap<>();
-    for (Change each : changes) {
-      String key = RULES + encoded(each.namespace());
-      Map<String, RuleGroup> groups =
-          changed.computeIfAbsent(key, _ -> namespaces.getOrDefault(key, new LinkedHashMap<>()));
-      switch (each) {
-        case Change.Put(String _, RuleGroup group) -> groups.put(group.name(), group);
-        case Change.Delete(String _, String group) -> groups.remove(group);
-        case Change.DeleteNamespace _ -> groups.clear();
-      }
-    }
-    List<Condition> conditions = new ArrayList<>();
-    List<Transaction.Change> values = new ArrayList<>();
-    changed.forEach((key, groups) -> {
-      conditions.add(new Condition(key, revisions.getOrDefault(key, KeyValue.ABSENT)));
-      @Nullable String text =
-          groups.isEmpty() ? null : RuleFile.write(List.copyOf(groups.values()));
-      values.add(new Transaction.Change(key, text));
-    });
-    return new Transaction(conditions, values, null);
   }
 }

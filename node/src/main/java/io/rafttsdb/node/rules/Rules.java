@@ -48,7 +48,7 @@ public final class Rules implements MetricSource, AutoCloseable {
     this.evaluator = new GroupEvaluator(rules, queries, clock, notifier);
     this.scheduler = new RuleScheduler(slot, rules, evaluator, clock, clockGauge, reachable);
     this.files = new RuleFileLoader(rules, places);
-    this.endpoints = new RuleEndpoints(rules, engine);
+    this.endpoints = new RuleEndpoints(rules, new RuleListing(rules, engine));
   }
 
   public void register(Router.Builder router) {

@@ -3,11 +3,8 @@ package io.rafttsdb.node.rules;
 import io.rafttsdb.command.CommandCodec;
 import io.rafttsdb.command.CommandCodec.UnknownFormat;
 import io.rafttsdb.command.LogCommand;
-import io.rafttsdb.storage.model.Labels;
-import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Transaction;
-import io.rafttsdb.storage.shard.ShardRouting;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -19,33 +16,6 @@ import java.util.stream.Collectors;
  * are stored next to it as text, so that whichever node continues the group can deliver them.
  */
 record ShardedSamples(Map<Integer, SampleBatch> parts) {
-
-  /** Each row must have labels and exactly one sample. */
-  static ShardedSamples of(SampleBatch samples, int shards) {
-    Map<Integer, SampleBatch.Builder> parts = new TreeMap<>();
-    for (int row = 0; row < samples.rowCount(); row++) {
-      Labels labels = samples.definition(row);
-      SampleBatch.Builder part =
-          parts.computeIfAbsent(
-              ShardRouting.shardOf(labels, shards), _ -> new SampleBatch.Builder());
-      int sample = samples.sampleStart(row);
-      NativeHistogram histogram = samples.histogram(sample);
-      part.series(labels);
-      if (histogram == null) {
-        part.sample(samples.timestampMs(sample), samples.valueBits(sample));
-      } else {
-        part.histogram(samples.timestampMs(sample), histogram);
-      }
-    }
-    return new ShardedSamples(
-        parts.entrySet().stream()
-            .collect(
-                Collectors.toMap(
-                    Map.Entry::getKey,
-                    each -> each.getValue().build(),
-                    (a, _) -> a,
-                    TreeMap::new)));
-  }
 
   /** The samples of all shards but 0, one line per shard. */
   String others() {

@@ -7,6 +7,7 @@ import io.rafttsdb.node.rules.Recorded.Result;
 import io.rafttsdb.promql.PromQl.SeriesSource;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
+import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.SampleCursor.SequentialCursor;
 import io.rafttsdb.storage.model.Samples;
@@ -14,6 +15,7 @@ import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.SeriesView;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -101,8 +103,9 @@ final class RecordedTest {
     Recorded recorded = new Recorded(20);
     assertThat(recorded.add(M, new Result(7, null))).isTrue();
     recorded.end(Set.of(M, N));
-    assertThat(recorded.batch().valueBits(0)).isEqualTo(7);
-    assertThat(recorded.batch().valueBits(1)).isEqualTo(Samples.STALE);
+    SampleBatch batch = Objects.requireNonNull(recorded.byShard(1).parts().get(0));
+    assertThat(batch.valueBits(0)).isEqualTo(7);
+    assertThat(batch.valueBits(1)).isEqualTo(Samples.STALE);
   }
 
   @Test
