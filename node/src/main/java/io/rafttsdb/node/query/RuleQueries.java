@@ -43,10 +43,6 @@ public final class RuleQueries {
     this.engine = engine;
   }
 
-  public Expr parse(String expr) {
-    return engine.parse(expr);
-  }
-
   @FunctionalInterface
   public interface Work<T> {
     T with(View storage) throws ApiError, InterruptedException;
@@ -73,8 +69,9 @@ public final class RuleQueries {
      *
      * @param additions overlays samples that are not stored yet
      */
-    public QueryResult instant(Expr expr, long timeMs, UnaryOperator<SeriesSource> additions)
+    public QueryResult instant(String text, long timeMs, UnaryOperator<SeriesSource> additions)
         throws ApiError, InterruptedException {
+      Expr expr = engine.parse(text);
       try (MemoryPool.Share share = reads.memory().take(QUERY_BYTES, MEMORY_WAIT);
           ShardedStorage.Querier series = storage.querier(share)) {
         return engine.instant(

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.NavigableMap;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -187,6 +188,12 @@ record Alert(
         .with("keptMs", keptMs)
         .with("resolvedMs", resolvedMs)
         .with("sentMs", sentMs);
+  }
+
+  static NavigableMap<String, String> texts(Labels labels) {
+    NavigableMap<String, String> texts = new TreeMap<>();
+    labels.forEach(texts::put);
+    return texts;
   }
 
   static JsonObject object(SortedMap<String, String> texts) {

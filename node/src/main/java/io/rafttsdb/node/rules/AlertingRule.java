@@ -17,25 +17,13 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 
-/** Advances the alerts of one rule from one slot to the next, as Prometheus does. */
-final class AlertingRule {
-
-  private final RuleGroup group;
-  private final Rule rule;
-  private final String name;
-  private final RuleSettings settings;
-  private final Queries queries;
-  private final long slotMs;
-
-  /** {@code place} is the rule's index in its group. */
-  AlertingRule(RuleGroup group, int place, RuleSettings settings, Queries queries, long slotMs) {
-    this.group = group;
-    this.rule = group.rules().get(place);
-    this.name = Alert.ruleOf(group, place);
-    this.settings = settings;
-    this.queries = queries;
-    this.slotMs = slotMs;
-  }
+/**
+ * Advances the alerts of one rule from one slot to the next, as Prometheus does.
+ *
+ * @param place the rule's index in its group
+ */
+record AlertingRule(
+    RuleGroup group, int place, RuleSettings settings, Queries queries, long slotMs) {
 
   /**
    * The rule's alerts at this slot.
@@ -47,9 +35,11 @@ final class AlertingRule {
   List<Alert> next(
       List<Alert> before, List<Element> found, ToLongFunction<SortedMap<String, String>> since)
       throws RuleFailure {
+    Rule rule = group.rules().get(place);
+    String name = Alert.ruleOf(group, place);
     Map<SortedMap<String, String>, Alert> present = new LinkedHashMap<>();
     for (Element each : found) {
-      Alert alert = alert(each);
+      Alert alert = pending(rule, name, each, since);
       if (present.put(alert.labels(), alert) != null) {
         throw new RuleFailure(
             "vector contains metrics with the same labelset after applying alert labels");
@@ -67,14 +57,7 @@ final class AlertingRule {
       }
     }
     for (Alert each : present.values()) {
-      Alert begun =
-          Alert.pending(
-              name,
-              each.labels(),
-              each.annotations(),
-              each.value(),
-              since.applyAsLong(each.labels()));
-      next.add(begun.holds(each, slotMs, rule.forMs()));
+      next.add(each.holds(each, slotMs, rule.forMs()));
     }
     long active = next.stream().filter(Alert::isActive).count();
     if (group.limit() > 0 && active > group.limit()) {
@@ -83,9 +66,13 @@ final class AlertingRule {
     return next;
   }
 
-  private Alert alert(Element element) {
-    NavigableMap<String, String> ofSeries = new TreeMap<>();
-    element.labels().forEach(ofSeries::put);
+  /** The alert that a result is if it is new. */
+  private Alert pending(
+      Rule rule,
+      String ruleName,
+      Element element,
+      ToLongFunction<SortedMap<String, String>> since) {
+    NavigableMap<String, String> ofSeries = Alert.texts(element.labels());
     AlertValues values =
         new AlertValues(
             ofSeries,
@@ -101,7 +88,7 @@ final class AlertingRule {
     labels.put(Alert.NAME, rule.name());
     NavigableMap<String, String> annotations = new TreeMap<>();
     rule.annotations().forEach((name, text) -> annotations.put(name, expanded(text, values)));
-    return Alert.pending(name, labels, annotations, element.value(), slotMs);
+    return Alert.pending(ruleName, labels, annotations, element.value(), since.applyAsLong(labels));
   }
 
   private static void set(SortedMap<String, String> labels, String name, String value) {

@@ -20,10 +20,9 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Base64;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.SequencedMap;
 import java.util.SortedMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Collectors;
@@ -54,7 +53,8 @@ final class Alertmanager implements AutoCloseable {
   private final Thread thread;
 
   // Guarded by this.
-  private final Map<SortedMap<String, String>, Notification> waiting = new LinkedHashMap<>();
+  private final SequencedMap<SortedMap<String, String>, Notification> waiting =
+      new LinkedHashMap<>();
   private boolean isClosed;
 
   private final LongAdder sent = new LongAdder();
@@ -78,14 +78,9 @@ final class Alertmanager implements AutoCloseable {
   }
 
   synchronized void enqueue(List<Notification> notifications) {
-    for (Notification each : notifications) {
-      var _ = waiting.remove(each.labels); // moves it to the end of the queue
-      waiting.put(each.labels, each);
-    }
-    Iterator<Notification> oldest = waiting.values().iterator();
+    notifications.forEach(each -> waiting.putLast(each.labels, each));
     while (waiting.size() > ALERTS_MAX) {
-      var _ = oldest.next();
-      oldest.remove();
+      var _ = waiting.pollFirstEntry();
       dropped.increment();
     }
     notifyAll();
@@ -113,10 +108,8 @@ final class Alertmanager implements AutoCloseable {
       wait();
     }
     List<Notification> taken = new ArrayList<>();
-    Iterator<Notification> all = waiting.values().iterator();
-    while (!isClosed && all.hasNext() && taken.size() < ALERTS_PER_REQUEST) {
-      taken.add(all.next());
-      all.remove();
+    while (!isClosed && !waiting.isEmpty() && taken.size() < ALERTS_PER_REQUEST) {
+      taken.add(waiting.pollFirstEntry().getValue());
     }
     return taken;
   }
@@ -148,26 +141,21 @@ final class Alertmanager implements AutoCloseable {
     }
   }
 
-  void collect(MetricSink sink, String name) {
+  void collect(MetricSink sink) {
     int length;
     synchronized (this) {
       length = waiting.size();
     }
-    String label = "alertmanager";
-    sink.counter("prometheus_notifications_sent_total", "Alerts told.", sent.sum(), label, name);
+    sink.counter("prometheus_notifications_sent_total", "Alerts told.", sent.sum());
     sink.counter(
         "prometheus_notifications_errors_total",
         "Alerts that could not be told at once.",
-        errors.sum(),
-        label,
-        name);
+        errors.sum());
     sink.counter(
         "prometheus_notifications_dropped_total",
         "Alerts that were not told, as there were too many or it took too long.",
-        dropped.sum(),
-        label,
-        name);
-    sink.gauge("prometheus_notifications_queue_length", "Alerts to be told.", length, label, name);
+        dropped.sum());
+    sink.gauge("prometheus_notifications_queue_length", "Alerts to be told.", length);
   }
 
   @Override

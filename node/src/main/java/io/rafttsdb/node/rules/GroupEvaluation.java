@@ -2,7 +2,6 @@ package io.rafttsdb.node.rules;
 
 import io.rafttsdb.node.config.RuleSettings;
 import io.rafttsdb.node.query.ApiError;
-import io.rafttsdb.node.query.RuleQueries;
 import io.rafttsdb.node.query.RuleQueries.View;
 import io.rafttsdb.node.rules.GroupStatus.RuleStatus;
 import io.rafttsdb.node.rules.Recorded.Result;
@@ -23,11 +22,8 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -50,7 +46,6 @@ final class GroupEvaluation {
    */
   record Slot(long slotMs, long sampleMs, UnaryOperator<SeriesSource> watched, boolean mayWait) {}
 
-  private final RuleQueries queries;
   private final View storage;
   private final InstantSource clock;
   private final RuleSettings settings;
@@ -66,30 +61,13 @@ final class GroupEvaluation {
   private final Set<Labels> present = new HashSet<>();
 
   GroupEvaluation(
-      RuleQueries queries,
-      View storage,
-      InstantSource clock,
-      RuleSettings settings,
-      RuleGroup group,
-      Slot slot) {
-    this.queries = queries;
+      View storage, InstantSource clock, RuleSettings settings, RuleGroup group, Slot slot) {
     this.storage = storage;
     this.clock = clock;
     this.settings = settings;
     this.group = group;
     this.slot = slot;
     this.recorded = new Recorded(slot.sampleMs);
-  }
-
-  /** The metric names that the group records, sorted. */
-  static List<String> records(RuleGroup group) {
-    Set<String> names = new TreeSet<>();
-    for (Rule rule : group.rules()) {
-      if (!rule.isAlert()) {
-        names.add(rule.name());
-      }
-    }
-    return List.copyOf(names);
   }
 
   /** The samples to store, once {@link #evaluate} has returned. */
@@ -195,12 +173,9 @@ final class GroupEvaluation {
 
   private List<Element> value(String expr, UnaryOperator<SeriesSource> seen)
       throws ApiError, RuleFailure, InterruptedException {
-    return switch (storage
-        .instant(
-            queries.parse(expr),
-            slot.sampleMs,
-            source -> seen.apply(recorded.over(slot.watched.apply(source))))
-        .value()) {
+    UnaryOperator<SeriesSource> overlay =
+        source -> seen.apply(recorded.over(slot.watched.apply(source)));
+    return switch (storage.instant(expr, slot.sampleMs, overlay).value()) {
       case Value.Vector(long _, List<Element> elements) -> elements;
       case Value.Scalar(long _, double value) -> List.of(new Element(Labels.EMPTY, value));
       case Value.StringValue _, Value.Matrix _ ->
@@ -226,7 +201,7 @@ final class GroupEvaluation {
     for (Alert each : next) {
       for (Labels series : each.series()) {
         double value = series.metricName().equals(Alert.SINCE_SERIES) ? each.activeMs() / 1000 : 1;
-        boolean _ = recorded.add(series, new Result(Double.doubleToRawLongBits(value), null));
+        boolean _ = recorded.add(series, Result.of(value));
       }
     }
     return (int) next.stream().filter(Alert::isActive).count();
@@ -253,23 +228,17 @@ final class GroupEvaluation {
     for (Element each : value("last_over_time(" + Alert.SINCE_SERIES + selector + "[1h])")) {
       long sinceMs = (long) (each.value() * 1000);
       if (sinceMs > 0 && sinceMs <= slot.slotMs) {
-        since.put(texts(each.labels().without(Labels.METRIC_NAME)), sinceMs);
+        since.put(Alert.texts(each.labels().without(Labels.METRIC_NAME)), sinceMs);
       }
     }
     return since;
-  }
-
-  private static SortedMap<String, String> texts(Labels labels) {
-    NavigableMap<String, String> texts = new TreeMap<>();
-    labels.forEach(texts::put);
-    return texts;
   }
 
   /** Implements {@code query} in templates. */
   private List<Sample> samples(String expr) {
     try {
       return value(expr).stream()
-          .map(each -> new Sample(texts(each.labels()), each.value()))
+          .map(each -> new Sample(Alert.texts(each.labels()), each.value()))
           .toList();
     } catch (ApiError | RuleFailure e) {
       throw new EvaluationError(String.valueOf(e.getMessage()));
@@ -289,9 +258,7 @@ final class GroupEvaluation {
     for (Element each : elements) {
       Histogram histogram = each.histogram();
       Result result =
-          new Result(
-              histogram == null ? Double.doubleToRawLongBits(each.value()) : 0,
-              histogram == null ? null : histogram.toStored());
+          histogram == null ? Result.of(each.value()) : new Result(0, histogram.toStored());
       if (results.put(group.recorded(rule, each.labels()), result) != null) {
         throw new RuleFailure(
             "vector contains metrics with the same labelset after applying rule labels");

@@ -9,6 +9,7 @@ import io.rafttsdb.node.query.ApiError;
 import io.rafttsdb.node.query.RuleQueries;
 import io.rafttsdb.node.query.RuleQueries.View;
 import io.rafttsdb.node.rules.GroupStatus.RuleStatus;
+import io.rafttsdb.node.rules.RuleStore.Evaluated;
 import io.rafttsdb.node.rules.RuleStore.GroupKey;
 import io.rafttsdb.node.rules.RuleStore.Slot;
 import io.rafttsdb.node.rules.RuleStore.StoredGroup;
@@ -29,6 +30,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -95,23 +97,24 @@ final class GroupEvaluator implements MetricSource {
       Slot before = store.slots().get(group.key()); // at least as new as the storage view
       Next due =
           assignment.plan.next(before == null ? null : before.status().slotMs(), assignment.nowMs);
-      return due.slotMs() <= assignment.nowMs && evaluate(storage, group, before, due, assignment);
+      try {
+        return due.slotMs() <= assignment.nowMs
+            && evaluate(storage, group, before, due, assignment);
+      } catch (StoreUnavailable e) {
+        throw new ApiError(ApiError.Type.UNAVAILABLE, e.getMessage()); // the slot is tried again
+      }
     });
   }
 
   private boolean evaluate(
       View storage, StoredGroup group, @Nullable Slot before, Next due, Assignment assignment)
-      throws ApiError, InterruptedException {
+      throws ApiError, StoreUnavailable, InterruptedException {
     GroupStatus earlier = before == null ? null : before.status();
     RuleSettings settings = store.settings();
     // Read after the slot: if the alerts are newer, so is the stored slot, and the commit is
     // rejected.
     List<Alert> alertsBefore = store.alerts(group.key());
-    boolean _ =
-        unavailable(() -> {
-          store.deliverLast(group.key());
-          return true;
-        });
+    store.deliverLast(group.key());
     long sampleMs = assignment.plan.sampleMs(due.slotMs());
     boolean isLate =
         assignment.nowMs - due.slotMs() >= OUTAGE.toMillis() + assignment.plan.intervalMs();
@@ -124,11 +127,10 @@ final class GroupEvaluator implements MetricSource {
                     ? known
                     : new Attempt(due.slotMs(), beginNanos));
     long waitedNanos = beginNanos - attempt.sinceNanos;
-    List<String> records = GroupEvaluation.records(group.group());
+    List<String> records = group.group().records();
     LateInputs inputs = new LateInputs(Set.copyOf(records), assignment.nowMs);
     GroupEvaluation evaluation =
         new GroupEvaluation(
-            queries,
             storage,
             clock,
             settings,
@@ -160,20 +162,23 @@ final class GroupEvaluator implements MetricSource {
     // catch up send nothing: only the final state matters.
     boolean forceResend =
         earlier != null && !Objects.equals(lastNotifiedMs.get(group.key()), earlier.slotMs());
-    Notifier.Marked alerts =
-        isLate
-            ? new Notifier.Marked(evaluation.alerts(), List.of())
-            : Notifier.mark(evaluation.alerts(), due.slotMs(), forceResend);
-    RuleStore.Evaluated evaluated =
-        new RuleStore.Evaluated(status, alertsBefore, alerts.all(), evaluation.recorded());
-    Committed committed = unavailable(() -> store.commit(group, before, evaluated));
+    Predicate<Alert> isSent = each -> !isLate && each.isToBeSent(due.slotMs(), forceResend);
+    // The send time is committed before sending, so that the next evaluator knows it.
+    List<Alert> alerts =
+        evaluation.alerts().stream()
+            .map(each -> isSent.test(each) ? each.sent(due.slotMs()) : each)
+            .toList();
+    Committed committed =
+        store.commit(
+            group, before, new Evaluated(status, alertsBefore, alerts, evaluation.recorded()));
     if (!committed.isTaken()) {
       return false;
     }
     if (committed.refusedSamples() > 0) { // limits apply to rules as they do to other writes
       log.warn("{}: {} results were refused", group.key(), committed.refusedSamples());
     }
-    notifier.send(group.group(), alerts.toSend(), settings, assignment.plan.intervalMs());
+    List<Alert> toSend = evaluation.alerts().stream().filter(isSent).toList();
+    notifier.send(group.group(), toSend, settings, assignment.plan.intervalMs());
     lastNotifiedMs.put(group.key(), due.slotMs());
     if (isLate) {
       long nextMs = assignment.plan.next(due.slotMs(), assignment.nowMs).slotMs();
@@ -197,26 +202,11 @@ final class GroupEvaluator implements MetricSource {
   private Set<String> ownMetrics(GroupKey key, GroupStatus status, RuleSettings settings) {
     Set<String> own = new HashSet<>(status.records());
     for (StoredGroup other : store.applied()) {
-      if (!other.key().equals(key)
-          && SlotPlan.of(other.key(), other.group(), settings).recordsAt(status.sampleMs())) {
-        GroupEvaluation.records(other.group()).forEach(own::remove);
+      if (!other.key().equals(key) && other.plan(settings).recordsAt(status.sampleMs())) {
+        other.group().records().forEach(own::remove);
       }
     }
     return own;
-  }
-
-  @FunctionalInterface
-  private interface StoreCall<T> {
-    T call() throws StoreUnavailable, InterruptedException;
-  }
-
-  /** Maps an unavailable store to the error that makes the slot be retried. */
-  private static <T> T unavailable(StoreCall<T> store) throws ApiError, InterruptedException {
-    try {
-      return store.call();
-    } catch (StoreUnavailable e) {
-      throw new ApiError(ApiError.Type.UNAVAILABLE, e.getMessage());
-    }
   }
 
   /** Writes stale markers for the series of a deleted group. */
@@ -225,11 +215,7 @@ final class GroupEvaluator implements MetricSource {
     Recorded ends = new Recorded(status.sampleMs() + 1);
     store.alerts(key).forEach(each -> ends.end(each.series()));
     Set<String> metrics = ownMetrics(key, status, store.settings());
-    boolean _ =
-        queries.evaluate(storage -> {
-          ends.end(storage.seriesAt(metrics, status.sampleMs()));
-          return true;
-        });
+    ends.end(queries.evaluate(storage -> storage.seriesAt(metrics, status.sampleMs())));
     store.end(key, last, ends);
   }
 

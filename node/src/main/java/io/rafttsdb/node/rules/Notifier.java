@@ -43,29 +43,6 @@ final class Notifier implements MetricSource, AutoCloseable {
     this.access = access;
   }
 
-  /**
-   * Alerts with their send times updated.
-   *
-   * @param toSend those to send now
-   */
-  record Marked(List<Alert> all, List<Alert> toSend) {}
-
-  /** The send time is committed before sending, so that the next evaluator knows it. */
-  static Marked mark(List<Alert> alerts, long slotMs, boolean forceResend) {
-    List<Alert> all = new ArrayList<>();
-    List<Alert> toSend = new ArrayList<>();
-    for (Alert each : alerts) {
-      if (each.isToBeSent(slotMs, forceResend)) {
-        Alert sent = each.sent(slotMs);
-        all.add(sent);
-        toSend.add(sent);
-      } else {
-        all.add(each);
-      }
-    }
-    return new Marked(all, toSend);
-  }
-
   void send(RuleGroup group, List<Alert> alerts, RuleSettings settings, long intervalMs) {
     if (alerts.isEmpty()) {
       return;
@@ -105,12 +82,8 @@ final class Notifier implements MetricSource, AutoCloseable {
     }
     Labels.Builder all = new Labels.Builder();
     labels.forEach(all::set);
-    labels.clear();
     Labels changed = settings.alertRelabeling().apply(all.build());
-    if (changed != null) {
-      changed.forEach(labels::put);
-    }
-    return labels;
+    return Alert.texts(changed == null ? Labels.EMPTY : changed);
   }
 
   private String link(RuleSettings settings, Rule rule) {
@@ -123,15 +96,12 @@ final class Notifier implements MetricSource, AutoCloseable {
     if (isClosed) {
       return List.of();
     }
-    alertmanagers
-        .entrySet()
-        .removeIf(each -> {
-          boolean isGone = !addresses.contains(each.getKey());
-          if (isGone) {
-            each.getValue().close();
-          }
-          return isGone;
-        });
+    alertmanagers.forEach((address, each) -> {
+      if (!addresses.contains(address)) {
+        each.close();
+      }
+    });
+    alertmanagers.keySet().retainAll(addresses);
     addresses.forEach(each ->
         alertmanagers.computeIfAbsent(each, address -> new Alertmanager(address, access, clock)));
     return List.copyOf(alertmanagers.values());
@@ -139,7 +109,8 @@ final class Notifier implements MetricSource, AutoCloseable {
 
   @Override
   public synchronized void collect(MetricSink sink) {
-    alertmanagers.forEach((address, each) -> each.collect(sink, address.toString()));
+    alertmanagers.forEach(
+        (address, each) -> each.collect(sink.with("alertmanager", address.toString())));
   }
 
   @Override

@@ -28,7 +28,11 @@ import org.jspecify.annotations.Nullable;
 final class Recorded {
 
   /** The bits of a float, or a histogram. */
-  record Result(long bits, @Nullable NativeHistogram histogram) {}
+  record Result(long bits, @Nullable NativeHistogram histogram) {
+    static Result of(double value) {
+      return new Result(Double.doubleToRawLongBits(value), null);
+    }
+  }
 
   private final long timeMs;
   private final SortedMap<Labels, Result> results = new TreeMap<>();

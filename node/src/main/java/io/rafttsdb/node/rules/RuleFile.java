@@ -3,7 +3,7 @@ package io.rafttsdb.node.rules;
 import io.rafttsdb.node.rules.RuleFile.RuleError.Fault;
 import io.rafttsdb.promql.ast.DurationText;
 import io.rafttsdb.promql.parse.Feature;
-import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -52,7 +52,7 @@ public final class RuleFile {
    * @throws RuleError with every fault found
    */
   public static RuleGroup parseGroup(String yaml) {
-    return RuleReader.group(yaml, Feature.none()).groups().getFirst();
+    return RuleReader.group(yaml);
   }
 
   /**
@@ -116,11 +116,7 @@ public final class RuleFile {
       fields.put("limit", group.limit());
     }
     putLabels(fields, "labels", group.labels());
-    List<Map<String, Object>> rules = new ArrayList<>();
-    for (Rule rule : group.rules()) {
-      rules.add(fields(rule));
-    }
-    fields.put("rules", rules);
+    fields.put("rules", group.rules().stream().map(RuleFile::fields).toList());
     return fields;
   }
 
@@ -154,9 +150,13 @@ public final class RuleFile {
 
     private final List<Fault> faults;
 
-    RuleError(List<Fault> faults) {
+    RuleError(List<Fault> found) {
+      List<Fault> faults =
+          found.stream()
+              .sorted(Comparator.comparingInt(Fault::line).thenComparingInt(Fault::column))
+              .toList();
       super(faults.stream().map(Fault::toString).collect(Collectors.joining("\n")));
-      this.faults = List.copyOf(faults);
+      this.faults = faults;
     }
 
     public List<Fault> faults() {

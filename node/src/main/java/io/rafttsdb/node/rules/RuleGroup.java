@@ -35,6 +35,16 @@ public record RuleGroup(
     rules = List.copyOf(rules);
   }
 
+  /** The metric names that the group records, sorted. */
+  List<String> records() {
+    return rules.stream()
+        .filter(rule -> !rule.isAlert())
+        .map(Rule::name)
+        .distinct()
+        .sorted()
+        .toList();
+  }
+
   /** The labels under which a recording rule stores a result series. */
   public Labels recorded(Rule rule, Labels ofSeries) {
     Labels.Builder recorded = ofSeries.toBuilder().set(Labels.METRIC_NAME, rule.name());

@@ -16,7 +16,6 @@ import io.rafttsdb.promql.value.QueryException.InvalidQuery;
 import io.rafttsdb.storage.model.Labels;
 import java.io.StringReader;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -68,7 +67,7 @@ final class RuleReader {
   private final Set<Feature> features;
   private final List<Fault> faults = new ArrayList<>();
   private final List<Fault> warnings = new ArrayList<>();
-  private final Map<List<Object>, String> ruleNames = new HashMap<>();
+  private final Map<List<Object>, Integer> ruleLines = new HashMap<>();
   private final Map<MappingNode, List<NodeTuple>> merged = new HashMap<>();
   private String group = "";
   private String rule = "";
@@ -82,40 +81,29 @@ final class RuleReader {
 
   static Checked file(String yaml, Set<Feature> features) {
     RuleReader reader = new RuleReader(yaml, features);
-    Node root = reader.compose(yaml);
-    List<RuleGroup> groups = root == null ? List.of() : reader.groups(root);
-    return reader.end(groups);
+    Node root = compose(yaml);
+    return reader.end(root == null ? List.of() : reader.groups(root));
   }
 
-  static Checked group(String yaml, Set<Feature> features) {
-    RuleReader reader = new RuleReader(yaml, features);
-    Node root = reader.compose(yaml);
+  static RuleGroup group(String yaml) {
+    RuleReader reader = new RuleReader(yaml, Feature.none());
+    Node root = compose(yaml);
     if (root == null) {
-      reader.faults.add(new Fault(1, 1, "", "", "a group with a name and rules", "nothing"));
-      return reader.end(List.of());
+      throw unreadable(null, "a group with a name and rules", "nothing");
     }
-    return reader.end(reader.group(root));
+    return reader.end(reader.group(root)).groups().getFirst();
   }
 
   private Checked end(List<RuleGroup> groups) {
-    Comparator<Fault> order = Comparator.comparingInt(Fault::line).thenComparingInt(Fault::column);
     if (!faults.isEmpty()) {
-      throw new RuleError(faults.stream().sorted(order).toList());
+      throw new RuleError(faults);
     }
     return new Checked(groups, List.copyOf(warnings));
   }
 
-  private @Nullable Node compose(String yaml) {
+  private static @Nullable Node compose(String yaml) {
     if (yaml.length() > RuleFile.LENGTH_MAX) {
-      throw new RuleError(
-          List.of(
-              new Fault(
-                  1,
-                  1,
-                  "",
-                  "",
-                  "at most " + RuleFile.LENGTH_MAX + " characters",
-                  yaml.length() + "")));
+      throw unreadable(null, "at most " + RuleFile.LENGTH_MAX + " characters", yaml.length() + "");
     }
     LoaderOptions options = new LoaderOptions();
     // Count() limits what aliases expand to.
@@ -123,13 +111,23 @@ final class RuleReader {
     try {
       return new Yaml(options).compose(new StringReader(yaml));
     } catch (MarkedYAMLException e) {
-      Mark mark = e.getProblemMark();
-      int line = mark == null ? 1 : mark.getLine() + 1;
-      int column = mark == null ? 1 : mark.getColumn() + 1;
-      throw new RuleError(List.of(new Fault(line, column, "", "", "YAML", e.getProblem() + "")));
+      throw unreadable(e.getProblemMark(), "YAML", e.getProblem() + "");
     } catch (YAMLException e) {
-      throw new RuleError(List.of(new Fault(1, 1, "", "", "YAML", e.getMessage() + "")));
+      throw unreadable(null, "YAML", e.getMessage() + "");
     }
+  }
+
+  /** The only fault of a text that is not read at all; without a mark, at its start. */
+  private static RuleError unreadable(@Nullable Mark mark, String expected, String got) {
+    int line = mark == null ? 1 : mark.getLine() + 1;
+    int column = mark == null ? 1 : mark.getColumn() + 1;
+    return new RuleError(List.of(new Fault(line, column, "", "", expected, got)));
+  }
+
+  /** Ends parsing at a limit. */
+  private RuleError tooMany(Node at, int max, String what) {
+    fault(at, "at most " + max + " " + what, "more");
+    return new RuleError(faults);
   }
 
   private void fault(Node at, String expected, String got) {
@@ -140,7 +138,7 @@ final class RuleReader {
   private void fault(int line, int column, String expected, String got) {
     faults.add(new Fault(line, column, group, rule, expected, got));
     if (faults.size() == FAULTS_MAX) {
-      end(List.of());
+      throw new RuleError(faults);
     }
   }
 
@@ -170,17 +168,23 @@ final class RuleReader {
 
   private static String shown(Node node) {
     return node instanceof ScalarNode scalar
-        ? "\"" + cut(scalar.getValue()) + "\""
+        ? quoted(scalar.getValue())
         : node instanceof SequenceNode ? "a list" : "names and values";
+  }
+
+  private static String quoted(String text) {
+    return "\"" + cut(text) + "\"";
   }
 
   private static String cut(String text) {
     return text.length() <= SHOWN_MAX ? text : text.substring(0, SHOWN_MAX) + "...";
   }
 
-  /** All pairs of a mapping: its own, then those merged in with {@code <<}. */
-  private List<NodeTuple> merged(MappingNode mapping) {
-    return merged(mapping, 0);
+  /**
+   * All pairs of a mapping: its own, then those merged in with {@code <<}. None for other nodes.
+   */
+  private List<NodeTuple> merged(@Nullable Node node) {
+    return node instanceof MappingNode mapping ? merged(mapping, 0) : List.of();
   }
 
   private List<NodeTuple> merged(MappingNode mapping, int depth) {
@@ -189,8 +193,7 @@ final class RuleReader {
       return known;
     }
     if (depth > MERGES_MAX) {
-      fault(mapping, "at most " + MERGES_MAX + " merges in one another", "more");
-      end(List.of());
+      throw tooMany(mapping, MERGES_MAX, "merges in one another");
     }
     merged.put(mapping, List.of()); // ends the recursion if a mapping merges itself
     List<NodeTuple> all = new ArrayList<>();
@@ -230,22 +233,20 @@ final class RuleReader {
   private void count(Node node, int length) {
     characters += length;
     if (characters > RuleFile.LENGTH_MAX) {
-      fault(node, "at most " + RuleFile.LENGTH_MAX + " characters in all values", "more");
-      end(List.of());
+      throw tooMany(node, RuleFile.LENGTH_MAX, "characters in all values");
     }
   }
 
   /** A mapping's entries; empty if the node is missing or null. */
   private Map<String, Node> pairs(@Nullable Node node, String of) {
     Map<String, Node> pairs = new LinkedHashMap<>();
-    if (node instanceof MappingNode mapping) {
-      for (NodeTuple pair : merged(mapping)) {
-        String name = text(pair.getKeyNode(), "a name");
-        if (pairs.putIfAbsent(name, pair.getValueNode()) != null) {
-          fault(pair.getKeyNode(), "each name once in " + of, "\"" + cut(name) + "\" again");
-        }
+    for (NodeTuple pair : merged(node)) {
+      String name = text(pair.getKeyNode(), "a name");
+      if (pairs.putIfAbsent(name, pair.getValueNode()) != null) {
+        fault(pair.getKeyNode(), "each name once in " + of, quoted(name) + " again");
       }
-    } else if (node != null && !isNothing(node)) {
+    }
+    if (node != null && !(node instanceof MappingNode) && !isNothing(node)) {
       fault(node, of + " as names and values", shown(node));
     }
     return pairs;
@@ -253,15 +254,13 @@ final class RuleReader {
 
   private Map<String, Node> fields(Node node, Set<String> known, String of) {
     Map<String, Node> fields = pairs(node, of);
-    if (node instanceof MappingNode mapping) {
-      for (NodeTuple pair : merged(mapping)) {
-        if (pair.getKeyNode() instanceof ScalarNode key && !known.contains(key.getValue())) {
-          String meant = Spelling.closest(key.getValue(), known, SUGGESTED_DISTANCE_MAX);
-          fault(
-              key,
-              meant.isEmpty() ? "one of " + String.join(", ", new TreeSet<>(known)) : meant,
-              "the unknown field " + cut(key.getValue()));
-        }
+    for (NodeTuple pair : merged(node)) {
+      if (pair.getKeyNode() instanceof ScalarNode key && !known.contains(key.getValue())) {
+        String meant = Spelling.closest(key.getValue(), known, SUGGESTED_DISTANCE_MAX);
+        fault(
+            key,
+            meant.isEmpty() ? "one of " + String.join(", ", new TreeSet<>(known)) : meant,
+            "the unknown field " + cut(key.getValue()));
       }
     }
     return fields;
@@ -295,13 +294,11 @@ final class RuleReader {
 
   /** Reads a name before the mapping's fields are checked, so that their faults can mention it. */
   private String peek(Node node, String field) {
-    if (node instanceof MappingNode mapping) {
-      for (NodeTuple pair : merged(mapping)) {
-        if (pair.getKeyNode() instanceof ScalarNode key
-            && key.getValue().equals(field)
-            && pair.getValueNode() instanceof ScalarNode value) {
-          return value.getValue();
-        }
+    for (NodeTuple pair : merged(node)) {
+      if (pair.getKeyNode() instanceof ScalarNode key
+          && key.getValue().equals(field)
+          && pair.getValueNode() instanceof ScalarNode value) {
+        return value.getValue();
       }
     }
     return "";
@@ -315,7 +312,7 @@ final class RuleReader {
     try {
       return DurationText.parseMs(text);
     } catch (IllegalArgumentException e) {
-      fault(node, "a duration as 30s, 5m or 1h30m", "\"" + cut(text) + "\"");
+      fault(node, "a duration as 30s, 5m or 1h30m", quoted(text));
       return 0;
     }
   }
@@ -328,7 +325,7 @@ final class RuleReader {
     try {
       return Math.max(0, Integer.parseInt(text)); // negative means unlimited, as in Prometheus
     } catch (NumberFormatException e) {
-      fault(node, "a whole number as limit", "\"" + cut(text) + "\"");
+      fault(node, "a whole number as limit", quoted(text));
       return 0;
     }
   }
@@ -369,8 +366,7 @@ final class RuleReader {
     List<Node> nodes = list(fields.get("rules"), "rules");
     rules += nodes.size();
     if (rules > RuleFile.RULES_MAX) {
-      fault(node, "at most " + RuleFile.RULES_MAX + " rules", "more");
-      end(List.of());
+      throw tooMany(node, RuleFile.RULES_MAX, "rules");
     }
     List<Rule> read = new ArrayList<>();
     for (Node each : nodes) {
@@ -395,7 +391,7 @@ final class RuleReader {
     }
     Node recorded = fields.get("record");
     if (recorded != null && !isAlert && (name.indexOf('{') >= 0 || name.indexOf('}') >= 0)) {
-      fault(recorded, "a metric's name without braces", "\"" + cut(name) + "\"");
+      fault(recorded, "a metric's name without braces", quoted(name));
     }
     String expr = expr(node, fields.get("expr"));
     long forMs = duration(fields.get("for"), 0);
@@ -445,7 +441,7 @@ final class RuleReader {
       String name = pair.getKey();
       Node value = pair.getValue();
       if (name.isEmpty() || (name.equals(Labels.METRIC_NAME) && what.equals("labels"))) {
-        fault(value, "the name of a label", "\"" + cut(name) + "\"");
+        fault(value, "the name of a label", quoted(name));
       }
       String text = text(value, "one text as " + name);
       labels.put(name, text);
@@ -467,17 +463,12 @@ final class RuleReader {
     SortedMap<String, String> labels = new TreeMap<>(groupLabels);
     labels.putAll(read.labels());
     Mark mark = node.getStartMark();
-    String place = "line " + (mark.getLine() + 1);
-    String first = ruleNames.putIfAbsent(List.of(read.isAlert(), read.name(), labels), place);
+    int line = mark.getLine() + 1;
+    Integer first = ruleLines.putIfAbsent(List.of(read.isAlert(), read.name(), labels), line);
     if (first != null) {
+      String got = "those of the rule in line " + first;
       warnings.add(
-          new Fault(
-              mark.getLine() + 1,
-              mark.getColumn() + 1,
-              group,
-              rule,
-              "another name or other labels",
-              "those of the rule in " + first));
+          new Fault(line, mark.getColumn() + 1, group, rule, "another name or other labels", got));
     }
   }
 }

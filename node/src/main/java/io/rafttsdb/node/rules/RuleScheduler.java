@@ -5,6 +5,7 @@ import io.rafttsdb.node.cluster.Pause;
 import io.rafttsdb.node.cluster.ReplicaSlot;
 import io.rafttsdb.node.monitor.ClockGauge;
 import io.rafttsdb.node.query.ApiError;
+import io.rafttsdb.node.rules.GroupEvaluator.Assignment;
 import io.rafttsdb.node.rules.RuleStore.GroupKey;
 import io.rafttsdb.node.rules.RuleStore.Slot;
 import io.rafttsdb.node.rules.RuleStore.StoredGroup;
@@ -108,33 +109,50 @@ final class RuleScheduler implements AutoCloseable {
     Map<GroupKey, Slot> last = store.slots();
     List<StoredGroup> groups = store.applied();
     for (StoredGroup group : groups) {
-      Slot before = last.get(group.key());
-      if (isDue(group, before, voters, self) && inProgress.add(group.key())) {
-        Thread.ofVirtual().name("rules-of-a-group").start(() -> evaluate(group, voters, self));
+      if (isDue(group, last.get(group.key()), voters, self)) {
+        start(Job.EVALUATION, group.key(), () -> evaluate(group, voters, self));
       }
     }
     evaluator.retain(groups.stream().map(StoredGroup::key).toList());
     if (isLeading) {
       groups.forEach(group -> last.remove(group.key()));
-      last.forEach((key, slot) -> {
-        if (inProgress.add(key)) {
-          Thread.ofVirtual().name("end-of-a-group").start(() -> end(key, slot));
-        }
-      });
+      last.forEach((key, slot) -> start(Job.END, key, () -> evaluator.end(key, slot)));
     }
   }
 
-  private void end(GroupKey key, Slot last) {
+  /**
+   * What is done for a group: the name of its thread, and what the log calls a retry and a failure.
+   */
+  private record Job(String thread, String retried, String failed) {
+    static final Job EVALUATION = new Job("rules-of-a-group", "a slot", "the evaluation");
+    static final Job END = new Job("end-of-a-group", "its end", "the end of a deleted group");
+  }
+
+  @FunctionalInterface
+  private interface Work {
+    void run() throws ApiError, StoreUnavailable, InterruptedException;
+  }
+
+  /** Starts work on a thread of its own, unless the group has some in progress. */
+  private void start(Job job, GroupKey key, Work work) {
+    if (inProgress.add(key)) {
+      Thread.ofVirtual().name(job.thread).start(() -> run(job, key, work));
+    }
+  }
+
+  private void run(Job job, GroupKey key, Work work) {
     try {
-      evaluator.end(key, last);
-    } catch (ApiError | StoreUnavailable e) {
-      log.debug("{}: its end is tried again", key, e);
-      pause();
+      try {
+        work.run();
+      } catch (ApiError | StoreUnavailable e) {
+        log.debug("{}: {} is tried again", key, job.retried, e);
+        Pause.of(PAUSE);
+      } catch (RuntimeException e) {
+        log.error("{}: {} failed; it is tried again", key, job.failed, e);
+        Pause.of(PAUSE);
+      }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-    } catch (RuntimeException e) {
-      log.error("{}: the end of a deleted group failed; it is tried again", key, e);
-      pause();
     } finally {
       inProgress.remove(key);
     }
@@ -143,7 +161,7 @@ final class RuleScheduler implements AutoCloseable {
   private boolean isDue(
       StoredGroup group, @Nullable Slot before, List<String> voters, String self) {
     long nowMs = nowMs();
-    SlotPlan plan = plan(group);
+    SlotPlan plan = group.plan(store.settings());
     long slotMs = plan.next(before == null ? null : before.status().slotMs(), nowMs).slotMs();
     if (slotMs > nowMs) {
       return false;
@@ -157,49 +175,22 @@ final class RuleScheduler implements AutoCloseable {
     return nowMs - sinceMs >= order.indexOf(self) * TAKEOVER_DELAY.toMillis();
   }
 
-  private SlotPlan plan(StoredGroup group) {
-    return SlotPlan.of(group.key(), group.group(), store.settings());
-  }
-
   /** Evaluates all due slots in order, as long as the group stays with this node. */
-  private void evaluate(StoredGroup group, List<String> voters, String self) {
-    try {
-      while (!isClosed && evaluateNext(group, voters, self)) {
-        // continue with the next slot
-      }
-    } catch (ApiError e) {
-      log.debug("{}: a slot is tried again", group.key(), e);
-      pause();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    } catch (RuntimeException e) {
-      log.error("{}: the evaluation failed; it is tried again", group.key(), e);
-      pause();
-    } finally {
-      inProgress.remove(group.key());
-    }
-  }
-
-  private static void pause() {
-    try {
-      Pause.of(PAUSE);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
-  }
-
-  /** Evaluates a slot if one is due; returns whether this node should go on to the next. */
-  private boolean evaluateNext(StoredGroup group, List<String> voters, String self)
+  private void evaluate(StoredGroup group, List<String> voters, String self)
       throws ApiError, InterruptedException {
-    String next = nextEvaluator(group, voters, self);
-    return evaluator.evaluateNext(group, new GroupEvaluator.Assignment(plan(group), nowMs(), next))
-        && next.equals(self);
+    boolean goesOn = true;
+    while (goesOn && !isClosed) {
+      SlotPlan plan = group.plan(store.settings());
+      String next = nextEvaluator(plan.order(voters), self);
+      goesOn =
+          evaluator.evaluateNext(group, new Assignment(plan, nowMs(), next)) && next.equals(self);
+    }
   }
 
   /** The first reachable member in the group's order, which spreads the groups over all members. */
-  private String nextEvaluator(StoredGroup group, List<String> voters, String self) {
+  private String nextEvaluator(List<String> order, String self) {
     Set<String> present = reachable.get();
-    return plan(group).order(voters).stream()
+    return order.stream()
         .filter(each -> each.equals(self) || present.contains(each))
         .findFirst()
         .orElse(self);
