@@ -160,7 +160,7 @@ public final class DiskGauge implements DiskRoom {
      */
     public static DiskPlan ofFollower(
         DiskState own, String self, Set<String> voters, Set<String> withRoom) {
-      long others = withRoom.stream().filter(voters::contains).filter(v -> !v.equals(self)).count();
+      int others = otherVoters(withRoom, self, voters).size();
       return new DiskPlan(
           "", List.of(), own.level() == Level.FULL && others >= majorityOf(voters.size()));
     }
@@ -192,15 +192,15 @@ public final class DiskGauge implements DiskRoom {
                     + self)
                 + (" has " + own.inWords());
       }
-      List<String> candidates =
-          ownRoom
-              ? List.of()
-              : others.withRoom().stream()
-                  .filter(voters::contains)
-                  .filter(v -> !v.equals(self))
-                  .sorted()
-                  .toList();
-      return new DiskPlan(refusal, candidates, false);
+      return new DiskPlan(
+          refusal, ownRoom ? List.of() : otherVoters(others.withRoom(), self, voters), false);
+    }
+
+    private static List<String> otherVoters(Set<String> nodes, String self, Set<String> voters) {
+      return nodes.stream()
+          .filter(each -> voters.contains(each) && !each.equals(self))
+          .sorted()
+          .toList();
     }
 
     /** Why a leader refuses samples regardless of the other nodes: its log is about to fail. */

@@ -3,6 +3,7 @@ package io.rafttsdb.node.monitor;
 import io.rafttsdb.node.monitor.HeadGauge.HeadRoom.Level;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.model.HeadStats.LabelCounts;
+import io.rafttsdb.storage.model.Labels;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -98,9 +99,7 @@ public final class HeadGauge {
   /** Counts which metric and label fill the Heads, at most once in {@link #CARDINALITY_PERIOD}. */
   private void countSeries() {
     if (cardinality.tryAcquire()) {
-      filledBy =
-          HeadCardinality.of(shards.get().stream().map(s -> s.storage().labelCounts()).toList())
-              .text();
+      filledBy = largest(shards.get().stream().map(s -> s.storage().labelCounts()).toList());
     }
   }
 
@@ -197,61 +196,53 @@ public final class HeadGauge {
     }
   }
 
-  /** The metric with the most series, and the label with the most values. */
-  record HeadCardinality(String metric, long metricSeries, String label, long labelValues) {
+  /**
+   * Names the metric with the most series and the label with the most values, for errors and the
+   * status; empty if there are no series. Visits each value of each label once.
+   */
+  private static String largest(List<LabelCounts> shards) {
+    Largest metric = new Largest();
+    Largest label = new Largest();
+    for (LabelCounts shard : shards) {
+      shard.forEachValue(
+          Labels.METRIC_NAME, (name, _) -> metric.take(name, seriesOf(shards, name)));
+      for (String name : shard.names()) {
+        if (!name.equals(Labels.METRIC_NAME)) {
+          long[] values = new long[1];
+          shard.forEachValue(name, (value, series) -> values[0]++);
+          label.take(name, values[0]);
+        }
+      }
+    }
+    if (metric.count == 0) {
+      return "";
+    }
+    String most = "metric " + metric.text("series");
+    return label.count == 0 ? most : most + ", label " + label.text("values");
+  }
 
-    private static final String METRIC_NAME = "__name__";
+  private static long seriesOf(List<LabelCounts> shards, String metric) {
+    return shards.stream().mapToLong(shard -> shard.seriesOf(Labels.METRIC_NAME, metric)).sum();
+  }
 
+  private static final class Largest {
     /** Longer names are truncated in messages. */
     private static final int NAME_CHARS_MAX = 100;
 
-    /** Counts over all shards; visits each value of each label once. */
-    static HeadCardinality of(List<LabelCounts> shards) {
-      Largest metric = new Largest();
-      Largest label = new Largest();
-      for (LabelCounts shard : shards) {
-        shard.forEachValue(
-            METRIC_NAME, (name, ignored) -> metric.take(name, seriesOf(shards, name)));
-        for (String name : shard.names()) {
-          if (!name.equals(METRIC_NAME)) {
-            long[] values = new long[1];
-            shard.forEachValue(name, (value, series) -> values[0]++);
-            label.take(name, values[0]);
-          }
-        }
-      }
-      return new HeadCardinality(metric.name, metric.count, label.name, label.count);
-    }
+    private String name = "";
+    private long count;
 
-    private static long seriesOf(List<LabelCounts> shards, String metric) {
-      return shards.stream().mapToLong(shard -> shard.seriesOf(METRIC_NAME, metric)).sum();
-    }
-
-    private static final class Largest {
-      private String name = "";
-      private long count;
-
-      void take(String candidate, long candidateCount) {
-        if (candidateCount > count) {
-          name = candidate;
-          count = candidateCount;
-        }
+    void take(String candidate, long candidateCount) {
+      if (candidateCount > count) {
+        name = candidate;
+        count = candidateCount;
       }
     }
 
-    /** For errors and the status; empty if there are no series. */
-    String text() {
-      if (metricSeries == 0) {
-        return "";
-      }
-      String most = "metric " + shown(metric) + " has " + metricSeries + " series";
-      return labelValues == 0
-          ? most
-          : most + ", label " + shown(label) + " has " + labelValues + " values";
-    }
-
-    private static String shown(String name) {
-      return name.length() <= NAME_CHARS_MAX ? name : name.substring(0, NAME_CHARS_MAX) + "...";
+    String text(String unit) {
+      String shown =
+          name.length() <= NAME_CHARS_MAX ? name : name.substring(0, NAME_CHARS_MAX) + "...";
+      return shown + " has " + count + " " + unit;
     }
   }
 }

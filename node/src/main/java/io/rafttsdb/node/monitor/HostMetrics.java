@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalDouble;
 import java.util.Set;
 import java.util.regex.Pattern;
 
@@ -46,13 +47,10 @@ public final class HostMetrics implements MetricSource {
 
   @Override
   public void collect(MetricSink sink) {
-    for (String line : proc.lines("stat")) {
-      stat(sink, ProcFiles.fields(line));
-    }
-    proc.lines("meminfo").forEach(line -> memory(sink, line));
-    load(sink, proc.lines("loadavg"));
-    for (String line : proc.lines("vmstat")) {
-      String[] fields = ProcFiles.fields(line);
+    proc.rows("stat", 2).forEach(fields -> stat(sink, fields));
+    proc.rows("meminfo", 2).forEach(fields -> memory(sink, fields));
+    proc.rows("loadavg", 1).stream().limit(1).forEach(fields -> load(sink, fields));
+    for (String[] fields : proc.rows("vmstat", 2)) {
       if (fields.length == 2 && VMSTAT.contains(fields[0])) {
         sink.counter(
             "node_vmstat_" + fields[0],
@@ -67,9 +65,6 @@ public final class HostMetrics implements MetricSource {
   }
 
   private static void stat(MetricSink sink, String[] fields) {
-    if (fields.length < 2) {
-      return;
-    }
     if (fields[0].startsWith("cpu") && fields[0].length() > 3) {
       for (int i = 0; i < CPU_MODES.length && i + 1 < fields.length; i++) {
         sink.with("cpu", fields[0].substring(3), "mode", CPU_MODES[i])
@@ -90,9 +85,8 @@ public final class HostMetrics implements MetricSource {
   }
 
   /** {@code Active(anon): 1616 kB}: node_memory_Active_anon_bytes. */
-  private static void memory(MetricSink sink, String line) {
-    String[] fields = ProcFiles.fields(line);
-    if (fields.length < 2 || !fields[0].endsWith(":")) {
+  private static void memory(MetricSink sink, String[] fields) {
+    if (!fields[0].endsWith(":")) {
       return;
     }
     String field = fields[0].substring(0, fields[0].length() - 1);
@@ -106,11 +100,7 @@ public final class HostMetrics implements MetricSource {
     }
   }
 
-  private static void load(MetricSink sink, List<String> lines) {
-    if (lines.isEmpty()) {
-      return;
-    }
-    String[] fields = ProcFiles.fields(lines.getFirst());
+  private static void load(MetricSink sink, String[] fields) {
     String[] minutes = {"1", "5", "15"};
     for (int i = 0; i < minutes.length && i < fields.length; i++) {
       sink.gauge(
@@ -170,6 +160,23 @@ public final class HostMetrics implements MetricSource {
       }
     }
 
+    /** The fields of each line of a file that has at least so many. */
+    List<String[]> rows(String name, int fieldsMin) {
+      return lines(name).stream()
+          .map(ProcFiles::fields)
+          .filter(row -> row.length >= fieldsMin)
+          .toList();
+    }
+
+    /** The number after a line's first words; empty if there is no such line or number. */
+    OptionalDouble numberAfter(String name, String words) {
+      return lines(name).stream()
+          .filter(line -> line.startsWith(words))
+          .mapToDouble(line -> number(fields(line.substring(words.length()))[0]))
+          .filter(Double::isFinite)
+          .findFirst();
+    }
+
     /** The number of entries in a directory; 0 if it can't be read. */
     long count(String name) {
       try (var files = Files.list(root.resolve(name))) {
@@ -223,9 +230,8 @@ public final class HostMetrics implements MetricSource {
 
     @Override
     public void collect(MetricSink sink) {
-      proc.lines("diskstats").stream()
-          .map(ProcFiles::fields)
-          .filter(fields -> fields.length >= 14 && !IGNORED_DISK.matcher(fields[2]).matches())
+      proc.rows("diskstats", 14).stream()
+          .filter(fields -> !IGNORED_DISK.matcher(fields[2]).matches())
           .limit(DEVICES_MAX)
           .forEach(fields -> disk(sink, fields));
       proc.lines("net/dev").stream()
@@ -289,14 +295,10 @@ public final class HostMetrics implements MetricSource {
     /** The longest mount point that contains the directory, or the root. */
     private String mountPoint() throws IOException {
       Path directory = dataDirectory.toRealPath();
-      List<String> mounts = proc.lines("self/mounts");
       String longest = "/";
-      for (String mount : mounts) {
-        String[] fields = ProcFiles.fields(mount);
-        if (fields.length > 1
-            && fields[1].length() > longest.length()
-            && directory.startsWith(Path.of(fields[1]))) {
-          longest = fields[1];
+      for (String[] mount : proc.rows("self/mounts", 2)) {
+        if (mount[1].length() > longest.length() && directory.startsWith(Path.of(mount[1]))) {
+          longest = mount[1];
         }
       }
       return longest;

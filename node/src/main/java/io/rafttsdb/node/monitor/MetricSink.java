@@ -1,5 +1,7 @@
 package io.rafttsdb.node.monitor;
 
+import io.rafttsdb.node.monitor.MetricSink.MetricFamily.Point;
+import io.rafttsdb.node.monitor.MetricSink.MetricFamily.Type;
 import io.rafttsdb.node.monitor.NodeMetrics.TextFormat;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -9,16 +11,14 @@ import java.util.Map;
 /** Groups points into metric families. Labels are alternating names and values. Not thread-safe. */
 public final class MetricSink {
 
-  private record Open(String help, MetricFamily.Type type, List<MetricFamily.Point> points) {}
-
-  private final Map<String, Open> families;
+  private final Map<String, MetricFamily> families;
   private final Map<String, String> shared;
 
   public MetricSink() {
     this(new LinkedHashMap<>(), Map.of());
   }
 
-  private MetricSink(Map<String, Open> families, Map<String, String> shared) {
+  private MetricSink(Map<String, MetricFamily> families, Map<String, String> shared) {
     this.families = families;
     this.shared = shared;
   }
@@ -29,7 +29,7 @@ public final class MetricSink {
   }
 
   public void gauge(String name, String help, double value, String... labels) {
-    add(name, help, MetricFamily.Type.GAUGE, new MetricFamily.Point("", labels(labels), value));
+    add(name, help, Type.GAUGE, new Point("", labels(labels), value));
   }
 
   /** Values beyond 2^53 are rounded to the nearest double. */
@@ -38,7 +38,7 @@ public final class MetricSink {
   }
 
   public void counter(String name, String help, double value, String... labels) {
-    add(name, help, MetricFamily.Type.COUNTER, new MetricFamily.Point("", labels(labels), value));
+    add(name, help, Type.COUNTER, new Point("", labels(labels), value));
   }
 
   public void counter(String name, String help, long value, String... labels) {
@@ -46,27 +46,24 @@ public final class MetricSink {
   }
 
   public void summary(String name, String help, double sum, long count, String... labels) {
-    add(name, help, MetricFamily.Type.SUMMARY, new MetricFamily.Point("_sum", labels(labels), sum));
-    add(
-        name,
-        help,
-        MetricFamily.Type.SUMMARY,
-        new MetricFamily.Point("_count", labels(labels), (double) count));
+    add(name, help, Type.SUMMARY, new Point("_sum", labels(labels), sum));
+    add(name, help, Type.SUMMARY, new Point("_count", labels(labels), (double) count));
   }
 
   /** Adds a quantile to the {@link #summary} with these labels. */
   public void quantile(String name, String help, double quantile, double value, String... labels) {
     Map<String, String> withQuantile = labels(labels);
     withQuantile.put("quantile", TextFormat.number(quantile));
-    add(name, help, MetricFamily.Type.SUMMARY, new MetricFamily.Point("", withQuantile, value));
+    add(name, help, Type.SUMMARY, new Point("", withQuantile, value));
   }
 
-  private void add(String name, String help, MetricFamily.Type type, MetricFamily.Point point) {
-    Open open = families.computeIfAbsent(name, n -> new Open(help, type, new ArrayList<>()));
-    if (open.type != type) {
-      throw new IllegalStateException(name + " is a " + open.type + " and a " + type);
+  private void add(String name, String help, Type type, Point point) {
+    MetricFamily family =
+        families.computeIfAbsent(name, _ -> new MetricFamily(name, help, type, new ArrayList<>()));
+    if (family.type != type) {
+      throw new IllegalStateException(name + " is a " + family.type + " and a " + type);
     }
-    open.points.add(point);
+    family.points.add(point);
   }
 
   private Map<String, String> labels(String... namesAndValues) {
@@ -83,33 +80,16 @@ public final class MetricSink {
 
   /** The families collected so far, in order of first appearance. */
   List<MetricFamily> families() {
-    List<MetricFamily> all = new ArrayList<>();
-    families.forEach(
-        (name, open) -> all.add(new MetricFamily(name, open.help, open.type, open.points)));
-    return all;
+    return List.copyOf(families.values());
   }
 
   /** All points of one metric at one moment. The name includes the base unit. */
   public record MetricFamily(String name, String help, Type type, List<Point> points) {
 
-    public MetricFamily {
-      points = List.copyOf(points);
-    }
-
     public enum Type {
-      COUNTER("counter"),
-      GAUGE("gauge"),
-      SUMMARY("summary");
-
-      private final String word;
-
-      Type(String word) {
-        this.word = word;
-      }
-
-      String word() {
-        return word;
-      }
+      COUNTER,
+      GAUGE,
+      SUMMARY
     }
 
     /**

@@ -12,7 +12,9 @@ import io.rafttsdb.node.monitor.DiskGauge.FreeSpace;
 import io.rafttsdb.node.monitor.HeadGauge.HeadRoom.Level;
 import io.rafttsdb.node.monitor.MetricSink.MetricFamily;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
+import io.rafttsdb.promql.ast.NumberText;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 
 /** Collects all of a node's metric sources and serves {@code /metrics}. Thread-safe. */
@@ -54,7 +56,7 @@ public final class NodeMetrics {
         text.append("# HELP ").append(family.name()).append(' ');
         text.append(family.help().replace("\\", "\\\\").replace("\n", "\\n")).append('\n');
         text.append("# TYPE ").append(family.name()).append(' ');
-        text.append(family.type().word()).append('\n');
+        text.append(family.type().name().toLowerCase(Locale.ROOT)).append('\n');
         for (MetricFamily.Point point : family.points()) {
           text.append(family.name()).append(point.suffix());
           labels(text, point.labels());
@@ -84,14 +86,8 @@ public final class NodeMetrics {
      * exponent.
      */
     static String number(double value) {
-      if (value == Double.POSITIVE_INFINITY) {
-        return "+Inf";
-      }
-      if (value == Double.NEGATIVE_INFINITY) {
-        return "-Inf";
-      }
-      if (Double.isNaN(value)) {
-        return "NaN";
+      if (!Double.isFinite(value)) {
+        return NumberText.plain(value);
       }
       boolean whole = value == Math.rint(value) && Math.abs(value) < 1e15;
       return whole && (value != 0 || 1 / value > 0)
