@@ -57,29 +57,25 @@ public final class ApiError extends Exception {
 
   /** Classifies a failure; an unknown one is a bug, and becomes INTERNAL. */
   static ApiError of(RuntimeException e) {
+    String message = e.getMessage();
     return switch (e) {
       case QueryException query -> ofQuery(query);
-      case MemoryRefused refused ->
-          new ApiError(
-              refused.kind() == MemoryRefused.Kind.TAKEN
-                  ? ApiError.Type.UNAVAILABLE
-                  : ApiError.Type.EXECUTION,
-              refused.getMessage());
-      case LimitExceeded _ -> new ApiError(ApiError.Type.EXECUTION, e.getMessage());
+      case MemoryRefused refused when refused.kind() == MemoryRefused.Kind.TAKEN ->
+          unavailable(message);
+      case MemoryRefused _, LimitExceeded _ -> new ApiError(Type.EXECUTION, message);
       case QueryOvertaken _, MissingBlock _, UnreadableChunks _, EngineClosed _ ->
-          new ApiError(ApiError.Type.UNAVAILABLE, e.getMessage());
-      case ReadCanceled _ -> new ApiError(ApiError.Type.CANCELED, e.getMessage());
-      default -> new ApiError(ApiError.Type.INTERNAL, e.toString());
+          unavailable(message);
+      case ReadCanceled _ -> new ApiError(Type.CANCELED, message);
+      default -> new ApiError(Type.INTERNAL, e.toString());
     };
   }
 
   private static ApiError ofQuery(QueryException e) {
     return switch (e) {
-      case InvalidQuery _ -> ApiError.badParameter("query", e.getMessage());
-      case EvaluationError _, QueryLimitExceeded _ ->
-          new ApiError(ApiError.Type.EXECUTION, e.getMessage());
-      case QueryTimedOut _ -> new ApiError(ApiError.Type.TIMEOUT, e.getMessage());
-      case QueryCanceled _ -> new ApiError(ApiError.Type.CANCELED, e.getMessage());
+      case InvalidQuery _ -> badParameter("query", e.getMessage());
+      case EvaluationError _, QueryLimitExceeded _ -> new ApiError(Type.EXECUTION, e.getMessage());
+      case QueryTimedOut _ -> new ApiError(Type.TIMEOUT, e.getMessage());
+      case QueryCanceled _ -> new ApiError(Type.CANCELED, e.getMessage());
     };
   }
 

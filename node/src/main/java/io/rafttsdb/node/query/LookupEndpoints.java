@@ -128,7 +128,7 @@ record LookupEndpoints(PromQl engine, Reads reads) {
           if (startMs <= endMs) {
             found = lookup.in(read, ReadParameters.selections(matcherSets, startMs, endMs));
           }
-          boolean isTruncated = limit > 0 && found.size() > limit;
+          boolean isTruncated = found.size() > limit;
           List<T> sent = isTruncated ? found.subList(0, limit) : found;
           List<String> warnings = isTruncated ? List.of(PrometheusApi.TRUNCATED) : List.of();
           return read.mark(

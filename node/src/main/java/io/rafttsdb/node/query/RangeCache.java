@@ -321,14 +321,6 @@ final class RangeCache implements MetricSource {
     }
   }
 
-  long hits() {
-    return hits.sum();
-  }
-
-  long partialHits() {
-    return partialHits.sum();
-  }
-
   long bytes() {
     lock.lock();
     try {

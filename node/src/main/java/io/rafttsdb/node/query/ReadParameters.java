@@ -78,30 +78,25 @@ public record ReadParameters(HttpRequest request) {
 
   /** Milliseconds since 1970. */
   long timeMs(String name) throws ApiError {
-    try {
-      return parseTimeMs(text(name));
-    } catch (IllegalArgumentException e) {
-      throw ApiError.badParameter(name, e.getMessage());
-    }
+    return parsed(name, ReadParameters::parseTimeMs, "");
   }
 
   /** Milliseconds since 1970, or {@code absentMs} if the parameter is absent. */
   long timeMs(String name, long absentMs) throws ApiError {
-    if (text(name).isEmpty()) {
-      return absentMs;
-    }
-    try {
-      return parseTimeMs(text(name));
-    } catch (IllegalArgumentException e) {
-      throw ApiError.badParameter(name, "invalid time value for '" + name + "': " + e.getMessage());
-    }
+    String errorPrefix = "invalid time value for '" + name + "': ";
+    return text(name).isEmpty() ? absentMs : parsed(name, ReadParameters::parseTimeMs, errorPrefix);
   }
 
   Duration duration(String name) throws ApiError {
+    return parsed(name, ReadParameters::parseDuration, "");
+  }
+
+  private <T> T parsed(String name, Function<String, T> parser, String errorPrefix)
+      throws ApiError {
     try {
-      return parseDuration(text(name));
+      return parser.apply(text(name));
     } catch (IllegalArgumentException e) {
-      throw ApiError.badParameter(name, e.getMessage());
+      throw ApiError.badParameter(name, errorPrefix + e.getMessage());
     }
   }
 
@@ -124,7 +119,7 @@ public record ReadParameters(HttpRequest request) {
     return number(name, -1, _ -> ApiError.badData(name + " must be a number"));
   }
 
-  /** Maximum number of results; 0 means no limit. */
+  /** Maximum number of results. A limit of 0 is none, and becomes Integer.MAX_VALUE. */
   int limit() throws ApiError {
     long limit =
         number(
@@ -135,7 +130,7 @@ public record ReadParameters(HttpRequest request) {
     if (limit < 0) {
       throw ApiError.badParameter("limit", "limit must be non-negative");
     }
-    return (int) Math.min(limit, Integer.MAX_VALUE);
+    return limit == 0 ? Integer.MAX_VALUE : (int) Math.min(limit, Integer.MAX_VALUE);
   }
 
   public List<List<Matcher>> matcherSets(PromQl engine) throws ApiError {

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The result of a query as Prometheus writes it.
  *
- * @param limit 0 sends all series
+ * @param limit the most series to send
  * @param stats null if none were asked for
  */
 record ResultJson(Query query, RangeCache.Answer answer, int limit, @Nullable Stats stats) {
@@ -56,18 +56,14 @@ record ResultJson(Query query, RangeCache.Answer answer, int limit, @Nullable St
 
   private boolean isTruncated() {
     return switch (answer.result().value()) {
-      case Value.Vector vector -> isTruncated(vector.elements().size());
-      case Value.Matrix matrix -> isTruncated(matrix.series().size());
+      case Value.Vector vector -> vector.elements().size() > limit;
+      case Value.Matrix matrix -> matrix.series().size() > limit;
       case Value.Scalar _, Value.StringValue _ -> false;
     };
   }
 
-  private boolean isTruncated(int count) {
-    return limit > 0 && count > limit;
-  }
-
   private <T> List<T> sent(List<T> series) {
-    return isTruncated(series.size()) ? series.subList(0, limit) : series;
+    return series.size() > limit ? series.subList(0, limit) : series;
   }
 
   void write(JsonOutput json) throws IOException {
@@ -181,20 +177,20 @@ record ResultJson(Query query, RangeCache.Answer answer, int limit, @Nullable St
     json.raw("[");
     json.time(timeMs);
     json.raw(",{\"count\":");
-    number(json, histogram.count());
+    json.string(FloatText.of(histogram.count()));
     json.raw(",\"sum\":");
-    number(json, histogram.sum());
+    json.string(FloatText.of(histogram.sum()));
     boolean any = false;
     for (Bucket bucket : histogram.buckets()) {
       json.raw(any ? ",[" : ",\"buckets\":[[");
       any = true;
       json.raw(Integer.toString(ends(bucket)));
       json.raw(",");
-      number(json, bucket.lower());
+      json.string(FloatText.of(bucket.lower()));
       json.raw(",");
-      number(json, bucket.upper());
+      json.string(FloatText.of(bucket.upper()));
       json.raw(",");
-      number(json, bucket.count());
+      json.string(FloatText.of(bucket.count()));
       json.raw("]");
     }
     json.raw(any ? "]}]" : "}]");
@@ -205,12 +201,6 @@ record ResultJson(Query query, RangeCache.Answer answer, int limit, @Nullable St
       return bucket.upperInclusive() ? BOTH : LOWER_ONLY;
     }
     return bucket.upperInclusive() ? UPPER_ONLY : NEITHER;
-  }
-
-  private static void number(JsonOutput json, double value) throws IOException {
-    json.raw("\"");
-    json.raw(FloatText.of(value));
-    json.raw("\"");
   }
 
   /** What the query cost, as Prometheus writes it. Times are in seconds. */

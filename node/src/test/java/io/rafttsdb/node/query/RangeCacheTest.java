@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.node.monitor.MemoryPool;
+import io.rafttsdb.node.monitor.NodeMetrics;
 import io.rafttsdb.node.query.QueryEndpoint.Query;
 import io.rafttsdb.node.query.ShardedStorage.Querier;
 import io.rafttsdb.promql.PromQl;
@@ -156,8 +157,8 @@ class RangeCacheTest {
         }
       }
     }
-    assertThat(cache.hits()).isPositive();
-    assertThat(cache.partialHits()).isGreaterThan(ROUNDS / 10);
+    assertThat(queries("hit")).isPositive();
+    assertThat(queries("partial")).isGreaterThan(ROUNDS / 10);
   }
 
   /** As dashboards ask: the last minutes, from step to step. */
@@ -315,8 +316,18 @@ class RangeCacheTest {
     }
   }
 
+  private long queries(String result) {
+    return (long)
+        new NodeMetrics(List.of(cache))
+            .collect().stream()
+                .flatMap(family -> family.points().stream())
+                .filter(point -> point.labels().containsValue(result))
+                .mapToDouble(point -> point.value())
+                .sum();
+  }
+
   private static String text(Query query, RangeCache.Answer answer) {
-    ResultJson json = new ResultJson(query, answer, 0, null);
+    ResultJson json = new ResultJson(query, answer, Integer.MAX_VALUE, null);
     return new String(JsonOutput.bytes(json::write), UTF_8) + json.warnings() + json.infos();
   }
 
@@ -372,8 +383,8 @@ class RangeCacheTest {
       assertThat(cache.bytes()).isBetween(1L, 1L << 20);
     }
     var _ = ask(asked.getLast(), () -> {}, false);
-    assertThat(cache.hits()).isEqualTo(1);
+    assertThat(queries("hit")).isEqualTo(1);
     var _ = ask(asked.getFirst(), () -> {}, false);
-    assertThat(cache.hits()).isEqualTo(1);
+    assertThat(queries("hit")).isEqualTo(1);
   }
 }

@@ -82,7 +82,7 @@ class ResultJsonTest {
             RangeCache.Answer.of(
                 new QueryResult(
                     value, List.of(), List.of(), new QueryStats(new long[0], 0, 0, 0, 0))),
-            0,
+            Integer.MAX_VALUE,
             null)
         .write(json);
     json.flush();
