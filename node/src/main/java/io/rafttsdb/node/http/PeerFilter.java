@@ -28,7 +28,11 @@ public final class PeerFilter {
   private static final List<String> MARKS =
       List.of("X-Raft-Tsdb-Forwarded-Ms-Left", "X-Raft-Tsdb-Hops");
 
-  /** So do these paths, which change state and are used only by nodes. */
+  /**
+   * So do these paths, which change state and are used only by nodes. Not among them: {@code
+   * freeze}, which {@code raft-tsdb verify} asks for too, and {@code transaction}, which is newer
+   * than {@link #TO}.
+   */
   private static final Set<String> COMMANDS =
       Set.of(
           "/api/v1/cluster/restore",
