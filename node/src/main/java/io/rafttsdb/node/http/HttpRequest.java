@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.StringTokenizer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -95,9 +96,6 @@ public record HttpRequest(
 
     private static final int QUOTED_CHARS_MAX = 100;
 
-    private final Map<String, List<String>> values = new LinkedHashMap<>();
-    private int count;
-
     private Parameters() {}
 
     /**
@@ -105,39 +103,26 @@ public record HttpRequest(
      * there are too many or one is badly encoded.
      */
     static Map<String, List<String>> of(String query, byte[] form) {
-      Parameters parameters = new Parameters();
-      parameters.add(new String(form, UTF_8));
-      parameters.add(query);
-      return parameters.values;
+      Map<String, List<String>> values = new LinkedHashMap<>();
+      int count = 0;
+      for (String text : List.of(new String(form, UTF_8), query)) {
+        StringTokenizer pairs = new StringTokenizer(text, "&");
+        while (pairs.hasMoreTokens()) {
+          if (++count > COUNT_MAX) {
+            throw new IllegalArgumentException("more than " + COUNT_MAX + " parameters");
+          }
+          String[] pair = pairs.nextToken().split("=", 2);
+          values
+              .computeIfAbsent(decoded(pair[0]), _ -> new ArrayList<>(1))
+              .add(pair.length == 2 ? decoded(pair[1]) : "");
+        }
+      }
+      return values;
     }
 
     static boolean isForm(HttpHeaders headers) {
       String type = headers.get(HttpHeaderNames.CONTENT_TYPE);
       return type != null && type.regionMatches(true, 0, FORM, 0, FORM.length());
-    }
-
-    private void add(String pairs) {
-      int start = 0;
-      while (start < pairs.length()) {
-        int end = pairs.indexOf('&', start);
-        if (end < 0) {
-          end = pairs.length();
-        }
-        if (end > start) {
-          addPair(pairs.substring(start, end));
-        }
-        start = end + 1;
-      }
-    }
-
-    private void addPair(String pair) {
-      if (++count > COUNT_MAX) {
-        throw new IllegalArgumentException("more than " + COUNT_MAX + " parameters");
-      }
-      int equals = pair.indexOf('=');
-      String name = equals < 0 ? pair : pair.substring(0, equals);
-      String value = equals < 0 ? "" : pair.substring(equals + 1);
-      values.computeIfAbsent(decoded(name), key -> new ArrayList<>(1)).add(decoded(value));
     }
 
     private static String decoded(String text) {

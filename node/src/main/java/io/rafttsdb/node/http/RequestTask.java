@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 final class RequestTask implements Runnable, HttpRequest.Client {
   private static final Logger LOG = LoggerFactory.getLogger(RequestTask.class);
 
-  private static final byte[] NO_FORM = new byte[0];
+  private static final byte[] NO_BYTES = new byte[0];
 
   private final HttpServer.Parts parts;
   private final Connection connection;
@@ -37,10 +37,10 @@ final class RequestTask implements Runnable, HttpRequest.Client {
   private final byte[] body;
   private final boolean counted;
   private final @Nullable UserLabel userLabel;
-  private final Router.Match match;
+  private final Router.@Nullable Route route;
   private volatile long replyingSinceNanos;
   private volatile boolean replying;
-  private String route = Router.NO_ROUTE;
+  private String pattern = Router.NO_ROUTE;
 
   // Guarded by this.
   private @Nullable Runnable whenGone;
@@ -61,12 +61,13 @@ final class RequestTask implements Runnable, HttpRequest.Client {
     this.body = body;
     this.counted = counted;
     this.userLabel = userLabel;
-    this.match = parts.router().match(head.method().name(), Connection.path(head));
+    this.route = parts.router().find(Connection.path(head));
   }
 
   /** Whether the handler is CPU-bound and should get a platform thread. */
   boolean computes() {
-    return match instanceof Router.Match.Found found && found.handler().computes();
+    Router.Handler handler = route == null ? null : route.handler(head.method().name());
+    return handler != null && handler.computes();
   }
 
   /**
@@ -173,7 +174,7 @@ final class RequestTask implements Runnable, HttpRequest.Client {
   private void notifyListener(String method, int status, long nanos) {
     parts
         .listener()
-        .answered(new HttpServer.Listener.Exchange(route, method, status, nanos, body.length));
+        .answered(new HttpServer.Listener.Exchange(pattern, method, status, nanos, body.length));
   }
 
   private void finish(boolean keepAlive) {
@@ -193,55 +194,42 @@ final class RequestTask implements Runnable, HttpRequest.Client {
   }
 
   private HttpReply reply(String method) {
-    String uri = head.uri();
-    int question = uri.indexOf('?');
-    String query = question < 0 ? "" : uri.substring(question + 1);
+    if (route == null) {
+      return isPreflight(method)
+          ? withCors(HttpReply.noContent())
+          : HttpReply.text(404, "404 page not found");
+    }
     try {
-      return switch (match) {
-        case Router.Match.Malformed(String reason) -> malformed(reason);
-        case Router.Match.Unknown() ->
-            isPreflight(method)
-                ? withCors(HttpReply.noContent())
-                : HttpReply.text(404, "404 page not found");
-        case Router.Match.WrongMethod(String pattern, String allow) -> {
-          route = pattern;
-          HttpReply reply;
-          if (isPreflight(method)) {
-            reply = withCors(HttpReply.noContent());
-          } else if (method.equals("OPTIONS")) {
-            reply = HttpReply.of(200, "", new byte[0]);
-          } else {
-            reply = HttpReply.text(405, "Method Not Allowed");
-          }
-          yield reply.withHeader("Allow", allow);
-        }
-        case Router.Match.Found(
-                String pattern,
-                Router.Handler handler,
-                Map<String, String> names) -> {
-          route = pattern;
-          boolean isForm = handler.takesForms() && Parameters.isForm(head.headers());
-          yield withCors(
-              handle(handler, request(method, Connection.path(head), query, names, isForm)));
-        }
-      };
+      Map<String, String> segments = route.named(Connection.path(head));
+      pattern = route.pattern();
+      Router.Handler handler = route.handler(method);
+      return handler == null
+          ? wrongMethod(method).withHeader("Allow", route.allow())
+          : withCors(handle(handler, request(method, handler, segments)));
     } catch (IllegalArgumentException e) {
-      return malformed(e.getMessage());
+      return HttpReply.text(400, "malformed request: " + e.getMessage());
     }
   }
 
-  private static HttpReply malformed(@Nullable String reason) {
-    return HttpReply.text(400, "malformed request: " + reason);
+  private HttpReply wrongMethod(String method) {
+    if (isPreflight(method)) {
+      return withCors(HttpReply.noContent());
+    }
+    return method.equals("OPTIONS")
+        ? HttpReply.of(200, "", NO_BYTES)
+        : HttpReply.text(405, "Method Not Allowed");
   }
 
-  private HttpRequest request(
-      String method, String path, String query, Map<String, String> segments, boolean isForm) {
+  private HttpRequest request(String method, Router.Handler handler, Map<String, String> segments) {
     Map<String, String> headers = new HashMap<>();
     for (Map.Entry<String, String> header : head.headers()) {
       headers.merge(
           header.getKey().toLowerCase(Locale.ROOT), header.getValue(), (a, b) -> a + ", " + b);
     }
-    Map<String, List<String>> parameters = Parameters.of(query, isForm ? body : NO_FORM);
+    String path = Connection.path(head);
+    String query = path.equals(head.uri()) ? "" : head.uri().substring(path.length() + 1);
+    boolean isForm = handler.takesForms() && Parameters.isForm(head.headers());
+    Map<String, List<String>> parameters = Parameters.of(query, isForm ? body : NO_BYTES);
     String handled = method.equals("HEAD") ? "GET" : method;
     return new HttpRequest(handled, path, parameters, headers, segments, body, this, userLabel);
   }

@@ -2,13 +2,14 @@ package io.rafttsdb.node.http;
 
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the handler of a path: exact paths, and patterns with segments in braces, such as {@code
@@ -32,87 +33,81 @@ public final class Router {
     }
   }
 
-  private record Route(String pattern, List<String> segments, Map<String, Handler> byMethod) {}
+  record Route(String pattern, List<String> segments, Map<String, Handler> byMethod) {
 
-  private final Map<String, Route> exact;
+    /** Null if the route does not take the method. */
+    @Nullable Handler handler(String method) {
+      return byMethod.get(method.equals("HEAD") ? "GET" : method);
+    }
+
+    /** The value of the header Allow. */
+    String allow() {
+      Set<String> allowed = new TreeSet<>(byMethod.keySet());
+      if (allowed.contains("GET")) {
+        allowed.add("HEAD");
+      }
+      allowed.add("OPTIONS");
+      return String.join(", ", allowed);
+    }
+
+    /** What the named segments match. Throws IllegalArgumentException if one is badly encoded. */
+    Map<String, String> named(String path) {
+      if (path.equals(pattern)) {
+        return Map.of();
+      }
+      String[] parts = path.split("/", -1);
+      Map<String, String> named = new HashMap<>();
+      for (int i = 0; i < segments.size(); i++) {
+        String name = segments.get(i);
+        if (isNamed(name) && !matchesRest(name)) {
+          named.put(name.substring(1, name.length() - 1), decoded(parts[i]));
+        }
+      }
+      return Map.copyOf(named);
+    }
+
+    private boolean fits(String[] parts) {
+      int count = segments.size();
+      if (parts.length != count && (parts.length < count || !matchesRest(segments.getLast()))) {
+        return false;
+      }
+      for (int i = 0; i < parts.length; i++) {
+        String segment = segments.get(Math.min(i, count - 1));
+        if (isNamed(segment) ? parts[i].isEmpty() : !segment.equals(parts[i])) {
+          return false;
+        }
+      }
+      return true;
+    }
+  }
+
+  private final Map<String, Route> byPattern;
+
+  /** The routes with named segments, in the order in which they were added. */
   private final List<Route> patterns;
 
-  private Router(Map<String, Route> exact, List<Route> patterns) {
-    this.exact = Map.copyOf(exact);
-    this.patterns = List.copyOf(patterns);
+  private Router(Map<String, Route> routes) {
+    this.byPattern = Map.copyOf(routes);
+    this.patterns = routes.values().stream().filter(route -> route.pattern.contains("{")).toList();
   }
 
   /** Each method with its pattern, such as {@code GET /metrics}. */
   public Set<String> routes() {
     Set<String> routes = new TreeSet<>();
-    Stream.concat(exact.values().stream(), patterns.stream())
-        .forEach(route ->
-            route.byMethod.keySet().forEach(method -> routes.add(method + " " + route.pattern)));
+    for (Route route : byPattern.values()) {
+      route.byMethod.keySet().forEach(method -> routes.add(method + " " + route.pattern));
+    }
     return routes;
   }
 
-  sealed interface Match {
-    record Found(String route, Handler handler, Map<String, String> segments) implements Match {}
-
-    /** The path is known, the method is not. {@code allow}: the header's value. */
-    record WrongMethod(String route, String allow) implements Match {}
-
-    record Unknown() implements Match {}
-
-    /** A path segment has invalid percent-encoding. */
-    record Malformed(String reason) implements Match {}
-  }
-
-  Match match(String method, String path) {
-    Route route = exact.get(path);
-    Map<String, String> segments = Map.of();
-    if (route == null) {
-      List<String> parts = List.of(path.split("/", -1));
-      for (Route candidate : patterns) {
-        if (fits(candidate.segments, parts)) {
-          route = candidate;
-          try {
-            segments = named(candidate.segments, parts);
-          } catch (IllegalArgumentException e) {
-            return new Match.Malformed(String.valueOf(e.getMessage()));
-          }
-          break;
-        }
-      }
+  /** Null if the path is unknown. */
+  @Nullable Route find(String path) {
+    Route exact = byPattern.get(path);
+    if (exact != null) {
+      return exact;
     }
-    if (route == null) {
-      return new Match.Unknown();
-    }
-    Handler handler = route.byMethod.get(method.equals("HEAD") ? "GET" : method);
-    if (handler == null) {
-      return new Match.WrongMethod(route.pattern, allow(route.byMethod.keySet()));
-    }
-    return new Match.Found(route.pattern, handler, segments);
-  }
-
-  private static boolean fits(List<String> segments, List<String> parts) {
-    int count = segments.size();
-    if (parts.size() != count && (parts.size() < count || !matchesRest(segments.getLast()))) {
-      return false;
-    }
-    for (int i = 0; i < parts.size(); i++) {
-      String segment = segments.get(Math.min(i, count - 1));
-      if (isNamed(segment) ? parts.get(i).isEmpty() : !segment.equals(parts.get(i))) {
-        return false;
-      }
-    }
-    return true;
-  }
-
-  private static Map<String, String> named(List<String> segments, List<String> parts) {
-    Map<String, String> named = new HashMap<>();
-    for (int i = 0; i < segments.size(); i++) {
-      String name = segments.get(i);
-      if (isNamed(name) && !matchesRest(name)) {
-        named.put(name.substring(1, name.length() - 1), decoded(parts.get(i)));
-      }
-    }
-    return Map.copyOf(named);
+    String[] parts = path.split("/", -1);
+    return patterns.stream().filter(route -> route.fits(parts)).findFirst().orElse(null);
   }
 
   /** The decoded segments of a path; an encoded slash is not a separator. */
@@ -133,22 +128,12 @@ public final class Router {
     return segment.startsWith("{");
   }
 
-  private static String allow(Set<String> methods) {
-    TreeSet<String> allowed = new TreeSet<>(methods);
-    if (allowed.contains("GET")) {
-      allowed.add("HEAD");
-    }
-    allowed.add("OPTIONS");
-    return String.join(", ", allowed);
-  }
-
   public static Builder builder() {
     return new Builder();
   }
 
   public static final class Builder {
-    private final Map<String, Route> routes = new HashMap<>();
-    private final List<Route> patterns = new ArrayList<>();
+    private final Map<String, Route> routes = new LinkedHashMap<>();
 
     private Builder() {}
 
@@ -180,14 +165,9 @@ public final class Router {
     }
 
     public Builder add(String method, String pattern, Handler handler) {
-      Route route = routes.get(pattern);
-      if (route == null) {
-        route = new Route(pattern, List.of(pattern.split("/", -1)), new HashMap<>());
-        routes.put(pattern, route);
-        if (pattern.contains("{")) {
-          patterns.add(route);
-        }
-      }
+      List<String> segments = List.of(pattern.split("/", -1));
+      Route route =
+          routes.computeIfAbsent(pattern, _ -> new Route(pattern, segments, new HashMap<>()));
       if (route.byMethod.putIfAbsent(method, handler) != null) {
         throw new IllegalArgumentException(method + " " + pattern + " has a handler already");
       }
@@ -195,7 +175,7 @@ public final class Router {
     }
 
     public Router build() {
-      return new Router(routes, patterns);
+      return new Router(routes);
     }
   }
 
