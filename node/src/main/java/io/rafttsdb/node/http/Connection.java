@@ -76,7 +76,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
   /** Paths for monitoring and administration, served even when the connection limit is reached. */
   private static final List<String> URGENT = List.of("/-/", "/metrics", "/api/v1/cluster/");
 
-  private final HttpServer.Parts parts;
+  private final HttpServer server;
   private final Channel channel;
   // Messages from the last socket read while a request runs; nothing more is read until it ends.
   private final ArrayDeque<Object> pipelined = new ArrayDeque<>();
@@ -110,10 +110,10 @@ final class Connection extends ChannelInboundHandlerAdapter {
   /** The client has closed its side, and may still read. */
   private boolean inputEnded;
 
-  Connection(HttpServer.Parts parts, Channel channel) {
-    this.parts = parts;
+  Connection(HttpServer server, Channel channel) {
+    this.server = server;
     this.channel = channel;
-    this.idleSinceNanos = parts.node().limiter().nanoTime();
+    this.idleSinceNanos = server.node.limiter().nanoTime();
   }
 
   boolean enter(ConnectionLimiter limiter) {
@@ -223,19 +223,19 @@ final class Connection extends ChannelInboundHandlerAdapter {
       return;
     }
     if (isOnTrial && !isNode && URGENT.stream().noneMatch(request.uri()::startsWith)) {
-      parts.node().limiter().refuse();
+      server.node.limiter().refuse();
       refuse(ctx, 503, "too many connections, try again later, or ask another node");
       return;
     }
     // Probes bypass the limit: a failed one would cause a restart and make an overload worse.
     counted = !request.uri().startsWith("/-/");
-    if (counted && !parts.requests().tryAcquire()) {
+    if (counted && !server.requests.tryAcquire()) {
       counted = false;
       refuse(ctx, 503, "too many requests in flight, try again later");
       return;
     }
     long length = HttpUtil.getContentLength(request, 0L);
-    if (length > parts.limits().bodyBytes()) {
+    if (length > server.limits.bodyBytes()) {
       refuseBody(ctx, length + " bytes");
       return;
     }
@@ -249,7 +249,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
   }
 
   private @Nullable String notForThisNode(HttpRequest request) {
-    PeerFilter filter = parts.node().filter();
+    PeerFilter filter = server.node.filter();
     return filter == null ? null : filter.refusal(path(request), request.headers());
   }
 
@@ -277,7 +277,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
   /** Detects a connection from another node, which is never evicted. */
   private void recognize(ChannelHandlerContext ctx, HttpRequest request) {
-    if (parts.access() != null && hasCertificate == null) {
+    if (server.access != null && hasCertificate == null) {
       SslHandler tls = ctx.pipeline().get(SslHandler.class);
       hasCertificate = tls != null && showsCertificate(tls);
     }
@@ -285,7 +285,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
         hasCertificate == null ? PeerFilter.isOfNode(request.headers()) : hasCertificate;
     if (isOfNode && !isNode && channel.isOpen()) {
       isNode = true;
-      parts.node().limiter().foundNode(this);
+      server.node.limiter().foundNode(this);
     }
   }
 
@@ -293,7 +293,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
    * On a secured server, plain HTTP reaches only the public endpoints, such as container probes.
    */
   private Decision check(ChannelHandlerContext ctx, HttpRequest request) {
-    ServerSecurity.AccessCheck access = parts.access();
+    ServerSecurity.AccessCheck access = server.access;
     if (access == null) {
       return Pass.TO_ALL;
     }
@@ -329,9 +329,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
     }
     ByteBuf bytes = content.content();
     int more = bytes.readableBytes();
-    if (more > parts.limits().bodyBytes() - bodyLength) {
+    if (more > server.limits.bodyBytes() - bodyLength) {
       refuseBody(ctx, "more");
-    } else if (!parts.bodyBytes().tryAcquire(more)) {
+    } else if (!server.bodyBytes.tryAcquire(more)) {
       refuse(ctx, 503, "too many bytes of requests in flight, try again later");
     } else {
       if (bodyLength + more > body.length) {
@@ -351,7 +351,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
   private int grown(int needed) {
     HttpRequest request = head;
     long announced = request == null ? -1 : HttpUtil.getContentLength(request, -1L);
-    long size = Math.min((long) needed * 2, parts.limits().bodyBytes());
+    long size = Math.min((long) needed * 2, server.limits.bodyBytes());
     return (int) Math.max(needed, announced < needed ? size : Math.min(size, announced));
   }
 
@@ -362,26 +362,26 @@ final class Connection extends ChannelInboundHandlerAdapter {
     }
     byte[] whole = bodyLength == body.length ? body : Arrays.copyOf(body, bodyLength);
     RequestTask task =
-        new RequestTask(parts, this, ctx.channel(), request, whole, counted, userLabel);
+        new RequestTask(server, this, ctx.channel(), request, whole, counted, userLabel);
     state = State.RUNNING;
     running = task;
     head = null;
     body = NO_BODY;
     bodyLength = 0;
     counted = false; // the task releases the permits
-    (task.computes() ? parts.computing() : parts.threads()).execute(task);
+    (task.computes() ? server.computing : server.threads).execute(task);
     ctx.read(); // once, to notice a disconnect; any data is queued in pipelined
   }
 
   /** The task's answer is written; called on the event loop. */
   void answered(ChannelHandlerContext ctx, boolean keepAlive) {
     running = null;
-    if (!keepAlive || inputEnded || !mayStay() || parts.draining().get()) {
+    if (!keepAlive || inputEnded || !mayStay() || server.isDraining) {
       var _ = ctx.close();
       return;
     }
     state = State.IDLE;
-    idleSinceNanos = parts.node().limiter().nanoTime();
+    idleSinceNanos = server.node.limiter().nanoTime();
     isIdle = true;
     while (state != State.RUNNING && !pipelined.isEmpty()) {
       process(ctx, pipelined.remove());
@@ -396,7 +396,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
         ctx,
         413,
         "request body too large: expected at most "
-            + parts.limits().bodyBytes()
+            + server.limits.bodyBytes()
             + " bytes, got "
             + found);
   }
@@ -431,9 +431,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
       reply.headers().set(HttpHeaderNames.RETRY_AFTER, "1");
     }
     refusal = ctx.writeAndFlush(reply);
-    parts
-        .listener()
-        .answered(new HttpServer.Listener.Exchange(Router.NO_ROUTE, method, status, 0, bodyLength));
+    server.listener.answered(
+        new HttpServer.Listener.Exchange(Router.NO_ROUTE, method, status, 0, bodyLength));
   }
 
   /**
@@ -457,10 +456,10 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
   private void releaseRequest() {
     if (counted) {
-      parts.requests().release();
+      server.requests.release();
       counted = false;
     }
-    parts.bodyBytes().release(bodyLength);
+    server.bodyBytes.release(bodyLength);
     head = null;
     body = NO_BODY;
     bodyLength = 0;
@@ -497,7 +496,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
       }
     } else if (event instanceof IdleStateEvent) {
       RequestTask task = running;
-      if (task == null || task.isReplyingFor(parts.limits().idle())) {
+      if (task == null || task.isReplyingFor(server.limits.idle())) {
         var _ = ctx.close();
       }
     } else {

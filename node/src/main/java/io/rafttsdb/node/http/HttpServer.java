@@ -32,7 +32,6 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -56,18 +55,33 @@ public final class HttpServer implements AutoCloseable {
 
   private static final long THREAD_IDLE_MAX_SECONDS = 60;
 
-  private final Parts parts;
-  private final EventLoopGroup loops;
-  private final ChannelGroup connections;
-  private final Channel listening;
+  // Shared by all connections. The semaphores count the remaining capacity.
+  final Router router;
+  final HttpLimits limits;
+  final Listener listener;
+  final NodeHooks node;
+  final ServerSecurity.@Nullable AccessCheck access; // null without TLS: every request is allowed
+  final Semaphore requests;
+  final Semaphore bodyBytes;
+  volatile boolean isDraining;
 
-  private HttpServer(
-      Parts parts, EventLoopGroup loops, ChannelGroup connections, Channel listening) {
-    this.parts = parts;
-    this.loops = loops;
-    this.connections = connections;
-    this.listening = listening;
-  }
+  final ExecutorService threads =
+      Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("request-", 0).factory());
+  final ExecutorService computing =
+      new ThreadPoolExecutor(
+          0,
+          COMPUTING_THREADS_MAX,
+          THREAD_IDLE_MAX_SECONDS,
+          TimeUnit.SECONDS,
+          new SynchronousQueue<>(),
+          Thread.ofPlatform().daemon().name("read-", 0).factory(),
+          (task, full) -> threads.execute(task));
+
+  private final Semaphore longHeads = new Semaphore(LongRequestLimiter.CONNECTIONS_MAX);
+  private final ChannelGroup connections =
+      new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
+  private final EventLoopGroup loops;
+  private final Channel listening;
 
   /**
    * Starts a server without TLS or access checks. Port 0 picks a free port; see {@link #address}.
@@ -87,34 +101,29 @@ public final class HttpServer implements AutoCloseable {
       @Nullable ServerSecurity security,
       NodeHooks node)
       throws IOException {
+    return new HttpServer(address, router, limits, listener, security, node);
+  }
+
+  private HttpServer(
+      InetSocketAddress address,
+      Router router,
+      HttpLimits limits,
+      Listener listener,
+      @Nullable ServerSecurity security,
+      NodeHooks node)
+      throws IOException {
+    this.router = router;
+    this.limits = limits;
+    this.listener = listener;
+    this.node = node;
+    this.access = security == null ? null : security.access();
+    this.requests = new Semaphore(limits.requestsInFlight());
+    this.bodyBytes = new Semaphore(bodyBytesMax(limits));
     SslContext tls = security == null ? null : security.tls();
-    ExecutorService each =
-        Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("request-", 0).factory());
-    Parts parts =
-        new Parts(
-            router,
-            limits,
-            new Semaphore(limits.requestsInFlight()),
-            new Semaphore(bodyBytesMax(limits)),
-            listener,
-            each,
-            new ThreadPoolExecutor(
-                0,
-                COMPUTING_THREADS_MAX,
-                THREAD_IDLE_MAX_SECONDS,
-                TimeUnit.SECONDS,
-                new SynchronousQueue<>(),
-                Thread.ofPlatform().daemon().name("read-", 0).factory(),
-                (task, full) -> each.execute(task)),
-            new AtomicBoolean(),
-            security == null ? null : security.access(),
-            node,
-            new Semaphore(LongRequestLimiter.CONNECTIONS_MAX));
-    int threads = Math.min(IO_THREADS_MAX, Runtime.getRuntime().availableProcessors());
-    EventLoopGroup loops =
+    int ioThreads = Math.min(IO_THREADS_MAX, Runtime.getRuntime().availableProcessors());
+    this.loops =
         new MultiThreadIoEventLoopGroup(
-            threads, new DefaultThreadFactory("http", true), NioIoHandler.newFactory());
-    ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
+            ioThreads, new DefaultThreadFactory("http", true), NioIoHandler.newFactory());
     ChannelFuture bound =
         new ServerBootstrap()
             .group(loops)
@@ -124,17 +133,17 @@ public final class HttpServer implements AutoCloseable {
             .childOption(ChannelOption.TCP_NODELAY, true)
             .childOption(ChannelOption.AUTO_READ, false)
             .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
-            .childHandler(pipeline(parts, connections, tls))
+            .childHandler(pipeline(tls))
             .bind(address)
             .awaitUninterruptibly();
     if (!bound.isSuccess()) {
-      parts.threads().shutdown();
-      parts.computing().shutdown();
+      threads.shutdown();
+      computing.shutdown();
       var _ = loops.shutdownGracefully(0, 0, TimeUnit.SECONDS);
       throw new IOException(
           "can't listen on " + address + ": " + bound.cause().getMessage(), bound.cause());
     }
-    return new HttpServer(parts, loops, connections, bound.channel());
+    this.listening = bound.channel();
   }
 
   public InetSocketAddress address() {
@@ -143,12 +152,12 @@ public final class HttpServer implements AutoCloseable {
 
   /** Requests being read or handled. */
   public int requestsInFlight() {
-    return parts.limits().requestsInFlight() - parts.requests().availablePermits();
+    return limits.requestsInFlight() - requests.availablePermits();
   }
 
   /** Total body bytes of the requests in flight. */
   public long bodyBytesInFlight() {
-    return (long) bodyBytesMax(parts.limits()) - parts.bodyBytes().availablePermits();
+    return (long) bodyBytesMax(limits) - bodyBytes.availablePermits();
   }
 
   private static int bodyBytesMax(HttpLimits limits) {
@@ -169,28 +178,25 @@ public final class HttpServer implements AutoCloseable {
    * running after the limit are interrupted. Idempotent.
    */
   public void close(Duration limit) {
-    parts.draining().set(true);
+    isDraining = true;
     listening.close().awaitUninterruptibly();
     for (Channel connection : connections) {
       connection.pipeline().fireUserEventTriggered(Connection.Signal.DRAIN);
     }
     connections.newCloseFuture().awaitUninterruptibly(limit.toMillis());
-    parts.threads().shutdownNow();
-    parts.computing().shutdownNow();
+    threads.shutdownNow();
+    computing.shutdownNow();
     connections.close().awaitUninterruptibly();
     loops.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly();
   }
 
-  private static ChannelInitializer<SocketChannel> pipeline(
-      Parts parts, ChannelGroup connections, @Nullable SslContext tls) {
+  private ChannelInitializer<SocketChannel> pipeline(@Nullable SslContext tls) {
     return new ChannelInitializer<>() {
       @Override
       protected void initChannel(SocketChannel channel) {
-        HttpLimits limits = parts.limits();
-        ConnectionLimiter limiter = parts.node().limiter();
-        Connection connection = new Connection(parts, channel);
+        Connection connection = new Connection(HttpServer.this, channel);
         connections.add(channel);
-        if (parts.draining().get() || !connection.enter(limiter)) {
+        if (isDraining || !connection.enter(node.limiter())) {
           var _ = channel.close();
           return;
         }
@@ -204,9 +210,9 @@ public final class HttpServer implements AutoCloseable {
         if (tls != null) {
           channel.pipeline().addLast(new OptionalSslHandler(tls)); // plain HTTP gets an error
         }
-        channel.pipeline().addLast(new LongRequestLimiter(parts.longHeads(), connection));
+        channel.pipeline().addLast(new LongRequestLimiter(longHeads, connection));
         channel.pipeline().addLast(new HttpServerCodec(decoder));
-        PeerFilter filter = parts.node().filter();
+        PeerFilter filter = node.filter();
         if (filter != null) {
           channel.pipeline().addLast(filter.signature());
         }
@@ -214,26 +220,6 @@ public final class HttpServer implements AutoCloseable {
       }
     };
   }
-
-  /**
-   * State shared by all connections of a server. The semaphores count the remaining capacity.
-   *
-   * @param access null without TLS; every request is then allowed
-   * @param computing platform threads for CPU-bound handlers; overflows to {@code threads}
-   * @param longHeads permits for connections with a long request line
-   */
-  record Parts(
-      Router router,
-      HttpLimits limits,
-      Semaphore requests,
-      Semaphore bodyBytes,
-      Listener listener,
-      ExecutorService threads,
-      ExecutorService computing,
-      AtomicBoolean draining,
-      ServerSecurity.@Nullable AccessCheck access,
-      NodeHooks node,
-      Semaphore longHeads) {}
 
   /**
    * What a server needs from its node.

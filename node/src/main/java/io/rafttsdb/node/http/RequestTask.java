@@ -30,7 +30,7 @@ final class RequestTask implements Runnable, HttpRequest.Client {
 
   private static final byte[] NO_BYTES = new byte[0];
 
-  private final HttpServer.Parts parts;
+  private final HttpServer server;
   private final Connection connection;
   private final Channel channel;
   private final io.netty.handler.codec.http.HttpRequest head;
@@ -47,21 +47,21 @@ final class RequestTask implements Runnable, HttpRequest.Client {
   private boolean gone;
 
   RequestTask(
-      HttpServer.Parts parts,
+      HttpServer server,
       Connection connection,
       Channel channel,
       io.netty.handler.codec.http.HttpRequest head,
       byte[] body,
       boolean counted,
       @Nullable UserLabel userLabel) {
-    this.parts = parts;
+    this.server = server;
     this.connection = connection;
     this.channel = channel;
     this.head = head;
     this.body = body;
     this.counted = counted;
     this.userLabel = userLabel;
-    this.route = parts.router().find(Connection.path(head));
+    this.route = server.router.find(Connection.path(head));
   }
 
   /** Whether the handler is CPU-bound and should get a platform thread. */
@@ -143,9 +143,9 @@ final class RequestTask implements Runnable, HttpRequest.Client {
       if (afterwards != null) {
         afterwards.run();
       }
-      parts.bodyBytes().release(body.length);
+      server.bodyBytes.release(body.length);
       if (counted) {
-        parts.requests().release();
+        server.requests.release();
       }
       notifyListener(head.method().name(), status, System.nanoTime() - startNanos);
     } finally {
@@ -159,11 +159,11 @@ final class RequestTask implements Runnable, HttpRequest.Client {
    * their peer themselves.
    */
   private boolean mayStay(HttpReply reply) {
-    return !parts.draining().get()
+    return !server.isDraining
         && connection.mayStay()
         && (reply.status() != 503
             || connection.isNode()
-            || !parts.node().isElsewhereBetter().getAsBoolean());
+            || !server.node.isElsewhereBetter().getAsBoolean());
   }
 
   private boolean hasLength(HttpReply reply) {
@@ -172,9 +172,8 @@ final class RequestTask implements Runnable, HttpRequest.Client {
   }
 
   private void notifyListener(String method, int status, long nanos) {
-    parts
-        .listener()
-        .answered(new HttpServer.Listener.Exchange(pattern, method, status, nanos, body.length));
+    server.listener.answered(
+        new HttpServer.Listener.Exchange(pattern, method, status, nanos, body.length));
   }
 
   private void finish(boolean keepAlive) {
