@@ -26,10 +26,8 @@ import io.netty.util.ReferenceCountUtil;
 import io.rafttsdb.node.http.ServerSecurity.AccessCheck.Decision;
 import io.rafttsdb.node.http.ServerSecurity.AccessCheck.Pass;
 import io.rafttsdb.node.http.ServerSecurity.AccessCheck.Refusal;
-import io.rafttsdb.node.http.ServerSecurity.UserLabel;
 import java.io.IOException;
 import java.util.ArrayDeque;
-import java.util.Arrays;
 import java.util.List;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLPeerUnverifiedException;
@@ -60,8 +58,6 @@ final class Connection extends ChannelInboundHandlerAdapter {
   /** How much of a refused request is drained before the connection is closed. */
   private static final long DISCARDED_BYTES_MAX = 64L << 20;
 
-  private static final int BODY_BYTES_FIRST = 64 << 10;
-  private static final byte[] NO_BODY = new byte[0];
   private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
 
   private static final String PREFIX = "/prometheus";
@@ -81,13 +77,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
   // Messages from the last socket read while a request runs; nothing more is read until it ends.
   private final ArrayDeque<Object> pipelined = new ArrayDeque<>();
   private State state = State.IDLE;
-  private @Nullable HttpRequest head;
-  private @Nullable UserLabel userLabel; // of the request being read
-  private boolean counted;
-  private byte[] body = NO_BODY;
-  private int bodyLength;
+  private @Nullable RequestTask reading;
   private @Nullable RequestTask running;
-  private @Nullable ChannelFuture refusal;
+  private ChannelFuture refusalSent;
   private long discardedBytes;
 
   /** Whether the client has a node's certificate; null before its first request. */
@@ -113,6 +105,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
   Connection(HttpServer server, Channel channel) {
     this.server = server;
     this.channel = channel;
+    this.refusalSent = channel.newSucceededFuture();
     this.idleSinceNanos = server.node.limiter().nanoTime();
   }
 
@@ -157,8 +150,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
   }
 
   void refuseHead() {
-    ChannelHandlerContext ctx = channel.pipeline().context(this);
-    refuse(ctx, 503, "too many requests with long URLs in flight, try again later, or by POST");
+    refuse(
+        new Refusal(
+            503, "too many requests with long URLs in flight, try again later, or by POST"));
   }
 
   @Override
@@ -171,7 +165,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     if (state == State.RUNNING) {
       pipelined.add(message);
     } else {
-      process(ctx, message);
+      process(message);
     }
   }
 
@@ -182,75 +176,60 @@ final class Connection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  private void process(ChannelHandlerContext ctx, Object message) {
+  private void process(Object message) {
     try {
       if (message instanceof HttpRequest request) {
-        begin(ctx, request);
+        begin(request);
       }
       if (message instanceof HttpContent content) {
-        take(ctx, content);
+        take(content);
       }
     } finally {
       ReferenceCountUtil.release(message);
     }
   }
 
-  private void begin(ChannelHandlerContext ctx, HttpRequest request) {
+  private void begin(HttpRequest request) {
     if (state != State.IDLE) {
       return; // the connection closes after a refusal; what follows on it is dropped
     }
     if (request.decoderResult().isFailure()) {
-      refuseMalformed(ctx, request.decoderResult().cause());
+      refuseMalformed(request.decoderResult().cause());
       return;
     }
     state = State.READING;
     isIdle = false;
-    head = request;
     var _ = request.setUri(withoutPrefix(request.uri())); // before any check uses the path
-    recognize(ctx, request);
-    switch (check(ctx, request)) {
-      case Pass(UserLabel label) -> userLabel = label;
-      case Refusal(int answer, String reason) -> {
-        // A forwarding node relays this status, and its client did nothing wrong.
-        int status = request.headers().contains(PeerFilter.TO) ? 503 : answer;
-        refuse(ctx, status, reason);
-        return;
-      }
-    }
-    String stranger = notForThisNode(request);
-    if (stranger != null) {
-      refuse(ctx, 503, stranger);
-      return;
-    }
-    if (isOnTrial && !isNode && URGENT.stream().noneMatch(request.uri()::startsWith)) {
-      server.node.limiter().refuse();
-      refuse(ctx, 503, "too many connections, try again later, or ask another node");
-      return;
-    }
-    // Probes bypass the limit: a failed one would cause a restart and make an overload worse.
-    counted = !request.uri().startsWith("/-/");
-    if (counted && !server.requests.tryAcquire()) {
-      counted = false;
-      refuse(ctx, 503, "too many requests in flight, try again later");
-      return;
-    }
-    long length = HttpUtil.getContentLength(request, 0L);
-    if (length > server.limits.bodyBytes()) {
-      refuseBody(ctx, length + " bytes");
-      return;
-    }
-    body = length == 0 ? NO_BODY : new byte[(int) Math.min(length, BODY_BYTES_FIRST)];
-    if (HttpUtil.is100ContinueExpected(request)) {
-      var _ =
-          ctx.writeAndFlush(
-              new DefaultFullHttpResponse(
-                  HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE, Unpooled.EMPTY_BUFFER));
+    RequestTask task = new RequestTask(server, this, channel, request);
+    reading = task;
+    recognize(request);
+    Refusal refusal = admit(request, task);
+    if (refusal != null) {
+      refuse(refusal);
+    } else if (HttpUtil.is100ContinueExpected(request)) {
+      var _ = channel.writeAndFlush(response(100, Unpooled.EMPTY_BUFFER));
     }
   }
 
-  private @Nullable String notForThisNode(HttpRequest request) {
+  /** The checks of a request's head; null if it passes them all. */
+  private @Nullable Refusal admit(HttpRequest request, RequestTask task) {
+    Decision decision = check(request);
+    if (decision instanceof Refusal refusal) {
+      // A forwarding node relays this status, and its client did nothing wrong.
+      return request.headers().contains(PeerFilter.TO)
+          ? new Refusal(503, refusal.reason())
+          : refusal;
+    }
     PeerFilter filter = server.node.filter();
-    return filter == null ? null : filter.refusal(path(request), request.headers());
+    String stranger = filter == null ? null : filter.refusal(path(request), request.headers());
+    if (stranger != null) {
+      return new Refusal(503, stranger);
+    }
+    if (isOnTrial && !isNode && URGENT.stream().noneMatch(request.uri()::startsWith)) {
+      server.node.limiter().refuse();
+      return new Refusal(503, "too many connections, try again later, or ask another node");
+    }
+    return task.admit(((Pass) decision).label());
   }
 
   /**
@@ -276,9 +255,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
   }
 
   /** Detects a connection from another node, which is never evicted. */
-  private void recognize(ChannelHandlerContext ctx, HttpRequest request) {
+  private void recognize(HttpRequest request) {
     if (server.access != null && hasCertificate == null) {
-      SslHandler tls = ctx.pipeline().get(SslHandler.class);
+      SslHandler tls = channel.pipeline().get(SslHandler.class);
       hasCertificate = tls != null && showsCertificate(tls);
     }
     boolean isOfNode =
@@ -292,12 +271,12 @@ final class Connection extends ChannelInboundHandlerAdapter {
   /**
    * On a secured server, plain HTTP reaches only the public endpoints, such as container probes.
    */
-  private Decision check(ChannelHandlerContext ctx, HttpRequest request) {
+  private Decision check(HttpRequest request) {
     ServerSecurity.AccessCheck access = server.access;
     if (access == null) {
       return Pass.TO_ALL;
     }
-    SslHandler tls = ctx.pipeline().get(SslHandler.class);
+    SslHandler tls = channel.pipeline().get(SslHandler.class);
     String authorization =
         tls == null ? null : request.headers().get(HttpHeaderNames.AUTHORIZATION);
     Decision decision = access.check(request.method().name(), path(request), authorization, isNode);
@@ -315,112 +294,68 @@ final class Connection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  private void take(ChannelHandlerContext ctx, HttpContent content) {
+  private void take(HttpContent content) {
     if (state == State.DISCARDING) {
-      discard(ctx, content);
+      discard(content);
       return;
     }
-    if (state != State.READING) {
+    RequestTask task = reading;
+    if (task == null) {
       return;
     }
     if (content.decoderResult().isFailure()) {
-      refuseMalformed(ctx, content.decoderResult().cause());
+      refuseMalformed(content.decoderResult().cause());
       return;
     }
-    ByteBuf bytes = content.content();
-    int more = bytes.readableBytes();
-    if (more > server.limits.bodyBytes() - bodyLength) {
-      refuseBody(ctx, "more");
-    } else if (!server.bodyBytes.tryAcquire(more)) {
-      refuse(ctx, 503, "too many bytes of requests in flight, try again later");
-    } else {
-      if (bodyLength + more > body.length) {
-        body = Arrays.copyOf(body, grown(bodyLength + more));
-      }
-      bytes.readBytes(body, bodyLength, more);
-      bodyLength += more;
-      if (content instanceof LastHttpContent) {
-        run(ctx);
-      }
-      return;
+    Refusal refusal = task.receive(content.content());
+    if (refusal != null) {
+      refuse(refusal);
+      discard(content);
+    } else if (content instanceof LastHttpContent) {
+      state = State.RUNNING;
+      reading = null;
+      running = task;
+      task.start();
+      channel.read(); // once, to notice a disconnect; any data is queued in pipelined
     }
-    discard(ctx, content);
-  }
-
-  /** Twice what is needed, but not beyond what the head announced or the limit allows. */
-  private int grown(int needed) {
-    HttpRequest request = head;
-    long announced = request == null ? -1 : HttpUtil.getContentLength(request, -1L);
-    long size = Math.min((long) needed * 2, server.limits.bodyBytes());
-    return (int) Math.max(needed, announced < needed ? size : Math.min(size, announced));
-  }
-
-  private void run(ChannelHandlerContext ctx) {
-    HttpRequest request = head;
-    if (request == null) {
-      throw new IllegalStateException("a request ended that had not begun");
-    }
-    byte[] whole = bodyLength == body.length ? body : Arrays.copyOf(body, bodyLength);
-    RequestTask task =
-        new RequestTask(server, this, ctx.channel(), request, whole, counted, userLabel);
-    state = State.RUNNING;
-    running = task;
-    head = null;
-    body = NO_BODY;
-    bodyLength = 0;
-    counted = false; // the task releases the permits
-    (task.computes() ? server.computing : server.threads).execute(task);
-    ctx.read(); // once, to notice a disconnect; any data is queued in pipelined
   }
 
   /** The task's answer is written; called on the event loop. */
-  void answered(ChannelHandlerContext ctx, boolean keepAlive) {
+  void answered(boolean keepAlive) {
     running = null;
     if (!keepAlive || inputEnded || !mayStay() || server.isDraining) {
-      var _ = ctx.close();
+      var _ = channel.close();
       return;
     }
     state = State.IDLE;
     idleSinceNanos = server.node.limiter().nanoTime();
     isIdle = true;
     while (state != State.RUNNING && !pipelined.isEmpty()) {
-      process(ctx, pipelined.remove());
+      process(pipelined.remove());
     }
     if (state != State.RUNNING) {
-      ctx.read();
+      channel.read();
     }
   }
 
-  private void refuseBody(ChannelHandlerContext ctx, String found) {
-    refuse(
-        ctx,
-        413,
-        "request body too large: expected at most "
-            + server.limits.bodyBytes()
-            + " bytes, got "
-            + found);
-  }
-
-  private void refuseMalformed(ChannelHandlerContext ctx, Throwable cause) {
+  private void refuseMalformed(Throwable cause) {
     int status =
         switch (cause) {
           case TooLongHttpLineException e -> 414;
           case TooLongHttpHeaderException e -> 431;
           default -> 400;
         };
-    refuse(ctx, status, "malformed request: " + cause.getMessage());
-    close(refusal, ctx);
+    refuse(new Refusal(status, "malformed request: " + cause.getMessage()));
+    var _ = refusalSent.addListener(ChannelFutureListener.CLOSE);
   }
 
-  private void refuse(ChannelHandlerContext ctx, int status, String text) {
-    HttpRequest request = head;
-    String method = request == null ? "" : request.method().name();
-    releaseRequest();
+  private void refuse(Refusal refusal) {
+    int status = refusal.status();
+    String method = reading == null ? "" : reading.method();
+    stopReading();
     state = State.DISCARDING;
-    ByteBuf bytes = Unpooled.copiedBuffer(text + "\n", UTF_8);
-    DefaultFullHttpResponse reply =
-        new DefaultFullHttpResponse(
-            HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(status), bytes);
+    ByteBuf bytes = Unpooled.copiedBuffer(refusal.reason() + "\n", UTF_8);
+    DefaultFullHttpResponse reply = response(status, bytes);
     reply.headers().set(HttpHeaderNames.CONTENT_TYPE, HttpReply.TEXT);
     reply.headers().set(HttpHeaderNames.CONTENT_LENGTH, bytes.readableBytes());
     reply.headers().set(HttpHeaderNames.CONNECTION, "close");
@@ -430,44 +365,37 @@ final class Connection extends ChannelInboundHandlerAdapter {
     if (status == 503) {
       reply.headers().set(HttpHeaderNames.RETRY_AFTER, "1");
     }
-    refusal = ctx.writeAndFlush(reply);
+    refusalSent = channel.writeAndFlush(reply);
     server.listener.answered(
-        new HttpServer.Listener.Exchange(Router.NO_ROUTE, method, status, 0, bodyLength));
+        new HttpServer.Listener.Exchange(Router.NO_ROUTE, method, status, 0, 0));
+  }
+
+  private static DefaultFullHttpResponse response(int status, ByteBuf body) {
+    return new DefaultFullHttpResponse(
+        HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(status), body);
   }
 
   /**
    * Drains the request after a refusal: closing with unread bytes would reset the connection, and
    * the client might never see the reply.
    */
-  private void discard(ChannelHandlerContext ctx, HttpContent content) {
+  private void discard(HttpContent content) {
     discardedBytes += content.content().readableBytes();
     if (content instanceof LastHttpContent || discardedBytes > DISCARDED_BYTES_MAX) {
-      close(refusal, ctx);
+      var _ = refusalSent.addListener(ChannelFutureListener.CLOSE);
     }
   }
 
-  private static void close(@Nullable ChannelFuture after, ChannelHandlerContext ctx) {
-    if (after == null) {
-      var _ = ctx.close();
-    } else {
-      var _ = after.addListener(ChannelFutureListener.CLOSE);
+  private void stopReading() {
+    if (reading != null) {
+      reading.releasePermits();
+      reading = null;
     }
-  }
-
-  private void releaseRequest() {
-    if (counted) {
-      server.requests.release();
-      counted = false;
-    }
-    server.bodyBytes.release(bodyLength);
-    head = null;
-    body = NO_BODY;
-    bodyLength = 0;
   }
 
   @Override
   public void channelInactive(ChannelHandlerContext ctx) {
-    releaseRequest();
+    stopReading();
     peerGone();
     pipelined.forEach(ReferenceCountUtil::release);
     pipelined.clear();

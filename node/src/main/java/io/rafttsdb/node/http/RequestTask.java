@@ -1,17 +1,20 @@
 package io.rafttsdb.node.http;
 
+import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.DefaultChannelPromise;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.util.concurrent.ImmediateEventExecutor;
 import io.rafttsdb.node.http.HttpRequest.Parameters;
+import io.rafttsdb.node.http.HttpServer.Listener.Exchange;
+import io.rafttsdb.node.http.ServerSecurity.AccessCheck.Refusal;
 import io.rafttsdb.node.http.ServerSecurity.UserLabel;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -22,25 +25,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Handles one fully received request on its own thread. The thread does not wait for the reply's
- * last bytes; the connection continues as soon as they are written.
+ * One request. The event loop receives it and takes its permits; after {@link #start} it is handled
+ * on its own thread. That thread does not wait for the reply's last bytes; the connection continues
+ * as soon as they are written.
  */
 final class RequestTask implements Runnable, HttpRequest.Client {
   private static final Logger LOG = LoggerFactory.getLogger(RequestTask.class);
 
+  private static final int BODY_BYTES_FIRST = 64 << 10;
   private static final byte[] NO_BYTES = new byte[0];
 
   private final HttpServer server;
   private final Connection connection;
   private final Channel channel;
   private final io.netty.handler.codec.http.HttpRequest head;
-  private final byte[] body;
-  private final boolean counted;
-  private final @Nullable UserLabel userLabel;
-  private final Router.@Nullable Route route;
   private volatile long replyingSinceNanos;
   private volatile boolean replying;
   private String pattern = Router.NO_ROUTE;
+
+  // Written by the event loop, up to the start.
+  private @Nullable UserLabel userLabel;
+  private boolean counted;
+  private byte[] body = NO_BYTES;
+  private int bodyLength;
+  private Router.@Nullable Route route;
 
   // Guarded by this.
   private @Nullable Runnable whenGone;
@@ -50,24 +58,77 @@ final class RequestTask implements Runnable, HttpRequest.Client {
       HttpServer server,
       Connection connection,
       Channel channel,
-      io.netty.handler.codec.http.HttpRequest head,
-      byte[] body,
-      boolean counted,
-      @Nullable UserLabel userLabel) {
+      io.netty.handler.codec.http.HttpRequest head) {
     this.server = server;
     this.connection = connection;
     this.channel = channel;
     this.head = head;
-    this.body = body;
-    this.counted = counted;
-    this.userLabel = userLabel;
-    this.route = server.router.find(Connection.path(head));
   }
 
-  /** Whether the handler is CPU-bound and should get a platform thread. */
-  boolean computes() {
-    Router.Handler handler = route == null ? null : route.handler(head.method().name());
-    return handler != null && handler.computes();
+  String method() {
+    return head.method().name();
+  }
+
+  /** Counts the request as in flight. Null if it is within the limits. */
+  @Nullable Refusal admit(@Nullable UserLabel label) {
+    userLabel = label;
+    // Probes bypass the limit: a failed one would cause a restart and make an overload worse.
+    if (!head.uri().startsWith("/-/")) {
+      counted = server.requests.tryAcquire();
+      if (!counted) {
+        return new Refusal(503, "too many requests in flight, try again later");
+      }
+    }
+    long length = HttpUtil.getContentLength(head, 0L);
+    if (length > server.limits.bodyBytes()) {
+      return tooLarge(length + " bytes");
+    }
+    body = length == 0 ? NO_BYTES : new byte[(int) Math.min(length, BODY_BYTES_FIRST)];
+    return null;
+  }
+
+  /** Appends to the body. Null if that is within the limits. */
+  @Nullable Refusal receive(ByteBuf bytes) {
+    int more = bytes.readableBytes();
+    if (more > server.limits.bodyBytes() - bodyLength) {
+      return tooLarge("more");
+    }
+    if (!server.bodyBytes.tryAcquire(more)) {
+      return new Refusal(503, "too many bytes of requests in flight, try again later");
+    }
+    if (bodyLength + more > body.length) {
+      body = Arrays.copyOf(body, grown(bodyLength + more));
+    }
+    bytes.readBytes(body, bodyLength, more);
+    bodyLength += more;
+    return null;
+  }
+
+  /** Twice what is needed, but not beyond what the head announced or the limit allows. */
+  private int grown(int needed) {
+    long announced = HttpUtil.getContentLength(head, -1L);
+    long size = Math.min((long) needed * 2, server.limits.bodyBytes());
+    return (int) Math.max(needed, announced < needed ? size : Math.min(size, announced));
+  }
+
+  private Refusal tooLarge(String found) {
+    String limit = "expected at most " + server.limits.bodyBytes() + " bytes";
+    return new Refusal(413, "request body too large: " + limit + ", got " + found);
+  }
+
+  /** Called after the last byte. From here on the task releases its permits itself. */
+  void start() {
+    body = bodyLength == body.length ? body : Arrays.copyOf(body, bodyLength);
+    route = server.router.find(Connection.path(head));
+    Router.Handler handler = route == null ? null : route.handler(method());
+    (handler != null && handler.computes() ? server.computing : server.threads).execute(this);
+  }
+
+  void releasePermits() {
+    server.bodyBytes.release(bodyLength);
+    if (counted) {
+      server.requests.release();
+    }
   }
 
   /**
@@ -103,7 +164,7 @@ final class RequestTask implements Runnable, HttpRequest.Client {
   @Override
   public void run() {
     long start = System.nanoTime();
-    String method = head.method().name();
+    String method = method();
     ReplySender sender =
         new ReplySender(channel, head.protocolVersion(), acceptsGzip(), method.equals("HEAD"));
     Runnable afterwards = null;
@@ -143,11 +204,9 @@ final class RequestTask implements Runnable, HttpRequest.Client {
       if (afterwards != null) {
         afterwards.run();
       }
-      server.bodyBytes.release(body.length);
-      if (counted) {
-        server.requests.release();
-      }
-      notifyListener(head.method().name(), status, System.nanoTime() - startNanos);
+      releasePermits();
+      long nanos = System.nanoTime() - startNanos;
+      server.listener.answered(new Exchange(pattern, method(), status, nanos, bodyLength));
     } finally {
       finish(keepAlive); // whatever happens, the connection goes on or ends
     }
@@ -171,21 +230,15 @@ final class RequestTask implements Runnable, HttpRequest.Client {
         || !(reply.body() instanceof HttpReply.Streamed);
   }
 
-  private void notifyListener(String method, int status, long nanos) {
-    server.listener.answered(
-        new HttpServer.Listener.Exchange(pattern, method, status, nanos, body.length));
-  }
-
   private void finish(boolean keepAlive) {
-    ChannelHandlerContext context = channel.pipeline().context(connection);
-    if (context == null) {
+    if (channel.pipeline().context(connection) == null) {
       return; // closed meanwhile
     }
     try {
-      if (context.executor().inEventLoop()) {
-        connection.answered(context, keepAlive);
+      if (channel.eventLoop().inEventLoop()) {
+        connection.answered(keepAlive);
       } else {
-        context.executor().execute(() -> connection.answered(context, keepAlive));
+        channel.eventLoop().execute(() -> connection.answered(keepAlive));
       }
     } catch (RejectedExecutionException e) {
       LOG.debug("connection ended before the server did: {}", e.toString());

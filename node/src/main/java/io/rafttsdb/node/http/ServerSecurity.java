@@ -51,7 +51,7 @@ public record ServerSecurity(
       public static final Pass TO_ALL = new Pass(null);
     }
 
-    /** 401 for an unknown user, 403 for a user who lacks the permission. */
+    /** An access check gives 401 for an unknown user, 403 for one who lacks the permission. */
     record Refusal(int status, String reason) implements Decision {}
   }
 
