@@ -103,10 +103,6 @@ public record HttpReply(
     return new HttpReply(status, contentType, headers, body, release);
   }
 
-  boolean isHolding() {
-    return afterwards != null;
-  }
-
   /** A failure while writing a body, with the reply to send instead if nothing was sent yet. */
   public static final class BodyFailure extends RuntimeException {
     private static final long serialVersionUID = 1L;

@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.OutputStream;
 import java.time.Duration;
+import java.util.Locale;
 import java.util.zip.Deflater;
 import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
@@ -42,6 +43,7 @@ final class ReplySender {
 
   private final Channel channel;
   private final HttpVersion version;
+  private final boolean knowsChunks;
   private final boolean gzip;
   private final boolean headOnly;
   private boolean keepAlive;
@@ -49,19 +51,29 @@ final class ReplySender {
   private long endNanos; // deadline, if isHolding
   private boolean isHolding;
 
-  ReplySender(Channel channel, HttpVersion version, boolean gzip, boolean headOnly) {
+  ReplySender(Channel channel, io.netty.handler.codec.http.HttpRequest request) {
     this.channel = channel;
-    this.version = version;
-    this.gzip = gzip;
-    this.headOnly = headOnly;
+    this.version = request.protocolVersion();
+    this.knowsChunks = version.compareTo(HttpVersion.HTTP_1_1) >= 0;
+    this.gzip = acceptsGzip(request.headers().get(HttpHeaderNames.ACCEPT_ENCODING, ""));
+    this.headOnly = request.method().name().equals("HEAD");
+  }
+
+  private static boolean acceptsGzip(String accepted) {
+    for (String coding : accepted.toLowerCase(Locale.ROOT).split(",", -1)) {
+      String[] parts = coding.trim().split(";", 2);
+      if (parts[0].trim().equals("gzip")) {
+        return parts.length < 2 || !parts[1].trim().matches("q=0(\\.0*)?");
+      }
+    }
+    return false;
   }
 
   /**
-   * Whether the client predates chunked encoding, so that a body without a length ends by closing
-   * the connection.
+   * False if the body ends only by closing the connection: a stream for a client without chunks.
    */
-  static boolean isOld(HttpVersion version) {
-    return version.compareTo(HttpVersion.HTTP_1_1) < 0;
+  boolean hasEnd(HttpReply reply) {
+    return knowsChunks || reply.body() instanceof HttpReply.Bytes;
   }
 
   /** The status that was sent; 0 until then. */
@@ -69,17 +81,10 @@ final class ReplySender {
     return status;
   }
 
-  /**
-   * {@code sent} completes when the whole reply is written, or fails. An {@link #isOld old} client
-   * that gets a stream is not kept alive.
-   */
+  /** {@code sent} completes when the whole reply is written, or fails. */
   void send(HttpReply reply, boolean keepAlive, ChannelPromise sent) throws IOException {
     this.keepAlive = keepAlive;
-    send(reply, sent);
-  }
-
-  private void send(HttpReply reply, ChannelPromise sent) throws IOException {
-    isHolding = reply.isHolding();
+    isHolding = reply.afterwards() != null;
     endNanos = System.nanoTime() + HELD_TIME_MAX.toNanos();
     switch (reply.body()) {
       case HttpReply.Bytes(byte[] bytes) -> sendBytes(reply, bytes, bytes.length, sent);
@@ -119,8 +124,7 @@ final class ReplySender {
   /** Sends a large body in pieces; otherwise all of it would be copied off-heap at once. */
   private void sendPieces(HttpReply reply, ByteBuf body, boolean compressed, ChannelPromise sent)
       throws IOException {
-    HttpResponse response = head(reply);
-    setHeaders(response, reply, compressed);
+    HttpResponse response = head(reply, compressed);
     response.headers().set(HttpHeaderNames.CONTENT_LENGTH, body.readableBytes());
     var _ = channel.write(response);
     while (body.isReadable()) {
@@ -140,22 +144,24 @@ final class ReplySender {
       if (body.isCommitted()) {
         throw new IOException("an answer broke off", e);
       }
-      send(e.reply(), sent);
+      send(e.reply(), keepAlive, sent);
       return;
     } catch (IOException | RuntimeException | Error e) {
       if (body.isCommitted()) {
         throw e;
       }
       LOG.error("making an answer failed", e);
-      send(HttpReply.text(500, e.toString()), sent);
+      send(HttpReply.text(500, e.toString()), keepAlive, sent);
       return;
     }
     body.finish(sent);
   }
 
-  private HttpResponse head(HttpReply reply) {
-    return new DefaultHttpResponse(
-        HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(reply.status()));
+  private HttpResponse head(HttpReply reply, boolean compressed) {
+    HttpResponse response =
+        new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(reply.status()));
+    setHeaders(response, reply, compressed);
+    return response;
   }
 
   private void setHeaders(HttpResponse response, HttpReply reply, boolean compressed) {
@@ -232,21 +238,19 @@ final class ReplySender {
       }
     }
 
-    private void drain() throws IOException {
-      OutputStream out = chunks;
-      if (out == null) {
-        out = commit();
-        chunks = out;
-      }
+    /** Sends what is buffered, and returns where it went. */
+    private OutputStream drain() throws IOException {
+      OutputStream out = chunks == null ? commit() : chunks;
+      chunks = out;
       out.write(buffer, 0, buffered);
       buffered = 0;
+      return out;
     }
 
     private OutputStream commit() throws IOException {
       boolean compress = gzip && isCompressible(reply);
-      HttpResponse response = head(reply);
-      setHeaders(response, reply, compress);
-      HttpUtil.setTransferEncodingChunked(response, !isOld(version));
+      HttpResponse response = head(reply, compress);
+      HttpUtil.setTransferEncodingChunked(response, knowsChunks);
       await(channel.writeAndFlush(response));
       ChunkSink sink = new ChunkSink();
       return compress ? new FastGzip(sink) : sink;
@@ -257,11 +261,7 @@ final class ReplySender {
         sendBytes(reply, buffer, buffered, sent);
         return;
       }
-      drain();
-      OutputStream out = chunks;
-      if (out != null) {
-        out.close();
-      }
+      drain().close();
       sent.setSuccess();
     }
   }

@@ -165,13 +165,12 @@ final class RequestTask implements Runnable, HttpRequest.Client {
   public void run() {
     long start = System.nanoTime();
     String method = method();
-    ReplySender sender =
-        new ReplySender(channel, head.protocolVersion(), acceptsGzip(), method.equals("HEAD"));
+    ReplySender sender = new ReplySender(channel, head);
     Runnable afterwards = null;
     try {
       HttpReply reply = reply(method);
       afterwards = reply.afterwards();
-      boolean keepAlive = HttpUtil.isKeepAlive(head) && mayStay(reply) && hasLength(reply);
+      boolean keepAlive = HttpUtil.isKeepAlive(head) && mayStay(reply) && sender.hasEnd(reply);
       replyingSinceNanos = System.nanoTime();
       replying = true;
       Runnable release = afterwards;
@@ -223,11 +222,6 @@ final class RequestTask implements Runnable, HttpRequest.Client {
         && (reply.status() != 503
             || connection.isNode()
             || !server.node.isElsewhereBetter().getAsBoolean());
-  }
-
-  private boolean hasLength(HttpReply reply) {
-    return !ReplySender.isOld(head.protocolVersion())
-        || !(reply.body() instanceof HttpReply.Streamed);
   }
 
   private void finish(boolean keepAlive) {
@@ -296,20 +290,6 @@ final class RequestTask implements Runnable, HttpRequest.Client {
       LOG.error("{} {} failed", request.method(), request.path(), e);
       return HttpReply.text(500, e.toString());
     }
-  }
-
-  private boolean acceptsGzip() {
-    String accepted = head.headers().get(HttpHeaderNames.ACCEPT_ENCODING);
-    if (accepted == null) {
-      return false;
-    }
-    for (String coding : accepted.toLowerCase(Locale.ROOT).split(",", -1)) {
-      String[] parts = coding.trim().split(";", 2);
-      if (parts[0].trim().equals("gzip")) {
-        return parts.length < 2 || !parts[1].trim().matches("q=0(\\.0*)?");
-      }
-    }
-    return false;
   }
 
   /** Whether this is a CORS preflight, which is answered for any API path. */
