@@ -1,6 +1,6 @@
 package io.rafttsdb.node.ingest;
 
-import io.rafttsdb.node.ingest.RawLabels.BadLabels;
+import io.rafttsdb.node.ingest.Refusals.BadItem;
 import io.rafttsdb.storage.model.Exemplar;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.MetricMetadata;
@@ -27,7 +27,7 @@ final class ExemplarAndMetadataDecoder {
   private final ProtoReader fields = new ProtoReader();
 
   /** Labels without a value are left out. */
-  Exemplar exemplar(ProtoReader series) throws MalformedMessage, BadLabels {
+  Exemplar exemplar(ProtoReader series) throws MalformedMessage, BadItem {
     Labels.Builder labels = new Labels.Builder();
     int count = 0;
     long valueBits = 0; // fields with their default values are left out
@@ -46,7 +46,7 @@ final class ExemplarAndMetadataDecoder {
   }
 
   /** An invalid type is read as unknown. */
-  MetricMetadata metadata(byte[] message, int start, int end) throws MalformedMessage, BadLabels {
+  MetricMetadata metadata(byte[] message, int start, int end) throws MalformedMessage, BadItem {
     MetricType type = MetricType.UNKNOWN;
     String family = "";
     String help = "";

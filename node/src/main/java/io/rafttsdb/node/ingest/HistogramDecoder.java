@@ -1,5 +1,6 @@
 package io.rafttsdb.node.ingest;
 
+import io.rafttsdb.node.ingest.Refusals.BadItem;
 import io.rafttsdb.storage.model.BucketLayout;
 import io.rafttsdb.storage.model.BucketLayout.BucketSpans;
 import io.rafttsdb.storage.model.FloatHistogram;
@@ -32,14 +33,6 @@ final class HistogramDecoder {
   private static final int POSITIVE_DELTA = 0x60;
   private static final int POSITIVE_COUNT = 0x69;
   private static final int CUSTOM_BOUND = 0x81;
-
-  static final class BadHistogram extends Exception {
-    private static final long serialVersionUID = 1L;
-
-    BadHistogram(String message) {
-      super(message, null, false, false);
-    }
-  }
 
   /** Up to {@link #BUCKETS_MAX} numbers; more are counted only. */
   private static final class Numbers {
@@ -207,30 +200,29 @@ final class HistogramDecoder {
   }
 
   /** The histogram last read, if it is valid by Prometheus's rules and not too large. */
-  NativeHistogram histogram() throws BadHistogram {
+  NativeHistogram histogram() throws BadItem {
     checkSize();
     NativeHistogram histogram;
     try {
       histogram = make();
     } catch (IllegalArgumentException e) {
-      throw new BadHistogram(String.valueOf(e.getMessage()));
+      throw new BadItem(String.valueOf(e.getMessage()));
     }
     String problem = histogram.problem();
     if (problem != null) {
-      throw new BadHistogram(problem);
+      throw new BadItem(problem);
     }
     return histogram;
   }
 
-  private void checkSize() throws BadHistogram {
+  private void checkSize() throws BadItem {
     int longest = Math.max(bounds.count, Math.max(positive.longest(), negative.longest()));
     if (longest > BUCKETS_MAX) {
-      throw new BadHistogram(
+      throw new BadItem(
           "native histogram with " + longest + " buckets a side, expected at most " + BUCKETS_MAX);
     }
     if (bytes > BYTES_MAX) {
-      throw new BadHistogram(
-          "native histogram of " + bytes + " bytes, expected at most " + BYTES_MAX);
+      throw new BadItem("native histogram of " + bytes + " bytes, expected at most " + BYTES_MAX);
     }
   }
 

@@ -1,7 +1,7 @@
 package io.rafttsdb.node.ingest;
 
 import io.rafttsdb.node.http.ServerSecurity.UserLabel;
-import io.rafttsdb.node.ingest.RawLabels.BadLabels;
+import io.rafttsdb.node.ingest.Refusals.BadItem;
 import io.rafttsdb.node.relabel.RelabelRules;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.wire.ProtoReader;
@@ -117,7 +117,7 @@ final class LabelRewriter {
         labels = labels.toBuilder().set(user.name(), user.value()).build();
       }
       to = labels == null ? null : bytes(labels);
-    } catch (BadLabels e) {
+    } catch (BadItem e) {
       // The decoder reports the error and refuses the series.
       return from;
     }

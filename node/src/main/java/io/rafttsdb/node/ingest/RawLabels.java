@@ -2,6 +2,7 @@ package io.rafttsdb.node.ingest;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rafttsdb.node.ingest.Refusals.BadItem;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.shard.ShardRouting;
 import io.rafttsdb.wire.ProtoReader;
@@ -160,14 +161,14 @@ final class RawLabels {
 
   /** The value of the label of a name, or the empty string. */
   static String value(byte[] message, int start, int labelsEnd, byte[] name)
-      throws MalformedMessage, BadLabels {
+      throws MalformedMessage, BadItem {
     byte[] copy = Arrays.copyOfRange(message, start, labelsEnd);
     int at = setAside(copy, 0, copy.length, name);
     return at == copy.length ? "" : valueAside(copy, at, copy.length);
   }
 
   /** The value of the label that was set aside here. */
-  static String valueAside(byte[] message, int at, int end) throws MalformedMessage, BadLabels {
+  static String valueAside(byte[] message, int at, int end) throws MalformedMessage, BadItem {
     ProtoReader fields = new ProtoReader(message, at, end);
     int _ = fields.tag();
     ProtoReader label = fields.message();
@@ -365,7 +366,7 @@ final class RawLabels {
   }
 
   /** Labels without a value are left out. */
-  static Labels parse(byte[] message, int start, int end) throws MalformedMessage, BadLabels {
+  static Labels parse(byte[] message, int start, int end) throws MalformedMessage, BadItem {
     Labels.Builder labels = new Labels.Builder();
     int count = 0;
     ProtoReader fields = new ProtoReader(message, start, end);
@@ -375,14 +376,13 @@ final class RawLabels {
     }
     Labels set = built(labels, count);
     if (!set.has(Labels.METRIC_NAME)) {
-      throw new BadLabels("no label " + Labels.METRIC_NAME);
+      throw new BadItem("no label " + Labels.METRIC_NAME);
     }
     return set;
   }
 
   /** Parses a label and adds it unless its value is empty. Returns the number added, 0 or 1. */
-  static int addLabel(ProtoReader fields, Labels.Builder labels)
-      throws MalformedMessage, BadLabels {
+  static int addLabel(ProtoReader fields, Labels.Builder labels) throws MalformedMessage, BadItem {
     String name = "";
     String value = "";
     while (fields.hasMore()) {
@@ -396,7 +396,7 @@ final class RawLabels {
       }
     }
     if (name.isEmpty()) {
-      throw new BadLabels("empty label name with the value \"" + value + "\"");
+      throw new BadItem("empty label name with the value \"" + value + "\"");
     }
     if (value.isEmpty()) {
       return 0;
@@ -405,23 +405,15 @@ final class RawLabels {
     return 1;
   }
 
-  static Labels built(Labels.Builder labels, int count) throws BadLabels {
+  static Labels built(Labels.Builder labels, int count) throws BadItem {
     Labels set = labels.build();
     if (set.count() != count) {
-      throw new BadLabels("a label name is there twice");
+      throw new BadItem("a label name is there twice");
     }
     return set;
   }
 
-  static final class BadLabels extends Exception {
-    private static final long serialVersionUID = 1L;
-
-    BadLabels(String message) {
-      super(message, null, false, false);
-    }
-  }
-
-  static String string(ProtoReader fields) throws MalformedMessage, BadLabels {
+  static String string(ProtoReader fields) throws MalformedMessage, BadItem {
     int end = fields.lengthDelimitedEnd();
     int start = fields.position();
     fields.moveTo(end);
@@ -435,7 +427,7 @@ final class RawLabels {
           .decode(ByteBuffer.wrap(fields.bytes(), start, end - start))
           .toString();
     } catch (CharacterCodingException e) {
-      throw new BadLabels("a text that is not UTF-8");
+      throw new BadItem("a text that is not UTF-8");
     }
   }
 

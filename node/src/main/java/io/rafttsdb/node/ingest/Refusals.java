@@ -146,6 +146,18 @@ public final class Refusals {
     count++;
   }
 
+  /**
+   * An invalid line, label set or histogram; the rest of the request goes on. The message is for
+   * the sender. Has no stack trace.
+   */
+  public static final class BadItem extends Exception {
+    private static final long serialVersionUID = 1L;
+
+    public BadItem(String message) {
+      super(message, null, false, false);
+    }
+  }
+
   /** Samples that another replica has sent: they count as written. */
   static final class Duplicates {
 

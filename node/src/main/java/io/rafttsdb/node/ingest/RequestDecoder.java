@@ -1,8 +1,7 @@
 package io.rafttsdb.node.ingest;
 
 import io.rafttsdb.node.ha.ReplicaFilter;
-import io.rafttsdb.node.ingest.HistogramDecoder.BadHistogram;
-import io.rafttsdb.node.ingest.RawLabels.BadLabels;
+import io.rafttsdb.node.ingest.Refusals.BadItem;
 import io.rafttsdb.node.ingest.Refusals.ExemplarsAndMetadata;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.model.AppendResult.Reason;
@@ -474,7 +473,7 @@ final class RequestDecoder {
         noteOrder(timestampMs);
         batch.histogram(timestampMs, decoded);
       }
-    } catch (BadHistogram e) {
+    } catch (BadItem e) {
       refuse(timestampMs, String.valueOf(e.getMessage()), terms);
     }
   }
@@ -531,7 +530,7 @@ final class RequestDecoder {
         cache.put(labelsHash, found);
       }
       return found;
-    } catch (BadLabels e) {
+    } catch (BadItem e) {
       return SampleBatch.NO_REF; // reported with its first sample
     }
   }
@@ -571,7 +570,7 @@ final class RequestDecoder {
       } else if (!isFull) {
         refused.addExemplar(ExemplarsAndMetadata.Reason.SERIES);
       }
-    } catch (BadLabels e) {
+    } catch (BadItem e) {
       refused.addExemplar(ExemplarsAndMetadata.Reason.LABELS);
     }
   }
@@ -595,7 +594,7 @@ final class RequestDecoder {
           decoded.family().length() + decoded.help().length() + decoded.unit().length())) {
         batch.metadata(decoded);
       }
-    } catch (BadLabels e) {
+    } catch (BadItem e) {
       terms.refusals.attachments().addMetadata();
     }
   }
@@ -652,7 +651,7 @@ final class RequestDecoder {
     Labels labels;
     try {
       labels = RawLabels.parse(message, labelsStart, labelsEnd);
-    } catch (BadLabels e) {
+    } catch (BadItem e) {
       badReason = terms.refusals.isFull() ? "" : e.getMessage() + ": series=" + labelsText();
       return RowState.BAD;
     }

@@ -1,6 +1,6 @@
 package io.rafttsdb.node.ingest;
 
-import io.rafttsdb.node.ingest.RawLabels.BadLabels;
+import io.rafttsdb.node.ingest.Refusals.BadItem;
 import io.rafttsdb.storage.shard.ShardRouting;
 import io.rafttsdb.wire.ProtoReader;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
@@ -120,7 +120,7 @@ final class RequestSplitter {
     }
     try {
       return ShardRouting.shardOf(RawLabels.parse(message, start, labelsEnd), shards);
-    } catch (BadLabels e) {
+    } catch (BadItem e) {
       return HOME;
     }
   }

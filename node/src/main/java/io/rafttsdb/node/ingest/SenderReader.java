@@ -3,7 +3,7 @@ package io.rafttsdb.node.ingest;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.ha.ReplicaFilter;
-import io.rafttsdb.node.ingest.RawLabels.BadLabels;
+import io.rafttsdb.node.ingest.Refusals.BadItem;
 import io.rafttsdb.storage.model.Replica;
 import io.rafttsdb.storage.model.SampleBatch.Sender;
 import io.rafttsdb.storage.model.Settings;
@@ -67,7 +67,7 @@ final class SenderReader {
           name.isEmpty()
               ? null
               : new Sender(new Replica(shortened(cluster), shortened(name)), false);
-    } catch (BadLabels | MalformedMessage e) {
+    } catch (BadItem | MalformedMessage e) {
       lastSender = null; // an unrelated field with the same tag
     }
     last = Arrays.copyOfRange(message, labelsEnd, field.position());

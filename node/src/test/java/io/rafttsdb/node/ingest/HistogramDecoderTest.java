@@ -3,7 +3,7 @@ package io.rafttsdb.node.ingest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rafttsdb.node.ingest.HistogramDecoder.BadHistogram;
+import io.rafttsdb.node.ingest.Refusals.BadItem;
 import io.rafttsdb.storage.model.BucketLayout;
 import io.rafttsdb.storage.model.BucketLayout.BucketSpans;
 import io.rafttsdb.storage.model.FloatHistogram;
@@ -27,7 +27,7 @@ final class HistogramDecoderTest {
 
   private final HistogramDecoder decoder = new HistogramDecoder();
 
-  private NativeHistogram decode(byte[] message) throws MalformedMessage, BadHistogram {
+  private NativeHistogram decode(byte[] message) throws MalformedMessage, BadItem {
     decoder.read(message, 0, message.length);
     return decoder.histogram();
   }
@@ -152,7 +152,7 @@ final class HistogramDecoderTest {
   @MethodSource("wrongOnes")
   void aWrongOneIsRefusedInTheWordsOfPrometheus(RawRequest message, String words) {
     assertThatThrownBy(() -> decode(message.varint(15, NOW).bytes()))
-        .isInstanceOf(BadHistogram.class)
+        .isInstanceOf(BadItem.class)
         .hasMessage(words);
     assertThat(decoder.timestampMs()).isEqualTo(NOW);
   }
@@ -170,7 +170,7 @@ final class HistogramDecoderTest {
         .isEqualTo(HistogramDecoder.BUCKETS_MAX);
     message.varint(12, 0);
     assertThatThrownBy(() -> decode(message.bytes()))
-        .isInstanceOf(BadHistogram.class)
+        .isInstanceOf(BadItem.class)
         .hasMessage("native histogram with 10001 buckets a side, expected at most 10000");
   }
 
@@ -179,7 +179,7 @@ final class HistogramDecoderTest {
     byte[] message =
         new RawRequest().varint(15, NOW).field(99, new byte[HistogramDecoder.BYTES_MAX]).bytes();
     assertThatThrownBy(() -> decode(message))
-        .isInstanceOf(BadHistogram.class)
+        .isInstanceOf(BadItem.class)
         .hasMessage("native histogram of " + message.length + " bytes, expected at most 262144");
   }
 
@@ -188,7 +188,7 @@ final class HistogramDecoderTest {
     byte[] message =
         new RawRequest().field(11, RawHistogram.span(0, Integer.MAX_VALUE)).varint(12, 2).bytes();
     assertThatThrownBy(() -> decode(message))
-        .isInstanceOf(BadHistogram.class)
+        .isInstanceOf(BadItem.class)
         .hasMessageContaining("spans need 2147483647 buckets, have 1 buckets");
   }
 }

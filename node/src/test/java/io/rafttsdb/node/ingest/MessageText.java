@@ -1,7 +1,6 @@
 package io.rafttsdb.node.ingest;
 
-import io.rafttsdb.node.ingest.HistogramDecoder.BadHistogram;
-import io.rafttsdb.node.ingest.RawLabels.BadLabels;
+import io.rafttsdb.node.ingest.Refusals.BadItem;
 import io.rafttsdb.storage.model.IntegerHistogram;
 import io.rafttsdb.storage.model.MetricMetadata.MetricType;
 import io.rafttsdb.storage.model.NativeHistogram;
@@ -63,7 +62,7 @@ public final class MessageText {
   private static String labels(byte[] message, int start, int end) throws MalformedMessage {
     try {
       return RawLabels.parse(message, start, end).toString();
-    } catch (BadLabels e) {
+    } catch (BadItem e) {
       return String.valueOf(e.getMessage());
     }
   }
@@ -116,7 +115,7 @@ public final class MessageText {
           + " @"
           + decoder.timestampMs()
           + (decoder.startMs() == 0 ? "" : " from " + decoder.startMs());
-    } catch (BadHistogram e) {
+    } catch (BadItem e) {
       return String.valueOf(e.getMessage());
     }
   }

@@ -3,7 +3,7 @@ package io.rafttsdb.node.ingest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rafttsdb.node.ingest.RawLabels.BadLabels;
+import io.rafttsdb.node.ingest.Refusals.BadItem;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import java.util.ArrayList;
@@ -85,7 +85,7 @@ final class RawLabelsTest {
       try {
         Labels parsed = RawLabels.parse(bytes, 0, bytes.length);
         assertThat(Labels.fromCanonical(parsed.canonical())).isEqualTo(parsed);
-      } catch (MalformedMessage | BadLabels e) {
+      } catch (MalformedMessage | BadItem e) {
         assertThat(e).hasMessageMatching("(?s).+");
       }
     }
@@ -120,7 +120,7 @@ final class RawLabelsTest {
   private static void assertBad(String reason, String... labels) {
     byte[] raw = RawRequest.labels(labels);
     assertThatThrownBy(() -> RawLabels.parse(raw, 0, raw.length))
-        .isInstanceOf(BadLabels.class)
+        .isInstanceOf(BadItem.class)
         .hasMessage(reason);
   }
 
@@ -136,7 +136,7 @@ final class RawLabelsTest {
                     .bytes())
             .bytes();
     assertThatThrownBy(() -> RawLabels.parse(raw, 0, raw.length))
-        .isInstanceOf(BadLabels.class)
+        .isInstanceOf(BadItem.class)
         .hasMessageContaining("UTF-8");
   }
 }

@@ -1,8 +1,8 @@
 package io.rafttsdb.node.ingest.exposition;
 
 import io.rafttsdb.node.ingest.BadRequest;
+import io.rafttsdb.node.ingest.Refusals.BadItem;
 import io.rafttsdb.node.ingest.exposition.LineReader.FloatParts;
-import io.rafttsdb.node.ingest.exposition.LineReader.WrongLine;
 import io.rafttsdb.node.text.EpochUnit;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.MetricMetadata.MetricType;
@@ -95,7 +95,7 @@ public final class ExpositionParser {
     while (found == null && line.next()) {
       try {
         found = line();
-      } catch (WrongLine e) {
+      } catch (BadItem e) {
         found = wrong("line " + line.number() + ": " + e.getMessage());
       }
     }
@@ -115,14 +115,14 @@ public final class ExpositionParser {
     return Entry.WRONG;
   }
 
-  private @Nullable Entry line() throws WrongLine {
+  private @Nullable Entry line() throws BadItem {
     if (line.isTooLong()) {
-      throw new WrongLine("expected at most " + LineReader.LINE_BYTES_MAX + " bytes, found more");
+      throw new BadItem("expected at most " + LineReader.LINE_BYTES_MAX + " bytes, found more");
     }
     if (hasEnd) {
       line.skipBlanks();
       if (line.hasMore()) {
-        throw new WrongLine("expected nothing after # EOF");
+        throw new BadItem("expected nothing after # EOF");
       }
       return null; // editors leave trailing blank lines
     }
@@ -131,16 +131,16 @@ public final class ExpositionParser {
     }
     if (!line.hasMore()) {
       if (isOpenMetrics) {
-        throw new WrongLine("expected no empty line");
+        throw new BadItem("expected no empty line");
       }
       return null;
     }
     return line.peek() == '#' ? comment() : sample();
   }
 
-  private @Nullable Entry comment() throws WrongLine {
+  private @Nullable Entry comment() throws BadItem {
     if (line.number() == 1 && !line.isEnded() && line.has('\r')) {
-      throw new WrongLine("expected lines that end with a line feed, found carriage returns alone");
+      throw new BadItem("expected lines that end with a line feed, found carriage returns alone");
     }
     line.expect('#', "before a comment");
     boolean isSpaced = line.skip(' ') || (!isOpenMetrics && line.skip('\t'));
@@ -159,12 +159,12 @@ public final class ExpositionParser {
       default -> {}
     }
     if (isOpenMetrics && !hasEnd) {
-      throw new WrongLine("expected # TYPE, # HELP, # UNIT or # EOF");
+      throw new BadItem("expected # TYPE, # HELP, # UNIT or # EOF");
     }
     return null;
   }
 
-  private @Nullable Entry describe(String keyword) throws WrongLine {
+  private @Nullable Entry describe(String keyword) throws BadItem {
     line.skipBlanks();
     String name = line.peek() == '"' ? line.quoted() : line.name(true);
     if (name.isEmpty()) {
@@ -196,25 +196,25 @@ public final class ExpositionParser {
     return described.equals(Family.NONE) ? null : Entry.FAMILY;
   }
 
-  private MetricType type() throws WrongLine {
+  private MetricType type() throws BadItem {
     String text = line.word();
     MetricType type = (isOpenMetrics ? OPEN_METRICS_TYPES : TYPES).get(text);
     line.skipBlanks();
     if (type == null || line.hasMore()) {
-      throw new WrongLine("expected a type of metrics, found \"" + text + line.rest(false) + "\"");
+      throw new BadItem("expected a type of metrics, found \"" + text + line.rest(false) + "\"");
     }
     return type;
   }
 
-  private String unit(String name) throws WrongLine {
+  private String unit(String name) throws BadItem {
     String unit = line.rest(false);
     if (!unit.isEmpty() && !name.endsWith("_" + unit)) {
-      throw new WrongLine("expected the unit \"" + unit + "\" at the end of \"" + name + "\"");
+      throw new BadItem("expected the unit \"" + unit + "\" at the end of \"" + name + "\"");
     }
     return unit;
   }
 
-  private Entry sample() throws WrongLine {
+  private Entry sample() throws BadItem {
     labels.clear();
     exemplar = null;
     timestampMs = null;
@@ -253,7 +253,7 @@ public final class ExpositionParser {
    * Reads labels in braces. If the metric has no name yet, a quoted string without a value is its
    * name.
    */
-  private void readLabels(List<Label> to, boolean hasName) throws WrongLine {
+  private void readLabels(List<Label> to, boolean hasName) throws BadItem {
     line.expect('{', "before labels");
     boolean isNamed = hasName;
     line.skipBlanks();
@@ -288,7 +288,7 @@ public final class ExpositionParser {
     return isBound ? FloatParts.bound(value) : value;
   }
 
-  private Exemplar readExemplar() throws WrongLine {
+  private Exemplar readExemplar() throws BadItem {
     line.expect('#', "before an exemplar");
     line.skipBlanks();
     List<Label> of = new ArrayList<>();

@@ -2,6 +2,7 @@ package io.rafttsdb.node.ingest.exposition;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rafttsdb.node.ingest.Refusals.BadItem;
 import io.rafttsdb.node.query.FloatText;
 import io.rafttsdb.node.text.EpochUnit;
 import io.rafttsdb.promql.ast.NumberText;
@@ -15,15 +16,6 @@ import java.util.Locale;
 
 /** Reads a byte stream line by line, and each line token by token. For one thread. */
 final class LineReader {
-
-  /** A malformed line; the message says what was expected. Has no stack trace. */
-  static final class WrongLine extends Exception {
-    private static final long serialVersionUID = 1L;
-
-    WrongLine(String message) {
-      super(message, null, false, false);
-    }
-  }
 
   /** Longer lines are truncated, and {@link #isTooLong} is set. */
   static final int LINE_BYTES_MAX = 1 << 20;
@@ -131,7 +123,7 @@ final class LineReader {
     return false;
   }
 
-  void expect(char c, String where) throws WrongLine {
+  void expect(char c, String where) throws BadItem {
     if (!skip(c)) {
       throw wrong("expected " + c + " " + where);
     }
@@ -155,7 +147,7 @@ final class LineReader {
   }
 
   /** Reads up to the next blank or the end of the line; may be empty. */
-  String word() throws WrongLine {
+  String word() throws BadItem {
     int start = at;
     while (at < length && line[at] != ' ' && line[at] != '\t') {
       at++;
@@ -164,7 +156,7 @@ final class LineReader {
   }
 
   /** Text in quotes, unescaped. */
-  String quoted() throws WrongLine {
+  String quoted() throws BadItem {
     expect('"', "before a text");
     int start = at;
     boolean isEscaped = false;
@@ -182,7 +174,7 @@ final class LineReader {
   }
 
   /** The rest of the line, unescaped. */
-  String rest(boolean withQuotes) throws WrongLine {
+  String rest(boolean withQuotes) throws BadItem {
     String text = text(line, at, length);
     at = length;
     return unescaped(text, withQuotes);
@@ -207,17 +199,17 @@ final class LineReader {
     return plain.toString();
   }
 
-  private static String text(byte[] bytes, int start, int end) throws WrongLine {
+  private static String text(byte[] bytes, int start, int end) throws BadItem {
     try {
       return UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes, start, end - start)).toString();
     } catch (CharacterCodingException e) {
-      throw new WrongLine("expected UTF-8; another encoding has to be stated");
+      throw new BadItem("expected UTF-8; another encoding has to be stated");
     }
   }
 
   /** An error at the current byte, counted from 1. */
-  WrongLine wrong(String expected) {
-    return new WrongLine(expected + " at byte " + (at + 1));
+  BadItem wrong(String expected) {
+    return new BadItem(expected + " at byte " + (at + 1));
   }
 
   /** Numbers as Prometheus reads them in the text formats, and writes them in bounds of buckets. */
@@ -227,12 +219,12 @@ final class LineReader {
 
     private FloatParts() {}
 
-    static long bits(String text) throws WrongLine {
+    static long bits(String text) throws BadItem {
       double value = value(text);
       return Double.isNaN(value) ? NAN : Double.doubleToRawLongBits(value);
     }
 
-    static double value(String text) throws WrongLine {
+    static double value(String text) throws BadItem {
       return switch (text.toLowerCase(Locale.ROOT)) {
         case "nan" -> Double.NaN;
         case "inf", "+inf", "infinity", "+infinity" -> Double.POSITIVE_INFINITY;
@@ -241,7 +233,7 @@ final class LineReader {
       };
     }
 
-    private static double finite(String text) throws WrongLine {
+    private static double finite(String text) throws BadItem {
       boolean isPlain = !text.isEmpty();
       for (int i = 0; i < text.length(); i++) {
         char c = text.charAt(i);
@@ -257,10 +249,10 @@ final class LineReader {
           // reported below
         }
       }
-      throw new WrongLine("expected a number, found \"" + text + "\"");
+      throw new BadItem("expected a number, found \"" + text + "\"");
     }
 
-    static long millis(String text) throws WrongLine {
+    static long millis(String text) throws BadItem {
       try {
         if (!text.startsWith("+")) {
           return Long.parseLong(text);
@@ -268,18 +260,18 @@ final class LineReader {
       } catch (NumberFormatException e) {
         // reported below
       }
-      throw new WrongLine("expected a timestamp in milliseconds, found \"" + text + "\"");
+      throw new BadItem("expected a timestamp in milliseconds, found \"" + text + "\"");
     }
 
-    static long seconds(String text) throws WrongLine {
+    static long seconds(String text) throws BadItem {
       double seconds = value(text);
       if (Double.isNaN(seconds) || Double.isInfinite(seconds)) {
-        throw new WrongLine("expected a timestamp in seconds, found \"" + text + "\"");
+        throw new BadItem("expected a timestamp in seconds, found \"" + text + "\"");
       }
       return (long) (seconds * 1000);
     }
 
-    static long since1970(String text, EpochUnit unit) throws WrongLine {
+    static long since1970(String text, EpochUnit unit) throws BadItem {
       try {
         if (Double.isFinite(value(text))) {
           return unit.toMs(new BigDecimal(text));
@@ -287,7 +279,7 @@ final class LineReader {
       } catch (ArithmeticException e) {
         // reported below
       }
-      throw new WrongLine("expected a timestamp in " + unit + ", found \"" + text + "\"");
+      throw new BadItem("expected a timestamp in " + unit + ", found \"" + text + "\"");
     }
 
     /** Normalizes an {@code le} or {@code quantile} value as Prometheus 3 does. */
@@ -295,7 +287,7 @@ final class LineReader {
       double value;
       try {
         value = value(text);
-      } catch (WrongLine e) {
+      } catch (BadItem e) {
         return text;
       }
       if (Double.isNaN(value) || Double.isInfinite(value)) {

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.ingest.BadRequest;
 import io.rafttsdb.node.ingest.Refusals;
+import io.rafttsdb.node.ingest.Refusals.BadItem;
 import io.rafttsdb.node.ingest.influx.LineParser.Point.Field;
 import io.rafttsdb.node.ingest.influx.LineParser.Point.Tag;
 import java.util.ArrayList;
@@ -48,14 +49,6 @@ final class LineParser {
     this.at = isMarked ? mark : 0;
   }
 
-  private static final class WrongLine extends Exception {
-    private static final long serialVersionUID = 1L;
-
-    WrongLine(String message) {
-      super(message, null, false, false);
-    }
-  }
-
   /** The next point, or null at the end. Malformed lines are skipped and added to the refusals. */
   @Nullable Point next(Refusals refusals) {
     while (at < text.length) {
@@ -67,7 +60,7 @@ final class LineParser {
         if (point != null) {
           return point;
         }
-      } catch (WrongLine e) {
+      } catch (BadItem e) {
         refusals.addOne("unable to parse line " + begun + ": " + e.getMessage());
         skipLine();
       }
@@ -75,7 +68,7 @@ final class LineParser {
     return null;
   }
 
-  private Point point() throws WrongLine {
+  private Point point() throws BadItem {
     int start = at;
     byte[] measurement = name("a measurement", false);
     List<Tag> tags = new ArrayList<>();
@@ -88,7 +81,7 @@ final class LineParser {
       }
     }
     if (at - start > KEY_BYTES_MAX) {
-      throw new WrongLine(
+      throw new BadItem(
           "expected a measurement and tags of at most "
               + KEY_BYTES_MAX
               + " bytes, found "
@@ -108,7 +101,7 @@ final class LineParser {
     return new Point(measurement, tags, fields, timestampMs());
   }
 
-  private @Nullable Long timestampMs() throws WrongLine {
+  private @Nullable Long timestampMs() throws BadItem {
     skipBlanks();
     if (isLineEnd()) {
       return null;
@@ -122,11 +115,11 @@ final class LineParser {
     } catch (NumberFormatException e) {
       // reported below
     }
-    throw new WrongLine("expected a whole number as time at the end, found " + excerpt(time));
+    throw new BadItem("expected a whole number as time at the end, found " + excerpt(time));
   }
 
   /** A field's value, or null for a non-numeric string. Some agents send numbers as strings. */
-  private @Nullable Double value(byte[] name) throws WrongLine {
+  private @Nullable Double value(byte[] name) throws BadItem {
     if (isNext('"')) {
       String quoted = quoted(name);
       return isNumber(quoted) ? number(quoted, name) : null;
@@ -142,7 +135,7 @@ final class LineParser {
     };
   }
 
-  private static double number(String word, byte[] name) throws WrongLine {
+  private static double number(String word, byte[] name) throws BadItem {
     try {
       double value = isNumber(word) ? Double.parseDouble(word) : Double.NaN;
       if (Double.isFinite(value)) {
@@ -151,7 +144,7 @@ final class LineParser {
     } catch (NumberFormatException e) {
       // reported below
     }
-    throw new WrongLine(
+    throw new BadItem(
         "expected a number, true, false or a text in quotes for the field "
             + excerpt(name)
             + ", found "
@@ -168,7 +161,7 @@ final class LineParser {
   }
 
   /** Reads a string after its opening quote; it may span lines. */
-  private String quoted(byte[] name) throws WrongLine {
+  private String quoted(byte[] name) throws BadItem {
     int start = at;
     int lines = 0;
     for (int i = at; i < text.length; i++) {
@@ -180,7 +173,7 @@ final class LineParser {
       lines += text[i] == '\n' ? 1 : 0;
       i += text[i] == '\\' ? 1 : 0; // skip the escaped byte
     }
-    throw new WrongLine("expected a quote at the end of the field " + excerpt(name));
+    throw new BadItem("expected a quote at the end of the field " + excerpt(name));
   }
 
   /** Reads up to a comma, a blank or the end of the line. Does not handle escapes. */
@@ -192,11 +185,11 @@ final class LineParser {
     return new String(text, start, at - start, ISO_8859_1);
   }
 
-  private byte[] name(String what, boolean endsAtEquals) throws WrongLine {
+  private byte[] name(String what, boolean endsAtEquals) throws BadItem {
     byte[] name = word(endsAtEquals);
     if (name.length == 0) {
       String found = isLineEnd() ? "the end of the line" : "\"" + (char) text[at] + "\"";
-      throw new WrongLine("expected " + what + ", found " + found);
+      throw new BadItem("expected " + what + ", found " + found);
     }
     return name;
   }
@@ -228,9 +221,9 @@ final class LineParser {
         && (text[i + 1] == ',' || text[i + 1] == ' ' || text[i + 1] == '=');
   }
 
-  private void expect(char c, String where) throws WrongLine {
+  private void expect(char c, String where) throws BadItem {
     if (!isNext(c)) {
-      throw new WrongLine("expected " + (c == ' ' ? "a blank" : c) + " " + where);
+      throw new BadItem("expected " + (c == ' ' ? "a blank" : c) + " " + where);
     }
   }
 
