@@ -166,7 +166,6 @@ public final class Refusals {
 
     private long floats;
     private long histograms;
-    private Written dropped = Written.NOTHING;
 
     /** Duplicates found at apply, here or on another node. */
     private long judged;
@@ -183,12 +182,6 @@ public final class Refusals {
       floats += part.floats;
       histograms += part.histograms;
       judged += part.judged;
-      dropped = dropped.plus(part.dropped);
-    }
-
-    /** Samples of series that the rules of relabeling drop. */
-    void addDropped(Written samples) {
-      dropped = dropped.plus(samples);
     }
 
     /** Adds the count from another node's response. */
@@ -198,7 +191,7 @@ public final class Refusals {
 
     /** Samples that count as written although they never entered a batch. */
     Written leftOut() {
-      return dropped.plus(new Written(floats, histograms, 0));
+      return new Written(floats, histograms, 0);
     }
 
     long count() {

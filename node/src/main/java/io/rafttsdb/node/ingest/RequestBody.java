@@ -2,11 +2,12 @@ package io.rafttsdb.node.ingest;
 
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
+import io.rafttsdb.wire.ProtoWriter.MessageTooLong;
 import io.rafttsdb.wire.Snappy;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A remote write request 1.0.
+ * A remote write request.
  *
  * @param bytes must not be modified
  */
@@ -21,33 +22,60 @@ record RequestBody(byte[] bytes, boolean isCompressed) {
     return new RequestBody(message, false);
   }
 
-  static int decodedLength(byte[] block) throws BadRequest {
-    try {
-      int length = Snappy.length(block);
-      if (length > MessageSink.MESSAGE_BYTES_MAX) {
-        throw BadRequest.tooLarge(length, MessageSink.MESSAGE_BYTES_MAX);
+  /** The body for forwarding to a leader. */
+  byte[] compressed() {
+    return isCompressed ? bytes : new Snappy().compress(bytes, bytes.length);
+  }
+
+  /** Makes something of the first {@code length} bytes, which are valid only during the call. */
+  @FunctionalInterface
+  interface Reading<T> {
+    T read(byte[] message, int length) throws MalformedMessage, BadRequest;
+  }
+
+  /** The memory into which one body after another is decompressed. For one thread at a time. */
+  static final class Buffer {
+
+    private static final int BYTES_FIRST = 64 << 10;
+
+    /** A longer buffer, made for one large request, is not kept. */
+    private static final int KEPT_BYTES_MAX = 4 << 20;
+
+    private byte[] message = new byte[BYTES_FIRST];
+
+    <T> T read(RequestBody body, Reading<T> reading) throws BadRequest {
+      try {
+        int length = body.isCompressed ? decompress(body.bytes) : body.bytes.length;
+        return reading.read(body.isCompressed ? message : body.bytes, length);
+      } catch (MalformedMessage e) {
+        throw BadRequest.of(e);
+      } catch (MessageTooLong e) {
+        throw BadRequest.of(e);
+      } finally {
+        if (message.length > KEPT_BYTES_MAX) {
+          message = new byte[BYTES_FIRST];
+        }
       }
-      return length;
-    } catch (MalformedMessage e) {
-      throw noBlock(block, e);
     }
-  }
 
-  /** Returns the number of bytes written. */
-  static int decompress(byte[] block, byte[] to) throws BadRequest {
-    try {
-      return Snappy.decompress(block, to);
-    } catch (MalformedMessage e) {
-      throw noBlock(block, e);
+    private int decompress(byte[] block) throws BadRequest {
+      try {
+        int length = Snappy.length(block);
+        if (length > MessageSink.MESSAGE_BYTES_MAX) {
+          throw BadRequest.tooLarge(length, MessageSink.MESSAGE_BYTES_MAX);
+        }
+        if (message.length < length) {
+          message = new byte[Math.max(length, Math.min(2 * message.length, KEPT_BYTES_MAX))];
+        }
+        return Snappy.decompress(block, message);
+      } catch (MalformedMessage e) {
+        throw BadRequest.malformed(
+            "expected a snappy block, got "
+                + block.length
+                + " bytes that are none: "
+                + e.getMessage());
+      }
     }
-  }
-
-  private static BadRequest noBlock(byte[] block, MalformedMessage cause) {
-    return BadRequest.malformed(
-        "expected a snappy block, got "
-            + block.length
-            + " bytes that are none: "
-            + cause.getMessage());
   }
 
   /**

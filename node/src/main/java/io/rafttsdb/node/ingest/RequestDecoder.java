@@ -18,7 +18,6 @@ import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.shard.ShardRouting;
 import io.rafttsdb.wire.ProtoReader;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
-import io.rafttsdb.wire.ProtoWriter.MessageTooLong;
 import io.rafttsdb.wire.SeriesMessage;
 import io.rafttsdb.wire.WriteMessage;
 import java.util.List;
@@ -48,12 +47,8 @@ final class RequestDecoder {
   /** Least size of a sample in the log, except for stale histograms. */
   private static final int SAMPLE_BYTES = Long.BYTES;
 
-  /** Longer buffers and larger batches, made for one large request, are not kept. */
-  private static final int KEPT_BYTES_MAX = 4 << 20;
-
+  /** A larger batch, made for one large request, is not kept. */
   private static final int KEPT_SAMPLES_MAX = 1 << 16;
-
-  private static final int MESSAGE_BYTES_FIRST = 64 << 10;
 
   /**
    * Number of series whose labels are prefetched together, so that their CPU cache misses overlap.
@@ -96,9 +91,10 @@ final class RequestDecoder {
   private final RequestSplitter splitter = new RequestSplitter();
   private final HistogramDecoder histogram = new HistogramDecoder();
   private final ExemplarAndMetadataDecoder attachments = new ExemplarAndMetadataDecoder();
-  private byte[] message = new byte[MESSAGE_BYTES_FIRST];
+  private final RequestBody.Buffer buffer = new RequestBody.Buffer();
 
   // The current part.
+  private byte[] message = {};
   private RequestBody.Place from = RequestBody.Place.START;
   private int bytes;
   private boolean isFull;
@@ -184,26 +180,17 @@ final class RequestDecoder {
     from = place;
     bytes = 0;
     isFull = false;
-    byte[] own = message;
     try {
-      int length;
-      if (body.isCompressed()) {
-        length = decompress(body.bytes());
-        own = message;
-      } else {
-        message = body.bytes();
-        length = message.length;
-      }
-      RequestBody.Place next = decode(length, terms);
-      return new RequestBody.Part(built(), bytes, next);
-    } catch (MalformedMessage e) {
-      batch = new SampleBatch.Builder();
-      throw BadRequest.of(e);
+      return buffer.read(
+          body,
+          (plain, length) -> {
+            message = plain;
+            RequestBody.Place next = decode(length, terms);
+            return new RequestBody.Part(built(), bytes, next);
+          });
     } catch (BadRequest | RuntimeException | Error e) {
       batch = new SampleBatch.Builder();
       throw e;
-    } finally {
-      message = own.length > KEPT_BYTES_MAX ? new byte[MESSAGE_BYTES_FIRST] : own;
     }
   }
 
@@ -263,48 +250,14 @@ final class RequestDecoder {
 
   /** Relabels the request. The result shares no memory with this decoder. */
   LabelRewriter.Request rewrite(RequestBody body, LabelRewriter labels) throws BadRequest {
-    try {
-      if (!body.isCompressed()) {
-        return labels.rewrite(body.bytes(), body.bytes().length);
-      }
-      int length = decompress(body.bytes());
-      return labels.rewrite(message, length);
-    } catch (MalformedMessage e) {
-      throw BadRequest.of(e);
-    } catch (MessageTooLong e) {
-      throw BadRequest.of(e);
-    } finally {
-      if (message.length > KEPT_BYTES_MAX) {
-        message = new byte[MESSAGE_BYTES_FIRST];
-      }
-    }
+    return buffer.read(body, labels::rewrite);
   }
 
   /** The settings name the replica label, which routing ignores. */
   List<RequestSplitter.Part> split(RequestBody body, int shards, @Nullable Settings settings)
       throws BadRequest {
     SenderReader of = new SenderReader(settings, replicas);
-    try {
-      if (!body.isCompressed()) {
-        return splitter.split(body.bytes(), body.bytes().length, shards, of);
-      }
-      int length = decompress(body.bytes());
-      return splitter.split(message, length, shards, of);
-    } catch (MalformedMessage e) {
-      throw BadRequest.of(e);
-    } finally {
-      if (message.length > KEPT_BYTES_MAX) {
-        message = new byte[MESSAGE_BYTES_FIRST];
-      }
-    }
-  }
-
-  private int decompress(byte[] body) throws BadRequest {
-    int length = RequestBody.decodedLength(body);
-    if (message.length < length) {
-      message = new byte[Math.max(length, Math.min(2 * message.length, KEPT_BYTES_MAX))];
-    }
-    return RequestBody.decompress(body, message);
+    return buffer.read(body, (plain, length) -> splitter.split(plain, length, shards, of));
   }
 
   /**

@@ -4,7 +4,6 @@ import io.rafttsdb.node.ingest.Refusals.BadItem;
 import io.rafttsdb.storage.shard.ShardRouting;
 import io.rafttsdb.wire.ProtoReader;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
-import io.rafttsdb.wire.Snappy;
 import io.rafttsdb.wire.WriteMessage;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -34,13 +33,7 @@ final class RequestSplitter {
 
   /** One shard's share of a request, as a complete message. */
   @SuppressWarnings("ArrayRecordComponent") // handed through, never compared
-  record Part(int shard, byte[] message) {
-
-    /** The body for forwarding to the shard's leader. */
-    byte[] compressed() {
-      return new Snappy().compress(message, message.length);
-    }
-  }
+  record Part(int shard, byte[] message) {}
 
   /** Omits shards with nothing to write. Parses the whole message before it returns any part. */
   List<Part> split(byte[] message, int length, int shards, SenderReader senders)

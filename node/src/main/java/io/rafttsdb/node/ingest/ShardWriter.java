@@ -126,7 +126,6 @@ public final class ShardWriter {
   /**
    * A write to one shard.
    *
-   * @param forwarded produces the body for forwarding, on demand
    * @param headers the content headers for forwarding
    * @param isForwarded whether another node forwarded it here; it is then not forwarded again
    */
@@ -134,13 +133,12 @@ public final class ShardWriter {
       ShardReplica replica,
       RequestBody body,
       long deadlineNanos,
-      Supplier<byte[]> forwarded,
       Map<String, String> headers,
       boolean isForwarded) {
 
     static Write of(Part part, ShardReplica replica, long deadlineNanos) {
       RequestBody body = RequestBody.plain(part.message());
-      return new Write(replica, body, deadlineNanos, part::compressed, MESSAGE_HEADERS, false);
+      return new Write(replica, body, deadlineNanos, MESSAGE_HEADERS, false);
     }
   }
 
@@ -195,7 +193,7 @@ public final class ShardWriter {
     RequestBody block = RequestBody.snappy(body);
     LabelRewriter labels = rewriter(shards, user);
     if (shards.size() == 1 && labels == null) {
-      return write(new Write(shards.getFirst(), block, deadlineNanos, () -> body, headers, false));
+      return write(new Write(shards.getFirst(), block, deadlineNanos, headers, false));
     }
     try (MessageBudget.Share share = budget.take(deadlineNanos)) {
       return write(block, shards, labels, share::keep, deadlineNanos);
@@ -214,7 +212,7 @@ public final class ShardWriter {
       return WriteReply.refused(400, "the cluster has no shard " + shard);
     }
     RequestBody block = RequestBody.snappy(body);
-    return write(new Write(shards.get(shard), block, deadlineNanos, () -> body, Map.of(), true));
+    return write(new Write(shards.get(shard), block, deadlineNanos, Map.of(), true));
   }
 
   /** Writes a message that this node built. The caller holds a share of the budget for it. */
@@ -240,13 +238,17 @@ public final class ShardWriter {
       return WriteReply.unavailable(notReady());
     }
     List<Part> parts;
-    Refusals dropped = new Refusals();
+    Written dropped = Written.NOTHING; // samples that the rules drop count as written
     try {
       Settings settings = shards.getFirst().storage().settings();
-      RequestBody relabelled =
-          labels == null ? body : rewritten(body, labels, dropped, deadlineNanos);
       RequestDecoder decoder = take(decoders, deadlineNanos);
       try {
+        RequestBody relabelled = body;
+        if (labels != null) {
+          LabelRewriter.Request request = decoder.rewrite(body, labels);
+          relabelled = RequestBody.plain(request.message());
+          dropped = request.dropped();
+        }
         parts = decoder.split(relabelled, shards.size(), settings);
       } finally {
         decoders.add(decoder);
@@ -257,10 +259,8 @@ public final class ShardWriter {
       return WriteReply.unavailable(e);
     }
     taken.accept(parts.stream().mapToLong(part -> part.message().length).sum());
-    Written left = dropped.duplicates().leftOut();
-    return parts.isEmpty()
-        ? WriteReply.stored(dropped, left)
-        : write(parts, shards, deadlineNanos).plus(left);
+    return (parts.isEmpty() ? WriteReply.done() : write(parts, shards, deadlineNanos))
+        .plus(dropped);
   }
 
   /** The rewriter for a user's writes; null if the labels stay as they are. */
@@ -284,20 +284,6 @@ public final class ShardWriter {
       before.forget();
     }
     return present;
-  }
-
-  /** The request with its final labels; samples that the rules drop count as written. */
-  private RequestBody rewritten(
-      RequestBody body, LabelRewriter labels, Refusals refusals, long deadlineNanos)
-      throws BadRequest, TimeoutException, InterruptedException {
-    RequestDecoder decoder = take(decoders, deadlineNanos);
-    try {
-      LabelRewriter.Request request = decoder.rewrite(body, labels);
-      refusals.duplicates().addDropped(request.dropped());
-      return RequestBody.plain(request.message());
-    } finally {
-      decoders.add(decoder);
-    }
   }
 
   /** Writes all parts concurrently, the first one on this thread. */
@@ -382,7 +368,7 @@ public final class ShardWriter {
         .inc();
     try {
       return forwarder
-          .forward(write.replica, leader, write.headers, write.forwarded.get(), left)
+          .forward(write.replica, leader, write.headers, write.body.compressed(), left)
           .withHeader(WriteReply.LEADER, leader.httpAddress());
     } catch (LeaderChanged e) {
       return write(write); // writes are idempotent

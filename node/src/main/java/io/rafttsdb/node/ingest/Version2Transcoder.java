@@ -3,10 +3,10 @@ package io.rafttsdb.node.ingest;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.MetricMetadata.MetricType;
 import io.rafttsdb.wire.ProtoReader;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
-import io.rafttsdb.wire.ProtoWriter.MessageTooLong;
 import io.rafttsdb.wire.SeriesMessage;
 import io.rafttsdb.wire.WriteMessage;
 import java.util.Arrays;
@@ -26,7 +26,6 @@ final class Version2Transcoder {
 
   static final int SYMBOLS_MAX = 1 << 20;
 
-  private static final int KEPT_BYTES_MAX = 4 << 20;
   private static final int KEPT_SYMBOLS_MAX = 1 << 16;
   private static final int NUMBERS_FIRST = 64;
 
@@ -47,8 +46,7 @@ final class Version2Transcoder {
   private static final int METADATA_HELP = 0x18;
   private static final int METADATA_UNIT = 0x20;
 
-  private record Family(MetricType type, String name, String help, String unit) {}
-
+  private final RequestBody.Buffer buffer = new RequestBody.Buffer();
   private final ProtoReader request = new ProtoReader();
   private final ProtoReader series = new ProtoReader();
   private final ProtoReader nested = new ProtoReader();
@@ -64,7 +62,7 @@ final class Version2Transcoder {
   private int[] seenHelp = new int[NUMBERS_FIRST];
 
   /** The families already written to the message. */
-  private final Set<Family> families = new HashSet<>();
+  private final Set<MetricMetadata> families = new HashSet<>();
 
   // The current series or exemplar.
   private long[] refs = new long[NUMBERS_FIRST];
@@ -76,38 +74,33 @@ final class Version2Transcoder {
   /** Returns the 1.0 message, and records what is dropped in the refusals. */
   byte[] transcode(byte[] body, Refusals refusals) throws BadRequest {
     try {
-      int expected = RequestBody.decodedLength(body);
-      if (in.length < expected) {
-        in = new byte[Math.max(expected, Math.min(2 * in.length, KEPT_BYTES_MAX))];
-      }
-      int length = RequestBody.decompress(body, in);
-      boolean hasSeries = readSymbols(length);
-      if (hasSeries || symbols > 0) {
-        checkFirstSymbol();
-      }
-      request.reset(in, 0, length);
-      while (request.findField(REQUEST_SERIES)) {
-        int end = request.lengthDelimitedEnd();
-        series(request.position(), end, refusals);
-        request.moveTo(end);
-      }
-      return out.build();
-    } catch (MalformedMessage e) {
-      throw BadRequest.of(e);
-    } catch (MessageTooLong e) {
-      throw BadRequest.of(e);
+      return buffer.read(
+          RequestBody.snappy(body), (plain, length) -> transcode(plain, length, refusals));
     } finally {
       clear();
     }
+  }
+
+  private byte[] transcode(byte[] message, int length, Refusals refusals)
+      throws BadRequest, MalformedMessage {
+    in = message;
+    boolean hasSeries = readSymbols(length);
+    if (hasSeries || symbols > 0) {
+      checkFirstSymbol();
+    }
+    request.reset(in, 0, length);
+    while (request.findField(REQUEST_SERIES)) {
+      int end = request.lengthDelimitedEnd();
+      series(request.position(), end, refusals);
+      request.moveTo(end);
+    }
+    return out.build();
   }
 
   private void clear() {
     out.clear();
     families.clear();
     symbols = 0;
-    if (in.length > KEPT_BYTES_MAX) {
-      in = new byte[0];
-    }
     if (symbolStarts.length > KEPT_SYMBOLS_MAX) {
       symbolStarts = new int[NUMBERS_FIRST];
       symbolEnds = new int[NUMBERS_FIRST];
@@ -340,11 +333,10 @@ final class Version2Transcoder {
     }
     seenHelp[nameSymbol] = (int) help + 1;
     MetricType known = MetricType.orUnknown(type);
-    Family family =
-        new Family(
-            known, familyName(known, symbol(nameSymbol)), symbol((int) help), symbol((int) unit));
+    String name = familyName(known, symbol(nameSymbol));
+    MetricMetadata family = new MetricMetadata(name, known, symbol((int) help), symbol((int) unit));
     if (families.add(family)) {
-      out.metadata(family.type.number(), family.name, family.help, family.unit);
+      out.metadata(known.number(), name, family.help(), family.unit());
     }
   }
 
