@@ -12,6 +12,7 @@ import io.rafttsdb.raft.ShardReplica;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.http.HttpConnectTimeoutException;
+import java.net.http.HttpHeaders;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
@@ -82,17 +83,16 @@ final class LeaderForwarder {
   }
 
   private static WriteReply reply(HttpResponse<byte[]> response) {
-    String type = response.headers().firstValue("Content-Type").orElse(HttpReply.TEXT);
+    HttpHeaders headers = response.headers();
+    String type = headers.firstValue("Content-Type").orElse(HttpReply.TEXT);
     HttpReply reply =
         response.statusCode() == 204
             ? HttpReply.noContent()
             : HttpReply.of(response.statusCode(), type, response.body());
     Map<String, String> handedOn = new HashMap<>();
-    for (String name :
-        List.of(WriteReply.RETRY_AFTER, ReadToken.HEADER, Refusals.Duplicates.HEADER)) {
-      response.headers().firstValue(name).ifPresent(value -> handedOn.put(name, value));
+    for (String name : List.of("Retry-After", ReadToken.HEADER, Refusals.DUPLICATES_HEADER)) {
+      headers.firstValue(name).ifPresent(value -> handedOn.put(name, value));
     }
-    Written written = Written.of(name -> response.headers().firstValue(name).orElse(null));
-    return WriteReply.of(reply.withHeaders(handedOn), written);
+    return new WriteReply(reply.withHeaders(handedOn), Refusals.of(response), Written.of(headers));
   }
 }

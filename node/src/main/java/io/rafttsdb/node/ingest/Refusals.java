@@ -1,5 +1,7 @@
 package io.rafttsdb.node.ingest;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.ingest.WriteReply.Written;
 import io.rafttsdb.node.monitor.Instruments;
@@ -7,6 +9,7 @@ import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.model.AppendResult;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
+import java.net.http.HttpResponse;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -14,7 +17,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /**
  * What was refused of a request whose other samples are stored. Counts all refusals and keeps a
@@ -33,11 +35,19 @@ public final class Refusals {
 
   private static final Pattern MORE = Pattern.compile("and (\\d{1,18}) more");
 
+  /** Response header with the number of {@link #duplicates}, if there are any. */
+  static final String DUPLICATES_HEADER = "X-Raft-Tsdb-Deduplicated";
+
   private final List<String> messages = new ArrayList<>(0);
   private long count;
   private boolean hasNewSeries;
-  private final Duplicates duplicates = new Duplicates();
+
   private final ExemplarsAndMetadata attachments = new ExemplarsAndMetadata();
+
+  // Duplicates: those left out of the batch, and those found at apply, here or on another node.
+  private long duplicateFloats;
+  private long duplicateHistograms;
+  private long judgedDuplicates;
 
   public void add(String series, long timestampMs, String reason) {
     addOne(reason + ": series=" + series + " timestamp=" + timestampMs);
@@ -70,8 +80,22 @@ public final class Refusals {
     count += more;
   }
 
-  Duplicates duplicates() {
-    return duplicates;
+  void addDuplicateFloat() {
+    duplicateFloats++;
+  }
+
+  void addDuplicateHistogram() {
+    duplicateHistograms++;
+  }
+
+  /** Samples that another replica has sent: they count as written. */
+  long duplicates() {
+    return duplicateFloats + duplicateHistograms + judgedDuplicates;
+  }
+
+  /** Duplicates that never entered a batch. */
+  Written leftOut() {
+    return new Written(duplicateFloats, duplicateHistograms, 0);
   }
 
   ExemplarsAndMetadata attachments() {
@@ -88,9 +112,9 @@ public final class Refusals {
 
   HttpReply reply() {
     HttpReply reply = isEmpty() ? HttpReply.noContent() : HttpReply.text(400, text());
-    return duplicates.count() == 0
+    return duplicates() == 0
         ? reply
-        : reply.withHeader(Duplicates.HEADER, Long.toString(duplicates.count()));
+        : reply.withHeader(DUPLICATES_HEADER, Long.toString(duplicates()));
   }
 
   public String text() {
@@ -101,21 +125,22 @@ public final class Refusals {
     return text.append('\n').append(END).toString();
   }
 
-  /** Parses the refusals in another node's response; false if it is not such a list. */
-  boolean addAll(String text) {
-    List<String> lines = text.lines().toList();
-    if (lines.isEmpty() || !lines.getLast().equals(END)) {
-      return false;
-    }
-    for (String line : lines.subList(0, lines.size() - 1)) {
-      Matcher more = MORE.matcher(line);
-      if (more.matches()) {
-        count += Long.parseLong(more.group(1));
-      } else {
-        addOne(line);
+  /** Parses what {@link #reply} made on another node. Other errors list no refusals. */
+  static Refusals of(HttpResponse<byte[]> response) {
+    Refusals refusals = new Refusals();
+    refusals.judgedDuplicates = response.headers().firstValueAsLong(DUPLICATES_HEADER).orElse(0);
+    List<String> lines = new String(response.body(), UTF_8).strip().lines().toList();
+    if (response.statusCode() == 400 && !lines.isEmpty() && lines.getLast().equals(END)) {
+      for (String line : lines.subList(0, lines.size() - 1)) {
+        Matcher more = MORE.matcher(line);
+        if (more.matches()) {
+          refusals.addMore(Long.parseLong(more.group(1)));
+        } else {
+          refusals.addOne(line);
+        }
       }
     }
-    return true;
+    return refusals;
   }
 
   /** Adds what the log has refused of a batch. */
@@ -130,14 +155,16 @@ public final class Refusals {
           refused.reason().words());
     }
     addMore(judged.refusedCount() - judged.refused().size());
-    duplicates.judged += judged.duplicates();
+    judgedDuplicates += judged.duplicates();
   }
 
   void addAll(Refusals part) {
     messages.addAll(
         part.messages.subList(0, Math.min(part.messages.size(), MESSAGES_MAX - messages.size())));
     count += part.count;
-    duplicates.addAll(part.duplicates);
+    duplicateFloats += part.duplicateFloats;
+    duplicateHistograms += part.duplicateHistograms;
+    judgedDuplicates += part.judgedDuplicates;
     attachments.addAll(part.attachments);
   }
 
@@ -158,47 +185,6 @@ public final class Refusals {
     }
   }
 
-  /** Samples that another replica has sent: they count as written. */
-  static final class Duplicates {
-
-    /** Response header with their number, if there are any. */
-    static final String HEADER = "X-Raft-Tsdb-Deduplicated";
-
-    private long floats;
-    private long histograms;
-
-    /** Duplicates found at apply, here or on another node. */
-    private long judged;
-
-    void addFloat() {
-      floats++;
-    }
-
-    void addHistogram() {
-      histograms++;
-    }
-
-    void addAll(Duplicates part) {
-      floats += part.floats;
-      histograms += part.histograms;
-      judged += part.judged;
-    }
-
-    /** Adds the count from another node's response. */
-    void addFromHeader(@Nullable String header) {
-      judged += header == null ? 0 : Long.parseLong(header);
-    }
-
-    /** Samples that count as written although they never entered a batch. */
-    Written leftOut() {
-      return new Written(floats, histograms, 0);
-    }
-
-    long count() {
-      return floats + histograms + judged;
-    }
-  }
-
   /**
    * Exemplars and metadata refused before the log. As in Prometheus, they are counted but not
    * reported in the response.
@@ -214,18 +200,11 @@ public final class Refusals {
       TOO_MANY
     }
 
-    private Map<Reason, Integer> exemplars = Map.of();
+    private final Map<Reason, Integer> exemplars = new EnumMap<>(Reason.class);
     private int metadata;
 
     void addExemplar(Reason reason) {
-      addExemplar(reason, 1);
-    }
-
-    private void addExemplar(Reason reason, int count) {
-      if (exemplars.isEmpty()) {
-        exemplars = new EnumMap<>(Reason.class);
-      }
-      exemplars.merge(reason, count, Integer::sum);
+      exemplars.merge(reason, 1, Integer::sum);
     }
 
     void addMetadata() {
@@ -233,7 +212,7 @@ public final class Refusals {
     }
 
     void addAll(ExemplarsAndMetadata part) {
-      part.exemplars.forEach((reason, count) -> addExemplar(reason, count));
+      part.exemplars.forEach((reason, count) -> exemplars.merge(reason, count, Integer::sum));
       metadata += part.metadata;
     }
 

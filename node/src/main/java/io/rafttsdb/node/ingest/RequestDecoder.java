@@ -398,7 +398,7 @@ final class RequestDecoder {
       }
     }
     if (isDuplicate(timestampMs, valueBits, null, terms)) {
-      terms.refusals.duplicates().addFloat();
+      terms.refusals.addDuplicateFloat();
       return;
     }
     if (isAccepted(timestampMs, terms)) {
@@ -416,7 +416,7 @@ final class RequestDecoder {
     try {
       NativeHistogram decoded = histogram.histogram();
       if (isDuplicate(timestampMs, 0, decoded, terms)) {
-        terms.refusals.duplicates().addHistogram();
+        terms.refusals.addDuplicateHistogram();
         return;
       }
       if (isAccepted(timestampMs, terms)) {

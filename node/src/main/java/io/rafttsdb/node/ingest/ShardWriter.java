@@ -401,7 +401,7 @@ public final class ShardWriter {
             written = written.plus(Written.of(judged, batch));
             Place next = attempt.part.next();
             if (next == null) {
-              return WriteReply.stored(refusals, written.plus(refusals.duplicates().leftOut()));
+              return WriteReply.stored(refusals, written.plus(refusals.leftOut()));
             }
             attempt = decode(write, next, Naming.BY_REF);
           }
@@ -465,7 +465,7 @@ public final class ShardWriter {
       throws ReplicaFailure, TimeoutException, InterruptedException {
     SampleBatch batch = attempt.part.batch();
     if (batch.isEmpty()) {
-      if (attempt.refusals.haveNewSeries() || attempt.refusals.duplicates().count() > 0) {
+      if (attempt.refusals.haveNewSeries() || attempt.refusals.duplicates() > 0) {
         confirmLeadership(write);
       }
       return NOTHING_APPENDED;

@@ -4,7 +4,6 @@ import io.rafttsdb.node.http.ServerSecurity.UserLabel;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.Semaphore;
@@ -32,7 +31,7 @@ public final class TranscodedWrite implements MessageSink {
   private final MessageBudget.Share share;
   private final UUID clusterId;
   private final @Nullable UserLabel user;
-  private final List<WriteReply> replies = new ArrayList<>();
+  private WriteReply joined = WriteReply.done();
 
   TranscodedWrite(
       ShardWriter writer, MessageBudget.Share share, UUID clusterId, @Nullable UserLabel user) {
@@ -48,12 +47,9 @@ public final class TranscodedWrite implements MessageSink {
     try {
       transcoding.make(this, refusals);
     } catch (Stopped e) {
-      // The replies contain the reason.
+      // The joined reply has the reason.
     }
-    if (!refusals.isEmpty()) {
-      replies.addFirst(WriteReply.of(refusals)); // reported first
-    }
-    return replies.isEmpty() ? WriteReply.done() : WriteReply.joined(clusterId, replies);
+    return WriteReply.joined(clusterId, List.of(WriteReply.of(refusals), joined));
   }
 
   /** Shrinks the reserved memory to the request's size plus {@link #MESSAGES_BYTES}. */
@@ -79,12 +75,7 @@ public final class TranscodedWrite implements MessageSink {
   }
 
   private void add(WriteReply reply) throws Stopped {
-    replies.add(reply);
-    if (replies.size() > 1) {
-      WriteReply joined = WriteReply.joined(clusterId, replies);
-      replies.clear();
-      replies.add(joined);
-    }
+    joined = WriteReply.joined(clusterId, List.of(joined, reply));
     if (reply.http().status() / 100 == 5) {
       throw new Stopped();
     }

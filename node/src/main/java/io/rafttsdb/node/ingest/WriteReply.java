@@ -7,12 +7,11 @@ import io.rafttsdb.node.ingest.WriteReply.Written;
 import io.rafttsdb.node.query.ReadToken;
 import io.rafttsdb.storage.model.AppendResult;
 import io.rafttsdb.storage.model.SampleBatch;
+import java.net.http.HttpHeaders;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The response to a write, and how much it stored. A write that must be retried counts nothing as
@@ -30,9 +29,6 @@ public record WriteReply(HttpReply http, Refusals refusals, Written written) {
    * carry the headers of 2.0.
    */
   static final String EXEMPLARS = "X-Raft-Tsdb-Exemplars-Written";
-
-  static final String RETRY_AFTER = "Retry-After";
-  private static final String RETRY_AFTER_S = "1";
 
   static WriteReply stored(Refusals refusals, Written written) {
     return new WriteReply(refusals.reply(), refusals, written);
@@ -62,15 +58,7 @@ public record WriteReply(HttpReply http, Refusals refusals, Written written) {
 
   /** Nothing is known to be stored; the request may be retried. */
   public static WriteReply unavailable(String reason) {
-    HttpReply http = HttpReply.text(503, reason).withHeader(RETRY_AFTER, RETRY_AFTER_S);
-    return new WriteReply(http, new Refusals(), Written.NOTHING);
-  }
-
-  static WriteReply of(HttpReply http, Written written) {
-    Refusals refusals = new Refusals();
-    boolean _ = http.status() == 400 && refusals.addAll(text(http));
-    refusals.duplicates().addFromHeader(http.headers().get(Refusals.Duplicates.HEADER));
-    return new WriteReply(http, refusals, written);
+    return new WriteReply(HttpReply.unavailable(reason), new Refusals(), Written.NOTHING);
   }
 
   WriteReply plus(Written more) {
@@ -82,10 +70,6 @@ public record WriteReply(HttpReply http, Refusals refusals, Written written) {
   }
 
   public String text() {
-    return text(http);
-  }
-
-  private static String text(HttpReply http) {
     return http.body() instanceof HttpReply.Bytes(byte[] bytes)
         ? new String(bytes, UTF_8).strip()
         : "";
@@ -140,19 +124,11 @@ public record WriteReply(HttpReply http, Refusals refusals, Written written) {
           Long.toString(exemplars));
     }
 
-    static Written of(Function<String, @Nullable String> header) {
+    static Written of(HttpHeaders headers) {
       return new Written(
-          number(header.apply(SAMPLES)),
-          number(header.apply(HISTOGRAMS)),
-          number(header.apply(EXEMPLARS)));
-    }
-
-    private static long number(@Nullable String value) {
-      try {
-        return value == null ? 0 : Long.parseLong(value);
-      } catch (NumberFormatException e) {
-        return 0; // no node sends such a value
-      }
+          headers.firstValueAsLong(SAMPLES).orElse(0),
+          headers.firstValueAsLong(HISTOGRAMS).orElse(0),
+          headers.firstValueAsLong(EXEMPLARS).orElse(0));
     }
   }
 

@@ -83,7 +83,7 @@ final class HaPairTest {
             RequestDecoder.Home.ONLY,
             refusals);
     assertThat(refusals.count()).isZero();
-    duplicates += (int) refusals.duplicates().count();
+    duplicates += (int) refusals.duplicates();
     if (!part.batch().isEmpty()) {
       append(part.batch());
     }
