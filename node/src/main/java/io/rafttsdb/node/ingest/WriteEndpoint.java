@@ -39,6 +39,10 @@ public final class WriteEndpoint {
   static final String PATH = "/api/v1/write";
   static final String PROTOBUF = "application/x-protobuf";
 
+  // The messages of the two versions, as Content-Type names them.
+  private static final String VERSION_1 = "prometheus.WriteRequest";
+  private static final String VERSION_2 = "io.prometheus.write.v2.Request";
+
   /**
    * Time limit of a request. Shorter than the senders' timeouts, so that nothing is appended after
    * a sender has moved on. The Java client waits for 15 s, Prometheus for 30 s.
@@ -107,7 +111,8 @@ public final class WriteEndpoint {
 
   private HttpReply answer(HttpRequest request) throws InterruptedException {
     try {
-      Protocol protocol = Protocol.of(request);
+      boolean isVersion2 = isVersion2(request.header("content-type"));
+      checkEncoding(request.header("content-encoding"));
       UserLabel user = request.userLabel();
       String left = request.header(LeaderForwarder.LEFT_HEADER);
       if (left != null && user == null) { // a user with an enforced label is never a node
@@ -117,11 +122,9 @@ public final class WriteEndpoint {
         int to = shard == null ? 0 : Math.clamp(number(shard), -1, Integer.MAX_VALUE);
         return writer.writeForwarded(request.body(), to, deadlineNanos).counted();
       }
-      return switch (protocol) {
-        case VERSION_1 ->
-            writer.write(request.body(), headers(request), user, deadlineNanos()).plain();
-        case VERSION_2 -> writeVersion2(request.body(), user, deadlineNanos()).counted();
-      };
+      return isVersion2
+          ? writeVersion2(request.body(), user, deadlineNanos()).counted()
+          : writer.write(request.body(), headers(request), user, deadlineNanos()).plain();
     } catch (BadRequest e) {
       return WriteReply.of(e).counted();
     }
@@ -172,62 +175,38 @@ public final class WriteEndpoint {
     }
   }
 
-  private enum Protocol {
-    VERSION_1("prometheus.WriteRequest"),
-    VERSION_2("io.prometheus.write.v2.Request");
-
-    private final String message;
-
-    Protocol(String message) {
-      this.message = message;
-    }
-
-    /** Reads the headers as Prometheus does: if missing, they default to 1.0 and snappy. */
-    static Protocol of(HttpRequest request) throws BadRequest {
-      Protocol protocol = ofType(request.header("content-type"));
-      String encoding = request.header("content-encoding");
-      if (encoding != null && !encoding.trim().equalsIgnoreCase("snappy")) {
-        throw BadRequest.unsupported(
-            encoding
-                + " encoding (compression) is not accepted by this server; only snappy is"
-                + " acceptable");
-      }
-      return protocol;
-    }
-
-    private static Protocol ofType(@Nullable String type) throws BadRequest {
-      if (type == null || type.isBlank()) {
-        return VERSION_1;
-      }
-      String[] parts = type.split(";", -1);
-      if (!parts[0].trim().toLowerCase(Locale.ROOT).equals(PROTOBUF)) {
-        throw BadRequest.unsupported(
-            "expected " + PROTOBUF + " as the first (media) part, got " + type + " content-type");
-      }
-      for (int i = 1; i < parts.length; i++) {
-        String[] pair = parts[i].trim().split("=", 2);
-        if (pair[0].trim().equalsIgnoreCase("proto")) {
-          return ofMessage(pair.length == 2 ? pair[1].trim() : "", type);
-        }
-      }
-      return VERSION_1;
-    }
-
-    private static Protocol ofMessage(String name, String type) throws BadRequest {
-      for (Protocol protocol : values()) {
-        if (protocol.message.equals(name)) {
-          return protocol;
-        }
-      }
+  /** As in Prometheus, the default is snappy. */
+  private static void checkEncoding(@Nullable String encoding) throws BadRequest {
+    if (encoding != null && !encoding.trim().equalsIgnoreCase("snappy")) {
       throw BadRequest.unsupported(
-          "got "
-              + type
-              + " content type; unknown remote write protobuf message "
-              + name
-              + ", supported: "
-              + VERSION_1.message
-              + ", "
-              + VERSION_2.message);
+          encoding
+              + " encoding (compression) is not accepted by this server; only snappy is"
+              + " acceptable");
     }
+  }
+
+  /** As in Prometheus, the default is 1.0. */
+  private static boolean isVersion2(@Nullable String type) throws BadRequest {
+    if (type == null || type.isBlank()) {
+      return false;
+    }
+    String[] parts = type.split(";", -1);
+    if (!parts[0].trim().toLowerCase(Locale.ROOT).equals(PROTOBUF)) {
+      throw BadRequest.unsupported(
+          "expected " + PROTOBUF + " as the first (media) part, got " + type + " content-type");
+    }
+    for (int i = 1; i < parts.length; i++) {
+      String[] pair = parts[i].trim().split("=", 2);
+      if (pair[0].trim().equalsIgnoreCase("proto")) {
+        String name = pair.length == 2 ? pair[1].trim() : "";
+        if (!name.equals(VERSION_1) && !name.equals(VERSION_2)) {
+          throw BadRequest.unsupported(
+              "got %s content type; unknown remote write protobuf message %s, supported: %s, %s"
+                  .formatted(type, name, VERSION_1, VERSION_2));
+        }
+        return name.equals(VERSION_2);
+      }
+    }
+    return false;
   }
 }
