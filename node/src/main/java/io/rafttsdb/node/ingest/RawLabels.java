@@ -247,23 +247,15 @@ final class RawLabels {
       return -1;
     }
     int labelEnd = start + 1 + label;
-    int at = start + 1 + lengthSize(message, start + 1);
-    if (at >= labelEnd || message[at] != SeriesMessage.LABEL_NAME) {
-      return -1;
-    }
-    int name = runLength(message, at + 1, labelEnd);
-    if (!equal(message, at + 1, name, canonical, 0)) {
-      return -1;
-    }
-    at += 1 + name;
-    if (at >= labelEnd || message[at] != SeriesMessage.LABEL_VALUE) {
-      return -1;
-    }
-    int value = runLength(message, at + 1, labelEnd);
+    int name = Labels.endOfString(canonical, 0);
+    int nameAt = start + 2 + lengthSize(message, start + 1);
+    int valueAt = nameAt + name + 1;
     boolean isSame =
-        name + value == canonical.length
-            && equal(message, at + 1, value, canonical, name)
-            && at + 1 + value == labelEnd;
+        labelEnd - nameAt == canonical.length + 1
+            && message[nameAt - 1] == SeriesMessage.LABEL_NAME
+            && message[valueAt - 1] == SeriesMessage.LABEL_VALUE
+            && Arrays.equals(message, nameAt, nameAt + name, canonical, 0, name)
+            && Arrays.equals(message, valueAt, labelEnd, canonical, name, canonical.length);
     return isSame ? labelEnd : -1;
   }
 
@@ -333,12 +325,6 @@ final class RawLabels {
     int size = lengthSize(message, at + 1);
     boolean isShortest = size == 1 || message[at + size] != 0;
     return run > size && isShortest ? run : -1;
-  }
-
-  private static boolean equal(byte[] message, int at, int run, byte[] canonical, int same) {
-    return run > 0
-        && run <= canonical.length - same
-        && Arrays.equals(message, at, at + run, canonical, same, same + run);
   }
 
   /** Size of a string with its length prefix; -1 if it runs past the end. */
