@@ -1,8 +1,5 @@
 package io.rafttsdb.node.ingest.otlp;
 
-import static io.rafttsdb.node.ingest.otlp.JsonRequest.JsonMessage.Field.many;
-import static io.rafttsdb.node.ingest.otlp.JsonRequest.JsonMessage.Field.one;
-
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
@@ -10,14 +7,13 @@ import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import io.rafttsdb.node.ingest.BadRequest;
-import io.rafttsdb.node.ingest.otlp.JsonRequest.JsonMessage.Field.Form;
 import io.rafttsdb.wire.ProtoWriter;
 import java.io.IOException;
 import java.io.InputStream;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.util.Base64;
-import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.function.Function;
@@ -44,6 +40,8 @@ final class JsonRequest {
   /** Characters of an invalid value that an error message quotes. */
   private static final int EXCERPT_MAX = 64;
 
+  private static final Message REQUEST = request();
+
   private final JsonParser in;
   private final ProtoWriter out;
 
@@ -60,7 +58,7 @@ final class JsonRequest {
       try {
         parser.nextToken();
         request.expect(JsonToken.START_OBJECT, "an object");
-        request.message(JsonMessage.REQUEST);
+        request.message(REQUEST);
       } catch (StreamConstraintsException e) {
         throw parser.getParsingContext().getNestingDepth() < DEPTH_MAX
             ? BadRequest.tooLarge(bytesMax + 1L, bytesMax)
@@ -90,9 +88,9 @@ final class JsonRequest {
         .build();
   }
 
-  private void message(JsonMessage message) throws BadRequest, IOException {
+  private void message(Message message) throws BadRequest, IOException {
     while (in.nextToken() != JsonToken.END_OBJECT) {
-      JsonMessage.Field field = message.field(in.currentName());
+      Field field = message.field(in.currentName());
       JsonToken token = in.nextToken();
       if (field == null || token == JsonToken.VALUE_NULL) {
         in.skipChildren();
@@ -107,19 +105,23 @@ final class JsonRequest {
     }
   }
 
-  private void value(JsonMessage.Field field) throws BadRequest, IOException {
-    JsonMessage message = field.message();
-    if (message != null) {
-      expect(JsonToken.START_OBJECT, "an object");
-      int start = out.beginField(field.tag());
-      message(message);
-      out.endField(start);
-      return;
+  private void value(Field field) throws BadRequest, IOException {
+    switch (field.type()) {
+      case Message message -> {
+        expect(JsonToken.START_OBJECT, "an object");
+        int start = out.beginField(field.tag());
+        message(message);
+        out.endField(start);
+      }
+      case Form form -> scalar(field, form);
     }
+  }
+
+  private void scalar(Field field, Form form) throws BadRequest, IOException {
     if (!in.currentToken().isScalarValue()) {
       throw wrong("expected a single value");
     }
-    switch (field.form()) {
+    switch (form) {
       case TEXT -> out.field(field.tag(), in.getText());
       case BYTES -> bytes(field, Base64.getDecoder()::decode, "Base64");
       case ID -> bytes(field, HexFormat.of()::parseHex, "hexadecimal digits");
@@ -129,11 +131,10 @@ final class JsonRequest {
       case TEMPORALITY -> out.varint(field.tag(), temporality());
       case FIXED -> out.fixed64(field.tag(), whole());
       case DOUBLE -> out.fixed64(field.tag(), Double.doubleToRawLongBits(decimal()));
-      case MESSAGE -> throw new IllegalStateException("a message without fields: " + field);
     }
   }
 
-  private void bytes(JsonMessage.Field field, Function<String, byte[]> decoder, String form)
+  private void bytes(Field field, Function<String, byte[]> decoder, String form)
       throws BadRequest, IOException {
     byte[] bytes;
     try {
@@ -218,154 +219,150 @@ final class JsonRequest {
    * The OTLP metrics messages and the fields that we read
    * (opentelemetry-proto/opentelemetry/proto/metrics/v1/metrics.proto). Other fields are ignored.
    */
-  enum JsonMessage {
-    REQUEST,
-    RESOURCE_METRICS,
-    RESOURCE,
-    SCOPE_METRICS,
-    METRIC,
-    GAUGE,
-    SUM,
-    HISTOGRAM,
-    EXPONENTIAL_HISTOGRAM,
-    SUMMARY,
-    NUMBER_POINT,
-    HISTOGRAM_POINT,
-    EXPONENTIAL_POINT,
-    SUMMARY_POINT,
-    BUCKETS,
-    QUANTILE,
-    EXEMPLAR,
-    KEY_VALUE,
-    VALUE,
-    VALUE_LIST,
-    KEY_VALUE_LIST;
+  private static Message request() {
+    Message keyValue = keyValue();
+    Message resource = new Message().many("attributes", 1, keyValue);
+    Message scope = new Message().many("metrics", 2, metric(keyValue));
+    Message resourceMetrics =
+        new Message().one("resource", 1, resource).many("scopeMetrics", 2, scope);
+    return new Message().many("resourceMetrics", 1, resourceMetrics);
+  }
 
-    private static final Map<JsonMessage, Map<String, Field>> FIELDS =
-        new EnumMap<>(JsonMessage.class);
+  private static Message keyValue() {
+    Message value = new Message();
+    Message keyValue = new Message().one("key", 1, Form.TEXT).one("value", 2, value);
+    value
+        .one("stringValue", 1, Form.TEXT)
+        .one("boolValue", 2, Form.BOOL)
+        .one("intValue", 3, Form.INTEGER)
+        .one("doubleValue", 4, Form.DOUBLE)
+        .one("arrayValue", 5, new Message().many("values", 1, value))
+        .one("kvlistValue", 6, new Message().many("values", 1, keyValue))
+        .one("bytesValue", 7, Form.BYTES);
+    return keyValue;
+  }
 
-    static {
-      FIELDS.put(REQUEST, Map.of("resourceMetrics", many(1, RESOURCE_METRICS)));
-      FIELDS.put(
-          RESOURCE_METRICS,
-          Map.of("resource", one(1, RESOURCE), "scopeMetrics", many(2, SCOPE_METRICS)));
-      FIELDS.put(RESOURCE, Map.of("attributes", many(1, KEY_VALUE)));
-      FIELDS.put(SCOPE_METRICS, Map.of("metrics", many(2, METRIC)));
-      FIELDS.put(
-          METRIC,
-          Map.of(
-              "name", one(1, Form.TEXT),
-              "description", one(2, Form.TEXT),
-              "unit", one(3, Form.TEXT),
-              "gauge", one(5, GAUGE),
-              "sum", one(7, SUM),
-              "histogram", one(9, HISTOGRAM),
-              "exponentialHistogram", one(10, EXPONENTIAL_HISTOGRAM),
-              "summary", one(11, SUMMARY)));
-      FIELDS.put(GAUGE, Map.of("dataPoints", many(1, NUMBER_POINT)));
-      Field temporality = one(2, Form.TEMPORALITY);
-      FIELDS.put(
-          SUM,
-          Map.of(
-              "dataPoints", many(1, NUMBER_POINT),
-              "aggregationTemporality", temporality,
-              "isMonotonic", one(3, Form.BOOL)));
-      FIELDS.put(
-          HISTOGRAM,
-          Map.of("dataPoints", many(1, HISTOGRAM_POINT), "aggregationTemporality", temporality));
-      FIELDS.put(
-          EXPONENTIAL_HISTOGRAM,
-          Map.of("dataPoints", many(1, EXPONENTIAL_POINT), "aggregationTemporality", temporality));
-      FIELDS.put(SUMMARY, Map.of("dataPoints", many(1, SUMMARY_POINT)));
-      FIELDS.put(
-          BUCKETS, Map.of("offset", one(1, Form.SIGNED), "bucketCounts", many(2, Form.INTEGER)));
-      FIELDS.put(QUANTILE, Map.of("quantile", one(1, Form.DOUBLE), "value", one(2, Form.DOUBLE)));
-      putPoints();
-      putAttributes();
+  private static Message metric(Message keyValue) {
+    Message exemplar =
+        new Message()
+            .one("timeUnixNano", 2, Form.FIXED)
+            .one("asDouble", 3, Form.DOUBLE)
+            .one("spanId", 4, Form.ID)
+            .one("traceId", 5, Form.ID)
+            .one("asInt", 6, Form.FIXED)
+            .many("filteredAttributes", 7, keyValue);
+    Message number =
+        point()
+            .one("asDouble", 4, Form.DOUBLE)
+            .many("exemplars", 5, exemplar)
+            .one("asInt", 6, Form.FIXED)
+            .many("attributes", 7, keyValue)
+            .one("flags", 8, Form.INTEGER);
+    return new Message()
+        .one("name", 1, Form.TEXT)
+        .one("description", 2, Form.TEXT)
+        .one("unit", 3, Form.TEXT)
+        .one("gauge", 5, points(number))
+        .one("sum", 7, aggregated(number).one("isMonotonic", 3, Form.BOOL))
+        .one("histogram", 9, aggregated(histogramPoint(keyValue, exemplar)))
+        .one("exponentialHistogram", 10, aggregated(exponentialPoint(keyValue, exemplar)))
+        .one("summary", 11, points(summaryPoint(keyValue)));
+  }
+
+  private static Message points(Message point) {
+    return new Message().many("dataPoints", 1, point);
+  }
+
+  private static Message aggregated(Message point) {
+    return points(point).one("aggregationTemporality", 2, Form.TEMPORALITY);
+  }
+
+  private static Message point() {
+    return new Message().one("startTimeUnixNano", 2, Form.FIXED).one("timeUnixNano", 3, Form.FIXED);
+  }
+
+  private static Message distribution() {
+    return point().one("count", 4, Form.FIXED).one("sum", 5, Form.DOUBLE);
+  }
+
+  private static Message histogramPoint(Message keyValue, Message exemplar) {
+    return distribution()
+        .many("bucketCounts", 6, Form.FIXED)
+        .many("explicitBounds", 7, Form.DOUBLE)
+        .many("exemplars", 8, exemplar)
+        .many("attributes", 9, keyValue)
+        .one("flags", 10, Form.INTEGER);
+  }
+
+  private static Message exponentialPoint(Message keyValue, Message exemplar) {
+    Message buckets =
+        new Message().one("offset", 1, Form.SIGNED).many("bucketCounts", 2, Form.INTEGER);
+    return distribution()
+        .many("attributes", 1, keyValue)
+        .one("scale", 6, Form.SIGNED)
+        .one("zeroCount", 7, Form.FIXED)
+        .one("positive", 8, buckets)
+        .one("negative", 9, buckets)
+        .one("flags", 10, Form.INTEGER)
+        .many("exemplars", 11, exemplar)
+        .one("zeroThreshold", 14, Form.DOUBLE);
+  }
+
+  private static Message summaryPoint(Message keyValue) {
+    Message quantile = new Message().one("quantile", 1, Form.DOUBLE).one("value", 2, Form.DOUBLE);
+    return distribution()
+        .many("quantileValues", 6, quantile)
+        .many("attributes", 7, keyValue)
+        .one("flags", 8, Form.INTEGER);
+  }
+
+  /** How a JSON field is encoded in protobuf. */
+  private record Field(int number, Type type, boolean isRepeated) {
+
+    int tag() {
+      return number << 3 | (type instanceof Form form ? form.wireType : 2); // length-delimited
+    }
+  }
+
+  private sealed interface Type {}
+
+  private enum Form implements Type {
+    TEXT(2),
+    /** In JSON as Base64. */
+    BYTES(2),
+    /** In JSON as hexadecimal digits, unlike other bytes. */
+    ID(2),
+    BOOL(0),
+    /** A whole number, with or without sign. */
+    INTEGER(0),
+    SIGNED(0),
+    TEMPORALITY(0),
+    FIXED(1),
+    DOUBLE(1);
+
+    private final int wireType;
+
+    Form(int wireType) {
+      this.wireType = wireType;
+    }
+  }
+
+  /** Not changed once {@link #REQUEST} is built. */
+  private static final class Message implements Type {
+    private final Map<String, Field> fields = new HashMap<>();
+
+    Message one(String name, int number, Type type) {
+      fields.put(name, new Field(number, type, false));
+      return this;
     }
 
-    private static void putPoints() {
-      Field start = one(2, Form.FIXED);
-      Field time = one(3, Form.FIXED);
-      Field count = one(4, Form.FIXED);
-      Field sum = one(5, Form.DOUBLE);
-      FIELDS.put(
-          NUMBER_POINT,
-          Map.of(
-              "attributes", many(7, KEY_VALUE),
-              "startTimeUnixNano", start,
-              "timeUnixNano", time,
-              "asDouble", one(4, Form.DOUBLE),
-              "asInt", one(6, Form.FIXED),
-              "exemplars", many(5, EXEMPLAR),
-              "flags", one(8, Form.INTEGER)));
-      FIELDS.put(
-          HISTOGRAM_POINT,
-          Map.of(
-              "attributes", many(9, KEY_VALUE),
-              "startTimeUnixNano", start,
-              "timeUnixNano", time,
-              "count", count,
-              "sum", sum,
-              "bucketCounts", many(6, Form.FIXED),
-              "explicitBounds", many(7, Form.DOUBLE),
-              "exemplars", many(8, EXEMPLAR),
-              "flags", one(10, Form.INTEGER)));
-      FIELDS.put(
-          EXPONENTIAL_POINT,
-          Map.ofEntries(
-              Map.entry("attributes", many(1, KEY_VALUE)),
-              Map.entry("startTimeUnixNano", start),
-              Map.entry("timeUnixNano", time),
-              Map.entry("count", count),
-              Map.entry("sum", sum),
-              Map.entry("scale", one(6, Form.SIGNED)),
-              Map.entry("zeroCount", one(7, Form.FIXED)),
-              Map.entry("positive", one(8, BUCKETS)),
-              Map.entry("negative", one(9, BUCKETS)),
-              Map.entry("flags", one(10, Form.INTEGER)),
-              Map.entry("exemplars", many(11, EXEMPLAR)),
-              Map.entry("zeroThreshold", one(14, Form.DOUBLE))));
-      FIELDS.put(
-          SUMMARY_POINT,
-          Map.of(
-              "attributes", many(7, KEY_VALUE),
-              "startTimeUnixNano", start,
-              "timeUnixNano", time,
-              "count", count,
-              "sum", sum,
-              "quantileValues", many(6, QUANTILE),
-              "flags", one(8, Form.INTEGER)));
-      FIELDS.put(
-          EXEMPLAR,
-          Map.of(
-              "filteredAttributes", many(7, KEY_VALUE),
-              "timeUnixNano", one(2, Form.FIXED),
-              "asDouble", one(3, Form.DOUBLE),
-              "asInt", one(6, Form.FIXED),
-              "spanId", one(4, Form.ID),
-              "traceId", one(5, Form.ID)));
-    }
-
-    private static void putAttributes() {
-      FIELDS.put(KEY_VALUE, Map.of("key", one(1, Form.TEXT), "value", one(2, VALUE)));
-      FIELDS.put(
-          VALUE,
-          Map.of(
-              "stringValue", one(1, Form.TEXT),
-              "boolValue", one(2, Form.BOOL),
-              "intValue", one(3, Form.INTEGER),
-              "doubleValue", one(4, Form.DOUBLE),
-              "arrayValue", one(5, VALUE_LIST),
-              "kvlistValue", one(6, KEY_VALUE_LIST),
-              "bytesValue", one(7, Form.BYTES)));
-      FIELDS.put(VALUE_LIST, Map.of("values", many(1, VALUE)));
-      FIELDS.put(KEY_VALUE_LIST, Map.of("values", many(1, KEY_VALUE)));
+    Message many(String name, int number, Type type) {
+      fields.put(name, new Field(number, type, true));
+      return this;
     }
 
     /** The field with this name, or null. Accepts snake_case too, as protobuf libraries do. */
     @Nullable Field field(String name) {
-      Map<String, Field> fields = FIELDS.getOrDefault(this, Map.of());
       Field found = fields.get(name);
       return found != null || name.indexOf('_') < 0 ? found : fields.get(withoutUnderscores(name));
     }
@@ -380,56 +377,6 @@ final class JsonRequest {
         }
       }
       return joined.toString();
-    }
-
-    /**
-     * How a JSON field is encoded in protobuf.
-     *
-     * @param message the field's type if it is a message, otherwise null
-     */
-    record Field(int number, Form form, boolean isRepeated, @Nullable JsonMessage message) {
-
-      enum Form {
-        MESSAGE(2),
-        TEXT(2),
-        /** In JSON as Base64. */
-        BYTES(2),
-        /** In JSON as hexadecimal digits, unlike other bytes. */
-        ID(2),
-        BOOL(0),
-        /** A whole number, with or without sign. */
-        INTEGER(0),
-        SIGNED(0),
-        TEMPORALITY(0),
-        FIXED(1),
-        DOUBLE(1);
-
-        private final int wireType;
-
-        Form(int wireType) {
-          this.wireType = wireType;
-        }
-      }
-
-      static Field one(int number, Form form) {
-        return new Field(number, form, false, null);
-      }
-
-      static Field one(int number, JsonMessage message) {
-        return new Field(number, Form.MESSAGE, false, message);
-      }
-
-      static Field many(int number, Form form) {
-        return new Field(number, form, true, null);
-      }
-
-      static Field many(int number, JsonMessage message) {
-        return new Field(number, Form.MESSAGE, true, message);
-      }
-
-      int tag() {
-        return number << 3 | form.wireType;
-      }
     }
   }
 }
