@@ -120,10 +120,18 @@ final class DataPoint {
         startNanos = cursor.fixed64();
       } else if (tag == TIME) {
         timeNanos = cursor.fixed64();
-      } else if (form == Form.NUMBER) {
-        number(tag, cursor);
+      } else if (form != Form.NUMBER && tag == COUNT) {
+        count = cursor.fixed64();
+      } else if (form != Form.NUMBER && tag == SUM) {
+        hasSum = true;
+        sumBits = cursor.fixed64();
       } else {
-        distribution(form, tag, cursor);
+        switch (form) {
+          case NUMBER -> number(tag, cursor);
+          case HISTOGRAM -> histogram(tag, cursor);
+          case EXPONENTIAL -> exponential(tag, cursor);
+          case SUMMARY -> summary(tag, cursor);
+        }
       }
     }
   }
@@ -155,24 +163,6 @@ final class DataPoint {
       case NUMBER_DOUBLE -> valueBits = cursor.fixed64();
       case NUMBER_INT -> valueBits = Double.doubleToRawLongBits((double) cursor.fixed64());
       default -> cursor.skip(tag);
-    }
-  }
-
-  private void distribution(Form form, int tag, ProtoReader cursor) throws MalformedMessage {
-    switch (tag) {
-      case COUNT -> count = cursor.fixed64();
-      case SUM -> {
-        hasSum = true;
-        sumBits = cursor.fixed64();
-      }
-      default -> {
-        switch (form) {
-          case HISTOGRAM -> histogram(tag, cursor);
-          case EXPONENTIAL -> exponential(tag, cursor);
-          case SUMMARY -> summary(tag, cursor);
-          case NUMBER -> cursor.skip(tag);
-        }
-      }
     }
   }
 

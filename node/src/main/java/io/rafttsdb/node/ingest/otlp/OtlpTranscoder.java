@@ -2,6 +2,7 @@ package io.rafttsdb.node.ingest.otlp;
 
 import io.rafttsdb.node.ingest.MessageSink;
 import io.rafttsdb.node.ingest.Refusals;
+import io.rafttsdb.node.ingest.otlp.MetricName.Kind;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.wire.ProtoReader;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
@@ -92,7 +93,7 @@ final class OtlpTranscoder {
   private void resourceMetrics(ProtoReader cursor)
       throws MalformedMessage, MessageSink.Stopped, InterruptedException {
     resource.clear();
-    earliestNanos = -1; // the largest unsigned value
+    earliestNanos = Long.MAX_VALUE;
     latestNanos = 0;
     int start = cursor.position();
     while (cursor.findField(RESOURCE)) {
@@ -110,7 +111,7 @@ final class OtlpTranscoder {
         metric(scope.message());
       }
     }
-    if (earliestNanos != -1) {
+    if (earliestNanos <= latestNanos) {
       targetInfo.add(resource, earliestNanos, latestNanos);
     }
   }
@@ -139,14 +140,20 @@ final class OtlpTranscoder {
       refusals.addOne("expected a metric with data, found none in \"" + name + "\"");
       return;
     }
-    points(new Metric(name, description, unit), dataTag, data);
+    Aggregation aggregation = Aggregation.peek(dataTag, data);
+    String translated = MetricName.of(name, unit, aggregation.kind);
+    String refused = refusal(name, aggregation, translated);
+    if (refused.isEmpty()) {
+      series.metadata(aggregation.kind.type(), translated, description, unit);
+    }
+    points(aggregation.kind, translated, refused, data);
   }
 
-  private record Metric(String name, String description, String unit) {}
+  private record Aggregation(Kind kind, long temporality) {
 
-  private record Aggregation(long temporality, boolean isMonotonic) {
-
-    static Aggregation of(ProtoReader data) throws MalformedMessage {
+    /** Leaves the reader where it was. */
+    static Aggregation peek(int dataTag, ProtoReader data) throws MalformedMessage {
+      int start = data.position();
       long temporality = 0;
       boolean isMonotonic = false;
       while (data.hasMore()) {
@@ -157,32 +164,20 @@ final class OtlpTranscoder {
           default -> data.skip(tag);
         }
       }
-      return new Aggregation(temporality, isMonotonic);
+      data.moveTo(start);
+      return switch (dataTag) {
+        case SUM -> new Aggregation(isMonotonic ? Kind.COUNTER : Kind.UP_DOWN_COUNTER, temporality);
+        case HISTOGRAM -> new Aggregation(Kind.HISTOGRAM, temporality);
+        case EXPONENTIAL_HISTOGRAM -> new Aggregation(Kind.EXPONENTIAL_HISTOGRAM, temporality);
+        // These two have no temporality.
+        case GAUGE -> new Aggregation(Kind.GAUGE, CUMULATIVE);
+        default -> new Aggregation(Kind.SUMMARY, CUMULATIVE);
+      };
     }
   }
 
-  private static MetricName.Kind kind(int dataTag, Aggregation aggregation) {
-    return switch (dataTag) {
-      case GAUGE -> MetricName.Kind.GAUGE;
-      case SUM ->
-          aggregation.isMonotonic ? MetricName.Kind.COUNTER : MetricName.Kind.UP_DOWN_COUNTER;
-      case HISTOGRAM -> MetricName.Kind.HISTOGRAM;
-      case EXPONENTIAL_HISTOGRAM -> MetricName.Kind.EXPONENTIAL_HISTOGRAM;
-      default -> MetricName.Kind.SUMMARY;
-    };
-  }
-
-  private void points(Metric metric, int dataTag, ProtoReader data)
+  private void points(Kind kind, String name, String refused, ProtoReader data)
       throws MalformedMessage, MessageSink.Stopped, InterruptedException {
-    int start = data.position();
-    Aggregation aggregation = Aggregation.of(data);
-    data.moveTo(start);
-    MetricName.Kind kind = kind(dataTag, aggregation);
-    String name = MetricName.of(metric.name, metric.unit, kind);
-    String refused = refusal(metric, kind, aggregation, name);
-    if (refused.isEmpty()) {
-      series.metadata(kind.type(), name, metric.description, metric.unit);
-    }
     while (data.findField(POINT)) {
       point.read(kind.form(), data);
       if (point.timeNanos == 0) {
@@ -201,31 +196,23 @@ final class OtlpTranscoder {
   }
 
   /** Why the metric's points can't be stored; empty if they can. */
-  private static String refusal(
-      Metric metric, MetricName.Kind kind, Aggregation aggregation, String name) {
-    boolean hasTemporality = kind != MetricName.Kind.GAUGE && kind != MetricName.Kind.SUMMARY;
-    if (hasTemporality && aggregation.temporality != CUMULATIVE) {
+  private static String refusal(String name, Aggregation aggregation, String translated) {
+    if (aggregation.temporality != CUMULATIVE) {
       return "invalid temporality and type combination for metric \""
-          + metric.name
+          + name
           + "\": expected cumulative, as the SDKs' default"
           + " OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE=cumulative gives it";
     }
-    return name.isEmpty()
-        ? "expected a name of a metric, found nothing of one in \"" + metric.name + "\""
+    return translated.isEmpty()
+        ? "expected a name of a metric, found nothing of one in \"" + name + "\""
         : "";
   }
 
   /** Widens the resource's time range, unless the timestamp will be refused. */
   private void note(long timeNanos) {
-    if (Long.compareUnsigned(timeNanos, TIME_NANOS_MIN) < 0
-        || Long.compareUnsigned(timeNanos, arrivalNanos + FUTURE_MAX.toNanos()) > 0) {
-      return;
-    }
-    if (Long.compareUnsigned(timeNanos, earliestNanos) < 0) {
-      earliestNanos = timeNanos;
-    }
-    if (Long.compareUnsigned(timeNanos, latestNanos) > 0) {
-      latestNanos = timeNanos;
+    if (timeNanos >= TIME_NANOS_MIN && timeNanos <= arrivalNanos + FUTURE_MAX.toNanos()) {
+      earliestNanos = Math.min(earliestNanos, timeNanos);
+      latestNanos = Math.max(latestNanos, timeNanos);
     }
   }
 
@@ -274,7 +261,7 @@ final class OtlpTranscoder {
       resource.identify(labels);
       boolean isIdentified =
           labels.containsKey(Attributes.JOB) || labels.containsKey(Attributes.INSTANCE);
-      if (hasMore && isIdentified && earliestNanos >= 0 && latestNanos >= 0) {
+      if (hasMore && isIdentified) {
         labels.put(Labels.METRIC_NAME, "target_info");
         resources
             .computeIfAbsent(labels, _ -> new ArrayList<>())

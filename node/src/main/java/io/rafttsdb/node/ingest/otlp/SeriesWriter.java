@@ -16,6 +16,8 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 
 /** Converts data points to Prometheus series. One instance per request. */
 final class SeriesWriter {
@@ -252,11 +254,9 @@ final class SeriesWriter {
     /** Longest run of empty buckets that is written out instead of starting a new span. */
     private static final int GAP_FILLED_MAX = 2;
 
-    private record Span(int offset, int length) {}
-
-    private final List<Span> spans = new ArrayList<>();
-    private final List<Long> deltas = new ArrayList<>();
-    private int spanOffset;
+    private final IntStream.Builder offsets = IntStream.builder();
+    private final IntStream.Builder lengths = IntStream.builder();
+    private final LongStream.Builder deltas = LongStream.builder();
     private int spanLength;
     private int nextIndex;
     private long before;
@@ -276,17 +276,17 @@ final class SeriesWriter {
         }
       }
       if (spanLength > 0) {
-        spans.add(new Span(spanOffset, spanLength));
+        lengths.add(spanLength);
       }
     }
 
     private void add(int index, long bucket) {
       int gap = index - nextIndex;
-      if (deltas.isEmpty()) {
-        spanOffset = index;
+      if (spanLength == 0) {
+        offsets.add(index);
       } else if (gap > GAP_FILLED_MAX) {
-        spans.add(new Span(spanOffset, spanLength));
-        spanOffset = gap;
+        lengths.add(spanLength);
+        offsets.add(gap);
         spanLength = 0;
       } else {
         for (int i = 0; i < gap; i++) {
@@ -304,12 +304,8 @@ final class SeriesWriter {
     }
 
     void writeTo(ProtoWriter out, int spanTag, int deltasTag) {
-      HistogramMessage.spans(
-          out,
-          spanTag,
-          spans.stream().mapToInt(Span::offset).toArray(),
-          spans.stream().mapToInt(Span::length).toArray());
-      HistogramMessage.deltas(out, deltasTag, deltas.stream().mapToLong(Long::longValue).toArray());
+      HistogramMessage.spans(out, spanTag, offsets.build().toArray(), lengths.build().toArray());
+      HistogramMessage.deltas(out, deltasTag, deltas.build().toArray());
     }
   }
 }
