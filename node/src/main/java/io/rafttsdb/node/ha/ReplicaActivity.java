@@ -1,6 +1,7 @@
 package io.rafttsdb.node.ha;
 
 import io.rafttsdb.storage.model.Replica;
+import io.rafttsdb.storage.model.Replica.ReplicaVerdict.Takeover;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.TreeMap;
@@ -26,11 +27,22 @@ public final class ReplicaActivity {
   }
 
   /**
-   * What this node knows of a replica.
+   * What is known of a replica.
    *
-   * @param silentMs since its last request
+   * @param silentMs since its last request; Long.MAX_VALUE if there was none
    */
-  public record Activity(long silentMs, long duplicates) {}
+  record Known(long silentMs, long duplicates, long ownedSeries, Map<Takeover, Long> takeovers) {
+
+    Known and(Known other) {
+      Map<Takeover, Long> sum = new TreeMap<>(takeovers);
+      other.takeovers.forEach((reason, count) -> sum.merge(reason, count, Long::sum));
+      return new Known(
+          Math.min(silentMs, other.silentMs),
+          duplicates + other.duplicates,
+          ownedSeries + other.ownedSeries,
+          sum);
+    }
+  }
 
   /**
    * @param nanos a monotonic clock
@@ -55,13 +67,14 @@ public final class ReplicaActivity {
     of(replica).duplicates.increment();
   }
 
-  /** Sorted by cluster, then name. */
-  public Map<Replica, Activity> present() {
-    Map<Replica, Activity> present = new TreeMap<>(ORDER);
+  /** A new map, sorted by cluster, then name. It tells nothing of ownership. */
+  Map<Replica, Known> present() {
+    Map<Replica, Known> present = new TreeMap<>(ORDER);
     long now = nanos.getAsLong();
-    replicas.forEach((replica, heard) ->
-        present.put(
-            replica, new Activity((now - heard.lastNanos) / 1_000_000, heard.duplicates.sum())));
+    replicas.forEach((replica, heard) -> {
+      long silentMs = (now - heard.lastNanos) / 1_000_000;
+      present.put(replica, new Known(silentMs, heard.duplicates.sum(), 0, Map.of()));
+    });
     return present;
   }
 }

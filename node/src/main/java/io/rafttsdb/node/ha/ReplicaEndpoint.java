@@ -4,7 +4,7 @@ import io.rafttsdb.node.cluster.PeerClient;
 import io.rafttsdb.node.cluster.ReplicaSlot;
 import io.rafttsdb.node.cluster.SettingsEndpoint;
 import io.rafttsdb.node.config.PrometheusDuration;
-import io.rafttsdb.node.ha.ReplicaActivity.Activity;
+import io.rafttsdb.node.ha.ReplicaActivity.Known;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
@@ -67,33 +67,9 @@ public final class ReplicaEndpoint implements MetricSource {
     router.get(PATH, this::answer).post(PATH, this::prefer);
   }
 
-  /**
-   * What is known of a replica.
-   *
-   * @param silentMs since its last request; Long.MAX_VALUE if there was none
-   */
-  private record Known(
-      long silentMs, long duplicates, long ownedSeries, Map<Takeover, Long> takeovers) {
-
-    Known and(Known other) {
-      Map<Takeover, Long> sum = new TreeMap<>(takeovers);
-      other.takeovers.forEach((reason, count) -> sum.merge(reason, count, Long::sum));
-      return new Known(
-          Math.min(silentMs, other.silentMs),
-          duplicates + other.duplicates,
-          ownedSeries + other.ownedSeries,
-          sum);
-    }
-  }
-
   /** This node's view only. */
   private Map<Replica, Known> local() {
-    Map<Replica, Known> known = new TreeMap<>(ReplicaActivity.ORDER);
-    for (Map.Entry<Replica, Activity> each : activity.present().entrySet()) {
-      Activity heard = each.getValue();
-      known.merge(
-          each.getKey(), new Known(heard.silentMs(), heard.duplicates(), 0, Map.of()), Known::and);
-    }
+    Map<Replica, Known> known = activity.present();
     for (ShardReplica shard : slot.shards()) {
       if (shard.isLeader()) {
         for (ReplicaStats stats : shard.storage().replicaStats()) {
@@ -146,15 +122,15 @@ public final class ReplicaEndpoint implements MetricSource {
     Map<String, List<JsonObject>> clusters = new LinkedHashMap<>();
     known.forEach((replica, each) -> {
       JsonObject takeovers = new JsonObject();
-      each.takeovers.forEach((reason, count) -> takeovers.with(word(reason), count));
+      each.takeovers().forEach((reason, count) -> takeovers.with(word(reason), count));
       clusters
           .computeIfAbsent(replica.cluster(), _ -> new ArrayList<>())
           .add(
               new JsonObject()
                   .with("replica", replica.name())
-                  .with("lastSeenMs", each.silentMs == Long.MAX_VALUE ? null : each.silentMs)
-                  .with("ownedSeries", each.ownedSeries)
-                  .with("deduplicated", each.duplicates)
+                  .with("lastSeenMs", each.silentMs() == Long.MAX_VALUE ? null : each.silentMs())
+                  .with("ownedSeries", each.ownedSeries())
+                  .with("deduplicated", each.duplicates())
                   .with("takeovers", takeovers)
                   .with("preferredForMs", preferredForMs.get(replica)));
     });
@@ -246,24 +222,25 @@ public final class ReplicaEndpoint implements MetricSource {
         of.counter(
             "raft_tsdb_ha_deduplicated_samples_total",
             "Samples that another replica had sent, left out by this node.",
-            each.duplicates);
+            each.duplicates());
         of.gauge(
             "raft_tsdb_ha_owned_series",
             "Series that a replica writes, of the shards that this node leads.",
-            each.ownedSeries);
-        if (each.silentMs != Long.MAX_VALUE) {
+            each.ownedSeries());
+        if (each.silentMs() != Long.MAX_VALUE) {
           of.gauge(
               "raft_tsdb_ha_last_seen_seconds",
               "Time since the last request of a replica to this node.",
-              each.silentMs / 1000.0);
+              each.silentMs() / 1000.0);
         }
-        each.takeovers.forEach((reason, count) ->
-            of.counter(
-                "raft_tsdb_ha_takeovers_total",
-                "Series that a replica took over from another, of the shards that this node leads.",
-                count,
-                "reason",
-                word(reason)));
+        each.takeovers()
+            .forEach((reason, count) ->
+                of.counter(
+                    "raft_tsdb_ha_takeovers_total",
+                    "Series that a replica took over from another, of the shards that this node leads.",
+                    count,
+                    "reason",
+                    word(reason)));
       }
     });
   }
