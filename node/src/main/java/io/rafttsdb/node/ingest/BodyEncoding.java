@@ -5,8 +5,7 @@ import java.io.ByteArrayInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.VarHandle;
+import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Locale;
 import java.util.zip.GZIPInputStream;
@@ -18,9 +17,6 @@ public enum BodyEncoding {
 
   /** Smallest gzip stream: header, an empty block, checksum and length. */
   private static final int GZIP_BYTES_MIN = 18;
-
-  private static final VarHandle INT =
-      MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
 
   public static BodyEncoding of(HttpRequest request) throws BadRequest {
     String encoding = request.header("content-encoding");
@@ -42,8 +38,9 @@ public enum BodyEncoding {
     if (this == PLAIN) {
       return body.length;
     }
+    ByteBuffer bytes = ByteBuffer.wrap(body).order(ByteOrder.LITTLE_ENDIAN);
     boolean hasEnd = body.length >= GZIP_BYTES_MIN;
-    return hasEnd ? Integer.toUnsignedLong((int) INT.get(body, body.length - Integer.BYTES)) : 0;
+    return hasEnd ? Integer.toUnsignedLong(bytes.getInt(body.length - Integer.BYTES)) : 0;
   }
 
   public byte[] decode(byte[] body, int bytesMax) throws BadRequest {

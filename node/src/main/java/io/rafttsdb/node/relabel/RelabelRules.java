@@ -6,12 +6,11 @@ import com.google.re2j.PatternSyntaxException;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.RegexLimits;
 import io.rafttsdb.storage.model.RegexTemplate;
-import java.math.BigInteger;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -243,10 +242,6 @@ public final class RelabelRules {
       String target,
       String replacement) {
 
-    Rule {
-      sources = List.copyOf(sources);
-    }
-
     /**
      * Changes the labels in place; an empty value removes a label.
      *
@@ -314,9 +309,8 @@ public final class RelabelRules {
       try {
         byte[] hash =
             MessageDigest.getInstance("MD5").digest(value.getBytes(StandardCharsets.UTF_8));
-        return new BigInteger(1, Arrays.copyOfRange(hash, hash.length - Long.BYTES, hash.length))
-            .mod(new BigInteger(Long.toUnsignedString(modulus)))
-            .longValue();
+        return Long.remainderUnsigned(
+            ByteBuffer.wrap(hash).getLong(hash.length - Long.BYTES), modulus);
       } catch (NoSuchAlgorithmException e) {
         throw new IllegalStateException("every Java platform has MD5", e);
       }

@@ -70,7 +70,7 @@ public final class ImportEndpoint {
             try (InputStream text = new BoundedText(encoding.open(request.body()));
                 InputStream in = TextInput.of(text, charset)) {
               transcoder.transcode(new ExpositionParser(in, format), messages, refusals);
-            } catch (BoundedText.TooLong | TextInput.UnreadableText e) {
+            } catch (TextInput.UnreadableText e) {
               refusals.addOne(String.valueOf(e.getMessage()));
             } catch (ZipException | EOFException e) {
               refusals.addOne("expected a body compressed by gzip, to its end: " + e.getMessage());
@@ -140,14 +140,6 @@ public final class ImportEndpoint {
       super(in);
     }
 
-    static final class TooLong extends IOException {
-      private static final long serialVersionUID = 1L;
-
-      TooLong() {
-        super("expected at most " + BYTES_MAX + " bytes of text, found more: send it in parts");
-      }
-    }
-
     @Override
     public int read() throws IOException {
       return counted(super.read(), 1);
@@ -159,12 +151,11 @@ public final class ImportEndpoint {
       return counted(read, read);
     }
 
-    private int counted(int result, int bytes) throws TooLong {
-      if (result >= 0) {
-        left -= bytes;
-        if (left < 0) {
-          throw new TooLong();
-        }
+    private int counted(int result, int bytes) throws TextInput.UnreadableText {
+      left -= result < 0 ? 0 : bytes;
+      if (left < 0) {
+        throw new TextInput.UnreadableText(
+            "expected at most " + BYTES_MAX + " bytes of text, found more: send it in parts");
       }
       return result;
     }
