@@ -12,7 +12,6 @@ import java.nio.charset.Charset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -41,25 +40,6 @@ public final class ExpositionParser {
 
   private static final String HISTOGRAM_BOUND = "le";
   private static final String QUANTILE = "quantile";
-
-  private static final Map<String, MetricType> TYPES =
-      Map.of(
-          "counter", MetricType.COUNTER,
-          "gauge", MetricType.GAUGE,
-          "histogram", MetricType.HISTOGRAM,
-          "summary", MetricType.SUMMARY,
-          "untyped", MetricType.UNKNOWN);
-
-  private static final Map<String, MetricType> OPEN_METRICS_TYPES =
-      Map.of(
-          "counter", MetricType.COUNTER,
-          "gauge", MetricType.GAUGE,
-          "histogram", MetricType.HISTOGRAM,
-          "gaugehistogram", MetricType.GAUGEHISTOGRAM,
-          "summary", MetricType.SUMMARY,
-          "info", MetricType.INFO,
-          "stateset", MetricType.STATESET,
-          "unknown", MetricType.UNKNOWN);
 
   private final LineReader line;
   private final boolean isOpenMetrics;
@@ -198,7 +178,19 @@ public final class ExpositionParser {
 
   private MetricType type() throws BadItem {
     String text = line.word();
-    MetricType type = (isOpenMetrics ? OPEN_METRICS_TYPES : TYPES).get(text);
+    MetricType type =
+        switch (text) {
+          case "counter" -> MetricType.COUNTER;
+          case "gauge" -> MetricType.GAUGE;
+          case "histogram" -> MetricType.HISTOGRAM;
+          case "summary" -> MetricType.SUMMARY;
+          case "untyped" -> isOpenMetrics ? null : MetricType.UNKNOWN;
+          case "unknown" -> isOpenMetrics ? MetricType.UNKNOWN : null;
+          case "gaugehistogram" -> isOpenMetrics ? MetricType.GAUGEHISTOGRAM : null;
+          case "info" -> isOpenMetrics ? MetricType.INFO : null;
+          case "stateset" -> isOpenMetrics ? MetricType.STATESET : null;
+          default -> null;
+        };
     line.skipBlanks();
     if (type == null || line.hasMore()) {
       throw new BadItem("expected a type of metrics, found \"" + text + line.rest(false) + "\"");
