@@ -77,9 +77,7 @@ final class RequestDecoder {
       Home home) {}
 
   /** Which shard a request is for, of how many. */
-  record Home(int shard, int shards) {
-    static final Home ONLY = new Home(0, 1);
-  }
+  record Home(int shard, int shards) {}
 
   private final SeriesCache cache;
   private final ReplicaFilter replicas;

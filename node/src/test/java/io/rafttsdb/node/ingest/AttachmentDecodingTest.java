@@ -47,7 +47,7 @@ class AttachmentDecodingTest {
             storage,
             NOW,
             Naming.BY_REF,
-            RequestDecoder.Home.ONLY,
+            RequestDecoderTest.ONLY_SHARD,
             refusals)
         .batch();
   }

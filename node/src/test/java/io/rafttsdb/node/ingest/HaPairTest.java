@@ -80,7 +80,7 @@ final class HaPairTest {
             storage,
             Long.MAX_VALUE,
             RequestDecoder.Naming.BY_REF,
-            RequestDecoder.Home.ONLY,
+            RequestDecoderTest.ONLY_SHARD,
             refusals);
     assertThat(refusals.count()).isZero();
     duplicates += (int) refusals.duplicates();

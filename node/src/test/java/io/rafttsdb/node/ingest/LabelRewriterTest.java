@@ -56,7 +56,7 @@ final class LabelRewriterTest {
                   storage,
                   Long.MAX_VALUE,
                   RequestDecoder.Naming.BY_REF,
-                  RequestDecoder.Home.ONLY,
+                  RequestDecoderTest.ONLY_SHARD,
                   new Refusals())
               .batch();
       assertThat(batch.definition(0)).hasToString("{__name__=\"up\", instance=\"a\"}");

@@ -44,6 +44,8 @@ final class RequestDecoderTest {
   private Refusals refusals = new Refusals();
   private long index;
 
+  static final RequestDecoder.Home ONLY_SHARD = new RequestDecoder.Home(0, 1);
+
   /** Of a cluster without settings: no replica is told apart. */
   static final SenderReader NOBODY =
       new SenderReader(null, new ReplicaFilter(new ReplicaActivity(System::nanoTime)));
@@ -88,7 +90,7 @@ final class RequestDecoderTest {
             storage,
             NOW,
             naming,
-            RequestDecoder.Home.ONLY,
+            ONLY_SHARD,
             refusals)
         .batch();
   }
@@ -214,7 +216,7 @@ final class RequestDecoderTest {
                 other,
                 NOW,
                 Naming.BY_REF,
-                RequestDecoder.Home.ONLY,
+                ONLY_SHARD,
                 new Refusals())
             .batch();
     assertThat(batch.ref(0)).isEqualTo(SampleBatch.NO_REF);
@@ -251,13 +253,7 @@ final class RequestDecoderTest {
   private RequestBody.Part part(byte[] body, RequestBody.Place place) throws BadRequest {
     refusals = new Refusals();
     return decoder.decode(
-        RequestBody.snappy(body),
-        place,
-        storage,
-        NOW,
-        Naming.BY_REF,
-        RequestDecoder.Home.ONLY,
-        refusals);
+        RequestBody.snappy(body), place, storage, NOW, Naming.BY_REF, ONLY_SHARD, refusals);
   }
 
   /** However short the parts are. */
