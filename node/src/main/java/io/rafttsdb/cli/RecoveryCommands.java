@@ -243,8 +243,8 @@ final class RecoveryCommands {
               + " server --config FILE), set join = true in the other");
       out.println(
           "nodes' configurations, give them empty data directories, start them, and add them:");
-      out.println(
-          "  raft-tsdb add-node NAME --http HOST:PORT --url http://" + config.self().http());
+      String url = (config.security() == null ? "http://" : "https://") + config.self().http();
+      out.println("  raft-tsdb add-node NAME --http HOST:PORT --url " + url);
       out.println("The lost members must never start again on their old directories.");
     }
 

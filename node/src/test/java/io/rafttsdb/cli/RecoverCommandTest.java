@@ -66,7 +66,7 @@ final class RecoverCommandTest {
       assertThat(ended.out)
           .contains("newest sample         " + java.time.Instant.ofEpochMilli(lastMs))
           .containsPattern("entries beyond that   \\d+ \\(taken over\\)")
-          .contains("Next: start it")
+          .contains("Next: start it", "--url http://" + nodes.httpOf(2))
           .doesNotContain("Missing of what this member");
       assertThat(files(survivor)).isEqualTo(before);
       assertThat(run("recover", "--from", survivor.toString(), "--config", conf.toString()))
@@ -95,6 +95,23 @@ final class RecoverCommandTest {
               .out;
       awaitCount(nodes, 0, SAMPLES + 1);
       assertThat(added).contains("n0");
+    }
+  }
+
+  @Test
+  void theHintHasTheSchemeOfTheNewNode() throws Exception {
+    try (NodesInProcess nodes = new NodesInProcess(directory, 1, "")) {
+      nodes.startAll();
+      assertThat(nodes.write(0, "w", System.currentTimeMillis(), 1, NodesInProcess.LIMIT))
+          .isEqualTo(new WriteOutcome.Acknowledged());
+      nodes.stop(0);
+      String tls = "security { certificate = c, private-key = k, node-authorities = a, users = u }";
+      Path conf = nodes.configuration(0, directory.resolve("new"), nodes.alone(0) + "\n" + tls);
+
+      Ended ended =
+          run("recover", "--from", nodes.dataOf(0).toString(), "--config", conf.toString());
+
+      assertThat(ended.out).as(ended.err).contains("--url https://" + nodes.httpOf(0));
     }
   }
 
