@@ -85,7 +85,6 @@ final class CsvReader {
     }
     at = lineEnd(at - 1);
     if (lines > 1 && isOpenQuote(at)) {
-      lines = 1;
       skipFirstLine();
       throw openQuote();
     }
@@ -172,28 +171,13 @@ final class CsvReader {
     return c == END ? at : c == '\r' && at(at + 1) == '\n' ? at + 2 : at + 1;
   }
 
-  private void skipFirstLine() throws IOException {
+  private void skipFirstLine() throws IOException, WrongRecord {
     lines = 1;
-    int at = 0;
-    while (true) {
-      if (start + at == end) {
-        start = end;
-        at = 0;
-        if (!fill()) {
-          return;
-        }
-      }
-      if (isLineEnd(buffer[start + at] & 0xff)) {
-        start += at;
-        try {
-          start += lineEnd(0);
-        } catch (WrongRecord e) {
-          throw new IllegalStateException("two bytes are no long record", e);
-        }
-        return;
-      }
-      at++;
+    while (!isLineEnd(at(0))) {
+      start++;
     }
+    int length = lineEnd(0); // may move the buffer's content, and with it start
+    start += length;
   }
 
   /** The byte at an offset from the record's start; {@link #END} past the end of the input. */

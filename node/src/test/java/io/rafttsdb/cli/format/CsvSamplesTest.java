@@ -294,4 +294,15 @@ final class CsvSamplesTest {
     assertThat(reader.next()).containsExactly("next");
     assertThat(reader.next()).isNull();
   }
+
+  /** The reader's buffer has 16 KiB, and is moved when the byte after its last is asked for. */
+  @Test
+  void aWrongRecordThatEndsWithTheBufferCostsNoOther() throws Exception {
+    for (int length = (1 << 14) - 4; length < (1 << 14) + 4; length++) {
+      String text = "first\r\n\"a\"" + "b".repeat(length - 10) + "\r\nnext\r\n";
+      assertThat(CsvReader.first(text.getBytes(UTF_8), ',', 10))
+          .as("a line end at %d", length)
+          .containsExactly(List.of("first"), List.of(), List.of("next"));
+    }
+  }
 }
