@@ -1,15 +1,20 @@
 package io.rafttsdb.cli;
 
-import io.rafttsdb.cli.BenchLoad.Latencies;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.rafttsdb.cli.BenchLoad.BenchSeries;
 import io.rafttsdb.cli.Terminal.TextTable;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.net.URI;
+import java.net.URLEncoder;
 import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -35,8 +40,10 @@ import picocli.CommandLine.Option;
 final class BenchCommand implements Callable<Integer> {
 
   private static final Duration PRINTING_LIMIT = Duration.ofSeconds(5);
-  private static final List<String> HEAD =
-      List.of("LOAD", "REQUESTS", "FAILED", "RATE", "P50 ms", "P99 ms", "MAX ms");
+  private static final Duration WRITE_LIMIT = Duration.ofSeconds(30);
+  private static final Duration QUERY_LIMIT = Duration.ofMinutes(2);
+  private static final int RANGE_S = 3600;
+  private static final int STEP_S = 60;
 
   @Option(
       names = "--series",
@@ -101,10 +108,13 @@ final class BenchCommand implements Callable<Integer> {
   private final InstantSource clock = InstantSource.system();
   private final CountDownLatch stop = new CountDownLatch(1);
 
+  /** When the progress line was last made. */
+  private long shownNanos;
+
   /** The loop of one thread, which runs until {@code stop} is released. */
   @FunctionalInterface
   private interface Work {
-    void run(CountDownLatch stop) throws InterruptedException;
+    void run() throws InterruptedException;
   }
 
   @Override
@@ -124,7 +134,8 @@ final class BenchCommand implements Callable<Integer> {
       List<Work> works = works(writes, reads);
       long startNanos = System.nanoTime();
       List<Thread> threads = works.stream().map(this::start).toList();
-      try (Progress _ = Progress.of(cluster.command(), new Rates(writes, reads)::text)) {
+      shownNanos = System.nanoTime();
+      try (Progress _ = Progress.of(cluster.command(), () -> progress(writes, reads))) {
         boolean _ = stop.await(duration.toNanos(), TimeUnit.NANOSECONDS);
         stop.countDown();
         for (Thread thread : threads) {
@@ -143,15 +154,53 @@ final class BenchCommand implements Callable<Integer> {
     for (int i = 0; i < writers; i++) {
       int start = (int) ((long) series * i / writers);
       int end = (int) ((long) series * (i + 1) / writers);
-      works.add(
-          new BenchLoad.Writer(writes, cluster.url().resolve(writePath), interval, clock)
-                  .with(start, end, batch)
-              ::run);
+      List<BenchSeries> batches = new ArrayList<>();
+      for (int at = start; at < end; at += batch) {
+        batches.add(new BenchSeries(at, Math.min(end, at + batch)));
+      }
+      URI target = cluster.url().resolve(writePath);
+      works.add(() -> write(writes, target, batches));
     }
     for (int i = 0; i < readers; i++) {
-      works.add(new BenchLoad.Reader(reads, cluster.url(), queries, clock)::run);
+      works.add(() -> query(reads));
     }
     return works;
+  }
+
+  /** Writes one sample per series in every round, one request at a time. */
+  private void write(BenchLoad load, URI target, List<BenchSeries> batches)
+      throws InterruptedException {
+    long lastMs = 0;
+    long nextNanos = System.nanoTime();
+    for (long round = 1; stop.getCount() > 0; round++) {
+      lastMs = Math.max(lastMs + 1, clock.millis());
+      for (BenchSeries each : batches) {
+        if (stop.getCount() > 0) {
+          load.send(
+              HttpRequest.newBuilder(target)
+                  .timeout(WRITE_LIMIT)
+                  .header("Content-Type", "application/x-protobuf")
+                  .header("Content-Encoding", "snappy")
+                  .header("X-Prometheus-Remote-Write-Version", "0.1.0")
+                  .POST(BodyPublishers.ofByteArray(each.request(lastMs, round))),
+              each.count());
+        }
+      }
+      long tookNanos = System.nanoTime() - nextNanos;
+      nextNanos += Math.max(interval.toNanos(), tookNanos - interval.toNanos());
+      boolean _ = stop.await(nextNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+    }
+  }
+
+  /** Runs the queries round-robin, one at a time, over the last hour in 60 steps. */
+  private void query(BenchLoad load) throws InterruptedException {
+    for (int i = 0; stop.getCount() > 0; i++) {
+      long now = clock.instant().getEpochSecond();
+      String path =
+          ("/api/v1/query_range?query=" + URLEncoder.encode(queries.get(i % queries.size()), UTF_8))
+              + ("&start=" + (now - RANGE_S) + "&end=" + now + "&step=" + STEP_S);
+      load.send(HttpRequest.newBuilder(cluster.url().resolve(path)).timeout(QUERY_LIMIT), 1);
+    }
   }
 
   private Thread start(Work work) {
@@ -160,7 +209,7 @@ final class BenchCommand implements Callable<Integer> {
         .daemon()
         .start(() -> {
           try {
-            work.run(stop);
+            work.run();
           } catch (InterruptedException e) {
             stop.countDown();
           }
@@ -179,72 +228,19 @@ final class BenchCommand implements Callable<Integer> {
 
   private void print(List<BenchLoad> loads, double seconds) {
     PrintWriter out = cluster.out();
-    TextTable table = new TextTable(HEAD);
-    for (BenchLoad load : loads) {
-      Latencies latencies = load.latencies();
-      table.add(
-          List.of(
-              load.name(),
-              Long.toString(latencies.count()),
-              Long.toString(load.failed()),
-              Humanize.count(load.units() / seconds) + " " + load.unit() + "/s",
-              milliseconds(latencies.percentileMs(50)),
-              milliseconds(latencies.percentileMs(99)),
-              milliseconds(latencies.percentileMs(100))));
-    }
+    TextTable table = new TextTable(BenchLoad.HEAD);
+    loads.forEach(load -> table.add(load.row(seconds)));
     table.print(out);
-    for (BenchLoad load : loads) {
-      if (!load.problem().isEmpty()) {
-        out.println(load.name() + ", first failure: " + load.problem());
-      }
-    }
+    loads.forEach(load -> load.printFirstFailure(out));
     out.flush();
   }
 
-  private static String milliseconds(double ms) {
-    return String.format(Locale.ROOT, "%.1f", ms);
-  }
-
-  /** The progress line, with rates since the previous call. Not thread-safe. */
-  private static final class Rates {
-
-    private final BenchLoad writes;
-    private final BenchLoad reads;
-    private long lastNanos = System.nanoTime();
-    private long lastSamples;
-    private long lastQueries;
-
-    Rates(BenchLoad writes, BenchLoad reads) {
-      this.writes = writes;
-      this.reads = reads;
-    }
-
-    String text() {
-      long now = System.nanoTime();
-      double seconds = Math.max(1e-3, (now - lastNanos) / 1e9);
-      long samples = writes.units();
-      long queries = reads.units();
-      String text =
-          ("bench: " + Humanize.count((samples - lastSamples) / seconds) + " samples/s")
-              + (latency(writes) + "; " + Humanize.count((queries - lastQueries) / seconds))
-              + (" queries/s" + latency(reads) + failures());
-      lastNanos = now;
-      lastSamples = samples;
-      lastQueries = queries;
-      return text;
-    }
-
-    private static String latency(BenchLoad load) {
-      return String.format(
-          Locale.ROOT,
-          " (p50 %.1f ms, p99 %.1f ms)",
-          load.latencies().percentileMs(50),
-          load.latencies().percentileMs(99));
-    }
-
-    private String failures() {
-      long failed = writes.failed() + reads.failed();
-      return failed == 0 ? "" : "; " + failed + " failed";
-    }
+  private String progress(BenchLoad writes, BenchLoad reads) {
+    long now = System.nanoTime();
+    double seconds = Math.max(1e-3, (now - shownNanos) / 1e9);
+    shownNanos = now;
+    long failed = writes.failed() + reads.failed();
+    return ("bench: " + writes.progress(seconds) + "; " + reads.progress(seconds))
+        + (failed == 0 ? "" : "; " + failed + " failed");
   }
 }

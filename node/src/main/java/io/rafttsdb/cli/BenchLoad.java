@@ -5,24 +5,17 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.rafttsdb.wire.Snappy;
 import io.rafttsdb.wire.WriteMessage;
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.net.ConnectException;
-import java.net.URI;
-import java.net.URLEncoder;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.nio.charset.StandardCharsets;
-import java.time.Duration;
-import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
@@ -33,6 +26,8 @@ import java.util.concurrent.atomic.LongAdder;
 final class BenchLoad {
 
   static final String METRIC = "raft_tsdb_bench";
+  static final List<String> HEAD =
+      List.of("LOAD", "REQUESTS", "FAILED", "RATE", "P50 ms", "P99 ms", "MAX ms");
 
   private static final int ANSWER_BYTES_MAX = 64 << 20;
   private static final int PROBLEM_LENGTH_MAX = 200;
@@ -45,6 +40,7 @@ final class BenchLoad {
   private final LongAdder failed = new LongAdder();
   private final LongAdder units = new LongAdder();
   private final AtomicReference<String> problem = new AtomicReference<>("");
+  private long unitsShown;
 
   BenchLoad(String name, String unit, HttpClient client, Optional<String> authorization) {
     this.authorization = authorization;
@@ -65,7 +61,7 @@ final class BenchLoad {
         latencies.add(System.nanoTime() - start);
         units.add(unitCount);
       } else {
-        String text = new String(answer.body(), StandardCharsets.UTF_8).strip();
+        String text = new String(answer.body(), UTF_8).strip();
         fail(answer.statusCode() + ": " + text);
       }
     } catch (IOException e) {
@@ -78,29 +74,42 @@ final class BenchLoad {
     problem.compareAndSet("", text.substring(0, Math.min(text.length(), PROBLEM_LENGTH_MAX)));
   }
 
-  String name() {
-    return name;
-  }
-
-  String unit() {
-    return unit;
-  }
-
-  Latencies latencies() {
-    return latencies;
-  }
-
   long failed() {
     return failed.sum();
   }
 
-  long units() {
-    return units.sum();
+  /** The rate since the previous call, and the latencies so far. For one thread. */
+  String progress(double secondsSince) {
+    long unitsNow = units.sum();
+    String rate = rate(unitsNow - unitsShown, secondsSince);
+    unitsShown = unitsNow;
+    return rate + " (p50 " + percentile(50) + " ms, p99 " + percentile(99) + " ms)";
   }
 
-  /** The message of the first failure; empty if there was none. */
-  String problem() {
-    return problem.get();
+  /** The cells under {@link #HEAD}, for a run of this length. */
+  List<String> row(double seconds) {
+    return List.of(
+        name,
+        Long.toString(latencies.count()),
+        Long.toString(failed()),
+        rate(units.sum(), seconds),
+        percentile(50),
+        percentile(99),
+        percentile(100));
+  }
+
+  private String rate(long count, double seconds) {
+    return Humanize.count(count / seconds) + " " + unit + "/s";
+  }
+
+  private String percentile(double percent) {
+    return String.format(Locale.ROOT, "%.1f", latencies.percentileMs(percent));
+  }
+
+  void printFirstFailure(PrintWriter out) {
+    if (!problem.get().isEmpty()) {
+      out.println(name + ", first failure: " + problem.get());
+    }
   }
 
   /** A latency histogram with a relative error of at most 1/16. Thread-safe. */
@@ -145,94 +154,10 @@ final class BenchLoad {
     }
   }
 
-  /** Runs the queries round-robin, one at a time, over the last hour in 60 steps. */
-  static final class Reader {
-
-    private static final Duration REQUEST_LIMIT = Duration.ofMinutes(2);
-    private static final int RANGE_S = 3600;
-    private static final int STEP_S = 60;
-
-    private final BenchLoad load;
-    private final URI server;
-    private final List<String> queries;
-    private final InstantSource clock;
-
-    Reader(BenchLoad load, URI server, List<String> queries, InstantSource clock) {
-      this.load = load;
-      this.server = server;
-      this.queries = List.copyOf(queries);
-      this.clock = clock;
-    }
-
-    void run(CountDownLatch stop) throws InterruptedException {
-      for (int i = 0; stop.getCount() > 0; i++) {
-        long now = clock.instant().getEpochSecond();
-        String parameters =
-            ("?query=" + URLEncoder.encode(queries.get(i % queries.size()), UTF_8))
-                + ("&start=" + (now - RANGE_S) + "&end=" + now + "&step=" + STEP_S);
-        load.send(
-            HttpRequest.newBuilder(server.resolve("/api/v1/query_range" + parameters))
-                .timeout(REQUEST_LIMIT),
-            1);
-      }
-    }
-  }
-
-  /** Writes one sample per series in every round, one request at a time. */
-  static final class Writer {
-
-    private static final Duration REQUEST_LIMIT = Duration.ofSeconds(30);
-
-    private final BenchLoad load;
-    private final URI target;
-    private final Duration interval;
-    private final InstantSource clock;
-    private final List<BenchSeries> requests = new ArrayList<>();
-
-    /** {@code interval} is the time between the starts of two rounds; zero means no pause. */
-    Writer(BenchLoad load, URI target, Duration interval, InstantSource clock) {
-      this.load = load;
-      this.target = target;
-      this.interval = interval;
-      this.clock = clock;
-    }
-
-    /** Assigns the series from start to end (exclusive), {@code batch} per request. */
-    Writer with(int start, int end, int batch) {
-      for (int at = start; at < end; at += batch) {
-        requests.add(new BenchSeries(at, Math.min(end, at + batch)));
-      }
-      return this;
-    }
-
-    void run(CountDownLatch stop) throws InterruptedException {
-      long lastMs = 0;
-      long nextNanos = System.nanoTime();
-      for (long round = 1; stop.getCount() > 0; round++) {
-        lastMs = Math.max(lastMs + 1, clock.millis());
-        for (BenchSeries series : requests) {
-          if (stop.getCount() > 0) {
-            load.send(
-                HttpRequest.newBuilder(target)
-                    .timeout(REQUEST_LIMIT)
-                    .header("Content-Type", "application/x-protobuf")
-                    .header("Content-Encoding", "snappy")
-                    .header("X-Prometheus-Remote-Write-Version", "0.1.0")
-                    .POST(BodyPublishers.ofByteArray(series.request(lastMs, round))),
-                series.count());
-          }
-        }
-        nextNanos =
-            Math.max(nextNanos + interval.toNanos(), System.nanoTime() - interval.toNanos());
-        boolean _ = stop.await(nextNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
-      }
-    }
-  }
-
   /**
    * A request that is encoded once; each round overwrites its times and values. Not thread-safe.
    */
-  private static final class BenchSeries {
+  static final class BenchSeries {
 
     /** Varint length of a timestamp between 2004 and 2109. */
     private static final int TIME_BYTES = 6;
@@ -270,11 +195,9 @@ final class BenchLoad {
         int offset = valueOffsets[i];
         out.putDouble(offset, (double) (round * (1 + i % HOSTS)));
         long left = timestampMs;
-        for (int at = offset + Double.BYTES + 1;
-            at < offset + Double.BYTES + 1 + TIME_BYTES;
-            at++) {
-          boolean isLast = at == offset + Double.BYTES + TIME_BYTES;
-          out.put(at, (byte) (isLast ? left & 0x7f : (left & 0x7f) | 0x80));
+        int last = offset + Double.BYTES + TIME_BYTES;
+        for (int at = offset + Double.BYTES + 1; at <= last; at++) {
+          out.put(at, (byte) (at == last ? left & 0x7f : (left & 0x7f) | 0x80));
           left >>>= 7;
         }
       }
