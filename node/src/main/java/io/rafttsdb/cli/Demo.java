@@ -28,7 +28,6 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
@@ -48,7 +47,6 @@ final class Demo {
 
   private static final Duration ANSWER_LIMIT = Duration.ofSeconds(5);
   private static final Duration STOP_LIMIT = Duration.ofSeconds(25);
-  private static final int LAST_LINES = 12;
 
   private final DemoLayout layout;
   private final boolean keepsData;
@@ -74,11 +72,11 @@ final class Demo {
     this.layout = layout;
     this.keepsData = keepsData;
     this.selfMonitoring = selfMonitoring;
+    this.screen = new DemoScreen(layout, out);
     this.pair =
         hasPair
-            ? Optional.of(new DemoPair(layout.urls(), clock, this::printEvent))
+            ? Optional.of(new DemoPair(layout.urls(), clock, screen::pairEvent))
             : Optional.empty();
-    this.screen = new DemoScreen(layout, out);
     this.ended = new CountDownLatch(layout.members().size());
   }
 
@@ -132,13 +130,13 @@ final class Demo {
       NodeProcess node =
           NodeProcess.start(member, layout.configuration(member), layout.log(member));
       nodes.add(node);
-      var _ = node.onExit().thenRun(() -> nodeEnded(node));
+      var _ = node.process.onExit().thenRun(() -> nodeEnded(node));
     }
   }
 
   private synchronized void nodeEnded(NodeProcess node) {
     if (!stopping) {
-      screen.nodeEnded(node, node.lastLines(LAST_LINES));
+      screen.nodeEnded(node);
     }
     ended.countDown();
   }
@@ -159,20 +157,13 @@ final class Demo {
     }
   }
 
-  /** Prints an event of the HA pair, unless the live table already shows the pair's state. */
-  private void printEvent(String event) {
-    if (!screen.isLive()) {
-      screen.say("HA pair: " + event);
-    }
-  }
-
   /** Waits until all live nodes are ready and one leads; returns false if all have exited. */
   private boolean awaitReady(RaftTsdbClient client) throws InterruptedException {
     long start = System.nanoTime();
     long nextReasons = start + WAITING_REPORT_INTERVAL.toNanos();
     while (true) {
       List<DemoTable.Row> rows = ask(client);
-      long living = living();
+      int living = living().size();
       if (living == 0) {
         return false;
       }
@@ -180,13 +171,14 @@ final class Demo {
       if (answering.size() == living
           && answering.stream().allMatch(DemoTable.Row::isReady)
           && answering.stream().anyMatch(DemoTable.Row::leads)) {
-        screen.ready(rows, Duration.ofNanos(System.nanoTime() - start), selfMonitoring);
+        screen.ready(
+            new DemoTable(rows), Duration.ofNanos(System.nanoTime() - start), selfMonitoring);
         return true;
       }
       if (screen.isLive()) {
         screen.redraw(new DemoTable(rows).starting());
-      } else if (System.nanoTime() >= nextReasons) {
-        screen.waiting(rows);
+      } else if (System.nanoTime() - nextReasons >= 0) {
+        screen.waiting(new DemoTable(rows));
         nextReasons += WAITING_REPORT_INTERVAL.toNanos();
       }
       if (ended.await(POLL.toMillis(), TimeUnit.MILLISECONDS)) {
@@ -238,7 +230,8 @@ final class Demo {
       } catch (IOException e) {
         log.debug("{} is not up yet, or no more", node.member().name(), e);
       }
-      rows.add(new DemoTable.Row(node.member(), node.pid(), node.isAlive(), status));
+      rows.add(
+          new DemoTable.Row(node.member(), node.process.pid(), node.process.isAlive(), status));
     }
     return rows;
   }
@@ -247,8 +240,8 @@ final class Demo {
     return List.copyOf(nodes);
   }
 
-  private long living() {
-    return nodes().stream().filter(NodeProcess::isAlive).count();
+  private synchronized List<NodeProcess> living() {
+    return nodes.stream().filter(node -> node.process.isAlive()).toList();
   }
 
   /** Runs in the shutdown hook. */
@@ -257,14 +250,14 @@ final class Demo {
     List<NodeProcess> running;
     synchronized (this) {
       stopping = true;
-      running = nodes.stream().filter(NodeProcess::isAlive).toList();
+      running = living();
     }
     if (!running.isEmpty()) {
       screen.leave();
       screen.say("");
       screen.say("Stopping " + running.size() + " nodes ...");
     }
-    running.forEach(NodeProcess::stop);
+    running.forEach(node -> node.process.destroy()); // SIGTERM
     try {
       for (NodeProcess node : running) {
         node.awaitEnd(STOP_LIMIT);
@@ -331,19 +324,10 @@ final class Demo {
   }
 
   /** One node of the demo: a child process with the same JVM, options and class path. */
-  static final class NodeProcess {
+  record NodeProcess(MemberAddress member, Path log, Process process) {
 
     private static final int TAIL_BYTES = 16 << 10;
-
-    private final MemberAddress member;
-    private final Path log;
-    private final Process process;
-
-    private NodeProcess(MemberAddress member, Path log, Process process) {
-      this.member = member;
-      this.log = log;
-      this.process = process;
-    }
+    private static final int LAST_LINES = 12;
 
     /** Starts the node and appends its output to {@code log}. */
     static NodeProcess start(MemberAddress member, Path configuration, Path log)
@@ -351,14 +335,10 @@ final class Demo {
       List<String> command = new ArrayList<>();
       command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
       command.addAll(ManagementFactory.getRuntimeMXBean().getInputArguments());
-      command.add("-cp");
-      command.add(System.getProperty("java.class.path"));
-      command.add(RaftTsdb.class.getName());
-      command.add("server");
-      command.add("--config");
-      command.add(configuration.toString());
-      command.add("--parent");
-      command.add(Long.toString(ProcessHandle.current().pid()));
+      command.addAll(
+          List.of("-cp", System.getProperty("java.class.path"), RaftTsdb.class.getName()));
+      command.addAll(List.of("server", "--config", configuration.toString()));
+      command.addAll(List.of("--parent", Long.toString(ProcessHandle.current().pid())));
       Process process =
           new ProcessBuilder(command)
               .redirectErrorStream(true)
@@ -368,50 +348,21 @@ final class Demo {
       return new NodeProcess(member, log, process);
     }
 
-    MemberAddress member() {
-      return member;
-    }
-
-    Path log() {
-      return log;
-    }
-
-    long pid() {
-      return process.pid();
-    }
-
-    boolean isAlive() {
-      return process.isAlive();
-    }
-
-    int exitCode() {
-      return process.exitValue();
-    }
-
-    CompletableFuture<Void> onExit() {
-      return process.onExit().thenRun(() -> {});
-    }
-
-    /** Requests a graceful stop (SIGTERM). */
-    void stop() {
-      process.destroy();
-    }
-
     /** Waits for the process to exit, and kills it after {@code limit}. */
     void awaitEnd(Duration limit) throws InterruptedException {
-      if (!process.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS)) {
+      if (!process.waitFor(limit)) {
         process.destroyForcibly().waitFor();
       }
     }
 
-    List<String> lastLines(int count) {
+    List<String> lastLines() {
       try (RandomAccessFile file = new RandomAccessFile(log.toFile(), "r")) {
         long start = Math.max(0, file.length() - TAIL_BYTES);
         byte[] tail = new byte[(int) (file.length() - start)];
         file.seek(start);
         file.readFully(tail);
         List<String> lines = new String(tail, UTF_8).lines().toList();
-        return lines.subList(Math.max(0, lines.size() - count), lines.size());
+        return lines.subList(Math.max(0, lines.size() - LAST_LINES), lines.size());
       } catch (IOException e) {
         return List.of("(" + log + " can't be read: " + e.getMessage() + ")");
       }

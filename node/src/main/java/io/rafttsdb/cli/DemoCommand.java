@@ -74,25 +74,18 @@ final class DemoCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     PrintWriter out = spec.commandLine().getOut();
-    Path kept = data;
     Path directory =
-        kept == null
+        data == null
             ? Files.createTempDirectory("raft-tsdb-demo-").toRealPath()
-            : kept.toAbsolutePath().normalize();
+            : data.toAbsolutePath().normalize();
     try {
-      Demo demo =
-          new Demo(
-              layout(directory),
-              kept != null,
-              !noSelfMonitoring,
-              haPair,
-              InstantSource.system(),
-              out);
-      return demo.run();
+      DemoLayout layout = layout(directory);
+      return new Demo(layout, data != null, !noSelfMonitoring, haPair, InstantSource.system(), out)
+          .run();
     } catch (ConfigError e) {
       out.println("raft-tsdb demo: " + e.getMessage());
       out.flush();
-      if (kept == null) {
+      if (data == null) {
         Files.deleteIfExists(directory);
       }
       return ExitCode.USAGE;
@@ -100,22 +93,19 @@ final class DemoCommand implements Callable<Integer> {
   }
 
   private DemoLayout layout(Path directory) throws ConfigError {
-    Integer askedNodes = nodes;
-    Integer askedShards = shards;
-    Integer askedPort = port;
     DemoLayout existing = DemoLayout.existing(directory);
     if (existing == null) {
       return DemoLayout.of(
           directory,
-          askedNodes == null ? NODES_DEFAULT : askedNodes,
-          askedShards == null ? 1 : askedShards,
-          askedPort == null ? PORT_DEFAULT : askedPort);
+          nodes == null ? NODES_DEFAULT : nodes,
+          shards == null ? 1 : shards,
+          port == null ? PORT_DEFAULT : port);
     }
     int hasNodes = existing.members().size();
     int hasPort = existing.port();
-    if ((askedNodes != null && askedNodes != hasNodes)
-        || (askedShards != null && askedShards != existing.shards())
-        || (askedPort != null && askedPort != hasPort)) {
+    if ((nodes != null && nodes != hasNodes)
+        || (shards != null && shards != existing.shards())
+        || (port != null && port != hasPort)) {
       throw new ConfigError(
           (directory + " holds a cluster of --nodes " + hasNodes + " --shards " + existing.shards())
               + (" --port " + hasPort + ", which stay: leave them out, or give another --data"));

@@ -58,7 +58,6 @@ final class DemoPair {
   private final Consumer<String> events;
   private final InstantSource clock;
   private final CountDownLatch stopped = new CountDownLatch(1);
-  private final Thread thread = new Thread(this::run, "ha-pair");
   private volatile String state = "a and b begin.";
 
   /** {@code events} receives a sentence for each change of state, on the pair's own thread. */
@@ -66,11 +65,10 @@ final class DemoPair {
     this.nodes = nodes;
     this.clock = clock;
     this.events = events;
-    thread.setDaemon(true);
   }
 
   void start() {
-    thread.start();
+    Thread.ofPlatform().daemon().name("ha-pair").start(this::run);
   }
 
   void stop() {

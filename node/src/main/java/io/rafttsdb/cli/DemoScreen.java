@@ -3,11 +3,13 @@ package io.rafttsdb.cli;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.rafttsdb.cli.Demo.NodeProcess;
+import io.rafttsdb.cli.DemoScreen.DemoTable.Row;
 import io.rafttsdb.cli.DemoScreen.RedrawnLines.Line;
 import io.rafttsdb.client.NodeStatus;
 import io.rafttsdb.node.config.NodeConfig.MemberAddress;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -15,6 +17,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +35,7 @@ final class DemoScreen {
   private final PrintWriter out;
   private final boolean isLive = Terminal.isInteractive() && canMove(System.getenv("TERM"));
   private final RedrawnLines table = new RedrawnLines();
-  private List<RedrawnLines.Line> lines = List.of();
+  private List<Line> lines = List.of();
   private boolean isFrozen;
 
   DemoScreen(DemoLayout layout, PrintWriter out) {
@@ -55,7 +58,7 @@ final class DemoScreen {
     out.flush();
   }
 
-  synchronized void redraw(List<RedrawnLines.Line> now) {
+  synchronized void redraw(List<Line> now) {
     if (!now.equals(lines)) {
       lines = now;
       draw();
@@ -76,6 +79,13 @@ final class DemoScreen {
     }
   }
 
+  private void beginParagraph() {
+    makeRoom();
+    if (!isLive) {
+      say("");
+    }
+  }
+
   /** Stops redrawing; later output appears below the table. */
   synchronized void leave() {
     isFrozen = true;
@@ -93,7 +103,7 @@ final class DemoScreen {
             + (keepsData ? "" : ", removed at the end (keep it with --data DIR)"));
   }
 
-  synchronized void ready(List<DemoTable.Row> nodes, Duration after, boolean selfMonitoring) {
+  synchronized void ready(DemoTable nodes, Duration after, boolean selfMonitoring) {
     makeRoom();
     say(String.format(Locale.ROOT, "Ready after %.1f s.", after.toMillis() / 1e3));
     if (!isLive) {
@@ -104,27 +114,19 @@ final class DemoScreen {
   }
 
   /** Shown when the start takes long: why each node is not ready. */
-  synchronized void waiting(List<DemoTable.Row> nodes) {
+  synchronized void waiting(DemoTable nodes) {
     say("Still waiting:");
     table(nodes);
-    for (DemoTable.Row node : nodes) {
-      if (node.status() != null && !node.status().reason().isEmpty()) {
-        say("  " + node.member().name() + ": " + node.status().reason());
-      }
-    }
+    nodes.reasons().forEach(this::say);
   }
 
-  private void table(List<DemoTable.Row> nodes) {
-    styled("@|bold " + DemoTable.HEAD + "|@");
-    for (DemoTable.Row node : nodes) {
-      String line = node.text();
-      styled(node.leads() ? "@|green " + line + "|@" : line);
-    }
+  private void table(DemoTable nodes) {
+    nodes.table(Row::plain).forEach(line -> say(line.styled()));
   }
 
   private void howToUse(boolean selfMonitoring) {
-    String first = "http://" + layout.members().getFirst().http();
-    String last = "http://" + layout.members().getLast().http();
+    URI first = layout.urls().getFirst();
+    URI last = layout.urls().getLast();
     Path node = layout.directory().resolve("nodeI");
     String query = selfMonitoring ? "sum by (instance) (jvm_memory_used_bytes)" : "1 + 1";
     say("");
@@ -145,17 +147,14 @@ final class DemoScreen {
         "@|bold Try|@: end the leader (kill -9 PID), query again, and start it again alone with");
     say(
         "",
-        "  " + RaftTsdb.calledAs() + " server --config " + node.resolve("node.conf"),
+        startCommand(node.resolve("node.conf")),
         "",
         "Logs are in " + node.resolve("node.log") + ". Ctrl-C stops all nodes.");
   }
 
   synchronized void howToSeeThePair() {
-    String node = "http://" + layout.members().getFirst().http();
-    makeRoom();
-    if (!isLive) {
-      say("");
-    }
+    URI node = layout.urls().getFirst();
+    beginParagraph();
     styled(
         "@|bold HA pair|@: a and b scrape the same targets every "
             + DemoPair.SCRAPE.toSeconds()
@@ -170,24 +169,33 @@ final class DemoScreen {
     say("  " + node + DemoPair.GRAPH, "");
   }
 
-  synchronized void nodeEnded(NodeProcess node, List<String> lastLines) {
-    makeRoom();
-    boolean isSignaled = isLive && ENDED_BY_SIGNAL.contains(node.exitCode()); // nothing in its log
+  /** Prints an event of the HA pair, unless the live table already shows the pair's state. */
+  void pairEvent(String event) {
     if (!isLive) {
-      say("");
+      say("HA pair: " + event);
     }
+  }
+
+  synchronized void nodeEnded(NodeProcess node) {
+    beginParagraph();
+    int exitCode = node.process().exitValue();
+    boolean isSignaled = isLive && ENDED_BY_SIGNAL.contains(exitCode); // nothing in its log
     styled(
-        ("@|bold,red " + node.member().name() + " has ended|@ with exit code " + node.exitCode())
+        ("@|bold,red " + node.member().name() + " has ended|@ with exit code " + exitCode)
             + (isSignaled ? ", by a signal" : "; the last lines of " + node.log() + ":"));
     if (!isSignaled) {
-      lastLines.forEach(line -> say("  | " + line));
+      node.lastLines().forEach(line -> say("  | " + line));
     }
     if (isLive) {
       draw();
     } else {
       say("Start it again alone with");
-      say("  " + RaftTsdb.calledAs() + " server --config " + layout.configuration(node.member()));
+      say(startCommand(layout.configuration(node.member())));
     }
+  }
+
+  private static String startCommand(Path configuration) {
+    return "  " + RaftTsdb.calledAs() + " server --config " + configuration;
   }
 
   void stopped(boolean keepsData) {
@@ -297,7 +305,7 @@ final class DemoScreen {
   /** The state of the demo's nodes as lines of text, with a suggestion of what to try next. */
   record DemoTable(List<Row> nodes) {
 
-    static final String HEAD = row("NODE", "ADDRESS", "ROLE", "TERM", "READY", "PID");
+    private static final String HEAD = row("NODE", "ADDRESS", "ROLE", "TERM", "READY", "PID");
 
     DemoTable {
       nodes = List.copyOf(nodes);
@@ -314,12 +322,16 @@ final class DemoScreen {
       }
 
       boolean leads() {
-        return role().equals("leader");
+        return role("").equals("leader");
       }
 
-      private String role() {
+      private boolean isDown() {
+        return status == null && !isAlive;
+      }
+
+      private String role(String withoutAnswer) {
         if (status == null) {
-          return isAlive ? "no answer" : "ended";
+          return withoutAnswer;
         }
         return status.shards().isEmpty() ? "none" : status.shards().getFirst().role();
       }
@@ -330,31 +342,23 @@ final class DemoScreen {
             : "" + (status.shards().isEmpty() ? 0 : status.shards().getFirst().term());
       }
 
-      String text() {
-        return text(role(), Long.toString(pid));
+      /** A row of a table that is printed once. */
+      private Line plain() {
+        return line(isAlive ? "no answer" : "ended", Long.toString(pid), "");
       }
 
-      /**
-       * A row of the live table; {@code silent} is the role shown for a running node that does not
-       * answer.
-       */
-      private Line line(String silent) {
-        boolean isDown = status == null && !isAlive;
-        String text =
-            text(
-                isDown ? "down" : status == null ? silent : role(),
-                isAlive ? Long.toString(pid) : "");
-        return new Line(text, leads() ? "green" : isDown ? "red" : "", false);
+      /** {@code silent} is the role shown for a running node that does not answer. */
+      private Line live(String silent) {
+        return isAlive
+            ? line(silent, Long.toString(pid), "")
+            : line("down", "", isDown() ? "red" : "");
       }
 
-      private String text(String role, String process) {
-        return row(
-            member.name(),
-            "http://" + member.http(),
-            role,
-            term(),
-            isReady() ? "yes" : "no",
-            process);
+      private Line line(String withoutAnswer, String process, String style) {
+        String url = "http://" + member.http();
+        String ready = isReady() ? "yes" : "no";
+        String text = row(member.name(), url, role(withoutAnswer), term(), ready, process);
+        return new Line(text, leads() ? "green" : style, false);
       }
     }
 
@@ -365,32 +369,32 @@ final class DemoScreen {
 
     /** The table during start-up, with what each node is waiting for. */
     List<Line> starting() {
-      List<Line> lines = table("starting");
-      for (Row node : nodes) {
-        if (node.status != null && !node.status.reason().isEmpty()) {
-          lines.add(Line.of("  " + node.member.name() + ": " + node.status.reason()));
-        }
-      }
+      List<Line> lines = table(node -> node.live("starting"));
+      reasons().forEach(reason -> lines.add(Line.of(reason)));
       return lines;
     }
 
+    private List<String> reasons() {
+      List<String> reasons = new ArrayList<>();
+      for (Row node : nodes) {
+        if (node.status != null && !node.status.reason().isEmpty()) {
+          reasons.add("  " + node.member.name() + ": " + node.status.reason());
+        }
+      }
+      return reasons;
+    }
+
     List<Line> running(double samplesPerSecond, DemoLayout layout) {
-      List<Line> lines = table("no answer");
+      List<Line> lines = table(node -> node.live("no answer"));
       Optional<Row> leader = nodes.stream().filter(Row::leads).findFirst();
+      String rate = Humanize.count(samplesPerSecond) + " samples/s are stored.";
+      String state =
+          leader
+              .map(node -> node.member.name() + " leads; " + rate)
+              .orElse("No node leads, so nothing is written.");
       lines.add(Line.of(""));
-      lines.add(
-          Line.of(
-              leader
-                      .map(node ->
-                          ("  "
-                                  + node.member.name()
-                                  + " leads; "
-                                  + Humanize.count(samplesPerSecond))
-                              + " samples/s are stored.")
-                      .orElse("  No node leads, so nothing is written.")
-                  + " Ctrl-C stops all nodes."));
-      Optional<Row> down =
-          nodes.stream().filter(node -> !node.isAlive && node.status == null).findFirst();
+      lines.add(Line.of("  " + state + " Ctrl-C stops all nodes."));
+      Optional<Row> down = nodes.stream().filter(Row::isDown).findFirst();
       if (down.isPresent()) {
         MemberAddress member = down.get().member;
         boolean isMajority = nodes.stream().filter(Row::isReady).count() > nodes.size() / 2;
@@ -400,11 +404,7 @@ final class DemoScreen {
                 : leader.isPresent() ? ", the others go on" : ", the others elect a leader";
         lines.add(Line.of("  " + member.name() + " is down" + others + "."));
         lines.add(Line.of("  Start it again, in another terminal:"));
-        lines.add(
-            new Line(
-                "  " + RaftTsdb.calledAs() + " server --config " + layout.configuration(member),
-                "",
-                true));
+        lines.add(new Line(startCommand(layout.configuration(member)), "", true));
       } else if (leader.isPresent() && leader.get().isAlive && nodes.size() > 2) {
         lines.add(
             Line.of(
@@ -414,10 +414,10 @@ final class DemoScreen {
       return lines;
     }
 
-    private List<Line> table(String silent) {
+    private List<Line> table(Function<Row, Line> line) {
       List<Line> lines = new ArrayList<>();
       lines.add(new Line(HEAD, "bold", false));
-      nodes.forEach(node -> lines.add(node.line(silent)));
+      nodes.forEach(node -> lines.add(line.apply(node)));
       return lines;
     }
   }
