@@ -1,5 +1,8 @@
 package io.rafttsdb.cli.format;
 
+import static java.nio.file.StandardOpenOption.APPEND;
+import static java.nio.file.StandardOpenOption.CREATE;
+
 import io.rafttsdb.storage.SampleBlock;
 import io.rafttsdb.storage.model.AppendResult;
 import io.rafttsdb.storage.model.HistogramEncoding;
@@ -15,7 +18,6 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
@@ -23,11 +25,18 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.LongPredicate;
 
-/** Partitions samples by time on disk, then builds one block at a time. Not thread-safe. */
+/**
+ * Spills samples, in any order, to one file per time window, then builds one block at a time. Until
+ * then memory holds only the label sets and 64 MiB of samples; a float takes 20 bytes on disk. Not
+ * thread-safe.
+ *
+ * <p>A record is the series number (32 bits), the time and the float's bits. For a histogram the
+ * number is stored as {@code ~number}, and the time is followed by a length (32 bits) and the
+ * encoded histogram.
+ */
 public final class SampleBlocks implements SampleReader.Sink {
 
   private static final long WINDOW_MS = Settings.BLOCK_RANGE_DEFAULT_MS;
@@ -38,20 +47,29 @@ public final class SampleBlocks implements SampleReader.Sink {
   /** Most samples in a block of several windows, since it is built in memory. */
   private static final long SAMPLES_MAX = 10_000_000;
 
-  private final SampleSpill spill;
+  /** The size of a float record; an upper bound for a histogram's without its encoded bytes. */
+  private static final int RECORD_BYTES = Integer.BYTES + 2 * Long.BYTES;
 
-  /** The scratch directory must exist and be empty; the caller deletes it. */
-  public SampleBlocks(Path scratch) {
-    this.spill = new SampleSpill(scratch);
-  }
+  /** Once this many bytes are buffered in total, all windows are flushed. */
+  private static final int BUFFERED_MAX = 64 << 20;
 
-  @Override
-  public void take(Labels series, long timestampMs, long valueBits) throws IOException {
-    spill.take(series, timestampMs, valueBits);
-  }
+  private static final int READ_BYTES = 1 << 16;
 
-  public void take(Labels series, long timestampMs, NativeHistogram histogram) throws IOException {
-    spill.take(series, timestampMs, histogram);
+  private final Path scratch;
+  private final Map<Labels, Integer> numbers = new HashMap<>();
+  private final List<Labels> series = new ArrayList<>();
+  private final Map<Long, Window> windows = new TreeMap<>();
+  private int bufferedBytes;
+
+  /** There may be as many windows as samples, so a buffer starts tiny. */
+  private static final class Window {
+    final long startMs;
+    ByteBuffer recent = ByteBuffer.allocate(RECORD_BYTES);
+    long count;
+
+    Window(long startMs) {
+      this.startMs = startMs;
+    }
   }
 
   @FunctionalInterface
@@ -59,8 +77,72 @@ public final class SampleBlocks implements SampleReader.Sink {
     void take(NamedBlock block) throws IOException, InterruptedException;
   }
 
+  /** The scratch directory must exist and be empty; the caller deletes it. */
+  public SampleBlocks(Path scratch) {
+    this.scratch = scratch;
+  }
+
+  @Override
+  public void take(Labels labels, long timestampMs, long valueBits) throws IOException {
+    begin(numberOf(labels), timestampMs, RECORD_BYTES).putLong(valueBits);
+    end();
+  }
+
+  public void take(Labels labels, long timestampMs, NativeHistogram histogram) throws IOException {
+    byte[] bytes = HistogramEncoding.encode(histogram);
+    begin(~numberOf(labels), timestampMs, RECORD_BYTES + bytes.length)
+        .putInt(bytes.length)
+        .put(bytes);
+    end();
+  }
+
+  private int numberOf(Labels labels) {
+    Integer number = numbers.get(labels);
+    if (number == null) {
+      number = series.size();
+      series.add(labels);
+      numbers.put(labels, number);
+    }
+    return number;
+  }
+
+  /** Begins a record of at most so many bytes, and returns the buffer for its value. */
+  private ByteBuffer begin(int number, long timestampMs, int bytes) {
+    long start = Math.floorDiv(timestampMs, WINDOW_MS) * WINDOW_MS;
+    Window window = windows.computeIfAbsent(start, Window::new);
+    if (window.recent.remaining() < bytes) {
+      int capacity = Math.max(2 * window.recent.capacity(), window.recent.position() + bytes);
+      window.recent = ByteBuffer.allocate(capacity).put(window.recent.flip());
+    }
+    window.count++;
+    bufferedBytes += bytes;
+    return window.recent.putInt(number).putLong(timestampMs);
+  }
+
+  private void end() throws IOException {
+    if (bufferedBytes >= BUFFERED_MAX) {
+      flush();
+    }
+  }
+
+  private void flush() throws IOException {
+    for (Window window : windows.values()) {
+      if (window.recent.position() > 0) {
+        try (OutputStream file = Files.newOutputStream(file(window), CREATE, APPEND)) {
+          file.write(window.recent.array(), window.recent.arrayOffset(), window.recent.position());
+        }
+        window.recent = ByteBuffer.allocate(RECORD_BYTES);
+      }
+    }
+    bufferedBytes = 0;
+  }
+
+  private Path file(Window window) {
+    return scratch.resolve("samples-" + window.startMs);
+  }
+
   public long left() {
-    return spill.counts().values().stream().mapToLong(Long::longValue).sum();
+    return windows.values().stream().mapToLong(window -> window.count).sum();
   }
 
   /** Drops the windows that end at or before a time, and returns their number of samples. */
@@ -78,42 +160,67 @@ public final class SampleBlocks implements SampleReader.Sink {
 
   private long drop(LongPredicate startMs) throws IOException {
     long dropped = 0;
-    for (Map.Entry<Long, Long> window : spill.counts().entrySet()) {
-      if (startMs.test(window.getKey())) {
-        dropped += window.getValue();
-        spill.forget(window.getKey());
+    for (Window window : List.copyOf(windows.values())) {
+      if (startMs.test(window.startMs)) {
+        dropped += window.count;
+        forget(window);
       }
     }
     return dropped;
   }
 
+  private void forget(Window window) throws IOException {
+    windows.remove(window.startMs);
+    Files.deleteIfExists(file(window));
+  }
+
   /** Makes all blocks, oldest first, one at a time. */
   public void make(BlockSink sink) throws IOException, InterruptedException {
-    for (List<Long> windows : groups()) {
+    flush();
+    for (List<Window> group : groups()) {
       try (NamedBlock block = new NamedBlock()) {
-        for (long start : windows) {
-          spill.drain(start, block);
+        for (Window window : group) {
+          drain(window, block);
         }
         sink.take(block);
       }
     }
   }
 
-  private List<List<Long>> groups() {
-    List<List<Long>> groups = new ArrayList<>();
+  private List<List<Window>> groups() {
+    List<List<Window>> groups = new ArrayList<>();
     long range = Long.MIN_VALUE;
     long samples = 0;
-    for (Map.Entry<Long, Long> window : spill.counts().entrySet()) {
-      long of = Math.floorDiv(window.getKey(), WINDOW_MS * WINDOWS_MAX);
-      if (of != range || samples + window.getValue() > SAMPLES_MAX) {
+    for (Window window : windows.values()) {
+      long of = Math.floorDiv(window.startMs, WINDOW_MS * WINDOWS_MAX);
+      if (of != range || samples + window.count > SAMPLES_MAX) {
         groups.add(new ArrayList<>());
         range = of;
         samples = 0;
       }
-      groups.getLast().add(window.getKey());
-      samples += window.getValue();
+      groups.getLast().add(window);
+      samples += window.count;
     }
     return groups;
+  }
+
+  /** Passes on a window's samples in arrival order, and deletes the window. */
+  private void drain(Window window, NamedBlock to) throws IOException {
+    try (DataInputStream in =
+        new DataInputStream(
+            new BufferedInputStream(Files.newInputStream(file(window)), READ_BYTES))) {
+      for (long left = window.count; left > 0; left--) {
+        int number = in.readInt();
+        long timestampMs = in.readLong();
+        if (number >= 0) {
+          to.take(series.get(number), timestampMs, in.readLong());
+        } else {
+          byte[] histogram = in.readNBytes(in.readInt());
+          to.take(series.get(~number), timestampMs, HistogramEncoding.decode(histogram));
+        }
+      }
+    }
+    forget(window);
   }
 
   /**
@@ -214,141 +321,6 @@ public final class SampleBlocks implements SampleReader.Sink {
       } catch (NoSuchAlgorithmException e) {
         throw new IllegalStateException("every JVM has SHA-256", e);
       }
-    }
-  }
-
-  /**
-   * Spills samples, in any order, to one file per time window. Memory holds only the label sets and
-   * 64 MiB of samples; a float takes 20 bytes on disk. Not thread-safe.
-   *
-   * <p>A record is the series number (32 bits), the time and the float's bits. For a histogram the
-   * number is stored as {@code ~number}, and the time is followed by a length (32 bits) and the
-   * encoded histogram.
-   */
-  private static final class SampleSpill {
-
-    /** The size of a float record; an upper bound for a histogram's without its encoded bytes. */
-    private static final int RECORD_BYTES = Integer.BYTES + 2 * Long.BYTES;
-
-    /** Once this many bytes are buffered in total, all windows are flushed. */
-    private static final int BUFFERED_MAX = 64 << 20;
-
-    private static final int READ_BYTES = 1 << 16;
-
-    private final Path directory;
-    private final Map<Labels, Integer> numbers = new HashMap<>();
-    private final List<Labels> series = new ArrayList<>();
-    private final Map<Long, Window> windows = new TreeMap<>();
-    private int bufferedBytes;
-
-    /** There may be as many windows as samples, so a buffer starts tiny. */
-    private static final class Window {
-      ByteBuffer recent = ByteBuffer.allocate(RECORD_BYTES);
-      long count;
-    }
-
-    SampleSpill(Path directory) {
-      this.directory = directory;
-    }
-
-    void take(Labels labels, long timestampMs, long valueBits) throws IOException {
-      begin(timestampMs, RECORD_BYTES)
-          .putInt(numberOf(labels))
-          .putLong(timestampMs)
-          .putLong(valueBits);
-      end();
-    }
-
-    void take(Labels labels, long timestampMs, NativeHistogram histogram) throws IOException {
-      byte[] bytes = HistogramEncoding.encode(histogram);
-      begin(timestampMs, RECORD_BYTES + bytes.length)
-          .putInt(~numberOf(labels))
-          .putLong(timestampMs)
-          .putInt(bytes.length)
-          .put(bytes);
-      end();
-    }
-
-    private int numberOf(Labels labels) {
-      Integer number = numbers.get(labels);
-      if (number == null) {
-        number = series.size();
-        series.add(labels);
-        numbers.put(labels, number);
-      }
-      return number;
-    }
-
-    private ByteBuffer begin(long timestampMs, int bytes) {
-      long start = Math.floorDiv(timestampMs, WINDOW_MS) * WINDOW_MS;
-      Window window = windows.computeIfAbsent(start, none -> new Window());
-      if (window.recent.remaining() < bytes) {
-        int capacity = Math.max(2 * window.recent.capacity(), window.recent.position() + bytes);
-        window.recent = ByteBuffer.allocate(capacity).put(window.recent.flip());
-      }
-      window.count++;
-      bufferedBytes += bytes;
-      return window.recent;
-    }
-
-    private void end() throws IOException {
-      if (bufferedBytes >= BUFFERED_MAX) {
-        flush();
-      }
-    }
-
-    private void flush() throws IOException {
-      for (Map.Entry<Long, Window> each : windows.entrySet()) {
-        ByteBuffer recent = each.getValue().recent;
-        if (recent.position() > 0) {
-          try (OutputStream file =
-              Files.newOutputStream(
-                  file(each.getKey()), StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
-            file.write(recent.array(), recent.arrayOffset(), recent.position());
-          }
-          each.getValue().recent = ByteBuffer.allocate(RECORD_BYTES);
-        }
-      }
-      bufferedBytes = 0;
-    }
-
-    private Path file(long startMs) {
-      return directory.resolve("samples-" + startMs);
-    }
-
-    /** How many samples each window has, by its start. */
-    SortedMap<Long, Long> counts() {
-      SortedMap<Long, Long> counts = new TreeMap<>();
-      windows.forEach((start, window) -> counts.put(start, window.count));
-      return counts;
-    }
-
-    /** Passes on a window's samples in arrival order, and deletes the window. */
-    void drain(long startMs, NamedBlock to) throws IOException {
-      if (bufferedBytes > 0) {
-        flush();
-      }
-      Window window = windows.getOrDefault(startMs, new Window());
-      try (DataInputStream in =
-          new DataInputStream(
-              new BufferedInputStream(Files.newInputStream(file(startMs)), READ_BYTES))) {
-        for (long left = window.count; left > 0; left--) {
-          int number = in.readInt();
-          long timestampMs = in.readLong();
-          if (number >= 0) {
-            to.take(series.get(number), timestampMs, in.readLong());
-          } else {
-            byte[] histogram = in.readNBytes(in.readInt());
-            to.take(series.get(~number), timestampMs, HistogramEncoding.decode(histogram));
-          }
-        }
-      }
-      forget(startMs);
-    }
-
-    void forget(long startMs) throws IOException {
-      windows.remove(startMs);
-      Files.deleteIfExists(file(startMs));
     }
   }
 }
