@@ -31,7 +31,7 @@ import java.util.stream.Stream;
  * with its own labels.
  */
 record CsvColumns(
-    int count,
+    List<String> titles,
     List<Integer> times,
     List<Integer> names,
     Map<Integer, String> labels,
@@ -155,7 +155,7 @@ record CsvColumns(
     if (isInfluxDb) {
       names.sort(Comparator.comparing(i -> titles.get(i).equals(INFLUXDB_FIELD)));
     }
-    return new CsvColumns(titles.size(), times, names, labels, values);
+    return new CsvColumns(List.copyOf(titles), times, names, labels, values);
   }
 
   private static void refuseTwice(List<String> titles) {
@@ -247,7 +247,7 @@ record CsvColumns(
         || values.values().stream().noneMatch(series -> series.metricName().isEmpty());
   }
 
-  String text(List<String> titles) {
+  String text() {
     String of =
         Stream.concat(names.stream(), labels.keySet().stream())
             .map(titles::get)

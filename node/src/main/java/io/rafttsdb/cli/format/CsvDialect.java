@@ -9,7 +9,6 @@ import io.rafttsdb.storage.model.Samples;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.time.DateTimeException;
-import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.ZoneId;
@@ -30,15 +29,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The dialect of a CSV text, inferred from its first records and the user's options. {@code passed}
- * is the number of records to skip: the titles and anything above them.
+ * is the number of records to skip: the titles and anything above them. {@code firstTime} is that
+ * of the record after them, or empty.
  */
 record CsvDialect(
     char separator,
     int passed,
-    List<String> titles,
     CsvColumns columns,
     CsvTimes times,
-    CsvNumbers numbers) {
+    CsvNumbers numbers,
+    String firstTime) {
 
   /** The titles must be within this many records of the start. */
   static final int ABOVE_MAX = 32;
@@ -129,20 +129,22 @@ record CsvDialect(
             options);
     List<String> times =
         records.stream().map(cells -> numbers.withPoint(columns.time(cells))).toList();
+    boolean isFirstWhole = first < all.size() && all.get(first).size() >= count;
+    String firstTime = isFirstWhole ? times.getFirst() : "";
     return new CsvDialect(
-        table.separator,
-        first,
-        List.copyOf(titles),
-        columns,
-        CsvTimes.of(times, options.timeFormat(), options.zoneOrUtc()),
-        numbers);
+        table.separator, first, columns, CsvTimes.of(times, options), numbers, firstTime);
+  }
+
+  /** The time of a record of this text; {@code table} may have begun further down. */
+  long timestampMs(CsvColumns table, List<String> cells) {
+    return times.ms(numbers.withPoint(table.time(cells)));
   }
 
   /** Whether a record has a time in the column that the user named, and so is data. */
   private static boolean hasTime(List<String> cells, CsvSamples.Options options) {
     String time = CsvColumns.time(CsvColumns.timesOf(options.columns()), cells).replace(',', '.');
     try {
-      long _ = CsvTimes.of(List.of(time), options.timeFormat(), options.zoneOrUtc()).ms(time);
+      long _ = CsvTimes.of(List.of(time), options).ms(time);
       return true;
     } catch (IllegalArgumentException e) {
       return false;
@@ -165,29 +167,31 @@ record CsvDialect(
 
   /** Whether this is what {@code export} writes, which needs no explanation. */
   private boolean isPlain() {
-    int count = titles.size();
+    int count = columns.titles().size();
     return separator == ','
         && passed == 1
         && numbers.mark() == '.'
         && times.unit() == EpochUnit.SECONDS
-        && titles.subList(Math.max(0, count - 2), count).equals(CsvSamples.TAIL);
+        && columns.titles().subList(Math.max(0, count - 2), count).equals(CsvSamples.TAIL);
   }
 
-  void describe(ReadingReport report, List<String> firstTimes, CsvSamples.Options options) {
+  /** Reports what was inferred. */
+  void describe(ReadingReport report, CsvSamples.Options options) {
+    if (options.timeFormat() == null && CsvTimes.isNumber(firstTime)) {
+      report.assume(times.unit());
+    }
     if (!isPlain()) {
       report.note(
           "read as: "
-              + columns.text(titles)
+              + columns.text()
               + (separator == ',' ? "" : "; \"" + separator + "\" between cells")
               + (numbers.mark() == '.' ? "" : "; decimal commas")
               + (passed > (options.columns().isEmpty() ? 1 : 0)
                   ? "; samples from record " + (passed + 1) + " on"
                   : "")
-              + (firstTimes.stream().anyMatch(CsvTimes::isNumber)
-                  ? "; times in " + times.unit()
-                  : ""));
+              + (CsvTimes.isNumber(firstTime) ? "; times in " + times.unit() : ""));
     }
-    if (options.zone() == null && firstTimes.stream().anyMatch(CsvTimes::isLocal)) {
+    if (options.zone() == null && CsvTimes.isLocal(firstTime)) {
       report.note("dates without a zone were taken as UTC; --time-zone says another");
     }
   }
@@ -325,7 +329,9 @@ record CsvDialect(
     private static final int NANO_DIGITS = 9;
 
     /** Uses the user's format, or infers the unit from the first times of the text. */
-    static CsvTimes of(List<String> first, @Nullable String format, ZoneId zone) {
+    static CsvTimes of(List<String> first, CsvSamples.Options options) {
+      String format = options.timeFormat();
+      ZoneId zone = Objects.requireNonNullElse(options.zone(), ZoneOffset.UTC);
       if (format != null) {
         Optional<EpochUnit> said = EpochUnit.of(format);
         if (said.isPresent()) {
@@ -445,8 +451,7 @@ record CsvDialect(
                     + (offsets.isEmpty() ? " never showed it" : " showed it twice"))
                 + ". Save the times in UTC");
       }
-      Instant at = local.toInstant(offsets.getFirst());
-      return at.toEpochMilli();
+      return local.toInstant(offsets.getFirst()).toEpochMilli();
     }
   }
 }

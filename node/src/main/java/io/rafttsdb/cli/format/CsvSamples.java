@@ -1,7 +1,6 @@
 package io.rafttsdb.cli.format;
 
 import io.rafttsdb.cli.format.CsvDialect.CsvNumbers;
-import io.rafttsdb.cli.format.CsvDialect.CsvTimes;
 import io.rafttsdb.cli.format.CsvReader.WrongRecord;
 import io.rafttsdb.cli.format.SampleOutput.CsvLine;
 import io.rafttsdb.cli.format.SampleReader.ReadingReport;
@@ -12,7 +11,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
 import java.time.ZoneId;
-import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -46,30 +44,18 @@ public record CsvSamples(Map<String, String> extra, Options options) implements 
       if (!extra.containsKey(Labels.METRIC_NAME) && !dialect.columns().haveMetricName()) {
         throw unnamed();
       }
-      List<String> times = timesOf(start, dialect);
-      dialect.describe(report, times, options);
-      if (options.timeFormat() == null && times.stream().anyMatch(CsvTimes::isNumber)) {
-        report.assume(dialect.times().unit());
-      }
+      dialect.describe(report, options);
       read(new SequenceInputStream(new ByteArrayInputStream(start), in), dialect, sink, report);
     } catch (IllegalArgumentException e) {
       throw new UnreadableText(String.valueOf(e.getMessage()), e);
     }
   }
 
-  private static List<String> timesOf(byte[] start, CsvDialect dialect) throws IOException {
-    int count = dialect.columns().count();
-    return CsvReader.first(start, dialect.separator(), dialect.passed() + 1).stream()
-        .skip(dialect.passed())
-        .filter(cells -> cells.size() >= count)
-        .map(cells -> dialect.numbers().withPoint(dialect.columns().time(cells)))
-        .toList();
-  }
-
   private void read(InputStream in, CsvDialect dialect, Sink sink, ReadingReport report)
       throws IOException {
     CsvReader reader = new CsvReader(in, dialect.separator(), cells -> isSample(cells, dialect));
     CsvColumns columns = dialect.columns();
+    Consumer<Exception> wrong = problem -> report.wrong(reader.line(), problem.getMessage());
     long record = 0;
     for (List<String> cells = List.of(); cells != null; ) {
       record++;
@@ -79,21 +65,17 @@ public record CsvSamples(Map<String, String> extra, Options options) implements 
           continue;
         }
         List<String> titles = CsvDialect.titles(cells);
-        if (titles.equals(dialect.titles())) {
+        if (titles.equals(dialect.columns().titles())) {
           columns = dialect.columns(); // concatenated files
         } else if (CsvColumns.areInfluxDbTitles(titles)) {
           columns = newTable(titles);
         } else {
-          take(cells, dialect, columns, sink, problem -> wrong(reader, problem, report));
+          take(cells, dialect, columns, sink, wrong);
         }
       } catch (WrongRecord | IllegalArgumentException e) {
-        wrong(reader, e, report);
+        wrong.accept(e);
       }
     }
-  }
-
-  private static void wrong(CsvReader reader, Exception problem, ReadingReport report) {
-    report.wrong("line " + reader.line() + ": " + problem.getMessage());
   }
 
   private static boolean isNone(List<String> cells) {
@@ -110,11 +92,11 @@ public record CsvSamples(Map<String, String> extra, Options options) implements 
 
   private static boolean isSample(List<String> cells, CsvDialect dialect) {
     CsvColumns columns = dialect.columns();
-    if (CsvDialect.withoutEnd(cells).size() != columns.count()) {
+    if (CsvDialect.withoutEnd(cells).size() != columns.titles().size()) {
       return false;
     }
     try {
-      long _ = dialect.times().ms(dialect.numbers().withPoint(columns.time(cells)));
+      long _ = dialect.timestampMs(columns, cells);
       return columns.values().keySet().stream().map(cells::get).allMatch(CsvNumbers::isLikeNumber);
     } catch (IllegalArgumentException e) {
       return false;
@@ -126,9 +108,9 @@ public record CsvSamples(Map<String, String> extra, Options options) implements 
       CsvDialect dialect,
       CsvColumns columns,
       Sink sink,
-      Consumer<IllegalArgumentException> wrong)
+      Consumer<Exception> wrong)
       throws IOException {
-    int count = columns.count();
+    int count = columns.titles().size();
     List<String> cells =
         record.size() > count && CsvReader.isEmpty(record.subList(count, record.size()))
             ? record.subList(0, count)
@@ -136,7 +118,7 @@ public record CsvSamples(Map<String, String> extra, Options options) implements 
     if (cells.size() != count) {
       throw new IllegalArgumentException("expected " + count + " cells, got " + cells.size());
     }
-    long timestampMs = dialect.times().ms(dialect.numbers().withPoint(columns.time(cells)));
+    long timestampMs = dialect.timestampMs(columns, cells);
     for (Map.Entry<Integer, Labels> value : columns.values().entrySet()) {
       String cell = cells.get(value.getKey());
       if (!cell.isEmpty() || columns.values().size() == 1) {
@@ -187,10 +169,6 @@ public record CsvSamples(Map<String, String> extra, Options options) implements 
 
     public Options {
       columns = List.copyOf(columns);
-    }
-
-    ZoneId zoneOrUtc() {
-      return zone == null ? ZoneOffset.UTC : zone;
     }
   }
 }

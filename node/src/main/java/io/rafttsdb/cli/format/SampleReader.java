@@ -4,7 +4,6 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.exc.StreamReadException;
-import io.rafttsdb.cli.format.SampleReader.ReadingReport;
 import io.rafttsdb.node.ingest.exposition.ExpositionParser;
 import io.rafttsdb.node.ingest.exposition.ExpositionParser.ExpositionFormat;
 import io.rafttsdb.node.ingest.exposition.ExpositionParser.Family;
@@ -16,6 +15,7 @@ import java.io.InputStream;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -62,6 +62,10 @@ public interface SampleReader {
     /** Records an interpretation that the user may want to know about. */
     void note(String note) {
       notes.add(printable(note));
+    }
+
+    void wrong(long line, @Nullable String problem) {
+      wrong("line " + line + ": " + problem);
     }
 
     void wrong(String problem) {
@@ -141,14 +145,10 @@ public interface SampleReader {
     public static String printable(String text) {
       String cut = text.length() > LENGTH_MAX ? text.substring(0, LENGTH_MAX) + "..." : text;
       StringBuilder printable = new StringBuilder(cut.length());
-      cut.chars()
-          .forEach(c -> {
-            if (Character.isISOControl(c)) {
-              printable.append("\\x").append(Integer.toHexString(0x100 + c), 1, 3);
-            } else {
-              printable.append((char) c);
-            }
-          });
+      for (char c : cut.toCharArray()) {
+        printable.append(
+            Character.isISOControl(c) ? "\\x" + HexFormat.of().toHexDigits((byte) c) : c);
+      }
       return printable.toString();
     }
   }
@@ -178,9 +178,8 @@ public interface SampleReader {
             String twice = twice(parser.labels());
             if (twice != null) {
               report.wrong(
-                  ("line " + parser.lineNumber() + ": expected each label once, found two named \"")
-                      + twice
-                      + '"');
+                  parser.lineNumber(),
+                  "expected each label once, found two named \"" + twice + '"');
               continue;
             }
             Labels.Builder labels = Labels.EMPTY.toBuilder();
@@ -227,24 +226,15 @@ public interface SampleReader {
       private long[] bits = new long[64];
       private int count;
 
-      void add(long number) throws WrongObject {
+      void add(long number) {
         if (count == SAMPLES_MAX) {
-          throw new WrongObject(
+          throw new IllegalArgumentException(
               "expected at most " + SAMPLES_MAX + " samples in a line, found more");
         }
         if (count == bits.length) {
           bits = Arrays.copyOf(bits, 2 * count);
         }
         bits[count++] = number;
-      }
-    }
-
-    /** An object that is not a valid series; reading stops there. */
-    private static final class WrongObject extends IOException {
-      private static final long serialVersionUID = 1L;
-
-      WrongObject(String message) {
-        super(message);
       }
     }
 
@@ -255,19 +245,15 @@ public interface SampleReader {
           while (json.nextToken() != null) {
             line(json, sink);
           }
-        } catch (StreamReadException | WrongObject | IllegalArgumentException e) {
-          report.wrong(
-              "line "
-                  + json.currentLocation().getLineNr()
-                  + ": "
-                  + (e instanceof StreamReadException wrong
-                      ? wrong.getOriginalMessage()
-                      : e.getMessage())
-                  + "; what follows was not read");
+        } catch (StreamReadException | IllegalArgumentException e) {
+          String problem =
+              e instanceof StreamReadException wrong ? wrong.getOriginalMessage() : e.getMessage();
+          report.wrong(json.currentLocation().getLineNr(), problem + "; what follows was not read");
         }
       }
     }
 
+    /** Throws an IllegalArgumentException if the object is not a valid series. */
     private void line(JsonParser json, Sink sink) throws IOException {
       Labels.Builder labels = Labels.EMPTY.toBuilder();
       Numbers values = new Numbers();
@@ -305,7 +291,7 @@ public interface SampleReader {
       extra.forEach(labels::set);
       Labels series = labels.build();
       if (series.metricName().isEmpty() || values.count != times.count) {
-        throw new WrongObject(
+        throw new IllegalArgumentException(
             ("expected the name of a metric and a time for each value, found " + series + " with ")
                 + (values.count + " values and " + times.count + " times"));
       }
@@ -314,9 +300,9 @@ public interface SampleReader {
       }
     }
 
-    private static void expect(JsonParser json, JsonToken token) throws WrongObject {
+    private static void expect(JsonParser json, JsonToken token) {
       if (json.currentToken() != token) {
-        throw new WrongObject(
+        throw new IllegalArgumentException(
             "expected {\"metric\":{...},\"values\":[...],\"timestamps\":[...]}, found "
                 + json.currentToken());
       }
@@ -333,9 +319,11 @@ public interface SampleReader {
               case "-Infinity" -> Double.NEGATIVE_INFINITY;
               case "NaN" -> Double.NaN;
               default ->
-                  throw new WrongObject("expected a number, found \"" + json.getText() + "\"");
+                  throw new IllegalArgumentException(
+                      "expected a number, found \"" + json.getText() + "\"");
             };
-        default -> throw new WrongObject("expected a number, found " + json.currentToken());
+        default ->
+            throw new IllegalArgumentException("expected a number, found " + json.currentToken());
       };
     }
   }
