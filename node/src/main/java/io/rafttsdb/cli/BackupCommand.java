@@ -1,5 +1,6 @@
 package io.rafttsdb.cli;
 
+import io.rafttsdb.cli.ClusterOptions.Request;
 import io.rafttsdb.client.NodeStatus;
 import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.node.backup.BackupCopies;
@@ -15,7 +16,6 @@ import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.net.URI;
 import java.net.http.HttpClient;
-import java.net.http.HttpRequest.BodyPublisher;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -45,6 +45,9 @@ import picocli.CommandLine.Option;
 final class BackupCommand implements Callable<Integer> {
 
   private static final String SNAPSHOT = "/api/v1/admin/tsdb/snapshot";
+
+  /** A large Head takes long, since it is written at the background I/O rate. */
+  private static final Duration SNAPSHOT_LIMIT = Duration.ofHours(1);
 
   @Option(
       names = "--to",
@@ -84,17 +87,18 @@ final class BackupCommand implements Callable<Integer> {
     }
   }
 
+  /** Has a node make a backup on its own disk, and returns the backup's name. */
+  private static String snapshot(ClusterOptions cluster, URI node, boolean skipHead)
+      throws IOException, InterruptedException {
+    Request request = cluster.request("POST", SNAPSHOT).to(node).with("skip_head", skipHead);
+    return request.within(SNAPSHOT_LIMIT).data().text("name");
+  }
+
   /** Has a node make a backup, copies the blocks missing here, then deletes it on the node. */
   static final class BackupPull {
 
     private static final String FILE = "/api/v1/admin/tsdb/snapshot/file";
     private static final Duration STATUS_LIMIT = Duration.ofSeconds(5);
-
-    /** Long enough to list or delete thousands of files. */
-    private static final Duration FILES_LIMIT = Duration.ofMinutes(2);
-
-    /** A large Head takes long, since it is written at the background I/O rate. */
-    private static final Duration SNAPSHOT_LIMIT = Duration.ofHours(1);
 
     /**
      * A claim on the directory expires after this long without activity; nodes use the same value.
@@ -122,10 +126,7 @@ final class BackupCommand implements Callable<Integer> {
       URI node = choose(members);
       try (Turn turn = claim(members.clusterId())) {
         progress.step("a node makes it");
-        String name =
-            cluster
-                .admin(node, "POST", SNAPSHOT, Map.of("skip_head", "false"), SNAPSHOT_LIMIT)
-                .text("name");
+        String name = snapshot(cluster, node, false);
         // Ctrl-C must not leave a backup behind to fill the node's disk.
         try (ShutdownHook _ = new ShutdownHook("backup-end", () -> giveUp(turn, node, name));
             HttpClient client = cluster.client()) {
@@ -152,7 +153,7 @@ final class BackupCommand implements Callable<Integer> {
      */
     private URI choose(MembersReport members) throws IOException, InterruptedException {
       URI found = cluster.url();
-      try (RaftTsdbClient client = new RaftTsdbClient(cluster.clientOptions())) {
+      try (RaftTsdbClient client = cluster.connect()) {
         for (MembersReport.Line line : members.members()) {
           URI node = cluster.member(line.member().httpAddress());
           try {
@@ -208,7 +209,7 @@ final class BackupCommand implements Callable<Integer> {
 
     private void delete(URI node, String name) throws InterruptedException {
       try {
-        var _ = cluster.admin(node, "DELETE", SNAPSHOT, Map.of("name", name), FILES_LIMIT);
+        var _ = cluster.request("DELETE", SNAPSHOT).to(node).with("name", name).data();
       } catch (IOException e) {
         progress.note(
             ("backup " + name + " is still in backups/ of " + node + ", and takes space there: ")
@@ -228,7 +229,7 @@ final class BackupCommand implements Callable<Integer> {
         this.node = node;
         this.name = name;
         JsonObject files =
-            cluster.admin(node, "GET", SNAPSHOT, Map.of("name", name), FILES_LIMIT).object("files");
+            cluster.request("GET", SNAPSHOT).to(node).with("name", name).data().object("files");
         for (String file : files.texts().keySet()) {
           sizes.put(file, files.number(file));
         }
@@ -261,11 +262,11 @@ final class BackupCommand implements Callable<Integer> {
       }
 
       private byte[] piece(String file, long offset) throws IOException, InterruptedException {
-        Map<String, String> parameters =
-            Map.of("name", name, "file", file, "offset", Long.toString(offset));
+        Request request = cluster.request("GET", FILE).to(node).with("name", name);
+        request.with("file", file).with("offset", offset);
         for (int tries = 1; ; tries++) {
           try {
-            return cluster.bytes(client, node, FILE, parameters);
+            return request.bytes(client);
           } catch (ClusterOptions.Refused e) {
             throw e;
           } catch (IOException e) {
@@ -342,8 +343,6 @@ final class BackupCommand implements Callable<Integer> {
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class Snapshot implements Callable<Integer> {
 
-    private static final Duration LIMIT = Duration.ofMinutes(60);
-
     @Option(
         names = "--skip-head",
         description =
@@ -356,12 +355,7 @@ final class BackupCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException {
       try (Progress _ = Progress.of(cluster.command(), Progress.Unit.TIME, 0)) {
-        Map<String, String> parameters = Map.of("skip_head", Boolean.toString(skipHead));
-        String name =
-            cluster
-                .admin("POST", SNAPSHOT, parameters, BodyPublishers.noBody(), LIMIT)
-                .text("name");
-        cluster.out().println(name);
+        cluster.out().println(snapshot(cluster, cluster.url(), skipHead));
         return ExitCode.OK;
       }
     }
@@ -394,13 +388,11 @@ final class BackupCommand implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
       Path directory = from.toAbsolutePath().normalize();
       Path description = directory.resolve(BackupDirectory.DESCRIPTION);
-      JsonObject backup =
-          ask(
-              RESTORE,
-              directory,
-              Files.isRegularFile(description)
-                  ? BodyPublishers.ofByteArray(Files.readAllBytes(description))
-                  : BodyPublishers.noBody());
+      Request restore = cluster.request("POST", RESTORE).with("dir", directory);
+      if (Files.isRegularFile(description)) {
+        restore.body(BodyPublishers.ofByteArray(Files.readAllBytes(description)));
+      }
+      JsonObject backup = restore.within(BlockUploader.IMPORT_LIMIT).data();
       List<String> blocks = backup.texts("blocks");
       boolean isSent = backup.has("here") && !backup.bool("here"); // older nodes: own disk only
       long bytes = 0;
@@ -429,17 +421,10 @@ final class BackupCommand implements Callable<Integer> {
     private String take(Path directory, String block, Progress progress)
         throws IOException, InterruptedException {
       progress.step(block);
-      String result =
-          BlockUploader.result(
-              ask(BlockUploader.IMPORT, directory.resolve(block), BodyPublishers.noBody()));
+      Request request = cluster.request("POST", BlockUploader.IMPORT);
+      String result = BlockUploader.result(request.with("dir", directory.resolve(block)));
       progress.add(1);
       return result;
-    }
-
-    private JsonObject ask(String path, Path directory, BodyPublisher body)
-        throws IOException, InterruptedException {
-      return cluster.admin(
-          "POST", path, Map.of("dir", directory.toString()), body, BlockUploader.IMPORT_LIMIT);
     }
   }
 }

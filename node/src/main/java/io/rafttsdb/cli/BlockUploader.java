@@ -1,7 +1,6 @@
 package io.rafttsdb.cli;
 
-import static java.net.http.HttpRequest.BodyPublishers.noBody;
-
+import io.rafttsdb.cli.ClusterOptions.Request;
 import io.rafttsdb.cli.format.SampleBlocks.NamedBlock;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.model.Ulid;
@@ -42,7 +41,7 @@ record BlockUploader(ClusterOptions cluster, Progress progress) {
   }
 
   private JsonObject state(Ulid block) throws IOException, InterruptedException {
-    return cluster.admin("GET", UPLOAD, Map.of("block", block.toString()), noBody());
+    return cluster.request("GET", UPLOAD).with("block", block).data();
   }
 
   static long sizeOf(Path block) throws IOException {
@@ -89,21 +88,14 @@ record BlockUploader(ClusterOptions cluster, Progress progress) {
       send(name, path, file, from);
     }
     progress.step("the cluster takes " + name);
-    List<String> extra =
-        labels.extra().entrySet().stream()
-            .map(each -> each.getKey() + "=" + each.getValue())
-            .toList();
-    return result(
-        cluster.admin(
-            "POST",
-            ClusterOptions.with(IMPORT, "extra_label", extra),
-            Map.of("block", name.toString()),
-            noBody(),
-            IMPORT_LIMIT));
+    Request request = cluster.request("POST", IMPORT);
+    labels.extra().forEach((label, value) -> request.with("extra_label", label + "=" + value));
+    return result(request.with("block", name));
   }
 
-  /** The outcome of a single-block import. */
-  static String result(JsonObject answer) throws IOException {
+  /** Sends the request to import a single block, and returns the outcome. */
+  static String result(Request request) throws IOException, InterruptedException {
+    JsonObject answer = request.within(IMPORT_LIMIT).data();
     return answer.list("blocks", block -> block.text("result")).getFirst();
   }
 
@@ -115,12 +107,8 @@ record BlockUploader(ClusterOptions cluster, Progress progress) {
       byte[] piece;
       do {
         piece = in.readNBytes(PIECE_BYTES);
-        var _ =
-            cluster.admin(
-                "POST",
-                UPLOAD,
-                Map.of("block", block.toString(), "file", path, "offset", Long.toString(offset)),
-                BodyPublishers.ofByteArray(piece));
+        Request upload = cluster.request("POST", UPLOAD).body(BodyPublishers.ofByteArray(piece));
+        var _ = upload.with("block", block).with("file", path).with("offset", offset).data();
         offset += piece.length;
         progress.add(piece.length);
       } while (piece.length == PIECE_BYTES);

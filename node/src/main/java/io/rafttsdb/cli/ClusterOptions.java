@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.client.ClientOptions;
 import io.rafttsdb.client.Credentials;
+import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.node.cluster.MembersReport;
 import io.rafttsdb.node.security.Authorities;
 import io.rafttsdb.node.text.JsonObject;
@@ -16,15 +17,14 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublisher;
 import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandler;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
@@ -38,7 +38,7 @@ final class ClusterOptions {
 
   static final String MEMBERS = "/api/v1/cluster/members";
   static final String SETTINGS = "/api/v1/cluster/settings";
-  static final String LEADER = "/api/v1/cluster/leader";
+  static final String STATUS = "/api/v1/cluster/status";
   private static final String HEALTHY = "/-/healthy";
   private static final String SECRET = "RAFT_TSDB_SECRET";
   private static final Duration CONNECT_LIMIT = Duration.ofSeconds(5);
@@ -88,46 +88,9 @@ final class ClusterOptions {
     return MEMBERS + "/" + escaped(name);
   }
 
-  /** Appends a query parameter to a path, once for each value. */
-  static String with(String path, String name, List<String> values) {
-    StringBuilder query = new StringBuilder(path);
-    for (String value : values) {
-      query.append(separator(query)).append(escaped(name)).append('=').append(escaped(value));
-    }
-    return query.toString();
-  }
-
-  private static char separator(CharSequence path) {
-    return path.toString().indexOf('?') < 0 ? '?' : '&';
-  }
-
   /** Encodes a path segment or a query parameter. */
   static String escaped(String text) {
     return URLEncoder.encode(text, UTF_8).replace("+", "%20");
-  }
-
-  /** Repeats a request for a change until it is over, printing progress. Returns the exit code. */
-  int change(String method, String path, Map<String, String> parameters)
-      throws IOException, InterruptedException {
-    PrintWriter out = out();
-    String printed = "";
-    try (HttpClient client = client()) {
-      while (true) {
-        HttpResponse<String> answer =
-            send(client, url, method, path, parameters, noBody(), ANSWER_LIMIT);
-        String text = answer.body().strip();
-        if (answer.statusCode() != UNDERWAY) {
-          out.println(Terminal.escaped(answer.statusCode() == DONE ? text : "not done: " + text));
-          out.flush();
-          return answer.statusCode() == DONE ? ExitCode.OK : ExitCode.NOT_DONE;
-        }
-        if (!text.equals(printed)) {
-          out.println(Terminal.escaped(text));
-          out.flush();
-          printed = text;
-        }
-      }
-    }
   }
 
   URI url() {
@@ -138,15 +101,12 @@ final class ClusterOptions {
    * Probes the node first: the Java client would keep retrying, and a mistyped port should fail at
    * once.
    */
-  ClientOptions clientOptions() throws IOException, InterruptedException {
-    try (HttpClient client = client()) {
-      var _ = send(client, url, "GET", HEALTHY, Map.of(), noBody(), ANSWER_LIMIT);
-    }
+  RaftTsdbClient connect() throws IOException, InterruptedException {
+    var _ = request("GET", HEALTHY).send();
     ClientOptions options =
         ClientOptions.of(List.of(url))
             .with(secret().map(Credentials::bearer).orElse(Credentials.NONE));
-    Optional<SSLContext> tls = tls();
-    return tls.isPresent() ? options.with(tls.get()) : options;
+    return new RaftTsdbClient(tls().map(options::with).orElse(options));
   }
 
   URI member(String httpAddress) {
@@ -158,7 +118,7 @@ final class ClusterOptions {
   }
 
   JsonObject settings() throws IOException, InterruptedException {
-    return JsonObject.parse(get(SETTINGS).getBytes(UTF_8)).object("settings");
+    return request("GET", SETTINGS).json().object("settings");
   }
 
   CommandSpec command() {
@@ -169,91 +129,22 @@ final class ClusterOptions {
     return command.commandLine().getOut();
   }
 
+  /** Prints a line that may hold untrusted text, at once. */
+  void say(String line) {
+    out().println(Terminal.escaped(line));
+    out().flush();
+  }
+
   ParameterException usage(String problem) {
     return new ParameterException(command.commandLine(), problem);
   }
 
   String get(String path) throws IOException, InterruptedException {
-    return ask("GET", url, path, Map.of());
+    return request("GET", path).text();
   }
 
-  String ask(String method, URI node, String path, Map<String, String> parameters)
-      throws IOException, InterruptedException {
-    try (HttpClient client = client()) {
-      HttpResponse<String> answer =
-          send(client, node, method, path, parameters, noBody(), ANSWER_LIMIT);
-      if (answer.statusCode() != DONE) {
-        throw new IOException(answer.statusCode() + ": " + answer.body().strip());
-      }
-      return answer.body();
-    }
-  }
-
-  /** Sends a request that the node must answer with 202; otherwise throws with its message. */
-  void submit(String method, String path, BodyPublisher body)
-      throws IOException, InterruptedException {
-    try (HttpClient client = client()) {
-      HttpResponse<String> answer = send(client, url, method, path, Map.of(), body, ANSWER_LIMIT);
-      if (answer.statusCode() != UNDERWAY) {
-        throw refusal(answer.statusCode(), answer.body());
-      }
-    }
-  }
-
-  /** Calls the admin API and returns the response's {@code data}, or throws with its error. */
-  JsonObject admin(String method, String path, Map<String, String> parameters, BodyPublisher body)
-      throws IOException, InterruptedException {
-    return admin(method, path, parameters, body, ANSWER_LIMIT);
-  }
-
-  JsonObject admin(
-      String method,
-      String path,
-      Map<String, String> parameters,
-      BodyPublisher body,
-      Duration limit)
-      throws IOException, InterruptedException {
-    try (HttpClient client = client()) {
-      return data(send(client, url, method, path, parameters, body, limit));
-    }
-  }
-
-  /** Calls the admin API of a specific node, for things that are local to it. */
-  JsonObject admin(
-      URI node, String method, String path, Map<String, String> parameters, Duration limit)
-      throws IOException, InterruptedException {
-    try (HttpClient client = client()) {
-      return data(send(client, node, method, path, parameters, noBody(), limit));
-    }
-  }
-
-  byte[] bytes(HttpClient client, URI node, String path, Map<String, String> parameters)
-      throws IOException, InterruptedException {
-    HttpResponse<byte[]> answer =
-        client.send(
-            request(node.resolve(target(path, parameters))).timeout(ANSWER_LIMIT).build(),
-            BodyHandlers.limiting(BodyHandlers.ofByteArray(), ANSWER_BYTES_MAX));
-    if (answer.statusCode() != DONE) {
-      throw refusal(answer.statusCode(), new String(answer.body(), UTF_8));
-    }
-    return answer.body();
-  }
-
-  private static JsonObject data(HttpResponse<String> answer) throws IOException {
-    if (answer.statusCode() == DONE) {
-      return JsonObject.parse(answer.body().getBytes(UTF_8)).object("data");
-    }
-    throw refusal(answer.statusCode(), answer.body());
-  }
-
-  private static IOException refusal(int status, String body) throws IOException {
-    String problem = body.strip();
-    if (problem.startsWith("{")) {
-      problem = JsonObject.parse(problem.getBytes(UTF_8)).texts().getOrDefault("error", problem);
-    }
-    return status == REFUSED
-        ? new Refused("says: " + problem)
-        : new IOException("says: " + problem);
+  Request request(String method, String path) {
+    return new Request(method, path);
   }
 
   String failure(Exception e) {
@@ -292,35 +183,130 @@ final class ClusterOptions {
     return secret().map(secret -> "Bearer " + secret);
   }
 
-  HttpRequest.Builder request(URI target) throws IOException {
-    HttpRequest.Builder request = HttpRequest.newBuilder(target);
-    authorization().ifPresent(value -> request.header("Authorization", value));
-    return request;
-  }
+  /** A request to a node. The method that sends it says which answer is expected. */
+  final class Request {
 
-  private HttpResponse<String> send(
-      HttpClient client,
-      URI node,
-      String method,
-      String path,
-      Map<String, String> parameters,
-      BodyPublisher body,
-      Duration limit)
-      throws IOException, InterruptedException {
-    HttpRequest.Builder request =
-        request(node.resolve(target(path, parameters))).timeout(limit).method(method, body);
-    if (body.contentLength() > 0) {
-      request.header("Content-Type", "application/octet-stream");
-    }
-    return client.send(
-        request.build(), BodyHandlers.limiting(BodyHandlers.ofString(UTF_8), ANSWER_BYTES_MAX));
-  }
+    private final String method;
+    private String target;
+    private URI node = url;
+    private BodyPublisher body = noBody();
+    private String contentType = "application/octet-stream";
+    private Duration limit = ANSWER_LIMIT;
 
-  private static String target(String path, Map<String, String> parameters) {
-    String query = path;
-    for (Map.Entry<String, String> each : new TreeMap<>(parameters).entrySet()) {
-      query = with(query, each.getKey(), List.of(each.getValue()));
+    private Request(String method, String path) {
+      this.method = method;
+      this.target = path;
     }
-    return query;
+
+    /** Addresses another node than that of {@code --url}. */
+    Request to(URI other) {
+      node = other;
+      return this;
+    }
+
+    /** Appends a query parameter, unless its value is null. */
+    Request with(String name, @Nullable Object value) {
+      if (value != null) {
+        target += (target.contains("?") ? "&" : "?") + escaped(name) + "=" + escaped("" + value);
+      }
+      return this;
+    }
+
+    Request body(BodyPublisher content) {
+      body = content;
+      return this;
+    }
+
+    Request contentType(String type) {
+      contentType = type;
+      return this;
+    }
+
+    Request within(Duration time) {
+      limit = time;
+      return this;
+    }
+
+    /** The body of an answer with status 200; throws for any other. */
+    String text() throws IOException, InterruptedException {
+      HttpResponse<String> answer = send();
+      if (answer.statusCode() != DONE) {
+        throw new IOException(answer.statusCode() + ": " + answer.body().strip());
+      }
+      return answer.body();
+    }
+
+    JsonObject json() throws IOException, InterruptedException {
+      return JsonObject.parse(text().getBytes(UTF_8));
+    }
+
+    /** The {@code data} of an answer of the admin API; throws with its error. */
+    JsonObject data() throws IOException, InterruptedException {
+      try (HttpClient client = client()) {
+        return JsonObject.parse(expect(DONE, client)).object("data");
+      }
+    }
+
+    /** The node must accept the request with 202; otherwise throws with its message. */
+    void submit() throws IOException, InterruptedException {
+      try (HttpClient client = client()) {
+        var _ = expect(UNDERWAY, client);
+      }
+    }
+
+    byte[] bytes(HttpClient client) throws IOException, InterruptedException {
+      return expect(DONE, client);
+    }
+
+    private byte[] expect(int status, HttpClient client) throws IOException, InterruptedException {
+      HttpResponse<byte[]> answer = send(client, BodyHandlers.ofByteArray());
+      if (answer.statusCode() == status) {
+        return answer.body();
+      }
+      String problem = new String(answer.body(), UTF_8).strip();
+      if (problem.startsWith("{")) {
+        problem = JsonObject.parse(problem.getBytes(UTF_8)).texts().getOrDefault("error", problem);
+      }
+      throw answer.statusCode() == REFUSED
+          ? new Refused("says: " + problem)
+          : new IOException("says: " + problem);
+    }
+
+    /** Repeats a request for a change until it is over, with progress. Returns the exit code. */
+    int change() throws IOException, InterruptedException {
+      String printed = "";
+      try (HttpClient client = client()) {
+        while (true) {
+          HttpResponse<String> answer = send(client, BodyHandlers.ofString(UTF_8));
+          String text = answer.body().strip();
+          if (answer.statusCode() != UNDERWAY) {
+            say(answer.statusCode() == DONE ? text : "not done: " + text);
+            return answer.statusCode() == DONE ? ExitCode.OK : ExitCode.NOT_DONE;
+          }
+          if (!text.equals(printed)) {
+            say(text);
+            printed = text;
+          }
+        }
+      }
+    }
+
+    /** The answer, whatever its status. */
+    HttpResponse<String> send() throws IOException, InterruptedException {
+      try (HttpClient client = client()) {
+        return send(client, BodyHandlers.ofString(UTF_8));
+      }
+    }
+
+    private <T> HttpResponse<T> send(HttpClient client, BodyHandler<T> handler)
+        throws IOException, InterruptedException {
+      HttpRequest.Builder request =
+          HttpRequest.newBuilder(node.resolve(target)).timeout(limit).method(method, body);
+      authorization().ifPresent(value -> request.header("Authorization", value));
+      if (body.contentLength() > 0) {
+        request.header("Content-Type", contentType);
+      }
+      return client.send(request.build(), BodyHandlers.limiting(handler, ANSWER_BYTES_MAX));
+    }
   }
 }

@@ -12,7 +12,6 @@ import io.rafttsdb.client.ReadOptions;
 import io.rafttsdb.client.ReadQuery;
 import io.rafttsdb.client.RequestRefused;
 import io.rafttsdb.client.SampleStream;
-import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.QueryLimits;
 import io.rafttsdb.promql.ast.Expr.VectorSelector;
@@ -28,7 +27,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -201,16 +199,13 @@ final class ExportCommand implements Callable<Integer> {
   }
 
   private List<String> labelNames(ReadQuery query) throws IOException, InterruptedException {
-    String answer =
-        cluster.ask(
-            "GET",
-            cluster.url(),
-            "/api/v1/labels",
-            Map.of(
-                "match[]", selector,
-                "start", ExactText.seconds(query.startMs()),
-                "end", ExactText.seconds(query.endMs())));
-    return JsonObject.parse(answer.getBytes(UTF_8)).texts("data");
+    return cluster
+        .request("GET", "/api/v1/labels")
+        .with("match[]", selector)
+        .with("start", ExactText.seconds(query.startMs()))
+        .with("end", ExactText.seconds(query.endMs()))
+        .json()
+        .texts("data");
   }
 
   private void read(ReadQuery query, SampleOutput output, Progress progress)
@@ -218,7 +213,7 @@ final class ExportCommand implements Callable<Integer> {
     long samples = 0;
     long leftOut = 0;
     long series = 0;
-    try (RaftTsdbClient client = new RaftTsdbClient(cluster.clientOptions());
+    try (RaftTsdbClient client = cluster.connect();
         SampleStream stream = client.stream(query, ReadOptions.DEFAULT)) {
       while (stream.nextSeries()) {
         series++;

@@ -18,11 +18,8 @@ import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** {@code raft-tsdb ha}: lists the replicas of HA pairs, and lets an operator prefer one. */
 @Command(
@@ -76,8 +73,7 @@ final class HaCommand implements Callable<Integer> {
     table.print(out);
     for (Line line : lines) {
       if (!line.preferredFor.isEmpty()) {
-        out.println(
-            Terminal.escaped(text(line.replica) + " is preferred, for " + line.preferredFor));
+        cluster.say(text(line.replica) + " is preferred, for " + line.preferredFor);
       }
     }
     return ExitCode.OK;
@@ -187,12 +183,10 @@ final class HaCommand implements Callable<Integer> {
 
     @Mixin private ClusterOptions cluster;
 
-    @Spec private CommandSpec spec;
-
     @Override
     public Integer call() throws IOException, InterruptedException {
-      if (!spec.parent().commandLine().getParseResult().matchedArgs().isEmpty()) {
-        throw new ParameterException(spec.commandLine(), "expected all options after prefer");
+      if (!cluster.command().parent().commandLine().getParseResult().matchedArgs().isEmpty()) {
+        throw cluster.usage("expected all options after prefer");
       }
       Replica preferred = new Replica(group, replica);
       if (!length.isZero()) {
@@ -205,18 +199,16 @@ final class HaCommand implements Callable<Integer> {
       }
       String time = PrometheusDuration.format(length);
       String _ =
-          cluster.ask(
-              "POST",
-              cluster.url(),
-              ReplicaEndpoint.PATH,
-              Map.of("cluster", group, "replica", replica, "for", time));
-      cluster
-          .out()
-          .println(
-              Terminal.escaped(
-                  length.isZero()
-                      ? "no replica" + of(group) + " is preferred any more"
-                      : text(preferred) + " writes all series that it sends, for " + time));
+          cluster
+              .request("POST", ReplicaEndpoint.PATH)
+              .with("cluster", group)
+              .with("for", time)
+              .with("replica", replica)
+              .text();
+      cluster.say(
+          length.isZero()
+              ? "no replica" + of(group) + " is preferred any more"
+              : text(preferred) + " writes all series that it sends, for " + time);
       return ExitCode.OK;
     }
 

@@ -2,14 +2,14 @@ package io.rafttsdb.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rafttsdb.cli.ClusterOptions.Request;
 import io.rafttsdb.cli.Terminal.TextTable;
 import io.rafttsdb.node.cluster.MembersReport;
 import io.rafttsdb.node.cluster.MembersReport.Line;
-import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.Member;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.util.ArrayList;
+import java.net.URI;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -30,6 +30,7 @@ import picocli.CommandLine.Parameters;
 final class MembersCommand implements Callable<Integer> {
 
   private static final String ROW = "%-16s %-8s %-6s %-22s %-22s %12s %8s %10s%n";
+  private static final String LEADER = "/api/v1/cluster/leader";
 
   @Mixin private ClusterOptions cluster;
 
@@ -85,7 +86,6 @@ final class MembersCommand implements Callable<Integer> {
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class Status implements Callable<Integer> {
 
-    private static final String STATUS = "/api/v1/cluster/status";
     private static final String UNKNOWN = "?";
     private static final List<String> HEAD =
         List.of(
@@ -98,7 +98,7 @@ final class MembersCommand implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
       PrintWriter out = cluster.out();
       MembersReport report = cluster.members();
-      Map<String, String> own = fields(cluster.get(STATUS));
+      Map<String, String> own = cluster.request("GET", ClusterOptions.STATUS).json().texts();
       TextTable table = new TextTable(HEAD);
       boolean allServe = true;
       for (Line line : report.members()) {
@@ -123,20 +123,19 @@ final class MembersCommand implements Callable<Integer> {
         status = Map.of();
         health = "does not answer";
       }
-      List<String> row = new ArrayList<>();
-      row.add(line.member().name());
-      row.add(status.getOrDefault("role", line.role()));
-      row.add(status.getOrDefault("term", UNKNOWN));
-      row.add(status.getOrDefault("commitIndex", UNKNOWN));
-      row.add(status.getOrDefault("appliedIndex", UNKNOWN));
-      row.add(line.lag() == MembersReport.UNKNOWN ? UNKNOWN : Long.toString(line.lag()));
-      row.add(status.getOrDefault("series", UNKNOWN));
-      row.add(status.getOrDefault("blocks", UNKNOWN));
-      row.add(status.getOrDefault("disk", UNKNOWN));
-      row.add(clock(status));
-      row.add(status.getOrDefault("version", UNKNOWN));
-      row.add(health);
-      return row;
+      return List.of(
+          line.member().name(),
+          status.getOrDefault("role", line.role()),
+          status.getOrDefault("term", UNKNOWN),
+          status.getOrDefault("commitIndex", UNKNOWN),
+          status.getOrDefault("appliedIndex", UNKNOWN),
+          number(line.lag(), ""),
+          status.getOrDefault("series", UNKNOWN),
+          status.getOrDefault("blocks", UNKNOWN),
+          status.getOrDefault("disk", UNKNOWN),
+          clock(status),
+          status.getOrDefault("version", UNKNOWN),
+          health);
     }
 
     /**
@@ -149,23 +148,21 @@ final class MembersCommand implements Callable<Integer> {
         return own;
       }
       try {
-        return fields(
-            cluster.get(
-                ClusterOptions.memberPath(member.name())
-                    + "/status?incarnation="
-                    + member.incarnation()));
+        String forwarded = ClusterOptions.memberPath(member.name()) + "/status";
+        return cluster
+            .request("GET", forwarded)
+            .with("incarnation", member.incarnation())
+            .json()
+            .texts();
       } catch (IOException e) { // the node is too old to forward, or can't reach the member
-        return fields(cluster.ask("GET", cluster.member(member.httpAddress()), STATUS, Map.of()));
+        URI direct = cluster.member(member.httpAddress());
+        return cluster.request("GET", ClusterOptions.STATUS).to(direct).json().texts();
       }
     }
 
     private static String ready(Map<String, String> status) {
       String filledBy = status.getOrDefault("headFilledBy", "");
       return filledBy.isEmpty() ? "ready" : "ready; the Head is large: " + filledBy;
-    }
-
-    private static Map<String, String> fields(String json) throws IOException {
-      return JsonObject.parse(json.getBytes(UTF_8)).texts();
     }
 
     private static String reason(Map<String, String> status) {
@@ -213,11 +210,12 @@ final class MembersCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-      Map<String, String> parameters = new LinkedHashMap<>(Map.of("name", name, "http", http));
-      if (raft != null) {
-        parameters.put("raft", raft);
-      }
-      return cluster.change("POST", ClusterOptions.MEMBERS, parameters);
+      return cluster
+          .request("POST", ClusterOptions.MEMBERS)
+          .with("http", http)
+          .with("name", name)
+          .with("raft", raft)
+          .change();
     }
   }
 
@@ -243,8 +241,10 @@ final class MembersCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-      return cluster.change(
-          "DELETE", ClusterOptions.memberPath(name), force ? Map.of("force", "true") : Map.of());
+      return cluster
+          .request("DELETE", ClusterOptions.memberPath(name))
+          .with("force", force ? "true" : null)
+          .change();
     }
   }
 
@@ -284,14 +284,8 @@ final class MembersCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-      Map<String, String> parameters = new LinkedHashMap<>();
-      if (http != null) {
-        parameters.put("http", http);
-      }
-      if (raft != null) {
-        parameters.put("raft", raft);
-      }
-      return cluster.change("POST", ClusterOptions.memberPath(name) + "/replace", parameters);
+      String path = ClusterOptions.memberPath(name) + "/replace";
+      return cluster.request("POST", path).with("http", http).with("raft", raft).change();
     }
   }
 
@@ -317,11 +311,7 @@ final class MembersCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-      Map<String, String> parameters = new TreeMap<>(Map.of("shard", Integer.toString(shard)));
-      if (name != null) {
-        parameters.put("to", name);
-      }
-      return cluster.change("POST", ClusterOptions.LEADER, parameters);
+      return cluster.request("POST", LEADER).with("shard", shard).with("to", name).change();
     }
   }
 
@@ -355,17 +345,14 @@ final class MembersCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException {
       PrintWriter out = cluster.out();
-      String body =
-          changes.isEmpty()
-              ? cluster.get(ClusterOptions.SETTINGS)
-              : cluster.ask("POST", cluster.url(), ClusterOptions.SETTINGS, changes);
+      Request request =
+          cluster.request(changes.isEmpty() ? "GET" : "POST", ClusterOptions.SETTINGS);
+      new TreeMap<>(changes).forEach(request::with);
       if (json) {
-        out.print(body);
+        out.print(request.text());
       } else {
-        JsonObject.parse(body.getBytes(UTF_8))
-            .object("settings")
-            .texts()
-            .forEach((name, value) -> out.printf(Locale.ROOT, "%-20s %s%n", name, value));
+        Map<String, String> settings = request.json().object("settings").texts();
+        settings.forEach((name, value) -> out.printf(Locale.ROOT, "%-20s %s%n", name, value));
       }
       return ExitCode.OK;
     }

@@ -1,5 +1,6 @@
 package io.rafttsdb.cli;
 
+import io.rafttsdb.cli.ClusterOptions.Request;
 import io.rafttsdb.client.Consistency;
 import io.rafttsdb.client.QueryResult;
 import io.rafttsdb.client.RaftTsdbClient;
@@ -9,9 +10,7 @@ import java.io.PrintWriter;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -113,17 +112,11 @@ final class QueryCommand implements Callable<Integer> {
     }
     Range range = range(clock.instant());
     if (form.json) {
-      Terminal.data(out)
-          .println(
-              cluster.ask(
-                  "GET",
-                  cluster.url(),
-                  range == null ? "/api/v1/query" : "/api/v1/query_range",
-                  parameters(range)));
+      Terminal.data(out).println(request(range).text());
       return ExitCode.OK;
     }
     QueryResult result;
-    try (RaftTsdbClient client = new RaftTsdbClient(cluster.clientOptions())) {
+    try (RaftTsdbClient client = cluster.connect()) {
       result = ask(client, range);
     }
     if (form.csv) {
@@ -132,8 +125,8 @@ final class QueryCommand implements Callable<Integer> {
       new QueryOutput.Table(
               out, range == null ? null : range.start, range == null ? null : range.step)
           .print(result.value());
-      result.warnings().forEach(warning -> out.println(Terminal.escaped("warning: " + warning)));
-      result.infos().forEach(info -> out.println(Terminal.escaped("info: " + info)));
+      result.warnings().forEach(warning -> cluster.say("warning: " + warning));
+      result.infos().forEach(info -> cluster.say("info: " + info));
     }
     return ExitCode.OK;
   }
@@ -176,20 +169,17 @@ final class QueryCommand implements Callable<Integer> {
     return new Range(from, to, each);
   }
 
-  private Map<String, String> parameters(@Nullable Range range) {
-    Map<String, String> parameters = new LinkedHashMap<>();
-    parameters.put("query", expression);
-    if (stale) {
-      parameters.put("consistency", "stale");
+  private Request request(@Nullable Range range) {
+    Request request =
+        cluster
+            .request("GET", range == null ? "/api/v1/query" : "/api/v1/query_range")
+            .with("query", expression)
+            .with("consistency", stale ? "stale" : null);
+    if (range == null) {
+      return request.with("time", time);
     }
-    if (range != null) {
-      parameters.put("start", range.start.toString());
-      parameters.put("end", range.end.toString());
-      parameters.put("step", Double.toString(range.step.toMillis() / 1000.0));
-    } else if (time != null) {
-      parameters.put("time", time.toString());
-    }
-    return parameters;
+    double stepSeconds = range.step.toMillis() / 1000.0;
+    return request.with("start", range.start).with("end", range.end).with("step", stepSeconds);
   }
 
   /** The expression with a caret under the parse error; empty if the response has no position. */

@@ -98,7 +98,7 @@ final class RulesBackfillCommand implements Callable<Integer> {
     boolean isAll = true;
     ReadOptions options = new ReadOptions(Consistency.LINEARIZABLE, QUERY_MAX);
     Slots slots = slots(group);
-    try (RaftTsdbClient client = new RaftTsdbClient(cluster.clientOptions())) {
+    try (RaftTsdbClient client = cluster.connect()) {
       for (Rule rule : group.rules()) { // in order: a rule may read earlier results
         if (!rule.isAlert()) {
           cluster.out().println(rule.name());

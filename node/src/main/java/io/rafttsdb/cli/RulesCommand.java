@@ -1,6 +1,5 @@
 package io.rafttsdb.cli;
 
-import static java.net.http.HttpRequest.BodyPublishers.noBody;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.cli.Terminal.TextTable;
@@ -101,12 +100,13 @@ final class RulesCommand implements Runnable {
     for (String namespace : namespaces) {
       List<RuleGroup> groups = wanted.get(namespace);
       if (groups != null) {
-        cluster.submit("PUT", path(namespace), BodyPublishers.ofString(RuleFile.write(groups)));
+        String file = RuleFile.write(groups);
+        cluster.request("PUT", path(namespace)).body(BodyPublishers.ofString(file)).submit();
       }
     }
     for (String namespace : namespaces) {
       if (!wanted.containsKey(namespace)) {
-        cluster.submit("DELETE", path(namespace), noBody());
+        cluster.request("DELETE", path(namespace)).submit();
       }
     }
   }
@@ -349,10 +349,10 @@ final class RulesCommand implements Runnable {
               .filter(group -> !groups.isEmpty() && !groups.contains(group.name()))
               .toList();
       for (String group : groups) {
-        cluster.submit("DELETE", path(namespace) + "/" + ClusterOptions.escaped(group), noBody());
+        cluster.request("DELETE", path(namespace) + "/" + ClusterOptions.escaped(group)).submit();
       }
       if (groups.isEmpty()) {
-        cluster.submit("DELETE", path(namespace), noBody());
+        cluster.request("DELETE", path(namespace)).submit();
       }
       print(
           cluster,

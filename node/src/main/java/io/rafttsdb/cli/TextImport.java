@@ -1,7 +1,5 @@
 package io.rafttsdb.cli;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.rafttsdb.cli.ShutdownHook.TemporaryDirectory;
 import io.rafttsdb.cli.format.SampleBlocks;
 import io.rafttsdb.cli.format.SampleBlocks.NamedBlock;
@@ -14,13 +12,9 @@ import io.rafttsdb.storage.model.Samples;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -35,7 +29,6 @@ import picocli.CommandLine.Model.CommandSpec;
 record TextImport(ClusterOptions cluster, Instant keptFrom, Instant newest, Path scratchParent) {
 
   private static final String FAMILIES = "/api/v1/import/prometheus";
-  private static final Duration FAMILIES_LIMIT = Duration.ofMinutes(2);
   private static final int FAMILIES_TAKEN = 204;
 
   /** Counts samples with implausible timestamps, and keeps the first problem. */
@@ -224,18 +217,15 @@ record TextImport(ClusterOptions cluster, Instant keptFrom, Instant newest, Path
     if (families.isEmpty()) {
       return;
     }
-    HttpRequest.Builder request =
+    HttpResponse<String> answer =
         cluster
-            .request(cluster.url().resolve(FAMILIES))
-            .timeout(FAMILIES_LIMIT)
-            .header("Content-Type", "application/openmetrics-text")
-            .POST(BodyPublishers.ofString(text(families)));
-    try (HttpClient client = cluster.client()) {
-      HttpResponse<String> answer = client.send(request.build(), BodyHandlers.ofString(UTF_8));
-      if (answer.statusCode() != FAMILIES_TAKEN) {
-        throw new IOException(
-            "has all samples, but refuses types and help of metrics: " + answer.body().strip());
-      }
+            .request("POST", FAMILIES)
+            .contentType("application/openmetrics-text")
+            .body(BodyPublishers.ofString(text(families)))
+            .send();
+    if (answer.statusCode() != FAMILIES_TAKEN) {
+      throw new IOException(
+          "has all samples, but refuses types and help of metrics: " + answer.body().strip());
     }
   }
 

@@ -1,12 +1,10 @@
 package io.rafttsdb.cli;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
+import io.rafttsdb.cli.ClusterOptions.Request;
 import io.rafttsdb.cli.Terminal.TextTable;
 import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.node.cluster.MembersReport;
 import io.rafttsdb.node.cluster.Pause;
-import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
@@ -97,7 +95,7 @@ final class VerifyCommand implements Callable<Integer> {
   }
 
   private int shards() throws IOException, InterruptedException {
-    try (RaftTsdbClient client = new RaftTsdbClient(cluster.clientOptions())) {
+    try (RaftTsdbClient client = cluster.connect()) {
       int shards = client.admin().status(cluster.url(), STATUS_LIMIT).shards().size();
       if (shards == 0) {
         throw new IOException("runs no shard yet; run the command again");
@@ -109,7 +107,7 @@ final class VerifyCommand implements Callable<Integer> {
   private void await(List<ShardCheck> checks) throws InterruptedException {
     long deadline = System.nanoTime() + timeout.toNanos();
     try (Progress progress = Progress.of(cluster.command(), Progress.Unit.TIME, 0)) {
-      while (System.nanoTime() < deadline) {
+      while (System.nanoTime() - deadline < 0) {
         long waiting = 0;
         long read = 0;
         for (ShardCheck check : checks) {
@@ -156,7 +154,6 @@ final class VerifyCommand implements Callable<Integer> {
 
     static final String SAME = "same";
 
-    private static final String STATUS = "/api/v1/cluster/status";
     private static final String FREEZE = "/api/v1/cluster/freeze";
     private static final String CHECK = "/api/v1/cluster/check";
     private static final String SCRUB = "/api/v1/cluster/scrub";
@@ -185,26 +182,22 @@ final class VerifyCommand implements Callable<Integer> {
       this.name = name;
     }
 
-    private Map<String, String> ask(String method, String path, Map<String, String> parameters)
-        throws IOException, InterruptedException {
-      String answer = cluster.ask(method, url, path, parameters);
-      return JsonObject.parse(answer.getBytes(UTF_8)).texts();
+    private Request request(String method, String path) {
+      return cluster.request(method, path).to(url).with("shard", shard);
     }
 
     /** Starts the check. Returns true if the node leads the shard and so has appended the entry. */
     boolean begin(boolean readsBlocks) throws InterruptedException {
       try {
         if (readsBlocks) {
-          scrub = ask("POST", SCRUB, Map.of("shard", "" + shard));
+          scrub = request("POST", SCRUB).json().texts();
           scrubNumber = number(scrub, "asked");
           damagedBefore = number(scrub, "damaged");
         }
-        if (!ask("GET", STATUS, Map.of("shard", "" + shard))
-            .getOrDefault("role", "")
-            .equals("leader")) {
+        if (!"leader".equals(request("GET", ClusterOptions.STATUS).json().texts().get("role"))) {
           return false;
         }
-        String _ = cluster.ask("POST", url, FREEZE, Map.of("shard", "" + shard, "name", "" + name));
+        String _ = request("POST", FREEZE).with("name", name).text();
         return true;
       } catch (IOException e) {
         failure = "does not answer: " + e.getMessage();
@@ -219,15 +212,14 @@ final class VerifyCommand implements Callable<Integer> {
       }
       try {
         if (hash.isEmpty()) {
-          Matcher found =
-              state.matcher(cluster.ask("GET", url, CHECK, Map.of("shard", "" + shard)));
+          Matcher found = state.matcher(request("GET", CHECK).text());
           if (found.find()) {
             entry = found.group(1);
             hash = found.group(2);
           }
         }
         if (number(scrub, "done") < scrubNumber) {
-          scrub = ask("GET", SCRUB, Map.of("shard", "" + shard));
+          scrub = request("GET", SCRUB).json().texts();
         }
         return !hash.isEmpty() && number(scrub, "done") >= scrubNumber;
       } catch (IOException e) {

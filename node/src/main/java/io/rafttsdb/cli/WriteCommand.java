@@ -88,7 +88,7 @@ final class WriteCommand implements Callable<Integer> {
     ReadingReport report = new ReadingReport();
     Queue<String> problems = new ArrayBlockingQueue<>(PROBLEMS_MAX);
     boolean isRead = true;
-    try (RaftTsdbClient client = new RaftTsdbClient(cluster.clientOptions());
+    try (RaftTsdbClient client = cluster.connect();
         SampleWriter writer = new SampleWriter(client, OPTIONS)) {
       try (InputStream in = TextFile.open(input(), null)) {
         text.read(in, (series, ms, bits) -> write(writer, series, ms, bits, problems), report);

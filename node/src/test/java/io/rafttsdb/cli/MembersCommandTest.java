@@ -160,7 +160,9 @@ final class MembersCommandTest {
 
   private static String asked(ClusterOptions cluster, String path, Map<String, String> parameters)
       throws Exception {
-    return cluster.ask("POST", cluster.url(), path, parameters);
+    ClusterOptions.Request request = cluster.request("POST", path);
+    parameters.forEach(request::with);
+    return request.text();
   }
 
   @Test
