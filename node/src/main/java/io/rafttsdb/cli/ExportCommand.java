@@ -181,7 +181,7 @@ final class ExportCommand implements Callable<Integer> {
             : Files.newBufferedWriter(to, UTF_8);
     try (Progress progress =
         to == null && Terminal.isInteractive()
-            ? Progress.ofNotes(cluster.command())
+            ? Progress.hidden(cluster.command())
             : Progress.of(cluster.command(), Progress.Unit.SAMPLES, 0)) {
       read(query, text(query, out), progress);
     } finally {

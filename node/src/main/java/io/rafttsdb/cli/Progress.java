@@ -1,13 +1,11 @@
 package io.rafttsdb.cli;
 
 import java.io.PrintWriter;
-import java.io.Writer;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** Shows the progress of long work on stderr; results go to stdout. Thread-safe. */
@@ -15,7 +13,6 @@ final class Progress implements AutoCloseable {
 
   private static final Duration TERMINAL_PAUSE = Duration.ofMillis(250);
   private static final Duration PLAIN_PAUSE = Duration.ofSeconds(10);
-  private static final Duration NEVER = Duration.ofDays(1000);
   private static final String CLEAR_LINE = "\r\u001b[K";
 
   private final PrintWriter out;
@@ -26,8 +23,6 @@ final class Progress implements AutoCloseable {
   private final long total;
   private final long startNanos = System.nanoTime();
   private final CountDownLatch ended = new CountDownLatch(1);
-  private final Supplier<String> text;
-  private final Duration pause;
   private long done;
   private String step = "";
 
@@ -39,85 +34,49 @@ final class Progress implements AutoCloseable {
     TIME
   }
 
+  /** Starts the clock and the display; a total of 0 means unknown. */
   static Progress of(CommandSpec spec, Unit unit, long total) {
-    return new Progress(
-        spec.commandLine().getOut(),
-        spec.commandLine().getErr(),
-        Terminal.isInteractive(),
-        spec.name(),
-        unit,
-        total);
+    Progress progress = new Progress(spec, Terminal.isInteractive(), unit, total);
+    return progress.show(progress::text);
   }
 
   /** For work that supplies its own progress line. */
   static Progress of(CommandSpec spec, Supplier<String> text) {
-    return new Progress(
-        spec.commandLine().getOut(),
-        spec.commandLine().getErr(),
-        Terminal.isInteractive(),
-        spec.name(),
-        Unit.TIME,
-        0,
-        text,
-        Terminal.isInteractive() ? TERMINAL_PAUSE : PLAIN_PAUSE);
+    return new Progress(spec, Terminal.isInteractive(), Unit.TIME, 0).show(text);
   }
 
-  /** For work whose results go to the terminal: prints notes only, and no progress line. */
-  static Progress ofNotes(CommandSpec spec) {
-    return new Progress(
-        new PrintWriter(Writer.nullWriter()),
-        spec.commandLine().getErr(),
-        false,
-        spec.name(),
-        Unit.TIME,
-        0,
-        null,
-        NEVER);
+  /** Shows no progress line: for work that has the terminal, or that another display covers. */
+  static Progress hidden(CommandSpec spec) {
+    return new Progress(spec, false, Unit.TIME, 0);
   }
 
-  /** Prints nothing; for work that another progress display covers. */
-  static Progress silent(CommandSpec spec) {
-    PrintWriter nowhere = new PrintWriter(Writer.nullWriter());
-    return new Progress(nowhere, nowhere, false, spec.name(), Unit.BYTES, 0);
-  }
-
-  /** Starts the clock and the display; a total of 0 means unknown. */
-  Progress(
-      PrintWriter out, PrintWriter err, boolean isTerminal, String work, Unit unit, long total) {
-    this(out, err, isTerminal, work, unit, total, null, isTerminal ? TERMINAL_PAUSE : PLAIN_PAUSE);
-  }
-
-  private Progress(
-      PrintWriter out,
-      PrintWriter err,
-      boolean isTerminal,
-      String work,
-      Unit unit,
-      long total,
-      @Nullable Supplier<String> text,
-      Duration pause) {
-    this.pause = pause;
-    this.text = text == null ? this::text : text;
-    this.out = out;
-    this.err = err;
+  Progress(CommandSpec spec, boolean isTerminal, Unit unit, long total) {
+    this.out = spec.commandLine().getOut();
+    this.err = spec.commandLine().getErr();
     this.isTerminal = isTerminal;
-    this.work = work;
+    this.work = spec.name();
     this.unit = unit;
     this.total = total;
-    Thread.ofVirtual().name("progress").start(this::show);
   }
 
-  private void show() {
+  /** Prints this line again and again until {@link #close}. */
+  Progress show(Supplier<String> text) {
+    Thread.ofVirtual().name("progress").start(() -> repeat(text));
+    return this;
+  }
+
+  private void repeat(Supplier<String> text) {
+    Duration pause = isTerminal ? TERMINAL_PAUSE : PLAIN_PAUSE;
     try {
       while (!ended.await(pause.toNanos(), TimeUnit.NANOSECONDS)) {
-        print();
+        print(text);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  private synchronized void print() {
+  private synchronized void print(Supplier<String> text) {
     if (ended.getCount() > 0) {
       err.print(isTerminal ? CLEAR_LINE + text.get() : text.get() + System.lineSeparator());
       err.flush();

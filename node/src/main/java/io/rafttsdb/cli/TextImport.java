@@ -119,7 +119,7 @@ record TextImport(ClusterOptions cluster, Instant keptFrom, Instant newest, Path
   private void send(SampleBlocks blocks, Path directory, Progress progress)
       throws IOException, InterruptedException {
     BlockUploader.Totals totals = new BlockUploader.Totals();
-    try (Progress silent = Progress.silent(cluster.command())) {
+    try (Progress silent = Progress.hidden(cluster.command())) {
       BlockUploader sender = new BlockUploader(cluster, silent);
       blocks.make(block -> {
         progress.step(block.name().toString());

@@ -10,6 +10,8 @@ import java.io.StringWriter;
 import java.time.Duration;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
 
 /** What a user sees of long work. */
 final class ProgressTest {
@@ -18,8 +20,10 @@ final class ProgressTest {
   private final StringWriter err = new StringWriter();
 
   private Progress progress(boolean isTerminal, Unit unit, long total) {
-    return new Progress(
-        new PrintWriter(out), new PrintWriter(err), isTerminal, "import", unit, total);
+    CommandLine command = new CommandLine(CommandSpec.create().name("import"));
+    command.setOut(new PrintWriter(out)).setErr(new PrintWriter(err));
+    Progress progress = new Progress(command.getCommandSpec(), isTerminal, unit, total);
+    return progress.show(progress::text);
   }
 
   @Test
