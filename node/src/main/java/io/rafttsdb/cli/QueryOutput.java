@@ -2,7 +2,9 @@ package io.rafttsdb.cli;
 
 import io.rafttsdb.cli.Terminal.TextTable;
 import io.rafttsdb.cli.format.SampleOutput.CsvLine;
+import io.rafttsdb.cli.format.SampleOutput.ExactText;
 import io.rafttsdb.client.HistogramSeries;
+import io.rafttsdb.client.HistogramSeries.Point;
 import io.rafttsdb.client.QueryResult;
 import io.rafttsdb.client.Sample;
 import io.rafttsdb.client.TimeSeries;
@@ -18,69 +20,87 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.DoubleStream;
 import org.jspecify.annotations.Nullable;
 
 final class QueryOutput {
 
   private QueryOutput() {}
 
+  /** A series of floats or of native histograms; the samples of the latter are their counts. */
+  private record Series(Map<String, String> labels, List<Sample> samples, List<Point> histograms) {
+
+    static List<Series> of(List<TimeSeries> floats, List<HistogramSeries> histograms) {
+      List<Series> all = new ArrayList<>();
+      floats.forEach(each -> all.add(new Series(each.labels(), each.samples(), List.of())));
+      for (HistogramSeries each : histograms) {
+        List<Sample> counts =
+            each.points().stream()
+                .map(point -> Sample.of(point.timestampMs(), point.count()))
+                .toList();
+        all.add(new Series(each.labels(), counts, each.points()));
+      }
+      return all;
+    }
+
+    String text(int index) {
+      return histograms.isEmpty()
+          ? SeriesText.of(samples.get(index).value())
+          : SeriesText.of(histograms.get(index));
+    }
+  }
+
+  private static DoubleSummaryStatistics finite(DoubleStream values) {
+    return values.filter(Double::isFinite).summaryStatistics();
+  }
+
   /** Human-readable output. {@code start} and {@code step} are null for an instant query. */
   record Table(PrintWriter out, @Nullable Instant start, @Nullable Duration step) {
+
+    private static final List<String> VECTOR = List.of("SERIES", "VALUE");
+    private static final List<String> MATRIX =
+        List.of("SERIES", "COURSE", "LEAST", "GREATEST", "LAST");
 
     void print(QueryResult.Value value) {
       switch (value) {
         case QueryResult.Scalar(Sample sample) -> out.println(SeriesText.of(sample.value()));
         case QueryResult.Text(long _, String text) -> out.println(Terminal.escaped(text));
-        case QueryResult.Vector vector -> vector(vector);
-        case QueryResult.Matrix matrix -> matrix(matrix);
+        case QueryResult.Vector vector ->
+            print(Series.of(vector.series(), vector.histograms()), VECTOR, Table::instant);
+        case QueryResult.Matrix matrix ->
+            print(Series.of(matrix.series(), matrix.histograms()), MATRIX, this::course);
       }
     }
 
-    private void vector(QueryResult.Vector vector) {
-      TextTable table = new TextTable(List.of("SERIES", "VALUE"));
-      for (TimeSeries each : vector.series()) {
-        table.add(
-            List.of(
-                SeriesText.of(each.labels()), SeriesText.of(each.samples().getFirst().value())));
+    private void print(List<Series> all, List<String> head, Function<Series, List<String>> row) {
+      if (all.isEmpty()) {
+        out.println("no series");
+        return;
       }
-      for (HistogramSeries each : vector.histograms()) {
-        table.add(List.of(SeriesText.of(each.labels()), SeriesText.of(each.points().getFirst())));
-      }
-      end(table, vector.series().size() + vector.histograms().size());
+      TextTable table = new TextTable(head);
+      all.forEach(series -> table.add(row.apply(series)));
+      table.print(out);
     }
 
-    /** The sparkline of a native histogram shows its count. */
-    private void matrix(QueryResult.Matrix matrix) {
-      TextTable table = new TextTable(List.of("SERIES", "COURSE", "LEAST", "GREATEST", "LAST"));
-      for (TimeSeries each : matrix.series()) {
-        add(table, each, SeriesText.of(each.samples().getLast().value()));
-      }
-      for (HistogramSeries each : matrix.histograms()) {
-        List<Sample> counts =
-            each.points().stream()
-                .map(point -> Sample.of(point.timestampMs(), point.count()))
-                .toList();
-        add(table, new TimeSeries(each.labels(), counts), SeriesText.of(each.points().getLast()));
-      }
-      end(table, matrix.series().size() + matrix.histograms().size());
+    private static List<String> instant(Series series) {
+      return List.of(SeriesText.of(series.labels), series.text(0));
     }
 
-    private void add(TextTable table, TimeSeries series, String last) {
-      DoubleSummaryStatistics all = new DoubleSummaryStatistics();
-      series.samples().stream().mapToDouble(Sample::value).filter(Double::isFinite).forEach(all);
+    private List<String> course(Series series) {
+      DoubleSummaryStatistics all = finite(series.samples.stream().mapToDouble(Sample::value));
       boolean isEmpty = all.getCount() == 0;
-      table.add(
-          List.of(
-              SeriesText.of(series.labels()),
-              Sparkline.of(valuesByStep(series)),
-              isEmpty ? "NaN" : SeriesText.of(all.getMin()),
-              isEmpty ? "NaN" : SeriesText.of(all.getMax()),
-              last));
+      return List.of(
+          SeriesText.of(series.labels),
+          Sparkline.of(valuesByStep(series)),
+          isEmpty ? "NaN" : SeriesText.of(all.getMin()),
+          isEmpty ? "NaN" : SeriesText.of(all.getMax()),
+          series.text(series.samples.size() - 1));
     }
 
     /** One value per step, NaN for a gap; for an instant query, simply the series' values. */
-    private double[] valuesByStep(TimeSeries series) {
+    private double[] valuesByStep(Series series) {
       if (start == null || step == null) {
         return series.samples().stream().mapToDouble(Sample::value).toArray();
       }
@@ -93,14 +113,6 @@ final class QueryOutput {
       }
       return values;
     }
-
-    private void end(TextTable table, int count) {
-      if (count == 0) {
-        out.println("no series");
-      } else {
-        table.print(out);
-      }
-    }
   }
 
   /** RFC 4180 with line feeds: a column for each label, the time in seconds, and the value. */
@@ -109,44 +121,27 @@ final class QueryOutput {
     void print(QueryResult.Value value) {
       switch (value) {
         case QueryResult.Scalar(Sample sample) ->
-            series(List.of(new TimeSeries(Map.of(), List.of(sample))), List.of());
+            print(List.of(new Series(Map.of(), List.of(sample), List.of())));
         case QueryResult.Text(long timestampMs, String text) -> {
-          line(List.of("time", "value"));
-          line(List.of(seconds(timestampMs), text(text)));
+          line(List.of(), "time", "value");
+          line(List.of(), seconds(timestampMs), text(text));
         }
-        case QueryResult.Vector(List<TimeSeries> floats, List<HistogramSeries> histograms) ->
-            series(floats, histograms);
-        case QueryResult.Matrix(List<TimeSeries> floats, List<HistogramSeries> histograms) ->
-            series(floats, histograms);
+        case QueryResult.Vector vector -> print(Series.of(vector.series(), vector.histograms()));
+        case QueryResult.Matrix matrix -> print(Series.of(matrix.series(), matrix.histograms()));
       }
     }
 
-    private void series(List<TimeSeries> floats, List<HistogramSeries> histograms) {
-      TreeSet<String> names = new TreeSet<>();
-      floats.forEach(each -> names.addAll(each.labels().keySet()));
-      histograms.forEach(each -> names.addAll(each.labels().keySet()));
-      List<String> head = new ArrayList<>(names.stream().map(this::text).toList());
-      head.add("time");
-      head.add("value");
-      line(head);
-      for (TimeSeries each : floats) {
-        for (Sample sample : each.samples()) {
-          line(names, each.labels(), sample.timestampMs(), SeriesText.of(sample.value()));
+    private void print(List<Series> all) {
+      Set<String> names = new TreeSet<>();
+      all.forEach(series -> names.addAll(series.labels.keySet()));
+      line(names.stream().map(this::text).toList(), "time", "value");
+      for (Series series : all) {
+        List<String> labels =
+            names.stream().map(name -> text(series.labels.getOrDefault(name, ""))).toList();
+        for (int i = 0; i < series.samples.size(); i++) {
+          line(labels, seconds(series.samples.get(i).timestampMs()), series.text(i));
         }
       }
-      for (HistogramSeries each : histograms) {
-        for (HistogramSeries.Point point : each.points()) {
-          line(names, each.labels(), point.timestampMs(), SeriesText.of(point));
-        }
-      }
-    }
-
-    private void line(Set<String> names, Map<String, String> labels, long ms, String value) {
-      List<String> cells = new ArrayList<>();
-      names.forEach(name -> cells.add(text(labels.getOrDefault(name, ""))));
-      cells.add(seconds(ms));
-      cells.add(value);
-      line(cells);
     }
 
     private String text(String value) {
@@ -157,8 +152,9 @@ final class QueryOutput {
       return BigDecimal.valueOf(ms, 3).stripTrailingZeros().toPlainString();
     }
 
-    private void line(List<String> cells) {
-      out.println(String.join(",", cells.stream().map(Csv::quoted).toList()));
+    private void line(List<String> labels, String time, String value) {
+      labels.forEach(label -> out.print(quoted(label) + ","));
+      out.println(time + "," + quoted(value));
     }
 
     private static String quoted(String cell) {
@@ -182,14 +178,7 @@ final class QueryOutput {
     }
 
     static String of(double[] values, String bars) {
-      double least = Double.POSITIVE_INFINITY;
-      double greatest = Double.NEGATIVE_INFINITY;
-      for (double value : values) {
-        if (Double.isFinite(value)) {
-          least = Math.min(least, value);
-          greatest = Math.max(greatest, value);
-        }
-      }
+      DoubleSummaryStatistics all = finite(Arrays.stream(values));
       int width = Math.min(WIDTH_MAX, values.length);
       StringBuilder line = new StringBuilder();
       for (int place = 0; place < width; place++) {
@@ -200,7 +189,7 @@ final class QueryOutput {
             top = Double.isNaN(top) ? values[i] : Math.max(top, values[i]);
           }
         }
-        line.append(Double.isNaN(top) ? ' ' : bar(top, least, greatest, bars));
+        line.append(Double.isNaN(top) ? ' ' : bar(top, all.getMin(), all.getMax(), bars));
       }
       return line.toString();
     }
@@ -258,17 +247,14 @@ final class QueryOutput {
     }
 
     /** {@code {count:12, sum:3.5}}; its buckets are left out. */
-    static String of(HistogramSeries.Point histogram) {
+    static String of(Point histogram) {
       return "{count:" + of(histogram.count()) + ", sum:" + of(histogram.sum()) + "}";
     }
 
     /** With enough digits to identify the double. */
     static String of(double value) {
-      if (Double.isNaN(value)) {
-        return "NaN";
-      }
-      if (Double.isInfinite(value)) {
-        return value > 0 ? "+Inf" : "-Inf";
+      if (!Double.isFinite(value)) {
+        return ExactText.of(value);
       }
       double size = Math.abs(value);
       if (value == 0 || (size >= PLAIN_MIN && size < PLAIN_MAX)) {
