@@ -9,6 +9,7 @@ import io.rafttsdb.node.cluster.MembersReport;
 import io.rafttsdb.node.cluster.Pause;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.storage.shard.ForeignBlock.BlockLabels;
 import io.rafttsdb.storage.snapshot.BackupDirectory;
 import io.rafttsdb.storage.snapshot.BackupTurn.BackupSource;
 import java.io.IOException;
@@ -17,6 +18,7 @@ import java.io.InterruptedIOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest.BodyPublishers;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -82,7 +84,7 @@ final class BackupCommand implements Callable<Integer> {
           "--to: expected a directory that is there, got " + to + ". Is its volume mounted?");
     }
     try (Progress progress = Progress.of(cluster.command(), Progress.Unit.BYTES, 0)) {
-      new BackupPull(cluster, to, progress, clock).run(keep, keepFor);
+      new BackupPull(progress).run();
       return ExitCode.OK;
     }
   }
@@ -95,7 +97,7 @@ final class BackupCommand implements Callable<Integer> {
   }
 
   /** Has a node make a backup, copies the blocks missing here, then deletes it on the node. */
-  static final class BackupPull {
+  private final class BackupPull {
 
     private static final String FILE = "/api/v1/admin/tsdb/snapshot/file";
     private static final Duration STATUS_LIMIT = Duration.ofSeconds(5);
@@ -108,20 +110,16 @@ final class BackupCommand implements Callable<Integer> {
     private static final Duration PAUSE = Duration.ofSeconds(1);
     private static final int TRIES = 4;
 
-    private final ClusterOptions cluster;
     private final Progress progress;
-    private final Path to;
-    private final BackupCopies copies;
+    private final BackupCopies copies =
+        new BackupCopies(to, bytes -> {}, SILENCE_MAX, clock, System::nanoTime);
 
-    BackupPull(ClusterOptions cluster, Path to, Progress progress, InstantSource clock) {
-      this.cluster = cluster;
+    BackupPull(Progress progress) {
       this.progress = progress;
-      this.to = to;
-      this.copies = new BackupCopies(to, bytes -> {}, SILENCE_MAX, clock, System::nanoTime);
     }
 
     /** Copies one backup, then prunes old ones. */
-    void run(int keep, @Nullable Duration keepFor) throws IOException, InterruptedException {
+    void run() throws IOException, InterruptedException {
       MembersReport members = cluster.members();
       URI node = choose(members);
       try (Turn turn = claim(members.clusterId())) {
@@ -284,8 +282,7 @@ final class BackupCommand implements Callable<Integer> {
         private final String file;
         private final long size;
         private long offset;
-        private byte[] piece = new byte[0];
-        private int at;
+        private ByteBuffer piece = ByteBuffer.allocate(0);
 
         PiecewiseStream(String file, long size) {
           this.file = file;
@@ -300,33 +297,32 @@ final class BackupCommand implements Callable<Integer> {
 
         @Override
         public int read(byte[] into, int from, int length) throws IOException {
-          if (at == piece.length) {
+          if (!piece.hasRemaining()) {
             if (offset == size) {
               return -1;
             }
             fetch();
           }
-          int count = Math.min(length, piece.length - at);
-          System.arraycopy(piece, at, into, from, count);
-          at += count;
+          int count = Math.min(length, piece.remaining());
+          piece.get(into, from, count);
           return count;
         }
 
         private void fetch() throws IOException {
           try {
-            piece = piece(file, offset);
+            piece = ByteBuffer.wrap(piece(file, offset));
           } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("while " + file + " was fetched");
           }
-          if (piece.length == 0 || piece.length > size - offset) {
+          int length = piece.remaining();
+          if (length == 0 || length > size - offset) {
             throw new IOException(
-                (node + " gave " + piece.length + " bytes of " + file + " from " + offset + " on, ")
+                (node + " gave " + length + " bytes of " + file + " from " + offset + " on, ")
                     + ("expected 1 to " + (size - offset)));
           }
-          at = 0;
-          offset += piece.length;
-          progress.add(piece.length);
+          offset += length;
+          progress.add(length);
         }
       }
     }
@@ -408,7 +404,9 @@ final class BackupCommand implements Callable<Integer> {
         for (int i = 0; i < blocks.size(); i++) {
           String block = blocks.get(i);
           String result =
-              isSent ? sender.send(directory.resolve(block)) : take(directory, block, progress);
+              isSent
+                  ? sender.send(directory.resolve(block), BlockLabels.NONE)
+                  : take(directory, block, progress);
           progress.say("block " + (i + 1) + " of " + blocks.size() + ": " + block + " " + result);
           totals.add(result);
         }

@@ -1,7 +1,6 @@
 package io.rafttsdb.cli;
 
 import io.rafttsdb.cli.ClusterOptions.Request;
-import io.rafttsdb.cli.format.SampleBlocks.NamedBlock;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.ForeignBlock.BlockLabels;
@@ -62,10 +61,6 @@ record BlockUploader(ClusterOptions cluster, Progress progress) {
     return block.relativize(file).toString().replace('\\', '/');
   }
 
-  String send(Path block) throws IOException, InterruptedException {
-    return send(block, BlockLabels.NONE);
-  }
-
   /** Uploads and imports a block with extra labels; returns the outcome as one word. */
   String send(Path block, BlockLabels labels) throws IOException, InterruptedException {
     Ulid name = Ulid.parse(String.valueOf(block.getFileName()));
@@ -115,35 +110,17 @@ record BlockUploader(ClusterOptions cluster, Progress progress) {
     }
   }
 
-  /** Counts blocks by outcome, and the samples of the blocks that were built locally. */
+  /** Counts blocks by outcome. */
   static final class Totals {
 
     private final Map<String, Integer> results = new TreeMap<>();
-
-    private long samples;
-    private long refused;
 
     void add(String result) {
       results.merge(result, 1, Integer::sum);
     }
 
-    void add(String result, NamedBlock block) {
-      add(result);
-      samples += block.samples();
-      refused += block.refused();
-    }
-
     int count(String result) {
       return results.getOrDefault(result, 0);
-    }
-
-    long samples() {
-      return samples - refused;
-    }
-
-    /** Samples dropped because their series has another value at the same time. */
-    long refused() {
-      return refused;
     }
 
     /** {@code 3 blocks: 2 imported, 1 present}. */

@@ -161,42 +161,41 @@ final class ImportCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    Path file = Path.of(path);
     try {
-      if (!path.equals(STDIN) && Files.isDirectory(file)) {
-        if (!BlockImport.hasBlocks(file)) {
-          throw cluster.usage(
-              file
-                  + " has no blocks: expected a Prometheus's data directory, a snapshot of one,"
-                  + " or a block");
-        }
-        return new BlockImport(cluster, keptFrom(), labels, isDryRun).run(file)
-            ? ExitCode.OK
-            : ExitCode.NOT_DONE;
-      }
-      if (path.equals(STDIN)) {
-        return importText(System.in, 0);
-      }
-      if (!Files.exists(file)) {
-        throw cluster.usage(file + " is not there");
-      }
-      try (InputStream in = Files.newInputStream(file)) {
-        return importText(in, Files.size(file));
-      }
+      return importAll(Path.of(path)) ? ExitCode.OK : ExitCode.NOT_DONE;
     } catch (UnreadableText e) {
       cluster.out().println("not done: " + path + ": " + e.getMessage());
       return ExitCode.NOT_DONE;
     }
   }
 
-  private int importText(InputStream file, long sizeBytes)
+  private boolean importAll(Path file) throws IOException, InterruptedException {
+    if (path.equals(STDIN)) {
+      return importText(System.in, 0);
+    }
+    if (Files.isDirectory(file)) {
+      if (BlockImport.blocks(file).isEmpty()) {
+        throw cluster.usage(
+            file
+                + " has no blocks: expected a Prometheus's data directory, a snapshot of one,"
+                + " or a block");
+      }
+      return new BlockImport(cluster, keptFrom(), labels, isDryRun).run(file);
+    }
+    if (!Files.exists(file)) {
+      throw cluster.usage(file + " is not there");
+    }
+    try (InputStream in = Files.newInputStream(file)) {
+      return importText(in, Files.size(file));
+    }
+  }
+
+  private boolean importText(InputStream file, long sizeBytes)
       throws IOException, InterruptedException {
     Instant newest = clock.instant().plus(AHEAD_MAX);
-    boolean isAll =
-        isDryRun
-            ? new TextImport.Preview(cluster.command(), newest).run(file, sizeBytes, this::read)
-            : new TextImport(cluster, keptFrom(), newest, scratch).run(file, sizeBytes, this::read);
-    return isAll ? ExitCode.OK : ExitCode.NOT_DONE;
+    return isDryRun
+        ? new TextImport.Preview(cluster.command(), newest).run(file, sizeBytes, this::read)
+        : new TextImport(cluster, keptFrom(), newest, scratch).run(file, sizeBytes, this::read);
   }
 
   private void read(InputStream file, SampleReader.Sink sink, ReadingReport report)
@@ -285,10 +284,6 @@ final class ImportCommand implements Callable<Integer> {
       boolean overlaps(Found other) {
         return start.isBefore(other.end) && other.start.isBefore(end);
       }
-    }
-
-    static boolean hasBlocks(Path directory) throws IOException {
-      return !blocks(directory).isEmpty();
     }
 
     private static List<Path> blocks(Path directory) throws IOException {

@@ -47,7 +47,8 @@ final class RulesBackfillCommand implements Callable<Integer> {
   /** Steps per range query. */
   private static final int STEPS_MAX = 1_000;
 
-  private static final Duration QUERY_MAX = Duration.ofMinutes(2);
+  private static final ReadOptions OPTIONS =
+      new ReadOptions(Consistency.LINEARIZABLE, Duration.ofMinutes(2));
 
   @Parameters(
       index = "0",
@@ -96,7 +97,6 @@ final class RulesBackfillCommand implements Callable<Integer> {
           "knows no group " + name + " of " + namespace + ": see raft-tsdb rules list");
     }
     boolean isAll = true;
-    ReadOptions options = new ReadOptions(Consistency.LINEARIZABLE, QUERY_MAX);
     Slots slots = slots(group);
     try (RaftTsdbClient client = cluster.connect()) {
       for (Rule rule : group.rules()) { // in order: a rule may read earlier results
@@ -104,9 +104,9 @@ final class RulesBackfillCommand implements Callable<Integer> {
           cluster.out().println(rule.name());
           cluster.out().flush();
           SampleReader evaluation =
-              (in, sink, report) -> evaluate(client, options, group, rule, slots, sink);
+              (in, sink, report) -> evaluate(client, group, rule, slots, sink);
           isAll &=
-              new TextImport(cluster, Instant.ofEpochMilli(slots.firstMs), now(), scratch)
+              new TextImport(cluster, Instant.ofEpochMilli(slots.firstMs), clock.instant(), scratch)
                   .run(InputStream.nullInputStream(), 0, evaluation);
         }
       }
@@ -114,43 +114,28 @@ final class RulesBackfillCommand implements Callable<Integer> {
     return isAll ? ExitCode.OK : ExitCode.NOT_DONE;
   }
 
-  private Instant now() {
-    return clock.instant();
-  }
-
   /** The same times as those at which the cluster evaluates the group. */
   private Slots slots(RuleGroup group) throws IOException, InterruptedException {
     JsonObject settings = cluster.settings();
     RuleGroup.SampleTimes times =
-        group.sampleTimes(
-            namespace, RuleSettings.DEFAULT.with(settings.texts()), now().toEpochMilli());
+        group.sampleTimes(namespace, RuleSettings.DEFAULT.with(settings.texts()), clock.millis());
     long lastMs = end == null ? times.newestMs() : Math.min(times.newestMs(), end.toEpochMilli());
     long steps = (times.newestMs() - start.time().toEpochMilli()) / times.intervalMs();
     return new Slots(times.newestMs() - steps * times.intervalMs(), lastMs, times.intervalMs());
   }
 
   private static void evaluate(
-      RaftTsdbClient client,
-      ReadOptions options,
-      RuleGroup group,
-      Rule rule,
-      Slots slots,
-      SampleReader.Sink sink)
+      RaftTsdbClient client, RuleGroup group, Rule rule, Slots slots, SampleReader.Sink sink)
       throws IOException {
+    Duration step = Duration.ofMillis(slots.intervalMs);
     long stepsMs = STEPS_MAX * slots.intervalMs;
     for (long fromMs = slots.firstMs; fromMs <= slots.lastMs; fromMs += stepsMs) {
-      long toMs = Math.min(slots.lastMs, fromMs + stepsMs - slots.intervalMs);
+      Instant from = Instant.ofEpochMilli(fromMs);
+      Instant to =
+          Instant.ofEpochMilli(Math.min(slots.lastMs, fromMs + stepsMs - slots.intervalMs));
       try {
-        var value =
-            client
-                .queryRange(
-                    rule.expr(),
-                    Instant.ofEpochMilli(fromMs),
-                    Instant.ofEpochMilli(toMs),
-                    Duration.ofMillis(slots.intervalMs),
-                    options)
-                .value();
-        if (value instanceof Matrix matrix) {
+        if (client.queryRange(rule.expr(), from, to, step, OPTIONS).value()
+            instanceof Matrix matrix) {
           for (TimeSeries series : matrix.series()) {
             Labels.Builder ofSeries = Labels.EMPTY.toBuilder();
             series.labels().forEach(ofSeries::set);

@@ -7,8 +7,7 @@ import io.rafttsdb.cli.format.SampleOutput.ExactText;
 import io.rafttsdb.cli.format.SampleReader;
 import io.rafttsdb.cli.format.SampleReader.ReadingReport;
 import io.rafttsdb.node.ingest.exposition.ExpositionParser.Family;
-import io.rafttsdb.node.text.EpochUnit;
-import io.rafttsdb.storage.model.Samples;
+import io.rafttsdb.storage.shard.ForeignBlock.BlockLabels;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -31,34 +30,13 @@ record TextImport(ClusterOptions cluster, Instant keptFrom, Instant newest, Path
   private static final String FAMILIES = "/api/v1/import/prometheus";
   private static final int FAMILIES_TAKEN = 204;
 
-  /** Counts samples with implausible timestamps, and keeps the first problem. */
-  private static final class WrongTimes {
-    private long count;
-    private String first = "";
-
-    void add(long samples, String problem) {
-      first = count == 0 ? problem : first;
-      count += samples;
-    }
-  }
-
   /** Returns whether the whole text was valid. A size of 0 means unknown. */
   boolean run(InputStream in, long sizeBytes, SampleReader text)
       throws IOException, InterruptedException {
     try (TemporaryDirectory scratch = new TemporaryDirectory(scratchParent)) {
       SampleBlocks blocks = new SampleBlocks(scratch.directory("samples"));
       ReadingReport report = new ReadingReport();
-      WrongTimes wrong = new WrongTimes();
-      try (Progress reading = Progress.of(cluster.command(), Progress.Unit.BYTES, sizeBytes)) {
-        reading.step("reading");
-        read(new CountedInput(in, reading), text, blocks, report, wrong);
-        printReport(reading, report);
-        if (wrong.count > 0) {
-          reading.say(
-              (Humanize.samples(wrong.count) + " left out: " + wrong.first)
-                  + ". --time-format says the unit");
-        }
-      }
+      long wrongTimes = read(in, sizeBytes, text, blocks, report);
       long old = blocks.dropBefore(keptFrom.toEpochMilli());
       try (Progress sending =
           Progress.of(cluster.command(), Progress.Unit.SAMPLES, blocks.left())) {
@@ -71,37 +49,46 @@ record TextImport(ClusterOptions cluster, Instant keptFrom, Instant newest, Path
         }
       }
       sendFamilies(report.families());
-      return report.wrongCount() + wrong.count == 0;
+      return report.wrongCount() + wrongTimes == 0;
     }
   }
 
-  private void read(
-      InputStream in,
-      SampleReader text,
-      SampleBlocks blocks,
-      ReadingReport report,
-      WrongTimes wrong)
+  /** Returns how many samples were left out for an implausible timestamp. */
+  private long read(
+      InputStream in, long sizeBytes, SampleReader text, SampleBlocks blocks, ReadingReport report)
       throws IOException {
-    SampleReader.Sink past =
-        (series, timestampMs, bits) -> {
-          if (timestampMs > newest.toEpochMilli()) {
-            wrong.add(1, future(timestampMs, report));
-          } else {
+    try (Progress reading = Progress.of(cluster.command(), Progress.Unit.BYTES, sizeBytes)) {
+      reading.step("reading");
+      SampleReader.Sink past =
+          (series, timestampMs, bits) -> {
             report.see(timestampMs, newest.toEpochMilli());
-            blocks.take(series, timestampMs, bits);
-          }
-        };
-    text.read(in, past, report);
-    Optional<String> doubt = report.doubt();
-    if (doubt.isPresent()) {
-      wrong.add(blocks.dropWithin(report.oldestMs(), report.newestMs()), doubt.get());
+            if (timestampMs <= newest.toEpochMilli()) {
+              blocks.take(series, timestampMs, bits);
+            }
+          };
+      text.read(new CountedInput(in, reading), past, report);
+      long wrong = report.futureCount();
+      if (report.doubt().isPresent()) {
+        wrong += blocks.dropWithin(report.oldestMs(), report.newestMs());
+      }
+      printReport(reading, report);
+      if (wrong > 0) {
+        reading.say(
+            Humanize.samples(wrong)
+                + " left out: "
+                + wrongTime(report)
+                + ". --time-format says the unit");
+      }
+      return wrong;
     }
   }
 
-  private String future(long timestampMs, ReadingReport report) {
-    EpochUnit unit = report.assumedUnit();
-    return Optional.ofNullable(unit)
-        .flatMap(assumed -> assumed.doubt(timestampMs, newest.toEpochMilli()))
+  private String wrongTime(ReadingReport report) {
+    if (report.futureCount() == 0) {
+      return report.doubt().orElseThrow();
+    }
+    return Optional.ofNullable(report.assumedUnit())
+        .flatMap(unit -> unit.doubt(report.firstFutureMs(), newest.toEpochMilli()))
         .orElse("they are from after " + newest);
   }
 
@@ -119,18 +106,19 @@ record TextImport(ClusterOptions cluster, Instant keptFrom, Instant newest, Path
   private void send(SampleBlocks blocks, Path directory, Progress progress)
       throws IOException, InterruptedException {
     BlockUploader.Totals totals = new BlockUploader.Totals();
-    try (Progress silent = Progress.hidden(cluster.command())) {
-      BlockUploader sender = new BlockUploader(cluster, silent);
-      blocks.make(block -> {
-        progress.step(block.name().toString());
-        totals.add(send(sender, block, directory), block);
-        progress.add(block.samples());
-      });
-    }
-    progress.say(Humanize.samples(totals.samples()) + " in " + totals);
-    if (totals.refused() > 0) {
+    BlockUploader sender = new BlockUploader(cluster, Progress.hidden(cluster.command()));
+    long samples = blocks.left();
+    LongAdder refused = new LongAdder(); // for another value at the same time
+    blocks.make(block -> {
+      progress.step(block.name().toString());
+      totals.add(send(sender, block, directory));
+      refused.add(block.refused());
+      progress.add(block.samples());
+    });
+    progress.say(Humanize.samples(samples - refused.sum()) + " in " + totals);
+    if (refused.sum() > 0) {
       progress.say(
-          Humanize.samples(totals.refused())
+          Humanize.samples(refused.sum())
               + " left out: the text has another value of the same series and time"
               + " before");
     }
@@ -145,7 +133,7 @@ record TextImport(ClusterOptions cluster, Instant keptFrom, Instant newest, Path
     if (written.isEmpty()) {
       return "empty";
     }
-    String result = sender.send(written.get());
+    String result = sender.send(written.get(), BlockLabels.NONE);
     TemporaryDirectory.delete(written.get());
     return result;
   }
@@ -159,19 +147,15 @@ record TextImport(ClusterOptions cluster, Instant keptFrom, Instant newest, Path
     boolean run(InputStream in, long sizeBytes, SampleReader text) throws IOException {
       ReadingReport report = new ReadingReport();
       LongAdder count = new LongAdder();
-      LongAdder future = new LongAdder();
       try (Progress reading = Progress.of(spec, Progress.Unit.BYTES, sizeBytes)) {
         SampleReader.Sink sink =
             (series, timestampMs, bits) -> {
               report.see(timestampMs, newest.toEpochMilli());
-              future.add(timestampMs > newest.toEpochMilli() ? 1 : 0);
               count.increment();
               if (count.sum() <= SHOWN_MAX) {
-                String value =
-                    bits == Samples.STALE ? "stale" : ExactText.of(Double.longBitsToDouble(bits));
-                reading.say(
-                    ReadingReport.printable(
-                        series + " " + value + " " + Instant.ofEpochMilli(timestampMs)));
+                String line =
+                    series + " " + ExactText.ofBits(bits) + " " + Instant.ofEpochMilli(timestampMs);
+                reading.say(ReadingReport.printable(line));
               }
             };
         text.read(new CountedInput(in, reading), sink, report);
@@ -182,9 +166,11 @@ record TextImport(ClusterOptions cluster, Instant keptFrom, Instant newest, Path
             Humanize.samples(count.sum())
                 + ", none is sent"
                 + (report.wrongCount() > 0 ? "; wrong lines: " + report.wrongCount() : "")
-                + (future.sum() > 0 ? "; from after " + newest + ": " + future.sum() : ""));
+                + (report.futureCount() > 0
+                    ? "; from after " + newest + ": " + report.futureCount()
+                    : ""));
       }
-      return report.wrongCount() + future.sum() == 0 && report.doubt().isEmpty();
+      return report.wrongCount() + report.futureCount() == 0 && report.doubt().isEmpty();
     }
   }
 

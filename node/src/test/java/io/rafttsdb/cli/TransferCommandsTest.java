@@ -228,6 +228,24 @@ final class TransferCommandsTest {
 
   /** Two servers have series of the same labels; only their blocks' meta.json tells them apart. */
   @Test
+  void samplesOfTheFutureAndSecondValuesAreCountedAndLeftOut() throws Exception {
+    long aheadS = System.currentTimeMillis() / 1000 + 86_400;
+    String text =
+        "early 1 %d\nearly 2 %d\nearly 3 %d\nearly 4 %d\n# EOF\n"
+            .formatted(T0_S, T0_S, aheadS, aheadS + 1);
+    String file = file("early.om", text).toString();
+
+    Program.Run dry = run(0, "import", "--dry-run", file);
+    Program.Run real = run(0, "import", file);
+
+    assertThat(dry.out()).containsPattern("4 samples, none is sent; from after \\S+: 2\n");
+    assertThat(real.out())
+        .contains("2 samples left out: they are from after ", "1 sample in 1 block: 1 imported")
+        .contains("1 sample left out: the text has another value");
+    assertThat(List.of(dry.exitCode(), real.exitCode())).containsOnly(ExitCode.NOT_DONE);
+  }
+
+  @Test
   void externalLabelsOfBlocksBecomeLabelsOfTheirSeries() throws Exception {
     Path eu = block("eu", "pod{cluster=\"own\"} 5 %1$d\npod 1 %1$d\npod{a=\"b\"} 2 %1$d\n");
     thanos(onlyBlock(eu), "{\"labels\": {\"cluster\": \"eu\", \"__org_id__\": \"7\"}}");

@@ -115,10 +115,7 @@ public interface SampleOutput {
       out.write(series);
       out.write(ExactText.seconds(timestampMs));
       out.write(',');
-      out.write(
-          valueBits == Sample.STALE_BITS
-              ? CsvSamples.STALE
-              : ExactText.of(Double.longBitsToDouble(valueBits)));
+      out.write(ExactText.ofBits(valueBits));
       out.write('\n');
     }
 
@@ -186,6 +183,10 @@ public interface SampleOutput {
     private static final int SECOND_MS = 1000;
 
     private ExactText() {}
+
+    public static String ofBits(long bits) {
+      return bits == Sample.STALE_BITS ? CsvSamples.STALE : of(Double.longBitsToDouble(bits));
+    }
 
     public static String of(double value) {
       if (Double.isNaN(value)) {

@@ -58,6 +58,8 @@ public interface SampleReader {
     private @Nullable String doubt;
     private long oldestMs = Long.MAX_VALUE;
     private long newestMs = Long.MIN_VALUE;
+    private long futureCount;
+    private long firstFutureMs;
 
     /** Records an interpretation that the user may want to know about. */
     void note(String note) {
@@ -96,6 +98,15 @@ public interface SampleReader {
       return assumedUnit;
     }
 
+    /** How many of the timestamps given to {@link #see} were after its {@code nowMs}. */
+    public long futureCount() {
+      return futureCount;
+    }
+
+    public long firstFutureMs() {
+      return firstFutureMs;
+    }
+
     public List<String> notes() {
       return List.copyOf(notes);
     }
@@ -114,6 +125,11 @@ public interface SampleReader {
      * of 1970; such times may be right only if the text has others from around those weeks.
      */
     public void see(long timestampMs, long nowMs) {
+      if (timestampMs > nowMs) {
+        firstFutureMs = futureCount == 0 ? timestampMs : firstFutureMs;
+        futureCount++;
+        return;
+      }
       EpochUnit unit = assumedUnit;
       if (unit == null || timestampMs >= UNSURE_END_MS) {
         return;
@@ -145,9 +161,13 @@ public interface SampleReader {
     public static String printable(String text) {
       String cut = text.length() > LENGTH_MAX ? text.substring(0, LENGTH_MAX) + "..." : text;
       StringBuilder printable = new StringBuilder(cut.length());
-      for (char c : cut.toCharArray()) {
-        printable.append(
-            Character.isISOControl(c) ? "\\x" + HexFormat.of().toHexDigits((byte) c) : c);
+      for (int i = 0; i < cut.length(); i++) {
+        char c = cut.charAt(i);
+        if (Character.isISOControl(c)) {
+          printable.append("\\x").append(HexFormat.of().toHexDigits((byte) c));
+        } else {
+          printable.append(c);
+        }
       }
       return printable.toString();
     }
