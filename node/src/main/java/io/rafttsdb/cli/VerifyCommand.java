@@ -83,8 +83,8 @@ final class VerifyCommand implements Callable<Integer> {
       Ulid name = new Ulid(clock.millis() << 16, System.nanoTime());
       boolean isMarked = false;
       for (MembersReport.Line line : report.members()) {
-        ShardCheck check = new ShardCheck(cluster, line.member(), shard, name);
-        isMarked |= check.begin(!statesOnly);
+        ShardCheck check = new ShardCheck(line.member(), shard, name);
+        isMarked |= check.begin();
         checks.add(check);
       }
       if (!isMarked) {
@@ -127,30 +127,16 @@ final class VerifyCommand implements Callable<Integer> {
     TextTable table = new TextTable(HEAD);
     boolean isAllWell = true;
     for (ShardCheck check : checks) {
-      List<String> hashes =
-          checks.stream()
-              .filter(other -> other.shard == check.shard)
-              .map(other -> other.hash)
-              .toList();
-      String result = check.result(hashes);
-      isAllWell &= result.equals(ShardCheck.SAME);
-      String hash = check.hash;
-      table.add(
-          List.of(
-              check.node,
-              Integer.toString(check.shard),
-              check.entry,
-              hash.isEmpty() ? "?" : hash.substring(0, HASH_SHOWN),
-              Long.toString(check.blocksRead()),
-              Long.toString(check.damaged()),
-              result));
+      List<String> row = check.row(checks);
+      isAllWell &= row.getLast().equals(ShardCheck.SAME);
+      table.add(row);
     }
     table.print(out);
     return isAllWell;
   }
 
   /** The state hash and block scrub of one shard on one node. Not thread-safe. */
-  private static final class ShardCheck {
+  private final class ShardCheck {
 
     static final String SAME = "same";
 
@@ -158,7 +144,6 @@ final class VerifyCommand implements Callable<Integer> {
     private static final String CHECK = "/api/v1/cluster/check";
     private static final String SCRUB = "/api/v1/cluster/scrub";
 
-    private final ClusterOptions cluster;
     private final String node;
     private final URI url;
     private final int shard;
@@ -173,8 +158,7 @@ final class VerifyCommand implements Callable<Integer> {
     private String failure = "";
 
     /** {@code name} identifies the log entry after which the states are compared. */
-    ShardCheck(ClusterOptions cluster, Member node, int shard, Ulid name) {
-      this.cluster = cluster;
+    ShardCheck(Member node, int shard, Ulid name) {
       this.node = node.name();
       this.url = cluster.member(node.httpAddress());
       this.shard = shard;
@@ -187,12 +171,12 @@ final class VerifyCommand implements Callable<Integer> {
     }
 
     /** Starts the check. Returns true if the node leads the shard and so has appended the entry. */
-    boolean begin(boolean readsBlocks) throws InterruptedException {
+    boolean begin() throws InterruptedException {
       try {
-        if (readsBlocks) {
+        if (!statesOnly) {
           scrub = request("POST", SCRUB).json().texts();
-          scrubNumber = number(scrub, "asked");
-          damagedBefore = number(scrub, "damaged");
+          scrubNumber = scrubbed("asked");
+          damagedBefore = scrubbed("damaged");
         }
         if (!"leader".equals(request("GET", ClusterOptions.STATUS).json().texts().get("role"))) {
           return false;
@@ -218,28 +202,41 @@ final class VerifyCommand implements Callable<Integer> {
             hash = found.group(2);
           }
         }
-        if (number(scrub, "done") < scrubNumber) {
+        if (!isScrubbed()) {
           scrub = request("GET", SCRUB).json().texts();
         }
-        return !hash.isEmpty() && number(scrub, "done") >= scrubNumber;
+        return !hash.isEmpty() && isScrubbed();
       } catch (IOException e) {
         failure = "does not answer: " + e.getMessage();
         return true;
       }
     }
 
-    private static long number(Map<String, String> fields, String name) {
-      return Long.parseLong(fields.getOrDefault(name, "0"));
+    private long scrubbed(String field) {
+      return Long.parseLong(scrub.getOrDefault(field, "0"));
+    }
+
+    private boolean isScrubbed() {
+      return scrubbed("done") >= scrubNumber;
+    }
+
+    /** The cells under {@link #HEAD}; {@code all} includes this check. */
+    List<String> row(List<ShardCheck> all) {
+      List<String> hashes =
+          all.stream().filter(other -> other.shard == shard).map(other -> other.hash).toList();
+      String shown = hash.isEmpty() ? "?" : hash.substring(0, HASH_SHOWN);
+      return List.of(
+          node, "" + shard, entry, shown, "" + blocksRead(), "" + damaged(), result(hashes));
     }
 
     /**
      * {@code hashes} has those of all nodes, including this one; an empty string is a missing hash.
      */
-    String result(List<String> hashes) {
+    private String result(List<String> hashes) {
       if (!failure.isEmpty()) {
         return failure;
       }
-      if (hash.isEmpty() || number(scrub, "done") < scrubNumber) {
+      if (hash.isEmpty() || !isScrubbed()) {
         return "not ready in time";
       }
       if (damaged() > 0) {
@@ -253,11 +250,11 @@ final class VerifyCommand implements Callable<Integer> {
     }
 
     long blocksRead() {
-      return number(scrub, "read");
+      return scrubbed("read");
     }
 
     long damaged() {
-      return number(scrub, "damaged") - damagedBefore;
+      return scrubbed("damaged") - damagedBefore;
     }
   }
 }
