@@ -89,16 +89,10 @@ final class CommandErrors
 
   @Override
   public int execute(ParseResult parsed) {
-    ParseResult last = parsed;
-    while (last.hasSubcommand()) {
-      last = last.subcommand();
+    CommandLine command = parsed.asCommandLineList().getLast();
+    if (!command.getCommandName().equals(SERVER)) {
+      command.getParseResult().matchedArgs().forEach(argument -> check(command, argument));
     }
-    if (!last.commandSpec().name().equals(SERVER)) {
-      for (ArgSpec argument : last.matchedArgs()) {
-        check(last.commandSpec().commandLine(), argument);
-      }
-    }
-    CommandLine command = last.commandSpec().commandLine();
     try {
       return new RunLast().execute(parsed);
     } finally {

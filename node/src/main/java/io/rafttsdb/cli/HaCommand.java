@@ -158,7 +158,6 @@ final class HaCommand implements Callable<Integer> {
         "  raft-tsdb ha prefer b --cluster eu --for 1h",
         "  raft-tsdb ha prefer b --cluster eu --for 0s    ends the preference"
       })
-  @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class Prefer implements Callable<Integer> {
 
     @Parameters(

@@ -83,7 +83,6 @@ final class MembersCommand implements Callable<Integer> {
         "The exit code is 0 if all nodes are ready, otherwise 5."
       },
       footer = "  raft-tsdb status --url http://b1:9090")
-  @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class Status implements Callable<Integer> {
 
     private static final String UNKNOWN = "?";
@@ -185,7 +184,6 @@ final class MembersCommand implements Callable<Integer> {
             + " to repeat."
       },
       footer = "  raft-tsdb add-node node4 --http b4:9090 --url http://b1:9090")
-  @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class AddNode implements Callable<Integer> {
 
     @Parameters(paramLabel = "NAME", description = "The node's name, as in its configuration.")
@@ -225,7 +223,6 @@ final class MembersCommand implements Callable<Integer> {
         "Permanently removes a member, running or not. A running node stops taking part"
             + " and reports that; its data directory is kept."
       })
-  @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class RemoveNode implements Callable<Integer> {
 
     @Parameters(paramLabel = "NAME", description = "The member's name.")
@@ -259,7 +256,6 @@ final class MembersCommand implements Callable<Integer> {
         "  raft-tsdb replace-node node3                  at the same addresses",
         "  raft-tsdb replace-node node3 --http b9:9090   at new addresses"
       })
-  @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class ReplaceNode implements Callable<Integer> {
 
     @Parameters(paramLabel = "NAME", description = "The name of the lost member and the new node.")
@@ -292,7 +288,6 @@ final class MembersCommand implements Callable<Integer> {
   @Command(
       name = "move-leader",
       description = "Transfers leadership to another voter that is up to date.")
-  @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class MoveLeader implements Callable<Integer> {
 
     @Parameters(
@@ -331,7 +326,6 @@ final class MembersCommand implements Callable<Integer> {
         "  raft-tsdb settings",
         "  raft-tsdb settings retention_time=30d retention_size=none"
       })
-  @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class SettingsCommand implements Callable<Integer> {
 
     @Mixin private ClusterOptions cluster;

@@ -203,7 +203,6 @@ public final class RaftTsdb implements Runnable {
       name = "completion",
       description = "Prints a completion script for bash and zsh.",
       footer = "  raft-tsdb completion                 for /etc/bash_completion.d/raft-tsdb")
-  @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class CompletionCommand implements Runnable {
 
     @Spec private CommandSpec spec;

@@ -74,10 +74,6 @@ final class RecoveryCommands {
       }
       return ConfigReader.read(config, flags);
     }
-
-    boolean acceptsLoss() {
-      return acceptLoss;
-    }
   }
 
   @Command(
@@ -115,7 +111,7 @@ final class RecoveryCommands {
           return ExitCode.OK;
         }
         print(out, logs);
-        if (!options.acceptsLoss()) {
+        if (!options.acceptLoss) {
           out.println("Nothing was changed. --accept-loss cuts the log there.");
           return ExitCode.START_REFUSED;
         }
@@ -129,7 +125,7 @@ final class RecoveryCommands {
         throws IOException, StartRefused, DirectoryRefused {
       DirectoryOwner owner = DirectoryOwner.of(directory);
       try {
-        return Recovery.repairLogs(directory, options.acceptsLoss());
+        return Recovery.repairLogs(directory, options.acceptLoss);
       } finally {
         owner.takeNew(directory);
       }
@@ -146,7 +142,7 @@ final class RecoveryCommands {
           continue;
         }
         out.println(damage.text());
-        if (options.acceptsLoss()) {
+        if (options.acceptLoss) {
           out.println("The log was cut; what was cut off is in " + damage.aside());
         }
       }
@@ -205,7 +201,7 @@ final class RecoveryCommands {
         return Recovery.run(
             from,
             config,
-            options.acceptsLoss(),
+            options.acceptLoss,
             ServerCommand.secureRandom(),
             line -> {
               err.println(line);

@@ -156,7 +156,6 @@ final class RulesCommand implements Runnable {
       name = "list",
       description = "Lists the cluster's rule groups.",
       footer = "  raft-tsdb rules list")
-  @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class ListRules implements Callable<Integer> {
 
     @Mixin private ClusterOptions cluster;
@@ -235,7 +234,6 @@ final class RulesCommand implements Runnable {
   }
 
   /** The base of load, diff and sync, which compare the cluster's rules with files. */
-  @SuppressWarnings("NullAway.Init") // picocli sets the fields
   abstract static class OfFiles implements Callable<Integer> {
 
     @Parameters(paramLabel = "FILE", arity = "1..*", description = FILES)
@@ -310,7 +308,6 @@ final class RulesCommand implements Runnable {
         "  raft-tsdb rules delete node          all groups of node.yml",
         "  raft-tsdb rules delete node disks    one of them"
       })
-  @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class Delete implements Callable<Integer> {
 
     @Parameters(
@@ -380,7 +377,6 @@ final class RulesCommand implements Runnable {
       },
       footer = "  raft-tsdb rules check alerts.yaml recording.yaml",
       exitCodeList = {"0:all files are valid", "5:a file is invalid or unreadable"})
-  @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class Check implements Callable<Integer> {
 
     @Spec private CommandSpec spec;

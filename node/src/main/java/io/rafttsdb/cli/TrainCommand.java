@@ -10,7 +10,6 @@ import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.node.Node;
 import io.rafttsdb.node.cluster.DataDirectory;
-import io.rafttsdb.node.cluster.Pause;
 import io.rafttsdb.node.cluster.StartRefused;
 import io.rafttsdb.node.config.Address;
 import io.rafttsdb.node.config.ConfigReader;
@@ -30,6 +29,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -60,23 +62,17 @@ final class TrainCommand implements Callable<Integer> {
     out.println("Running a small cluster for some seconds ...");
     out.flush();
     Path directory = Files.createTempDirectory("raft-tsdb-train-").toRealPath();
-    Thread training = Thread.currentThread();
-    Thread alarm =
-        Thread.ofVirtual()
-            .start(() -> {
-              try {
-                Pause.of(TRAINING_MAX);
-                training.interrupt();
-              } catch (InterruptedException e) {
-                // training finished in time
-              }
-            });
+    Executor late =
+        CompletableFuture.delayedExecutor(
+            TRAINING_MAX.toSeconds(), TimeUnit.SECONDS, Runnable::run);
+    CompletableFuture<Void> alarm =
+        CompletableFuture.runAsync(Thread.currentThread()::interrupt, late);
     try (TrainingRun run = new TrainingRun(directory, InstantSource.system())) {
       run.run();
     } catch (InterruptedException e) {
       out.println("This machine is busy: what was learnt until now is kept.");
     } finally {
-      alarm.interrupt();
+      alarm.cancel(false);
     }
     out.println("The Java machine writes down what it has learnt; that takes some seconds more.");
     out.flush();
