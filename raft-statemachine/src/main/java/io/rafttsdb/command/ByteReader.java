@@ -2,12 +2,15 @@ package io.rafttsdb.command;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rafttsdb.command.CommandCodec.UnknownFormat;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.CharacterCodingException;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Locale;
 
 /**
@@ -64,16 +67,32 @@ final class ByteReader {
     int start = offset;
     long count = uvarint();
     if (count < 0 || count > remaining() / bytesEachMin) {
-      throw new MalformedBytes(
-          String.format(
-              Locale.ROOT,
-              "%s count %s at offset %s, with %s bytes left",
-              what,
-              Long.toUnsignedString(count),
-              start,
-              remaining()));
+      throw MalformedBytes.of(
+          "%s count %s at offset %s, with %s bytes left",
+          what, Long.toUnsignedString(count), start, remaining());
     }
     return (int) count;
+  }
+
+  /** Reads a value from the next bytes. */
+  @FunctionalInterface
+  interface Decoder<T> {
+    T read() throws MalformedBytes, UnknownFormat;
+  }
+
+  /** Reads a {@link #count}, then that many elements. */
+  <T> List<T> list(String what, int bytesEachMin, Decoder<T> element)
+      throws MalformedBytes, UnknownFormat {
+    int count = count(what, bytesEachMin);
+    List<T> elements = new ArrayList<>(count);
+    for (int i = 0; i < count; i++) {
+      elements.add(element.read());
+    }
+    return elements;
+  }
+
+  long signed() throws MalformedBytes {
+    return unzigzag(uvarint());
   }
 
   long fixed64() throws MalformedBytes {
@@ -150,6 +169,11 @@ final class ByteReader {
 
     MalformedBytes(String reason) {
       super(reason, null, false, false);
+    }
+
+    @SuppressWarnings("AnnotateFormatMethod") // no dependency on its annotations
+    static MalformedBytes of(String format, Object... values) {
+      return new MalformedBytes(String.format(Locale.ROOT, format, values));
     }
   }
 }

@@ -6,6 +6,8 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 import java.util.Arrays;
+import java.util.List;
+import java.util.function.Consumer;
 
 /** A growable, append-only byte array. Not thread-safe. */
 final class ByteWriter {
@@ -39,6 +41,10 @@ final class ByteWriter {
     bytes[length++] = (byte) rest;
   }
 
+  void signed(long value) {
+    uvarint(zigzag(value));
+  }
+
   void fixed64(long value) {
     reserve(8);
     LONG.set(bytes, length, value);
@@ -51,11 +57,21 @@ final class ByteWriter {
     length += source.length;
   }
 
+  /** Writes a length, then the bytes. */
+  void sized(byte[] source) {
+    uvarint(source.length);
+    raw(source);
+  }
+
+  /** Writes a count, then the elements. */
+  <T> void list(List<T> elements, Consumer<T> element) {
+    uvarint(elements.size());
+    elements.forEach(element);
+  }
+
   /** Writes a length-prefixed UTF-8 string. */
   void text(String text) {
-    byte[] utf8 = text.getBytes(UTF_8);
-    uvarint(utf8.length);
-    raw(utf8);
+    sized(text.getBytes(UTF_8));
   }
 
   /** A section: its id, its length, its bytes. */

@@ -1,5 +1,6 @@
 package io.rafttsdb.command;
 
+import io.rafttsdb.command.ByteReader.Decoder;
 import io.rafttsdb.command.ByteReader.MalformedBytes;
 import io.rafttsdb.command.CommandCodec.UnknownFormat;
 import io.rafttsdb.storage.manifest.BlockFacts;
@@ -65,26 +66,13 @@ public final class CommandCodec {
       case LogCommand.Append(List<SampleBatch> batches) ->
           joinRequests(batches.stream().map(CommandCodec::encodeRequest).toList());
       case LogCommand.Configure(Settings settings) ->
-          encoded(
-              KIND_CONFIGURE,
-              out -> {
-                out.uvarint(settings.blockRangeMs());
-                out.uvarint(settings.outOfOrderWindowMs());
-                out.uvarint(settings.retentionMs());
-                out.uvarint(settings.retentionBytes());
-                out.uvarint(settings.rangeFactor());
-                if (!settings.ingest().equals(IngestSettings.OFF)) {
-                  byte[] texts = settings.ingest().texts().canonical();
-                  out.uvarint(texts.length);
-                  out.raw(texts);
-                }
-              });
+          encoded(KIND_CONFIGURE, out -> encode(settings, out));
       case LogCommand.CutHead(long upToMs, Ulid ulid) ->
           encoded(
               KIND_CUT_HEAD,
               out -> {
                 out.u8(BlockFacts.BUILDER_VERSION);
-                out.uvarint(ByteWriter.zigzag(upToMs));
+                out.signed(upToMs);
                 encode(ulid, out);
               });
       case LogCommand.CutOutOfOrder(List<ImmutableHeadRange> ranges) ->
@@ -146,6 +134,17 @@ public final class CommandCodec {
     };
   }
 
+  private static void encode(Settings settings, ByteWriter out) {
+    out.uvarint(settings.blockRangeMs());
+    out.uvarint(settings.outOfOrderWindowMs());
+    out.uvarint(settings.retentionMs());
+    out.uvarint(settings.retentionBytes());
+    out.uvarint(settings.rangeFactor());
+    if (!settings.ingest().equals(IngestSettings.OFF)) {
+      out.sized(settings.ingest().texts().canonical());
+    }
+  }
+
   private static void encode(Transaction transaction, ByteWriter out) {
     out.uvarint(transaction.conditions().size());
     for (Condition each : transaction.conditions()) {
@@ -163,15 +162,13 @@ public final class CommandCodec {
     }
     SampleBatch samples = transaction.samples();
     if (samples != null) {
-      byte[] request = encodeRequest(samples);
-      out.uvarint(request.length);
-      out.raw(request);
+      out.sized(encodeRequest(samples));
     }
   }
 
   private static void encodeRange(long fromMs, long toMs, ByteWriter out) {
-    out.uvarint(ByteWriter.zigzag(fromMs));
-    out.uvarint(ByteWriter.zigzag(toMs));
+    out.signed(fromMs);
+    out.signed(toMs);
   }
 
   /** Encodes one request, to be put into an entry by {@link #joinRequests}. */
@@ -198,11 +195,7 @@ public final class CommandCodec {
     ByteWriter out = new ByteWriter(size);
     out.u8(FORMAT_VERSION);
     out.u8(KIND_APPEND);
-    out.uvarint(requests.size());
-    for (byte[] request : requests) {
-      out.uvarint(request.length);
-      out.raw(request);
-    }
+    out.list(requests, out::sized);
     return out.toBytes();
   }
 
@@ -229,7 +222,7 @@ public final class CommandCodec {
       int kind = in.u8();
       LogCommand command =
           switch (kind) {
-            case KIND_APPEND -> decodeAppend(in);
+            case KIND_APPEND -> new LogCommand.Append(in.list("request", 1, () -> request(in)));
             case KIND_CONFIGURE -> decodeConfigure(in);
             case KIND_CUT_HEAD -> cutHead(in);
             case KIND_CUT_OUT_OF_ORDER -> cutOutOfOrder(in);
@@ -239,8 +232,8 @@ public final class CommandCodec {
             case KIND_DELETE -> delete(in);
             case KIND_CLUSTER_VERSION -> decodeVersion(in);
             case KIND_FREEZE -> new LogCommand.Freeze(ulid(in));
-            case KIND_IMPORT_BLOCK -> importBlock(in);
-            case KIND_RESTORE -> new LogCommand.Restore(zigzag(in), zigzag(in));
+            case KIND_IMPORT_BLOCK -> valid("", () -> importBlock(in));
+            case KIND_RESTORE -> new LogCommand.Restore(in.signed(), in.signed());
             case KIND_COMMIT -> new LogCommand.Commit(transaction(in));
             default -> throw new UnknownFormat("command kind", kind, "kinds 1 to " + KIND_COMMIT);
           };
@@ -249,15 +242,6 @@ public final class CommandCodec {
     } catch (MalformedBytes e) {
       return new LogCommand.Malformed(String.valueOf(e.getMessage()));
     }
-  }
-
-  private static LogCommand decodeAppend(ByteReader in) throws MalformedBytes, UnknownFormat {
-    int count = in.count("request", 1);
-    List<SampleBatch> batches = new ArrayList<>(count);
-    for (int i = 0; i < count; i++) {
-      batches.add(RequestCodec.decode(in.slice("request")));
-    }
-    return new LogCommand.Append(batches);
   }
 
   private static LogCommand decodeConfigure(ByteReader in) throws MalformedBytes {
@@ -301,47 +285,53 @@ public final class CommandCodec {
   }
 
   private static Transaction transaction(ByteReader in) throws MalformedBytes, UnknownFormat {
-    List<Condition> conditions = new ArrayList<>();
-    for (int left = in.count("condition", 2); left > 0; left--) {
-      conditions.add(new Condition(in.text(), in.uvarint()));
+    List<Condition> conditions =
+        in.list("condition", 2, () -> new Condition(in.text(), in.uvarint()));
+    List<Change> changes = in.list("change", 2, () -> change(in));
+    SampleBatch samples = in.remaining() == 0 ? null : request(in);
+    return valid("transaction: ", () -> new Transaction(conditions, changes, samples));
+  }
+
+  private static Change change(ByteReader in) throws MalformedBytes {
+    String key = in.text();
+    int what = in.u8();
+    if (what > KEY_HAS_VALUE) {
+      throw new MalformedBytes("change " + what + " of key " + key + ", expected 0 or 1");
     }
-    List<Change> changes = new ArrayList<>();
-    for (int left = in.count("change", 2); left > 0; left--) {
-      String key = in.text();
-      int what = in.u8();
-      if (what > KEY_HAS_VALUE) {
-        throw new MalformedBytes("change " + what + " of key " + key + ", expected 0 or 1");
-      }
-      changes.add(new Change(key, what == KEY_GOES ? null : in.text()));
-    }
-    SampleBatch samples = in.remaining() == 0 ? null : RequestCodec.decode(in.slice("request"));
+    return new Change(key, what == KEY_GOES ? null : in.text());
+  }
+
+  private static SampleBatch request(ByteReader in) throws MalformedBytes, UnknownFormat {
+    return RequestCodec.decode(in.slice("request"));
+  }
+
+  /** Builds a value whose constructor checks it; a refusal becomes the reason after the prefix. */
+  private static <T> T valid(String prefix, Decoder<T> value) throws MalformedBytes, UnknownFormat {
     try {
-      return new Transaction(conditions, changes, samples);
+      return value.read();
     } catch (IllegalArgumentException e) {
-      throw new MalformedBytes("transaction: " + e.getMessage());
+      throw new MalformedBytes(prefix + e.getMessage());
     }
   }
 
   private static LogCommand cutHead(ByteReader in) throws MalformedBytes, UnknownFormat {
     checkWriter(in);
-    return new LogCommand.CutHead(zigzag(in), ulid(in));
+    return new LogCommand.CutHead(in.signed(), ulid(in));
   }
 
   private static LogCommand cutOutOfOrder(ByteReader in) throws MalformedBytes, UnknownFormat {
     checkWriter(in);
-    int count = in.count("range", ULID_BYTES + 2);
-    List<ImmutableHeadRange> ranges = new ArrayList<>(count);
-    for (int i = 0; i < count; i++) {
-      Ulid ulid = ulid(in);
-      long fromMs = zigzag(in);
-      long upToMs = zigzag(in);
-      if (fromMs >= upToMs) {
-        throw new MalformedBytes("range " + ulid + " from " + fromMs + " up to " + upToMs);
-      }
-      ranges.add(
-          new ImmutableHeadRange(ulid, ImmutableHeadRange.Kind.OUT_OF_ORDER, fromMs, upToMs));
+    return new LogCommand.CutOutOfOrder(in.list("range", ULID_BYTES + 2, () -> range(in)));
+  }
+
+  private static ImmutableHeadRange range(ByteReader in) throws MalformedBytes {
+    Ulid ulid = ulid(in);
+    long fromMs = in.signed();
+    long upToMs = in.signed();
+    if (fromMs >= upToMs) {
+      throw new MalformedBytes("range " + ulid + " from " + fromMs + " up to " + upToMs);
     }
-    return new LogCommand.CutOutOfOrder(ranges);
+    return new ImmutableHeadRange(ulid, ImmutableHeadRange.Kind.OUT_OF_ORDER, fromMs, upToMs);
   }
 
   private static void encode(BlockFacts facts, ByteWriter out) {
@@ -352,13 +342,11 @@ public final class CommandCodec {
     out.uvarint(facts.samples());
   }
 
-  private static BlockFacts facts(ByteReader in) throws MalformedBytes {
+  private static BlockFacts facts(ByteReader in) throws MalformedBytes, UnknownFormat {
     Digest checksum = Digest.of(in.raw(Digest.BYTES));
-    try {
-      return new BlockFacts(checksum, in.uvarint(), in.uvarint(), in.uvarint(), in.uvarint());
-    } catch (IllegalArgumentException e) {
-      throw new MalformedBytes("block: " + e.getMessage());
-    }
+    return valid(
+        "block: ",
+        () -> new BlockFacts(checksum, in.uvarint(), in.uvarint(), in.uvarint(), in.uvarint()));
   }
 
   private static LogCommand compact(ByteReader in) throws MalformedBytes, UnknownFormat {
@@ -366,9 +354,9 @@ public final class CommandCodec {
     return new LogCommand.Compact(ulid(in), ulids(in));
   }
 
-  private static LogCommand delete(ByteReader in) throws MalformedBytes {
-    long minMs = zigzag(in);
-    long maxMs = zigzag(in);
+  private static LogCommand delete(ByteReader in) throws MalformedBytes, UnknownFormat {
+    long minMs = in.signed();
+    long maxMs = in.signed();
     int count = in.count("matcher", MATCHER_BYTES_MIN);
     List<Matcher> matchers = new ArrayList<>(count);
     for (int i = 0; i < count; i++) {
@@ -376,31 +364,16 @@ public final class CommandCodec {
       if (type >= MATCHER_TYPES.size()) {
         throw new MalformedBytes("matcher type " + type + ", expected 0 to 3");
       }
-      String name = in.text();
-      String value = in.text();
-      try {
-        matchers.add(new Matcher(MATCHER_TYPES.get(type), name, value));
-      } catch (IllegalArgumentException e) {
-        throw new MalformedBytes("matcher " + i + ": " + e.getMessage());
-      }
+      matchers.add(
+          valid(
+              "matcher " + i + ": ",
+              () -> new Matcher(MATCHER_TYPES.get(type), in.text(), in.text())));
     }
-    try {
-      return new LogCommand.Delete(matchers, minMs, maxMs);
-    } catch (IllegalArgumentException e) {
-      throw new MalformedBytes(String.valueOf(e.getMessage()));
-    }
+    return valid("", () -> new LogCommand.Delete(matchers, minMs, maxMs));
   }
 
-  private static LogCommand importBlock(ByteReader in) throws MalformedBytes {
-    Ulid ulid = ulid(in);
-    long minMs = zigzag(in);
-    long endMs = zigzag(in);
-    BlockFacts facts = facts(in);
-    try {
-      return new LogCommand.ImportBlock(ulid, minMs, endMs, facts);
-    } catch (IllegalArgumentException e) {
-      throw new MalformedBytes(String.valueOf(e.getMessage()));
-    }
+  private static LogCommand importBlock(ByteReader in) throws MalformedBytes, UnknownFormat {
+    return new LogCommand.ImportBlock(ulid(in), in.signed(), in.signed(), facts(in));
   }
 
   /** Checks the block builder's version: another builder would write different bytes. */
@@ -412,17 +385,11 @@ public final class CommandCodec {
   }
 
   private static void encode(List<Ulid> ulids, ByteWriter out) {
-    out.uvarint(ulids.size());
-    ulids.forEach(ulid -> encode(ulid, out));
+    out.list(ulids, ulid -> encode(ulid, out));
   }
 
-  private static List<Ulid> ulids(ByteReader in) throws MalformedBytes {
-    int count = in.count("block", ULID_BYTES);
-    List<Ulid> ulids = new ArrayList<>(count);
-    for (int i = 0; i < count; i++) {
-      ulids.add(ulid(in));
-    }
-    return ulids;
+  private static List<Ulid> ulids(ByteReader in) throws MalformedBytes, UnknownFormat {
+    return in.list("block", ULID_BYTES, () -> ulid(in));
   }
 
   private static void encode(Ulid ulid, ByteWriter out) {
@@ -432,10 +399,6 @@ public final class CommandCodec {
 
   private static Ulid ulid(ByteReader in) throws MalformedBytes {
     return new Ulid(in.fixed64(), in.fixed64());
-  }
-
-  private static long zigzag(ByteReader in) throws MalformedBytes {
-    return ByteReader.unzigzag(in.uvarint());
   }
 
   /**

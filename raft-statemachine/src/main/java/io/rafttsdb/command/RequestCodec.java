@@ -14,7 +14,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -48,6 +47,8 @@ final class RequestCodec {
 
   /** Code of a row that is defined by labels; other rows have {@code zigzag(step) + 1}. */
   private static final long DEFINED_BY_LABELS = 0;
+
+  private static final ByteReader EMPTY = new ByteReader(new byte[0]);
 
   private RequestCodec() {}
 
@@ -101,9 +102,7 @@ final class RequestCodec {
     ByteWriter definitions = new ByteWriter(64);
     for (int row = 0; row < batch.rowCount(); row++) {
       if (batch.ref(row) == SampleBatch.NO_REF) {
-        byte[] canonical = batch.definition(row).canonical();
-        definitions.uvarint(canonical.length);
-        definitions.raw(canonical);
+        definitions.sized(batch.definition(row).canonical());
       }
     }
     if (definitions.length() > 0) {
@@ -145,10 +144,8 @@ final class RequestCodec {
         values.fixed64(batch.valueBits(i));
         floatsBefore++;
       } else {
-        byte[] bytes = HistogramEncoding.encode(histogram);
         histograms.uvarint(floatsBefore);
-        histograms.uvarint(bytes.length);
-        histograms.raw(bytes);
+        histograms.sized(HistogramEncoding.encode(histogram));
         floatsBefore = 0;
       }
     }
@@ -230,18 +227,16 @@ final class RequestCodec {
   }
 
   static SampleBatch decode(ByteReader in) throws MalformedBytes, UnknownFormat {
-    Sections sections = new Sections(in);
-    long[] refs = decodeRows(sections.get(ROWS));
-    @Nullable Labels[] definitions = decodeDefinitions(sections.get(DEFINITIONS), refs);
-    ByteReader values = sections.get(VALUES);
+    ByteReader[] sections = sections(in);
+    long[] refs = decodeRows(sections[ROWS]);
+    @Nullable Labels[] definitions = decodeDefinitions(sections[DEFINITIONS], refs);
+    ByteReader values = sections[VALUES];
     int floatCount = values.remaining() / 8;
-    PlacedHistograms histograms = new PlacedHistograms(sections.get(HISTOGRAMS), floatCount);
+    PlacedHistograms histograms = new PlacedHistograms(sections[HISTOGRAMS], floatCount);
     int sampleCount = floatCount + histograms.count();
-    int[] sampleEnds = decodeSampleEnds(sections, refs.length, sampleCount);
+    int[] sampleEnds = decodeSampleEnds(sections[SAMPLE_COUNTS], refs.length, sampleCount);
     long[] timestampsMs =
-        sampleCount == 0
-            ? new long[0]
-            : SectionCodec.timestamps(sections.get(TIMESTAMPS), sampleCount);
+        sampleCount == 0 ? new long[0] : SectionCodec.timestamps(sections[TIMESTAMPS], sampleCount);
     long[] valueBits = values.fixed64s(floatCount);
     values.expectEnd("the values");
     return new SampleBatch(
@@ -251,38 +246,26 @@ final class RequestCodec {
         timestampsMs,
         histograms.spread(valueBits),
         histograms.column(sampleCount),
-        decodeStarts(sections.get(STARTS), sampleCount),
-        SectionCodec.exemplars(sections.get(EXEMPLARS), refs.length),
-        SectionCodec.metadata(sections.get(METADATA)),
-        decodeSenders(sections.get(SENDERS), refs.length));
+        decodeStarts(sections[STARTS], sampleCount),
+        SectionCodec.exemplars(sections[EXEMPLARS], refs.length),
+        SectionCodec.metadata(sections[METADATA]),
+        decodeSenders(sections[SENDERS], refs.length));
   }
 
   private static BitSet decodeStarts(ByteReader in, int sampleCount) throws MalformedBytes {
     BitSet starts = new BitSet(0);
-    int start = nextStart(in, 0, sampleCount);
-    while (start >= 0) {
-      starts.set(start);
-      start = nextStart(in, start + 1, sampleCount);
+    int after = 0;
+    while (in.remaining() > 0) {
+      long between = in.uvarint();
+      if (between < 0 || between >= sampleCount - after) {
+        throw MalformedBytes.of(
+            "a start %s samples after %s, of which there are %s",
+            Long.toUnsignedString(between), after, sampleCount);
+      }
+      starts.set(after + (int) between);
+      after += (int) between + 1;
     }
     return starts;
-  }
-
-  /** The next sample that is a start, or -1. */
-  private static int nextStart(ByteReader in, int after, int sampleCount) throws MalformedBytes {
-    if (in.remaining() == 0) {
-      return -1;
-    }
-    long between = in.uvarint();
-    if (between < 0 || between >= sampleCount - after) {
-      throw new MalformedBytes(
-          String.format(
-              Locale.ROOT,
-              "a start %s samples after %s, of which there are %s",
-              Long.toUnsignedString(between),
-              after,
-              sampleCount));
-    }
-    return after + (int) between;
   }
 
   private static long[] decodeRows(ByteReader in) throws MalformedBytes {
@@ -322,21 +305,16 @@ final class RequestCodec {
     return definitions;
   }
 
-  private static int[] decodeSampleEnds(Sections sections, int rowCount, int sampleCount)
+  private static int[] decodeSampleEnds(ByteReader in, int rowCount, int sampleCount)
       throws MalformedBytes {
     int[] ends = new int[rowCount];
     int end = 0;
-    if (sections.has(SAMPLE_COUNTS)) {
-      ByteReader in = sections.get(SAMPLE_COUNTS);
+    if (in.remaining() > 0) {
       for (int row = 0; row < rowCount; row++) {
         long count = in.uvarint();
         if (count < 0 || count > sampleCount - end) {
-          throw new MalformedBytes(
-              String.format(
-                  Locale.ROOT,
-                  "row %s of %s samples, more than there are",
-                  row,
-                  Long.toUnsignedString(count)));
+          throw MalformedBytes.of(
+              "row %s of %s samples, more than there are", row, Long.toUnsignedString(count));
         }
         end += (int) count;
         ends[row] = end;
@@ -353,37 +331,26 @@ final class RequestCodec {
     return ends;
   }
 
-  private static final class Sections {
-    private static final ByteReader NONE = new ByteReader(new byte[0]);
-
-    private final ByteReader[] byId = new ByteReader[SENDERS + 1];
-
-    Sections(ByteReader in) throws MalformedBytes, UnknownFormat {
-      Arrays.fill(byId, NONE);
-      int previous = 0;
-      while (in.remaining() > 0) {
-        int id = in.u8();
-        if (id <= previous) {
-          throw new MalformedBytes("section " + id + " after section " + previous);
-        }
-        if (id >= RESERVED_FIRST && id <= RESERVED_LAST) {
-          throw new UnknownFormat("section", id, "sections 1 to " + SENDERS);
-        }
-        if (id > RESERVED_LAST) {
-          throw new MalformedBytes("section " + id + ", expected 1 to " + RESERVED_LAST);
-        }
-        byId[id] = in.slice("section " + id);
-        previous = id;
+  /** The sections of a request by id; one that was left out is empty. */
+  private static ByteReader[] sections(ByteReader in) throws MalformedBytes, UnknownFormat {
+    ByteReader[] byId = new ByteReader[SENDERS + 1];
+    Arrays.fill(byId, EMPTY);
+    int previous = 0;
+    while (in.remaining() > 0) {
+      int id = in.u8();
+      if (id <= previous) {
+        throw new MalformedBytes("section " + id + " after section " + previous);
       }
+      if (id >= RESERVED_FIRST && id <= RESERVED_LAST) {
+        throw new UnknownFormat("section", id, "sections 1 to " + SENDERS);
+      }
+      if (id > RESERVED_LAST) {
+        throw new MalformedBytes("section " + id + ", expected 1 to " + RESERVED_LAST);
+      }
+      byId[id] = in.slice("section " + id);
+      previous = id;
     }
-
-    boolean has(int id) {
-      return byId[id].remaining() > 0;
-    }
-
-    ByteReader get(int id) {
-      return byId[id];
-    }
+    return byId;
   }
 
   /** The histograms of a request and their places among its samples. */
@@ -398,13 +365,9 @@ final class RequestCodec {
         long floatsBefore = in.uvarint();
         place += floatsBefore + 1;
         if (floatsBefore < 0 || place < 0 || place - histograms.size() > floatCount) {
-          throw new MalformedBytes(
-              String.format(
-                  Locale.ROOT,
-                  "histogram %s after %s floats, of which there are %s",
-                  histograms.size(),
-                  Long.toUnsignedString(floatsBefore),
-                  floatCount));
+          throw MalformedBytes.of(
+              "histogram %s after %s floats, of which there are %s",
+              histograms.size(), Long.toUnsignedString(floatsBefore), floatCount);
         }
         byte[] bytes = in.slice("histogram").rest();
         try {

@@ -9,7 +9,6 @@ import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleBatch.RowExemplar;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 
 /**
  * Contents of the sections of a request that are more than a column of numbers
@@ -35,10 +34,9 @@ final class SectionCodec {
     for (RowExemplar each : exemplars) {
       Exemplar exemplar = each.exemplar();
       out.uvarint(each.row() - row);
-      out.uvarint(ByteWriter.zigzag(exemplar.timestampMs() - timestampMs));
+      out.signed(exemplar.timestampMs() - timestampMs);
       out.fixed64(exemplar.valueBits());
-      out.uvarint(exemplar.labels().canonical().length);
-      out.raw(exemplar.labels().canonical());
+      out.sized(exemplar.labels().canonical());
       row = each.row();
       timestampMs = exemplar.timestampMs();
     }
@@ -53,17 +51,12 @@ final class SectionCodec {
     while (in.remaining() > 0) {
       long step = in.uvarint();
       if (step < 0 || step >= rowCount - row) {
-        throw new MalformedBytes(
-            String.format(
-                Locale.ROOT,
-                "exemplar %s of row %s + %s, of %s",
-                exemplars.size(),
-                row,
-                Long.toUnsignedString(step),
-                rowCount));
+        throw MalformedBytes.of(
+            "exemplar %s of row %s + %s, of %s",
+            exemplars.size(), row, Long.toUnsignedString(step), rowCount);
       }
       row += (int) step;
-      timestampMs += ByteReader.unzigzag(in.uvarint());
+      timestampMs += in.signed();
       long valueBits = in.fixed64();
       byte[] labels = in.slice("labels of an exemplar").rest();
       try {
