@@ -9,16 +9,16 @@ import io.rafttsdb.storage.manifest.ManifestPart.Origin;
 import io.rafttsdb.storage.manifest.ManifestPart.Parent;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.Ulid;
-import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 
 /** The binary form of a manifest (docs/format/manifest.md); canonical, as the state hash needs. */
 public final class ManifestCodec {
@@ -126,73 +126,68 @@ public final class ManifestCodec {
   }
 
   public static Manifest decode(byte[] bytes) {
-    try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes))) {
-      int version = in.readUnsignedByte();
+    ByteBuffer in = ByteBuffer.wrap(bytes);
+    try {
+      int version = Byte.toUnsignedInt(in.get());
       if (version != VERSION) {
         throw new IllegalArgumentException(
             "manifest of version " + version + ", expected version " + VERSION);
       }
-      long lastDelete = in.readLong();
-      List<ManifestPart> parts = new ArrayList<>();
-      for (int left = count(in, PART_BYTES_MIN); left > 0; left--) {
-        parts.add(part(in));
-      }
-      List<OrderedCompaction> compactions = new ArrayList<>();
-      for (int left = count(in, Long.BYTES); left > 0; left--) {
-        compactions.add(new OrderedCompaction(ulid(in), ulids(in), in.readLong()));
-      }
+      long lastDelete = in.getLong();
+      List<ManifestPart> parts = list(in, PART_BYTES_MIN, () -> part(in));
+      List<OrderedCompaction> compactions =
+          list(in, Long.BYTES, () -> new OrderedCompaction(ulid(in), ulids(in), in.getLong()));
       List<BlockDelete> deletes = deletes(in);
-      if (in.available() > 0) {
-        throw new IllegalArgumentException(in.available() + " bytes after the manifest's end");
+      if (in.hasRemaining()) {
+        throw new IllegalArgumentException(in.remaining() + " bytes after the manifest's end");
       }
       return new Manifest(parts, compactions, deletes, lastDelete);
-    } catch (IOException e) {
+    } catch (BufferUnderflowException e) {
       throw new IllegalArgumentException("manifest that ends after " + bytes.length + " bytes", e);
     }
   }
 
-  private static ManifestPart part(DataInputStream in) throws IOException {
+  private static ManifestPart part(ByteBuffer in) {
     Ulid ulid = ulid(in);
-    Origin origin = constant(ORIGINS, in.readUnsignedByte(), "origin");
-    long minMs = in.readLong();
-    long endMs = in.readLong();
-    int level = in.readInt();
+    Origin origin = constant(in, ORIGINS, "origin");
+    long minMs = in.getLong();
+    long endMs = in.getLong();
+    int level = in.getInt();
     List<Ulid> sources = ulids(in);
-    long bakedDelete = in.readLong();
-    List<Parent> parents = new ArrayList<>();
-    for (int left = count(in, 2 * Long.BYTES); left > 0; left--) {
-      parents.add(new Parent(ulid(in), deletes(in)));
-    }
+    long bakedDelete = in.getLong();
+    List<Parent> parents = list(in, 2 * Long.BYTES, () -> new Parent(ulid(in), deletes(in)));
     BlockFacts facts = null;
-    if (in.readUnsignedByte() != WITHOUT_FACTS) {
+    if (in.get() != WITHOUT_FACTS) {
       Digest checksum = Digest.of(bytes(in, Digest.BYTES));
-      facts = new BlockFacts(checksum, in.readLong(), in.readLong(), in.readLong(), in.readLong());
+      facts = new BlockFacts(checksum, in.getLong(), in.getLong(), in.getLong(), in.getLong());
     }
     return new ManifestPart(
         ulid, origin, minMs, endMs, level, sources, bakedDelete, parents, facts);
   }
 
-  private static List<BlockDelete> deletes(DataInputStream in) throws IOException {
-    List<BlockDelete> deletes = new ArrayList<>();
-    for (int left = count(in, Long.BYTES); left > 0; left--) {
-      deletes.add(delete(in));
-    }
-    return deletes;
+  private static List<BlockDelete> deletes(ByteBuffer in) {
+    return list(in, Long.BYTES, () -> delete(in));
   }
 
-  private static BlockDelete delete(DataInputStream in) throws IOException {
-    long number = in.readLong();
-    long minMs = in.readLong();
-    long maxMs = in.readLong();
-    List<Matcher> matchers = new ArrayList<>();
-    for (int left = count(in, 1); left > 0; left--) {
-      Matcher.Type type = constant(TYPES, in.readUnsignedByte(), "matcher type");
-      matchers.add(new Matcher(type, text(in), text(in)));
-    }
+  private static BlockDelete delete(ByteBuffer in) {
+    long number = in.getLong();
+    long minMs = in.getLong();
+    long maxMs = in.getLong();
+    List<Matcher> matchers =
+        list(in, 1, () -> new Matcher(constant(in, TYPES, "matcher type"), text(in), text(in)));
     return new BlockDelete(number, matchers, minMs, maxMs);
   }
 
-  private static <T> T constant(List<T> constants, int code, String what) {
+  private static <T> List<T> list(ByteBuffer in, int bytesEach, Supplier<T> element) {
+    List<T> elements = new ArrayList<>();
+    for (int left = count(in, bytesEach); left > 0; left--) {
+      elements.add(element.get());
+    }
+    return elements;
+  }
+
+  private static <T> T constant(ByteBuffer in, List<T> constants, String what) {
+    int code = Byte.toUnsignedInt(in.get());
     if (code >= constants.size()) {
       throw new IllegalArgumentException(
           what + " " + code + ", expected less than " + constants.size());
@@ -200,7 +195,7 @@ public final class ManifestCodec {
     return constants.get(code);
   }
 
-  private static String text(DataInputStream in) throws IOException {
+  private static String text(ByteBuffer in) {
     byte[] utf8 = bytes(in, count(in, 1));
     try {
       return UTF_8.newDecoder().decode(ByteBuffer.wrap(utf8)).toString();
@@ -209,32 +204,28 @@ public final class ManifestCodec {
     }
   }
 
-  private static List<Ulid> ulids(DataInputStream in) throws IOException {
-    List<Ulid> ulids = new ArrayList<>();
-    for (int left = count(in, 2 * Long.BYTES); left > 0; left--) {
-      ulids.add(ulid(in));
-    }
-    return ulids;
+  private static List<Ulid> ulids(ByteBuffer in) {
+    return list(in, 2 * Long.BYTES, () -> ulid(in));
   }
 
-  private static Ulid ulid(DataInputStream in) throws IOException {
-    return new Ulid(in.readLong(), in.readLong());
+  private static Ulid ulid(ByteBuffer in) {
+    return new Ulid(in.getLong(), in.getLong());
   }
 
-  private static byte[] bytes(DataInputStream in, int length) throws IOException {
+  private static byte[] bytes(ByteBuffer in, int length) {
     byte[] bytes = new byte[length];
-    in.readFully(bytes);
+    in.get(bytes);
     return bytes;
   }
 
   /**
    * Reads a count of elements of at least {@code bytesEach} bytes, checked against what remains.
    */
-  private static int count(DataInputStream in, int bytesEach) throws IOException {
-    int count = in.readInt();
-    if (count < 0 || count > in.available() / bytesEach) {
+  private static int count(ByteBuffer in, int bytesEach) {
+    int count = in.getInt();
+    if (count < 0 || count > in.remaining() / bytesEach) {
       throw new IllegalArgumentException(
-          "count of " + count + " with " + in.available() + " bytes left");
+          "count of " + count + " with " + in.remaining() + " bytes left");
     }
     return count;
   }
