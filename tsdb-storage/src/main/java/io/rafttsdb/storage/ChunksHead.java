@@ -4,6 +4,7 @@ import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.head.ChunkStore;
 import io.rafttsdb.storage.headchunk.HeadChunkFiles;
+import io.rafttsdb.storage.part.BlockFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,7 +12,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Executor;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
  * The directory for a shard's full Head chunks, so that only open chunks stay on the heap. Each
@@ -79,25 +79,18 @@ public final class ChunksHead {
       disk.createDirectory(root);
     }
     int last = 0;
-    for (int number : numbers()) {
-      last = Math.max(last, number);
-      if (!open.contains(number)) {
-        disk.delete(directory(number));
+    for (Path entry : BlockFiles.list(root)) {
+      String name = String.valueOf(entry.getFileName());
+      if (NUMBER.matcher(name).matches()) {
+        int number = Integer.parseInt(name);
+        last = Math.max(last, number);
+        if (!open.contains(number)) {
+          disk.delete(entry);
+        }
       }
     }
     disk.createDirectory(directory(last + 1));
     return last + 1;
-  }
-
-  private Set<Integer> numbers() throws IOException {
-    Set<Integer> numbers = new TreeSet<>();
-    try (Stream<Path> entries = Files.list(root)) {
-      entries
-          .map(entry -> String.valueOf(entry.getFileName()))
-          .filter(name -> NUMBER.matcher(name).matches())
-          .forEach(name -> numbers.add(Integer.valueOf(name)));
-    }
-    return numbers;
   }
 
   private ChunkStore open(int number) throws IOException {

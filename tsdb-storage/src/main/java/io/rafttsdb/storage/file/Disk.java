@@ -34,6 +34,23 @@ public interface Disk {
 
   void forceDirectory(Path directory) throws IOException;
 
+  /** Creates a directory unless it exists, and returns whether it did. Its parent must exist. */
+  default boolean createIfMissing(Path directory) throws IOException {
+    boolean isMissing = !Files.exists(directory);
+    if (isMissing) {
+      createDirectory(directory);
+    }
+    return isMissing;
+  }
+
+  /** Creates a file with this content and forces it, but not its directory. */
+  default void write(Path path, byte[] content) throws IOException {
+    try (DiskFile file = create(path)) {
+      file.write(content, 0, content.length);
+      file.force();
+    }
+  }
+
   /** Moves something damaged to {@link #QUARANTINE} beside it, for inspection. */
   default Path quarantine(Path damaged, String reason) throws IOException {
     if (!reason.matches("[a-z0-9-]+")) {
@@ -41,8 +58,7 @@ public interface Disk {
     }
     Path parent = damaged.resolveSibling("");
     Path quarantine = damaged.resolveSibling(QUARANTINE);
-    if (!Files.exists(quarantine)) {
-      createDirectory(quarantine);
+    if (createIfMissing(quarantine)) {
       forceDirectory(parent);
     }
     String name = damaged.getFileName() + "-" + reason;

@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongConsumer;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -51,6 +52,18 @@ public final class BlockFiles {
   public static List<Path> list(Path directory) throws IOException {
     try (Stream<Path> listed = Files.list(directory)) {
       return listed.sorted().toList();
+    }
+  }
+
+  /** As {@link #list}; none if the directory does not exist. */
+  public static List<Path> listIfExists(Path directory) throws IOException {
+    return Files.exists(directory) ? list(directory) : List.of();
+  }
+
+  /** What is wanted of a directory tree, a directory before its entries. */
+  public static List<Path> walk(Path directory, Predicate<Path> wanted) throws IOException {
+    try (Stream<Path> tree = Files.walk(directory)) {
+      return tree.filter(wanted).toList();
     }
   }
 

@@ -10,7 +10,6 @@ import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.part.BlockFiles;
 import io.rafttsdb.storage.part.PartStore;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
@@ -20,7 +19,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -46,10 +44,8 @@ public final class BlockSweeper {
   private volatile long afterIndex = Long.MAX_VALUE;
   private volatile Kept kept = new Kept(Set.of(), 0);
 
-  /** Held blocks and their {@link #nanoTime} deadlines; added under {@link #removing}. */
+  /** Held blocks and their {@link #nanoTime} deadlines; added under the lock of this. */
   private final Map<Ulid, Long> heldUntilNanos = new ConcurrentHashMap<>();
-
-  private final ReentrantLock removing = new ReentrantLock();
 
   public final LongAdder swept = new LongAdder();
 
@@ -82,13 +78,8 @@ public final class BlockSweeper {
   }
 
   /** Keeps a block until it is released. Waits for a removal that is under way. */
-  public void hold(Ulid ulid) {
-    removing.lock();
-    try {
-      heldUntilNanos.put(ulid, nanoTime.getAsLong() + FOREVER.toNanos());
-    } finally {
-      removing.unlock();
-    }
+  public synchronized void hold(Ulid ulid) {
+    heldUntilNanos.put(ulid, nanoTime.getAsLong() + FOREVER.toNanos());
   }
 
   @FunctionalInterface
@@ -96,17 +87,12 @@ public final class BlockSweeper {
     void run() throws IOException;
   }
 
-  private boolean remove(Ulid ulid, Removal removal) throws IOException {
-    removing.lock();
-    try {
-      if (heldUntilNanos.containsKey(ulid)) {
-        return false;
-      }
-      removal.run();
-      return true;
-    } finally {
-      removing.unlock();
+  private synchronized boolean remove(Ulid ulid, Removal removal) throws IOException {
+    if (heldUntilNanos.containsKey(ulid)) {
+      return false;
     }
+    removal.run();
+    return true;
   }
 
   public void release(Ulid ulid) {
@@ -160,10 +146,7 @@ public final class BlockSweeper {
 
   /** Deletes downloads that are neither needed by the manifest nor kept. */
   private void sweepIncoming(Set<Ulid> needed, Set<Ulid> keptNow) throws IOException {
-    if (!Files.exists(incoming)) {
-      return;
-    }
-    for (Path entry : BlockFiles.list(incoming)) {
+    for (Path entry : BlockFiles.listIfExists(incoming)) {
       String name = String.valueOf(entry.getFileName());
       String ulid = name.substring(0, Math.min(Ulid.LENGTH, name.length()));
       if (Ulid.isUlid(ulid)

@@ -1,7 +1,6 @@
 package io.rafttsdb.storage.snapshot;
 
 import io.rafttsdb.storage.file.Disk;
-import io.rafttsdb.storage.file.Disk.DiskFile;
 import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.model.Settings;
@@ -35,10 +34,7 @@ public record BackupDirectory(Path root, Disk disk) {
 
   /** Removes what a crash left unfinished. Must not run while a backup is being made. */
   public void sweep() throws IOException {
-    if (!Files.exists(root)) {
-      return;
-    }
-    for (Path each : BlockFiles.list(root)) {
+    for (Path each : BlockFiles.listIfExists(root)) {
       if (each.toString().endsWith(TEMPORARY)) {
         disk.delete(each);
       }
@@ -49,8 +45,7 @@ public record BackupDirectory(Path root, Disk disk) {
     if (!NAME.matcher(name).matches()) {
       throw new IllegalArgumentException("name of a backup \"" + name + "\"");
     }
-    if (!Files.exists(root)) {
-      disk.createDirectory(root);
+    if (disk.createIfMissing(root)) {
       Path parent = root.toAbsolutePath().getParent();
       if (parent != null) {
         disk.forceDirectory(parent);
@@ -72,10 +67,7 @@ public record BackupDirectory(Path root, Disk disk) {
 
   static Path publish(Disk disk, Path backup, byte[] description, Path root, String name)
       throws IOException {
-    try (DiskFile file = disk.create(backup.resolve(DESCRIPTION))) {
-      file.write(description, 0, description.length);
-      file.force();
-    }
+    disk.write(backup.resolve(DESCRIPTION), description);
     disk.forceDirectory(backup);
     Path target = root.resolve(name);
     disk.rename(backup, target);
@@ -84,10 +76,7 @@ public record BackupDirectory(Path root, Disk disk) {
   }
 
   public List<String> names() throws IOException {
-    if (!Files.exists(root)) {
-      return List.of();
-    }
-    return BlockFiles.list(root).stream()
+    return BlockFiles.listIfExists(root).stream()
         .map(path -> String.valueOf(path.getFileName()))
         .filter(name -> NAME.matcher(name).matches())
         .toList();

@@ -25,7 +25,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -111,11 +110,8 @@ public final class BackupTurn {
       Path target, Ulid block, BackupSource source, Map<String, Long> files, Optional<Path> earlier)
       throws IOException {
     boolean isReused = false;
-    for (Path directory : List.of(target, target.resolve(Block.CHUNKS))) {
-      if (!Files.exists(directory)) {
-        disk.createDirectory(directory);
-      }
-    }
+    disk.createIfMissing(target);
+    disk.createIfMissing(target.resolve(Block.CHUNKS));
     for (Map.Entry<String, Long> file : files.entrySet()) {
       String name = file.getKey();
       Path to = target.resolve(name);
@@ -242,12 +238,8 @@ public final class BackupTurn {
         @Override
         public Map<String, Long> files(Ulid block) throws IOException {
           Path directory = backup.resolve(block.toString());
-          List<Path> all;
-          try (Stream<Path> walked = Files.walk(directory)) {
-            all = walked.filter(Files::isRegularFile).toList();
-          }
           Map<String, Long> sizes = new TreeMap<>();
-          for (Path file : all) {
+          for (Path file : BlockFiles.walk(directory, Files::isRegularFile)) {
             sizes.put(directory.relativize(file).toString().replace('\\', '/'), Files.size(file));
           }
           return sizes;
