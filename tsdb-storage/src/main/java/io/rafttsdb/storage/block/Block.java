@@ -26,12 +26,11 @@ import java.util.Locale;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.IntStream;
 
 /**
- * An open block, immutable except for its tombstones. It stays memory-mapped until it is closed and
- * the last {@link Lease} is released.
+ * An open block, immutable. It stays memory-mapped until it is closed and the last {@link Lease} is
+ * released.
  *
  * <p>Thread-safe. A reader must hold a lease, also while it uses chunks that it got from here.
  * Reading without one after close throws {@link UsedAfterClose} and does no other harm. A disk
@@ -49,30 +48,36 @@ public final class Block implements BlockReader, Closeable {
   static final String REPLACEMENT = ".tmp";
 
   private final Path directory;
-  private final IndexReader index;
-  private final SegmentReader segments;
+  private final BlockMeta meta;
+  private final Tombstones tombstones;
+  final IndexReader index;
+  final SegmentReader segments;
   private final Arena arena;
   private final Executor unmapper;
   private final Leases leases = new Leases(this::unmap);
-  private final ReentrantLock deleting = new ReentrantLock();
-  private volatile Deletable state;
+
   private volatile HiddenSamples cachedHidden = HiddenSamples.NONE;
 
-  private record Deletable(BlockMeta meta, Tombstones tombstones) {}
-
-  private Block(
-      Path directory,
-      Deletable state,
-      IndexReader index,
-      SegmentReader segments,
-      Arena arena,
-      Executor unmapper) {
+  private Block(Path directory, Executor unmapper, Tombstones tombstones) throws IOException {
     this.directory = directory;
-    this.state = state;
-    this.index = index;
-    this.segments = segments;
-    this.arena = arena;
     this.unmapper = unmapper;
+    this.tombstones = tombstones;
+    this.meta = readMeta(directory).withTombstones(tombstones.count());
+    this.arena = Arena.ofShared();
+    try {
+      this.index = IndexReader.open(MappedFile.map(directory.resolve(INDEX), arena));
+      List<MappedFile> files = new ArrayList<>();
+      for (Path segment : segmentFiles(directory)) {
+        files.add(MappedFile.map(segment, arena));
+      }
+      this.segments = new SegmentReader(directory.resolve(CHUNKS), files);
+    } catch (InternalError e) {
+      arena.close();
+      throw MappedFile.unreadable(directory, e);
+    } catch (Throwable e) {
+      arena.close();
+      throw e;
+    }
   }
 
   /** Opens a block that is unmapped by the last thread to release it. */
@@ -85,35 +90,13 @@ public final class Block implements BlockReader, Closeable {
    * briefly pauses all threads of the process.
    */
   public static Block open(Path directory, Executor unmapper) throws IOException {
-    return open(directory, unmapper, Tombstones.read(directory.resolve(TOMBSTONES)));
+    return new Block(directory, unmapper, Tombstones.read(directory.resolve(TOMBSTONES)));
   }
 
   /** Also accepts a block without a tombstones file, as found in Thanos and Mimir buckets. */
   public static Block openForeign(Path directory) throws IOException {
     boolean hasTombstones = Files.exists(directory.resolve(TOMBSTONES));
-    return hasTombstones ? open(directory) : open(directory, Runnable::run, Tombstones.NONE);
-  }
-
-  private static Block open(Path directory, Executor unmapper, Tombstones tombstones)
-      throws IOException {
-    BlockMeta meta = readMeta(directory).withTombstones(tombstones.count());
-    Deletable state = new Deletable(meta, tombstones);
-    Arena arena = Arena.ofShared();
-    try {
-      IndexReader index = IndexReader.open(MappedFile.map(directory.resolve(INDEX), arena));
-      List<MappedFile> files = new ArrayList<>();
-      for (Path segment : segmentFiles(directory)) {
-        files.add(MappedFile.map(segment, arena));
-      }
-      SegmentReader segments = new SegmentReader(directory.resolve(CHUNKS), files);
-      return new Block(directory, state, index, segments, arena, unmapper);
-    } catch (InternalError e) {
-      arena.close();
-      throw MappedFile.unreadable(directory, e);
-    } catch (Throwable e) {
-      arena.close();
-      throw e;
-    }
+    return hasTombstones ? open(directory) : new Block(directory, Runnable::run, Tombstones.NONE);
   }
 
   /** Reads meta.json. If the directory is named by a ULID, the two must match. */
@@ -146,7 +129,7 @@ public final class Block implements BlockReader, Closeable {
   }
 
   public BlockMeta meta() {
-    return state.meta;
+    return meta;
   }
 
   public Path directory() {
@@ -159,7 +142,7 @@ public final class Block implements BlockReader, Closeable {
   }
 
   public Tombstones tombstones() {
-    return state.tombstones;
+    return tombstones;
   }
 
   /** Acquires a lease for reading; throws {@link UsedAfterClose} if the block is closed. */
@@ -200,9 +183,7 @@ public final class Block implements BlockReader, Closeable {
   }
 
   private BlockQuery query(Tombstones hidden) {
-    Deletable present = state;
-    return new BlockQuery(
-        directory, present.meta, index, segments, present.tombstones.with(hidden));
+    return new BlockQuery(this, tombstones.with(hidden));
   }
 
   /**
@@ -237,17 +218,7 @@ public final class Block implements BlockReader, Closeable {
   @Override
   public Iterator<ChunkSeries> series() throws IOException {
     BlockTable table = table();
-    return IntStream.range(0, table.count())
-        .mapToObj(position -> series(table, position))
-        .iterator();
-  }
-
-  private static ChunkSeries series(BlockTable table, int position) {
-    try {
-      return table.series(position);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    return IntStream.range(0, table.count()).mapToObj(table::series).iterator();
   }
 
   /** Random access to the series. For one thread, which must hold a lease. */
@@ -296,32 +267,18 @@ public final class Block implements BlockReader, Closeable {
     cachedHidden = deletes;
   }
 
+  /**
+   * Adds tombstones on disk, for those who open the block afterwards; this instance keeps its own.
+   * The count in meta.json follows; a crash between the two leaves it stale, which is harmless:
+   * {@link #meta} counts the actual tombstones. Call it once, on a block that nobody else writes.
+   */
   public void delete(Disk disk, Tombstones more) throws IOException {
     if (more.isEmpty()) {
       return;
     }
-    deleting.lock();
-    try {
-      replaceTombstones(disk, state.tombstones.with(more));
-    } finally {
-      deleting.unlock();
-    }
-  }
-
-  /**
-   * Replaces the tombstones, on disk first. The count in meta.json follows; a crash between the two
-   * leaves it stale, which is harmless: {@link #meta} counts the actual tombstones.
-   */
-  public void replaceTombstones(Disk disk, Tombstones tombstones) throws IOException {
-    deleting.lock();
-    try {
-      BlockMeta meta = state.meta.withTombstones(tombstones.count());
-      replace(disk, TOMBSTONES, file -> tombstones.write(disk, file));
-      state = new Deletable(meta, tombstones);
-      replace(disk, META, file -> BlockWriter.writeMeta(disk, file, meta));
-    } finally {
-      deleting.unlock();
-    }
+    Tombstones all = tombstones.with(more);
+    replace(disk, TOMBSTONES, file -> all.write(disk, file));
+    replace(disk, META, file -> disk.write(file, meta.withTombstones(all.count()).toJson()));
   }
 
   private interface FileWrite {
@@ -353,7 +310,10 @@ public final class Block implements BlockReader, Closeable {
     }
   }
 
-  /** The series of a block by position, from 0, in label order. */
+  /**
+   * The series of a block by position, from 0, in label order. Read errors are thrown as {@link
+   * UncheckedIOException}.
+   */
   public final class BlockTable {
     private final BlockQuery query = query(Tombstones.NONE);
     private final Refs all = reading(index::all);
@@ -364,13 +324,21 @@ public final class Block implements BlockReader, Closeable {
       return all.count();
     }
 
-    public Labels labels(int position) throws IOException {
-      return reading(() -> query.labels(all.get(position)));
+    public Labels labels(int position) {
+      return unchecked(() -> query.labels(all.get(position)));
     }
 
     /** The series with its chunks that are not fully deleted; there may be none. */
-    public ChunkSeries series(int position) throws IOException {
-      return reading(() -> query.series(all.get(position)));
+    public ChunkSeries series(int position) {
+      return unchecked(() -> query.series(all.get(position)));
+    }
+
+    private <T> T unchecked(Reading<T> reading) {
+      try {
+        return reading(reading);
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
     }
   }
 

@@ -33,16 +33,11 @@ final class BlockQuery {
   private final Tombstones tombstones;
   private final SeriesCursor cursor;
 
-  BlockQuery(
-      Path directory,
-      BlockMeta meta,
-      IndexReader index,
-      SegmentReader segments,
-      Tombstones tombstones) {
-    this.directory = directory;
-    this.meta = meta;
-    this.index = index;
-    this.segments = segments;
+  BlockQuery(Block block, Tombstones tombstones) {
+    this.directory = block.directory();
+    this.meta = block.meta();
+    this.index = block.index;
+    this.segments = block.segments;
     this.tombstones = tombstones;
     this.cursor = index.cursor();
   }

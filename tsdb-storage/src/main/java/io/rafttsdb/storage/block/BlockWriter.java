@@ -5,7 +5,6 @@ import io.rafttsdb.storage.block.BlockMeta.Stats;
 import io.rafttsdb.storage.block.Intervals.Interval;
 import io.rafttsdb.storage.chunk.Chunk;
 import io.rafttsdb.storage.file.Disk;
-import io.rafttsdb.storage.file.Disk.DiskFile;
 import io.rafttsdb.storage.file.DiskOutput;
 import io.rafttsdb.storage.index.IndexWriter;
 import io.rafttsdb.storage.index.SeriesCursor.ChunkMeta;
@@ -19,7 +18,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,12 +37,17 @@ public final class BlockWriter implements Closeable {
   /** As in Prometheus. */
   public static final long SEGMENT_BYTES_MAX = 512L << 20;
 
+  /** Length, encoding and checksum of a chunk, at most. */
+  private static final int CHUNK_EXTRA_BYTES_MAX = 5 + 1 + Integer.BYTES;
+
   private final Disk disk;
   private final Path blocks;
   private final Ulid ulid;
   private final Path directory;
-  private final SegmentWriter segments;
+  private final long segmentBytesMax;
   private final IndexWriter index;
+  private @Nullable DiskOutput segment;
+  private int segmentNumber = -1;
   private long floatCount;
   private long histogramCount;
   private long seriesCount;
@@ -73,13 +76,12 @@ public final class BlockWriter implements Closeable {
     this.disk = disk;
     this.blocks = blocks;
     this.ulid = ulid;
+    this.segmentBytesMax = segmentBytesMax;
     this.directory = blocks.resolve(ulid + BlockDirectory.CREATION);
     disk.delete(directory);
     disk.createDirectory(directory);
     try {
-      Path chunks = directory.resolve(Block.CHUNKS);
-      disk.createDirectory(chunks);
-      this.segments = new SegmentWriter(disk, chunks, segmentBytesMax);
+      disk.createDirectory(directory.resolve(Block.CHUNKS));
       this.index = new IndexWriter(disk, directory.resolve(Block.INDEX));
     } catch (Throwable e) {
       disk.delete(directory);
@@ -111,7 +113,7 @@ public final class BlockWriter implements Closeable {
       if (samples == 0) {
         throw new IllegalArgumentException("series " + labels + ": a chunk without samples");
       }
-      metas.add(new ChunkMeta(chunk.minMs(), chunk.maxMs(), segments.write(chunk)));
+      metas.add(new ChunkMeta(chunk.minMs(), chunk.maxMs(), write(chunk)));
       if (chunk.encoding().kind() == SampleKind.FLOAT) {
         floatCount += samples;
       } else {
@@ -149,10 +151,10 @@ public final class BlockWriter implements Closeable {
           "block " + ulid + " of [" + startMs + ", " + endMs + ") with samples in " + samples);
     }
     BlockMeta meta = new BlockMeta(ulid, startMs, endMs, stats, compaction);
-    segments.finish();
+    finishSegment();
     index.finish();
     Tombstones.NONE.write(disk, directory.resolve(Block.TOMBSTONES));
-    writeMeta(disk, directory.resolve(Block.META), meta);
+    disk.write(directory.resolve(Block.META), meta.toJson());
     release();
     disk.forceDirectory(directory.resolve(Block.CHUNKS));
     disk.forceDirectory(directory);
@@ -161,17 +163,9 @@ public final class BlockWriter implements Closeable {
     return meta;
   }
 
-  static void writeMeta(Disk disk, Path path, BlockMeta meta) throws IOException {
-    byte[] json = meta.toJson();
-    try (DiskFile file = disk.create(path)) {
-      file.write(json, 0, json.length);
-      file.force();
-    }
-  }
-
   private void release() throws IOException {
     ended = true;
-    try (segments;
+    try (DiskOutput _ = segment;
         index) {
       // Closes both, even if one fails.
     }
@@ -189,76 +183,44 @@ public final class BlockWriter implements Closeable {
     }
   }
 
-  static final class SegmentWriter implements Closeable {
-
-    /** Length, encoding and checksum of a chunk, at most. */
-    private static final int CHUNK_EXTRA_BYTES_MAX = 5 + 1 + Integer.BYTES;
-
-    private final Disk disk;
-    private final Path directory;
-    private final long segmentBytesMax;
-    private @Nullable DiskOutput out;
-    private int number = -1;
-
-    SegmentWriter(Disk disk, Path directory, long segmentBytesMax) {
-      this.disk = disk;
-      this.directory = directory;
-      this.segmentBytesMax = segmentBytesMax;
+  /** Appends a chunk to the current segment, or to a new one, and returns its reference. */
+  private long write(Chunk chunk) throws IOException {
+    byte[] data = chunk.data();
+    if (data.length > SegmentReader.CHUNK_BYTES_MAX) {
+      throw new IllegalArgumentException(
+          "chunk of " + data.length + " bytes, expected at most " + SegmentReader.CHUNK_BYTES_MAX);
     }
+    DiskOutput out = segmentFor(data.length + CHUNK_EXTRA_BYTES_MAX);
+    long ref = (long) segmentNumber << 32 | out.position();
+    out.putUvarint(data.length);
+    out.startChecksum();
+    out.putByte(chunk.encoding().code());
+    out.putBytes(data);
+    out.putChecksum();
+    return ref;
+  }
 
-    long write(Chunk chunk) throws IOException {
-      byte[] data = chunk.data();
-      if (data.length > SegmentReader.CHUNK_BYTES_MAX) {
-        throw new IllegalArgumentException(
-            String.format(
-                Locale.ROOT,
-                "chunk of %s bytes, expected at most %s",
-                data.length,
-                SegmentReader.CHUNK_BYTES_MAX));
-      }
-      DiskOutput segment = segmentFor(data.length + CHUNK_EXTRA_BYTES_MAX);
-      long ref = (long) number << 32 | segment.position();
-      segment.putUvarint(data.length);
-      segment.startChecksum();
-      segment.putByte(chunk.encoding().code());
-      segment.putBytes(data);
-      segment.putChecksum();
-      return ref;
+  private DiskOutput segmentFor(int sizeBytes) throws IOException {
+    if (segment != null
+        && (segment.position() + sizeBytes <= segmentBytesMax
+            || segment.position() == SegmentReader.HEADER_BYTES)) {
+      return segment;
     }
+    finishSegment();
+    segmentNumber++;
+    Path file = directory.resolve(Block.CHUNKS).resolve(Block.segment(segmentNumber));
+    segment = new DiskOutput(disk.create(file));
+    segment.putInt(SegmentReader.MAGIC);
+    segment.putInt(SegmentReader.VERSION << 24);
+    return segment;
+  }
 
-    private DiskOutput segmentFor(int sizeBytes) throws IOException {
-      DiskOutput present = out;
-      if (present != null
-          && (present.position() + sizeBytes <= segmentBytesMax
-              || present.position() == SegmentReader.HEADER_BYTES)) {
-        return present;
-      }
-      finish();
-      number++;
-      DiskOutput next = new DiskOutput(disk.create(directory.resolve(Block.segment(number))));
-      out = next;
-      next.putInt(SegmentReader.MAGIC);
-      next.putInt(SegmentReader.VERSION << 24);
-      return next;
-    }
-
-    /** Forces and closes the current segment; a further chunk would start a new one. */
-    void finish() throws IOException {
-      DiskOutput present = out;
-      if (present != null) {
-        present.force();
-        present.close();
-        out = null;
-      }
-    }
-
-    @Override
-    public void close() throws IOException {
-      DiskOutput present = out;
-      out = null;
-      if (present != null) {
-        present.close();
-      }
+  /** Forces and closes the current segment; a further chunk would start a new one. */
+  private void finishSegment() throws IOException {
+    if (segment != null) {
+      segment.force();
+      segment.close();
+      segment = null;
     }
   }
 }

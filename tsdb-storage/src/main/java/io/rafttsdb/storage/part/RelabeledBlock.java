@@ -69,11 +69,7 @@ public final class RelabeledBlock {
       int slot = position & (CACHE_SLOTS - 1);
       Labels labels = cached[slot];
       if (labels == null || cachedPositions[slot] != position) {
-        try {
-          labels = change.apply(table.labels(position));
-        } catch (IOException e) {
-          throw new UncheckedIOException(e);
-        }
+        labels = change.apply(table.labels(position));
         cached[slot] = labels;
         cachedPositions[slot] = position;
       }
@@ -140,17 +136,14 @@ public final class RelabeledBlock {
 
     @Override
     public Iterator<ChunkSeries> series() throws IOException {
-      BlockTable table = block.table();
-      return Arrays.stream(positions).mapToObj(position -> relabeled(table, position)).iterator();
+      return Arrays.stream(positions)
+          .mapToObj(block.table()::series)
+          .map(this::relabeled)
+          .iterator();
     }
 
-    private ChunkSeries relabeled(BlockTable table, int position) {
-      try {
-        ChunkSeries series = table.series(position);
-        return new ChunkSeries(change.apply(series.labels()), series.chunks(), series.deleted());
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
+    private ChunkSeries relabeled(ChunkSeries series) {
+      return new ChunkSeries(change.apply(series.labels()), series.chunks(), series.deleted());
     }
   }
 }

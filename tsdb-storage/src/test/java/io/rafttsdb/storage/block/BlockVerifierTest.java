@@ -227,6 +227,8 @@ class BlockVerifierTest {
     final byte[] before = BlockVerifier.checksum(path, bytes -> {});
     try (Block block = Block.open(path)) {
       block.delete(new ForgetfulDisk(), block.tombstonesOf(List.of(), 0, Long.MAX_VALUE));
+    }
+    try (Block block = Block.open(path)) {
       assertThat(block.meta().stats().tombstones()).isEqualTo(10);
     }
     assertThat(Files.readString(path.resolve("meta.json"))).contains("\"numTombstones\": 10");

@@ -110,18 +110,17 @@ class TombstonesTest {
     Path path = RandomSeries.write(directory, ULID, series);
     try (Block block = Block.open(path)) {
       block.delete(new ForgetfulDisk(), block.tombstonesOf(List.of(x()), 0, START + 130_000));
-      assertDeleted(block);
       assertThat(Files.readString(path.resolve("meta.json"))).contains("\"numTombstones\": 1");
     }
     try (Block block = Block.open(path)) {
       assertDeleted(block);
       block.delete(
           new ForgetfulDisk(), block.tombstonesOf(List.of(x()), START + 130_001, Long.MAX_VALUE));
+    }
+    try (Block block = Block.open(path)) {
       assertThat(block.select(ofX(Long.MAX_VALUE), 9, Tombstones.NONE)).isEmpty();
       assertThat(block.labelValues("a", ALL, Tombstones.NONE)).containsExactly("y");
       assertThat(block.meta().stats().tombstones()).isEqualTo(1);
-      block.replaceTombstones(new ForgetfulDisk(), Tombstones.NONE);
-      assertThat(block.select(ALL, 9, Tombstones.NONE)).hasSize(2);
     }
   }
 

@@ -104,8 +104,8 @@ final class ManifestBlocks {
               tombstones.with(lease.block().tombstonesOf(matchers, range.minMs(), range.maxMs()));
         }
       }
-      block.replaceTombstones(DISK, tombstones);
-      return block.meta();
+      block.delete(DISK, tombstones);
+      return block.meta().withTombstones(tombstones.count());
     } finally {
       block.close();
     }
