@@ -1,6 +1,5 @@
 package io.rafttsdb.storage.block;
 
-import io.rafttsdb.storage.block.BlockMeta.Parent;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.model.CorruptFile;
 import io.rafttsdb.storage.model.CorruptFile.FormatTooNew;
@@ -11,11 +10,8 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 
@@ -30,17 +26,10 @@ public record BlockDirectory(Path path, Disk disk) {
 
   private static final String DELETION = ".tmp-for-deletion";
 
-  /**
-   * The result of {@link #open}.
-   *
-   * @param blocks the open blocks, by time, then ULID
-   * @param replaced blocks that another one names as its parents; these are closed again
-   * @param refused blocks that could not be opened
-   */
-  public record Opened(List<Block> blocks, List<Ulid> replaced, List<Refused> refused) {
+  /** The result of {@link #open}: the open blocks, and those that could not be opened, by ULID. */
+  public record Opened(List<Block> blocks, List<Refused> refused) {
     public Opened {
       blocks = List.copyOf(blocks);
-      replaced = List.copyOf(replaced);
       refused = List.copyOf(refused);
     }
   }
@@ -104,7 +93,10 @@ public record BlockDirectory(Path path, Disk disk) {
     }
   }
 
-  /** Sweeps, and opens all blocks. A damaged one is moved aside and named in the result. */
+  /**
+   * Sweeps, and opens all blocks, even the parents of others: the manifest may not have the merged
+   * block yet. A damaged one is moved aside and named in the result.
+   */
   public Opened open(Executor unmapper) throws IOException {
     sweep();
     List<Block> blocks = new ArrayList<>();
@@ -121,23 +113,7 @@ public record BlockDirectory(Path path, Disk disk) {
       blocks.forEach(Block::close);
       throw e;
     }
-    Set<Ulid> parents = new HashSet<>();
-    blocks.forEach(block ->
-        block.meta().compaction().parents().stream().map(Parent::ulid).forEach(parents::add));
-    List<Ulid> replaced = new ArrayList<>();
-    List<Block> kept = new ArrayList<>();
-    for (Block block : blocks) {
-      if (parents.contains(block.meta().ulid())) {
-        replaced.add(block.meta().ulid());
-        block.close();
-      } else {
-        kept.add(block);
-      }
-    }
-    kept.sort(
-        Comparator.comparingLong((Block block) -> block.meta().minMs())
-            .thenComparing(block -> block.meta().ulid()));
-    return new Opened(kept, replaced, refused);
+    return new Opened(blocks, refused);
   }
 
   private Optional<Path> setAside(Ulid ulid, IOException problem) throws IOException {

@@ -19,6 +19,7 @@ import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,13 +47,9 @@ public final class PartStore implements Blocks, Closeable {
       BlockDirectory directory, Executor unmapper, Consumer<Refused> refused) throws IOException {
     PartStore store = new PartStore(directory, unmapper);
     BlockDirectory.Opened found = directory.open(unmapper);
-    Map<Ulid, Block> blocks = new TreeMap<>();
-    found.blocks().forEach(block -> blocks.put(block.meta().ulid(), block));
-    store.blocks = Map.copyOf(blocks);
-    // A result on disk does not replace its sources: the manifest may not have it yet.
-    for (Ulid ulid : found.replaced()) {
-      store.add(ulid);
-    }
+    store.blocks =
+        found.blocks().stream()
+            .collect(Collectors.toUnmodifiableMap(block -> block.meta().ulid(), block -> block));
     found.refused().forEach(refused);
     return store;
   }

@@ -77,14 +77,13 @@ class BlockDirectoryTest {
   }
 
   @Test
-  void aParentGivesWayToItsChild() throws IOException {
+  void aParentIsOpenedBesideItsChild() throws IOException {
     RandomSeries.write(path, A, SERIES);
     RandomSeries.write(path, B, SERIES);
     writeChildOfA();
 
     Opened opened = open();
-    assertThat(ulids(opened)).containsExactly(C, B);
-    assertThat(opened.replaced()).containsExactly(A);
+    assertThat(ulids(opened)).containsExactly(A, B, C);
     assertThat(path.resolve(A.toString())).exists();
   }
 
@@ -96,7 +95,7 @@ class BlockDirectoryTest {
 
     Opened opened = open();
     assertThat(ulids(opened)).containsExactly(A);
-    assertThat(opened.replaced()).isEmpty();
+
     Refused refused = opened.refused().getFirst();
     assertThat(refused.ulid()).isEqualTo(C);
     assertThat(refused.reason()).hasMessageContaining("magic");

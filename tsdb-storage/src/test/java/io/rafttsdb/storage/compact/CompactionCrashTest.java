@@ -22,6 +22,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.SplittableRandom;
@@ -67,7 +68,7 @@ class CompactionCrashTest {
     Opened opened = blocks.open(Runnable::run);
     try {
       List<Compactor.Source> sources =
-          opened.blocks().stream().map(block -> new Compactor.Source(block.meta(), block)).toList();
+          current(opened).stream().map(block -> new Compactor.Source(block.meta(), block)).toList();
       if (sources.size() > 1) {
         Compactor compactor = new Compactor(disk, directory, Pace.UNBOUNDED);
         assertThat(compactor.compact(RESULT, sources)).isPresent();
@@ -82,11 +83,24 @@ class CompactionCrashTest {
     }
   }
 
+  /** The blocks that no other one names as its parent, by time, then ULID. */
+  private static List<Block> current(Opened opened) {
+    List<Ulid> parents =
+        opened.blocks().stream()
+            .flatMap(block -> block.meta().compaction().parents().stream())
+            .map(BlockMeta.Parent::ulid)
+            .toList();
+    return opened.blocks().stream()
+        .filter(block -> !parents.contains(block.meta().ulid()))
+        .sorted(Comparator.comparingLong(block -> block.meta().minMs()))
+        .toList();
+  }
+
   private void assertSamples(Path directory) throws IOException {
     Opened opened = new BlockDirectory(directory, new ForgetfulDisk()).open(Runnable::run);
     try {
       assertThat(opened.refused()).isEmpty();
-      assertThat(ManifestBlocks.seen(opened.blocks(), Long.MIN_VALUE, Long.MAX_VALUE))
+      assertThat(ManifestBlocks.seen(current(opened), Long.MIN_VALUE, Long.MAX_VALUE))
           .isEqualTo(expected);
     } finally {
       opened.blocks().forEach(Block::close);
