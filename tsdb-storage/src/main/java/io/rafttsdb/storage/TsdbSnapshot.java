@@ -1,7 +1,6 @@
 package io.rafttsdb.storage;
 
 import io.rafttsdb.storage.block.Block.Lease;
-import io.rafttsdb.storage.block.BlockMeta;
 import io.rafttsdb.storage.block.BlockReader;
 import io.rafttsdb.storage.compact.Compactor;
 import io.rafttsdb.storage.compact.PacedDisk;
@@ -131,7 +130,7 @@ public final class TsdbSnapshot implements AutoCloseable {
   public List<Ulid> writeBlocks(
       Disk disk, Path directory, Blocks blocks, Optional<Ulid> headName, Pace pace)
       throws IOException, InterruptedException {
-    return new BlockExport(disk, directory, blocks, pace).write(head, headName);
+    return new BlockExport(disk, directory, blocks, pace).write(headName);
   }
 
   /** Idempotent. */
@@ -140,7 +139,7 @@ public final class TsdbSnapshot implements AutoCloseable {
     head.close();
   }
 
-  static final class BlockExport {
+  private final class BlockExport {
 
     private final Disk disk; // paced, since blocks may have to be copied
     private final Path directory;
@@ -155,43 +154,35 @@ public final class TsdbSnapshot implements AutoCloseable {
       this.compactor = new Compactor(disk, directory, pace);
     }
 
-    List<Ulid> write(HeadSnapshot snapshot, Optional<Ulid> head)
-        throws IOException, InterruptedException {
-      Manifest manifest = snapshot.manifest();
-      for (ManifestPart part : manifest.parts()) {
-        PartDeletes deletes = new PartDeletes(manifest.deletesOf(part));
-        if (!buildImmutableHeads(snapshot, part.ulid(), deletes) && !link(part.ulid(), deletes)) {
-          writeParents(snapshot, part, deletes);
+    List<Ulid> write(Optional<Ulid> headName) throws IOException, InterruptedException {
+      for (ManifestPart part : manifest().parts()) {
+        List<BlockDelete> pending = manifest().deletesOf(part);
+        if (!export(part.ulid(), new PartDeletes(pending))) {
+          exportParents(part, pending);
         }
       }
-      if (head.isPresent() && snapshot.stats().sampleCount() > 0) {
-        build(
-            head.get(),
-            PartDeletes.NONE,
-            snapshot.samples(),
-            snapshot.oldestMs(),
-            snapshot.stats().maxMs() + 1);
+      if (headName.isPresent() && stats().sampleCount() > 0) {
+        build(headName.get(), head.samples(), head.oldestMs(), stats().maxMs() + 1);
       }
       return List.copyOf(written);
     }
 
-    private boolean buildImmutableHeads(HeadSnapshot snapshot, Ulid ulid, PartDeletes deletes)
+    /** Exports a part from memory, or else from its block; false if neither is here. */
+    private boolean export(Ulid ulid, PartDeletes deletes)
         throws IOException, InterruptedException {
-      for (ImmutableHead head : snapshot.immutableHeads()) {
-        ImmutableHeadRange range = head.range();
+      for (ImmutableHead each : head.immutableHeads()) {
+        ImmutableHeadRange range = each.range();
         if (range.ulid().equals(ulid)) {
-          build(ulid, deletes, snapshot.samples(head), range.fromMs(), range.upToMs());
+          build(ulid, deletes.over(head.samples(each)), range.fromMs(), range.upToMs());
           return true;
         }
       }
-      return false;
+      return link(ulid, deletes);
     }
 
-    private void build(Ulid ulid, PartDeletes deletes, BlockReader source, long minMs, long endMs)
+    private void build(Ulid ulid, BlockReader source, long minMs, long endMs)
         throws IOException, InterruptedException {
-      Optional<BlockMeta> built =
-          compactor.build(ulid, deletes.over(source), minMs, endMs, List.of());
-      if (built.isPresent()) {
+      if (compactor.build(ulid, source, minMs, endMs, List.of()).isPresent()) {
         written.add(ulid);
       }
     }
@@ -215,16 +206,13 @@ public final class TsdbSnapshot implements AutoCloseable {
     }
 
     /** Exports the sources of a block that this node has not built yet, in its place. */
-    private void writeParents(HeadSnapshot snapshot, ManifestPart part, PartDeletes pending)
+    private void exportParents(ManifestPart part, List<BlockDelete> pending)
         throws IOException, InterruptedException {
       if (part.parents().isEmpty()) {
         throw new MissingBlock(part.ulid(), "it is not in the data directory");
       }
       for (Parent parent : part.parents()) {
-        List<BlockDelete> deletes = new ArrayList<>(parent.carriedOut());
-        deletes.addAll(pending.deletes());
-        PartDeletes all = new PartDeletes(deletes);
-        if (!buildImmutableHeads(snapshot, parent.ulid(), all) && !link(parent.ulid(), all)) {
+        if (!export(parent.ulid(), new PartDeletes(parent.deletesWith(pending)))) {
           throw new MissingBlock(part.ulid(), "it is not built yet");
         }
       }

@@ -4,6 +4,7 @@ import io.rafttsdb.storage.manifest.Manifest.BlockDelete;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,6 +46,11 @@ public record ManifestPart(
     public Parent {
       carriedOut = List.copyOf(carriedOut);
     }
+
+    /** The deletes to read it with, where it stands in for a part that has these pending ones. */
+    public List<BlockDelete> deletesWith(List<BlockDelete> pending) {
+      return Stream.concat(carriedOut.stream(), pending.stream()).toList();
+    }
   }
 
   public ManifestPart {
@@ -74,6 +80,11 @@ public record ManifestPart(
 
   public boolean isBuilt() {
     return facts != null;
+  }
+
+  /** Size of its block; 0 while no majority has built it. */
+  public long sizeBytes() {
+    return facts == null ? 0 : facts.sizeBytes();
   }
 
   public boolean overlaps(long fromMs, long toMs) {

@@ -116,9 +116,7 @@ public final class BlocksView implements AutoCloseable {
             store
                 .acquire(parent.ulid())
                 .orElseThrow(() -> new MissingBlock(part.ulid(), "it is not built yet"));
-        List<BlockDelete> deletes = new ArrayList<>(parent.carriedOut());
-        deletes.addAll(pending);
-        add(part, store, lease, deletes, parent.ulid());
+        add(part, store, lease, parent.deletesWith(pending), parent.ulid());
       }
     }
   }

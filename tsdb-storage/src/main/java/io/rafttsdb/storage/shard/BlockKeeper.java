@@ -313,8 +313,7 @@ public final class BlockKeeper {
   private static long sizeOf(Manifest manifest, List<Ulid> blocks) {
     return manifest.parts().stream()
         .filter(part -> blocks.contains(part.ulid()))
-        .map(ManifestPart::facts)
-        .mapToLong(facts -> facts == null ? 0 : facts.sizeBytes())
+        .mapToLong(ManifestPart::sizeBytes)
         .sum();
   }
 
