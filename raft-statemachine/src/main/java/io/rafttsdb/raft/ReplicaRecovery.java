@@ -126,7 +126,7 @@ public final class ReplicaRecovery {
           throw notAccepted(losses);
         }
         try (ShardRecovery storage =
-            ShardRecovery.begin(from, survivor.snapshots().list(), to, progress)) {
+            new ShardRecovery(from, survivor.snapshots().list(), to, progress)) {
           return recover(survivor, storage, new ArrayList<>(losses));
         }
       }

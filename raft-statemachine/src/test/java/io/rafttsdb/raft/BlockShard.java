@@ -25,7 +25,6 @@ import io.rafttsdb.storage.part.PartBuilder;
 import io.rafttsdb.storage.part.PartStore;
 import io.rafttsdb.storage.shard.LoadedSnapshot;
 import io.rafttsdb.storage.shard.ShardSnapshot;
-import io.rafttsdb.storage.shard.ShardSnapshot.SnapshotWriter;
 import io.rafttsdb.storage.snapshot.SnapshotDirectory;
 import io.rafttsdb.storage.snapshot.SnapshotManifest;
 import java.io.IOException;
@@ -50,7 +49,7 @@ final class BlockShard implements AutoCloseable {
   final SnapshotDirectory snapshots;
   final PartStore store;
   final ChunksHead chunks;
-  final SnapshotWriter writer;
+
   private final PartBuilder builder;
   private final Shard tsdb;
   private long index;
@@ -62,7 +61,7 @@ final class BlockShard implements AutoCloseable {
     store =
         PartStore.open(
             new BlockDirectory(directory.resolve("blocks"), disk), Runnable::run, refused -> {});
-    writer = new SnapshotWriter(snapshots, CLUSTER, disk);
+
     builder =
         new PartBuilder(
             store,
@@ -200,7 +199,7 @@ final class BlockShard implements AutoCloseable {
   SnapshotManifest snapshot() throws IOException {
     int _ = tsdb.flushChunks();
     try (ShardSnapshot snapshot = held()) {
-      return writer.write(snapshot);
+      return snapshot.writeTo(snapshots);
     }
   }
 

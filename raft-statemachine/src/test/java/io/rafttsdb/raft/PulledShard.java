@@ -27,17 +27,7 @@ final class PulledShard implements AutoCloseable {
     files = new FilePull(rate, () -> Long.MAX_VALUE);
     blocks = new BlockPuller(incoming, shard.store, files, bytes -> {}, disk);
     sweeper = new BlockSweeper(shard.store, incoming, disk, System::nanoTime);
-    pull =
-        new SnapshotPull(
-            shard.tsdb(),
-            shard.snapshots,
-            shard.store,
-            shard.chunks,
-            blocks,
-            files,
-            sweeper,
-            incoming,
-            disk);
+    pull = new SnapshotPull(shard.tsdb(), shard.snapshots, shard.chunks, blocks, sweeper);
   }
 
   PulledShard(Path directory, SnapshotSource source) throws IOException {

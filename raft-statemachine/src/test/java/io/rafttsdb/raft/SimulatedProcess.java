@@ -19,7 +19,6 @@ import io.rafttsdb.storage.shard.FilePull;
 import io.rafttsdb.storage.shard.LoadedSnapshot;
 import io.rafttsdb.storage.shard.RateLimiter;
 import io.rafttsdb.storage.shard.ServedFiles;
-import io.rafttsdb.storage.shard.ShardSnapshot.SnapshotWriter;
 import io.rafttsdb.storage.shard.SnapshotPull;
 import io.rafttsdb.storage.shard.SnapshotTaker;
 import io.rafttsdb.storage.shard.TombstoneCounts;
@@ -109,14 +108,13 @@ final class SimulatedProcess implements AutoCloseable {
     BlockPuller puller = new BlockPuller(incoming, store, files, bytes -> {}, disk);
     sweeper = new BlockSweeper(store, incoming, disk, System::nanoTime);
     sweeper.replayTo(lastLogIndex);
-    pull = new SnapshotPull(tsdb, snapshots, store, chunks, puller, files, sweeper, incoming, disk);
+    pull = new SnapshotPull(tsdb, snapshots, chunks, puller, sweeper);
     served = new ServedFiles(snapshots, store, shard::nanos);
     taker =
         new SnapshotTaker(
             tsdb,
             store,
             snapshots,
-            new SnapshotWriter(snapshots, config.clusterId(), disk),
             () -> Long.MAX_VALUE,
             new SnapshotTaker.Schedule(
                 1,

@@ -11,8 +11,7 @@ import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.BlockFile;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.ShardSnapshot;
-import io.rafttsdb.storage.shard.ShardSnapshot.SnapshotWriter;
-import io.rafttsdb.storage.shard.ShardSnapshot.SnapshotWriter.Uncovered;
+import io.rafttsdb.storage.shard.ShardSnapshot.Uncovered;
 import io.rafttsdb.storage.shard.SnapshotTaker;
 import io.rafttsdb.storage.snapshot.SnapshotDirectory;
 import io.rafttsdb.storage.snapshot.SnapshotManifest;
@@ -229,7 +228,7 @@ class SnapshotBlocksTest {
         shard.drop(ulid);
         shard.store.remove(ulid);
         assertThat(shard.store.has(ulid)).isFalse();
-        manifest = shard.writer.write(snapshot);
+        manifest = snapshot.writeTo(shard.snapshots);
       }
       assertThat(shard.store.directory().of(ulid)).doesNotExist();
       assertThat(manifest.block(ulid)).isPresent();
@@ -315,11 +314,8 @@ class SnapshotBlocksTest {
         disk = new StoppingDisk(steps);
         try (ShardSnapshot snapshot = shard.held()) {
           manifest =
-              new SnapshotWriter(
-                      SnapshotDirectory.open(copy.resolve("snapshots"), BlockShard.CLUSTER, disk),
-                      BlockShard.CLUSTER,
-                      disk)
-                  .write(snapshot);
+              snapshot.writeTo(
+                  SnapshotDirectory.open(copy.resolve("snapshots"), BlockShard.CLUSTER, disk));
         } catch (StoppingDisk.Stopped e) {
           stopped++;
         }
@@ -455,7 +451,6 @@ class SnapshotBlocksTest {
         shard.tsdb(),
         shard.store,
         shard.snapshots,
-        shard.writer,
         () -> roomBytes,
         new SnapshotTaker.Schedule(1000, Duration.ofDays(1), Duration.ZERO, 1),
         List.of("node1"),

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.rafttsdb.storage.ChunksHead;
 import io.rafttsdb.storage.model.QueryFailure.MissingBlock;
 import io.rafttsdb.storage.shard.LoadedSnapshot;
-import io.rafttsdb.storage.shard.ShardSnapshot.SnapshotWriter.Uncovered;
+import io.rafttsdb.storage.shard.ShardSnapshot.Uncovered;
 import io.rafttsdb.storage.snapshot.SnapshotManifest;
 import java.io.IOException;
 import java.io.RandomAccessFile;

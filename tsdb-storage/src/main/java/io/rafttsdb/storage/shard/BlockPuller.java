@@ -17,7 +17,6 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongConsumer;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,11 +39,12 @@ public final class BlockPuller {
   private static final String PARTIAL = ".partial";
   private static final long META_BYTES_MAX = 16 << 20;
 
-  private final Path incoming;
-  private final PartStore store;
-  private final FilePull files;
+  // A SnapshotPull downloads the other files of a snapshot with the same means.
+  final Path incoming;
+  final PartStore store;
+  final FilePull files;
+  final Disk disk;
   private final LongConsumer beforeRead;
-  private final Disk disk;
   private final ConcurrentHashMap<Ulid, Thread> pulling = new ConcurrentHashMap<>();
 
   public final LongAdder pulled = new LongAdder();
@@ -66,43 +66,42 @@ public final class BlockPuller {
    */
   public void pull(Ulid ulid, BlockFacts facts, List<RemoteShard> peers)
       throws IOException, InterruptedException {
-    Path complete = fetch(ulid, facts.checksum(), facts.sizeBytes(), peers);
-    adopt(ulid, complete);
+    fetch(ulid, facts.checksum(), facts.sizeBytes(), peers);
+    adopt(ulid, facts.checksum());
   }
 
-  public void adopt(Ulid ulid, Path complete) throws IOException {
+  /** Moves a fetched block into the store. */
+  void adopt(Ulid ulid, Digest checksum) throws IOException {
     if (store.has(ulid)) {
       store.quarantine(ulid, "replaced");
     }
-    store.adopt(ulid, complete);
+    store.adopt(ulid, complete(ulid, checksum));
   }
 
   /** Downloads, verifies and forces a block outside the store. The size excludes meta.json. */
-  public Path fetch(Ulid ulid, Digest checksum, long sizeBytes, List<RemoteShard> peers)
+  void fetch(Ulid ulid, Digest checksum, long sizeBytes, List<RemoteShard> peers)
       throws IOException, InterruptedException {
     if (pulling.putIfAbsent(ulid, Thread.currentThread()) != null) {
       throw new IOException("block " + ulid + " is being pulled already");
     }
     try {
-      return fetchExclusively(ulid, checksum, sizeBytes, peers);
+      if (!Files.exists(complete(ulid, checksum))) {
+        download(ulid, checksum, sizeBytes, peers);
+      }
     } finally {
       pulling.remove(ulid);
     }
   }
 
-  public Path complete(Ulid ulid, Digest checksum) {
+  private Path complete(Ulid ulid, Digest checksum) {
     return incoming.resolve(ulid + "-" + checksum);
   }
 
-  private Path fetchExclusively(Ulid ulid, Digest checksum, long sizeBytes, List<RemoteShard> peers)
+  private void download(Ulid ulid, Digest checksum, long sizeBytes, List<RemoteShard> peers)
       throws IOException, InterruptedException {
     Path complete = complete(ulid, checksum);
-    if (Files.exists(complete)) {
-      return complete;
-    }
-    if (!Files.exists(incoming)) {
-      disk.createDirectory(incoming);
-    }
+
+    disk.createIfMissing(incoming);
     Path partial = incoming.resolve(complete.getFileName() + PARTIAL);
     IOException failure = new IOException("block " + ulid + ": no other node to ask");
     for (RemoteShard peer : peers) {
@@ -113,7 +112,7 @@ public final class BlockPuller {
         disk.forceDirectory(incoming);
         pulled.increment();
         LOG.info("pulled block {} from {}", ulid, peer.name());
-        return complete;
+        return;
       } catch (IOException e) {
         LOG.warn("block {} not from {}: {}", ulid, peer.name(), e.toString());
         e.addSuppressed(failure);
@@ -157,11 +156,7 @@ public final class BlockPuller {
   private void deleteOthers(Path partial, List<BlockFile> listed) throws IOException {
     TreeSet<Path> wanted = new TreeSet<>();
     listed.forEach(file -> wanted.add(partial.resolve(file.name())));
-    List<Path> there;
-    try (Stream<Path> tree = Files.walk(partial)) {
-      there = tree.filter(Files::isRegularFile).toList();
-    }
-    for (Path file : there) {
+    for (Path file : BlockFiles.walk(partial, Files::isRegularFile)) {
       if (!wanted.contains(file)) {
         disk.delete(file);
       }

@@ -6,7 +6,6 @@ import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.part.BlockFiles;
 import io.rafttsdb.storage.part.PartStore;
 import io.rafttsdb.storage.snapshot.SnapshotDirectory;
-import io.rafttsdb.storage.snapshot.SnapshotDirectory.SnapshotLease;
 import io.rafttsdb.storage.snapshot.SnapshotManifest;
 import io.rafttsdb.storage.snapshot.SnapshotManifest.SnapshotBlock;
 import io.rafttsdb.storage.snapshot.SnapshotManifest.SnapshotFile;
@@ -20,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.function.LongSupplier;
 
 /**
@@ -123,11 +123,11 @@ public final class ServedFiles {
     /** Limit on pins; the least recently requested one is evicted. */
     public static final int COUNT_MAX = 4;
 
-    private record Pin(SnapshotLease lease, long untilNanos) {}
-
     private final SnapshotDirectory snapshots;
     private final LongSupplier nanos;
-    private final Map<String, Pin> pins = new LinkedHashMap<>(); // by last request; guarded by this
+
+    /** The deadline of each pinned snapshot, in the order of the last requests. Guarded by this. */
+    private final SequencedMap<String, Long> untilNanos = new LinkedHashMap<>();
 
     public SnapshotPins(SnapshotDirectory snapshots, LongSupplier nanos) {
       this.snapshots = snapshots;
@@ -135,42 +135,34 @@ public final class ServedFiles {
     }
 
     public synchronized Optional<SnapshotManifest> pinNewest() {
-      Optional<SnapshotLease> newest = snapshots.lease();
-      newest.ifPresent(lease -> {
-        release(lease.manifest().name());
-        if (pins.size() >= COUNT_MAX) {
-          release(pins.keySet().iterator().next());
-        }
-        pins.put(lease.manifest().name(), new Pin(lease, deadline()));
-      });
-      return newest.map(SnapshotLease::manifest);
+      Optional<SnapshotManifest> newest = snapshots.pinNewest();
+      newest.ifPresent(manifest -> untilNanos.putLast(manifest.name(), deadline()));
+      if (untilNanos.size() > COUNT_MAX) {
+        release(untilNanos.firstEntry().getKey());
+      }
+      return newest;
     }
 
     public synchronized void renew(String snapshot) {
-      Pin pin = pins.remove(snapshot);
-      if (pin != null) {
-        pins.put(snapshot, new Pin(pin.lease, deadline()));
+      if (untilNanos.containsKey(snapshot)) {
+        untilNanos.putLast(snapshot, deadline());
       }
     }
 
     /** Releases the pins that were not renewed in time. */
     public synchronized void expire() {
       long now = nanos.getAsLong();
-      pins.values()
-          .removeIf(pin -> {
-            boolean expired = pin.untilNanos - now < 0;
-            if (expired) {
-              pin.lease.close();
+      Map.copyOf(untilNanos)
+          .forEach((snapshot, until) -> {
+            if (until - now < 0) {
+              release(snapshot);
             }
-            return expired;
           });
     }
 
     private void release(String snapshot) {
-      Pin pin = pins.remove(snapshot);
-      if (pin != null) {
-        pin.lease.close();
-      }
+      untilNanos.remove(snapshot);
+      snapshots.unpin(snapshot);
     }
 
     private long deadline() {
@@ -178,7 +170,7 @@ public final class ServedFiles {
     }
 
     public synchronized int count() {
-      return pins.size();
+      return untilNanos.size();
     }
   }
 }

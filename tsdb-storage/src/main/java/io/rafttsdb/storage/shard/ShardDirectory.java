@@ -11,11 +11,9 @@ import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.part.PartBuilder;
 import io.rafttsdb.storage.part.PartStore;
 import io.rafttsdb.storage.shard.RateLimiter.DiskRateLimiter;
-import io.rafttsdb.storage.shard.ShardSnapshot.SnapshotWriter;
 import io.rafttsdb.storage.snapshot.SnapshotDirectory;
 import java.io.Closeable;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
@@ -109,8 +107,7 @@ public final class ShardDirectory implements Closeable {
 
   private static PartStore openBlocks(Path path, Executor unmapper) throws IOException {
     Path blocks = path.resolve("blocks");
-    if (!Files.exists(blocks)) {
-      DISK.createDirectory(blocks);
+    if (DISK.createIfMissing(blocks)) {
       DISK.forceDirectory(path);
     }
     return PartStore.open(
@@ -161,14 +158,12 @@ public final class ShardDirectory implements Closeable {
     this.blocks =
         new BlockPuller(
             incoming, store, files, new DiskRateLimiter(pullRate, nanoTime)::beforeRead, DISK);
-    this.pull =
-        new SnapshotPull(shard, snapshots, store, chunks, blocks, files, sweeper, incoming, DISK);
+    this.pull = new SnapshotPull(shard, snapshots, chunks, blocks, sweeper);
     this.taker =
         new SnapshotTaker(
             shard,
             store,
             snapshots,
-            new SnapshotWriter(snapshots, setup.id, DISK),
             room,
             setup.schedule,
             setup.members,

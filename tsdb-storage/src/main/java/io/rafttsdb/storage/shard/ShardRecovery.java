@@ -13,7 +13,6 @@ import io.rafttsdb.storage.model.CorruptFile;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.part.BlockFiles;
 import io.rafttsdb.storage.part.PartStore;
-import io.rafttsdb.storage.shard.ShardSnapshot.SnapshotWriter;
 import io.rafttsdb.storage.snapshot.SnapshotDirectory;
 import io.rafttsdb.storage.snapshot.SnapshotDirectory.SoundSnapshots;
 import io.rafttsdb.storage.snapshot.SnapshotManifest;
@@ -45,44 +44,32 @@ public final class ShardRecovery implements Closeable {
   private final Consumer<String> progress;
 
   /** Where the old directory may have blocks: its blocks directory, and each snapshot's. */
-  private final List<Path> blockRoots;
+  private final List<Path> blockRoots = new ArrayList<>();
 
   private final List<String> flaws = new ArrayList<>();
 
-  private ShardRecovery(
-      Path to, PartStore store, Shard shard, List<Path> blockRoots, Consumer<String> progress) {
-    this.to = to;
-    this.store = store;
-    this.shard = shard;
-    this.blockRoots = blockRoots;
-    this.progress = progress;
-  }
-
   /** Starts a new directory from intact snapshots, newest first. Progress is reported as lines. */
-  public static ShardRecovery begin(
+  public ShardRecovery(
       Path from, List<SoundSnapshots.Found> snapshots, Path to, Consumer<String> progress)
       throws IOException {
+    this.to = to;
+    this.progress = progress;
+    blockRoots.add(from.resolve("blocks"));
+    snapshots.forEach(found -> blockRoots.add(found.directory().resolve(SnapshotBlock.DIRECTORY)));
     Files.createDirectories(to.resolve("blocks"));
     Files.createDirectories(to.resolve(STAGING));
-    PartStore store =
+    this.store =
         PartStore.open(
             new BlockDirectory(to.resolve("blocks"), DISK), Runnable::run, refused -> {});
     try {
-      List<Path> blockRoots = new ArrayList<>();
-      blockRoots.add(from.resolve("blocks"));
-      snapshots.forEach(
-          found -> blockRoots.add(found.directory().resolve(SnapshotBlock.DIRECTORY)));
-      Shard shard = load(snapshots, to, store, progress);
-      return new ShardRecovery(to, store, shard, List.copyOf(blockRoots), progress);
+      this.shard = load(snapshots);
     } catch (IOException | RuntimeException | Error e) {
       store.close();
       throw e;
     }
   }
 
-  private static Shard load(
-      List<SoundSnapshots.Found> snapshots, Path to, PartStore store, Consumer<String> progress)
-      throws IOException {
+  private Shard load(List<SoundSnapshots.Found> snapshots) throws IOException {
     ChunksHead chunks = new ChunksHead(to.resolve("chunks_head"), Runnable::run);
     if (snapshots.isEmpty()) {
       return Shard.empty(chunks, store);
@@ -186,13 +173,9 @@ public final class ShardRecovery implements Closeable {
 
   /** Puts a file at the same path below another directory, by a hard link or a forced copy. */
   private static void linkOrCopy(Path from, Path to, String path) throws IOException {
-    Path file = from.resolve(path);
     Path made = to.resolve(path);
-    Path parent = made.toAbsolutePath().getParent();
-    if (parent != null) {
-      Files.createDirectories(parent);
-    }
-    BlockFiles.linkOrCopy(DISK, file, made);
+    Files.createDirectories(made.resolveSibling(""));
+    BlockFiles.linkOrCopy(DISK, from.resolve(path), made);
   }
 
   /** Parts of the manifest of which neither the block nor a stand-in is here. */
@@ -210,9 +193,9 @@ public final class ShardRecovery implements Closeable {
       throws IOException {
     progress.accept("writing the snapshot " + term + "_" + index);
     SnapshotDirectory snapshots = SnapshotDirectory.open(to.resolve("snapshots"), id, DISK);
-    SnapshotWriter writer = new SnapshotWriter(snapshots, id, DISK);
+
     try (ShardSnapshot snapshot = ShardSnapshot.of(shard, store, term, index, members)) {
-      SnapshotManifest _ = writer.write(snapshot);
+      SnapshotManifest _ = snapshot.writeTo(snapshots);
     }
   }
 

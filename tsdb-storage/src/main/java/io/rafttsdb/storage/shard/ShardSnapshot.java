@@ -33,14 +33,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
 
 /**
  * A shard's state after one entry, with the members of the cluster then: the engine's memory, and
- * the files of the blocks as they were at that moment. {@link SnapshotWriter} writes it as a
- * snapshot, {@link #writeBackup} as blocks. Holds memory and files until it is closed.
+ * the files of the blocks as they were at that moment. {@link #writeTo} writes it as a snapshot,
+ * {@link #writeBackup} as blocks. Holds memory and files until it is closed.
  */
 public record ShardSnapshot(
     TsdbSnapshot tsdb, PartStore.Hold blocks, long term, long index, List<String> members)
@@ -94,6 +93,88 @@ public record ShardSnapshot(
         upToMs,
         upToMs == Long.MIN_VALUE ? upToMs : upToMs - 1,
         written);
+  }
+
+  /**
+   * Writes and publishes it as a snapshot: hard links to the files of its blocks and of its full
+   * chunks, and the image of the Head. Everything is forced, from the files up, before the snapshot
+   * gets its name. Leaves nothing of one that fails, or that is {@link Uncovered}.
+   */
+  public SnapshotManifest writeTo(SnapshotDirectory snapshots) throws IOException {
+    BlockCover cover = cover();
+    if (!cover.uncovered().isEmpty()) {
+      throw new Uncovered(cover.uncovered());
+    }
+    Path temporary = snapshots.temporary(term + "_" + index);
+    try {
+      List<SnapshotBlock> linked = linkBlocks(snapshots, cover, temporary);
+      byte[] hash = tsdb.writeSnapshot(temporary);
+      SnapshotManifest manifest =
+          new SnapshotManifest(
+              snapshots.clusterId(),
+              term,
+              index,
+              HexFormat.of().formatHex(hash),
+              headFiles(snapshots, temporary),
+              linked,
+              members);
+      snapshots.publish(temporary, manifest);
+      return manifest;
+    } catch (IOException | RuntimeException e) {
+      snapshots.disk().delete(temporary);
+      throw e;
+    }
+  }
+
+  private static List<SnapshotFile> headFiles(SnapshotDirectory snapshots, Path temporary)
+      throws IOException {
+    List<SnapshotFile> files = new ArrayList<>();
+    files.add(SnapshotFile.of(temporary, SnapshotManifest.IMAGE_NAME));
+    for (Path each : BlockFiles.list(temporary.resolve(TsdbSnapshot.CHUNKS_NAME))) {
+      String path = TsdbSnapshot.CHUNKS_NAME + "/" + each.getFileName();
+      Optional<SnapshotFile> known = knownFile(snapshots, each, path);
+      files.add(known.isPresent() ? known.get() : SnapshotFile.of(temporary, path));
+    }
+    return files;
+  }
+
+  /** Reuses an earlier snapshot's checksum if that snapshot links the same immutable file. */
+  private static Optional<SnapshotFile> knownFile(
+      SnapshotDirectory snapshots, Path file, String path) throws IOException {
+    for (SnapshotManifest earlier : snapshots.list()) {
+      for (SnapshotFile known : earlier.files()) {
+        if (known.path().equals(path)
+            && Files.isSameFile(snapshots.pathOf(earlier).resolve(path), file)) {
+          return Optional.of(known);
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Reads a block only if it is neither certified nor in an earlier snapshot. */
+  private List<SnapshotBlock> linkBlocks(
+      SnapshotDirectory snapshots, BlockCover cover, Path temporary) throws IOException {
+    List<SnapshotBlock> linked = new ArrayList<>();
+    if (cover.blocks().isEmpty()) {
+      return linked;
+    }
+    Disk disk = snapshots.disk();
+    Path directory = temporary.resolve(SnapshotBlock.DIRECTORY);
+    disk.createDirectory(directory);
+    for (Ulid ulid : cover.blocks()) {
+      Path from =
+          blocks
+              .directoryOf(ulid)
+              .orElseThrow(() -> new IllegalStateException("block " + ulid + " is not held"));
+      Path to = directory.resolve(ulid.toString());
+      BlockFiles.link(disk, from, to);
+      Optional<Digest> known = snapshots.checksumOf(ulid, tsdb.manifest());
+      Digest checksum = known.isPresent() ? known.get() : BlockFiles.checksum(to, bytes -> {});
+      linked.add(new SnapshotBlock(ulid, checksum, BlockFiles.of(to)));
+    }
+    disk.forceDirectory(directory);
+    return linked;
   }
 
   BlockCover cover() {
@@ -163,101 +244,12 @@ public record ShardSnapshot(
     }
   }
 
-  /**
-   * Writes a {@link ShardSnapshot} to disk: hard links to the files of its blocks and of its full
-   * chunks, and the image of the Head. Everything is forced, from the files up, before the snapshot
-   * gets its name.
-   */
-  public record SnapshotWriter(SnapshotDirectory snapshots, UUID clusterId, Disk disk) {
+  /** This node has neither the block of a part nor a stand-in, so the log must be kept. */
+  public static final class Uncovered extends IOException {
+    private static final long serialVersionUID = 1;
 
-    /** Leaves nothing of a snapshot that fails, or that is {@link Uncovered}. */
-    public SnapshotManifest write(ShardSnapshot snapshot) throws IOException {
-      BlockCover cover = snapshot.cover();
-      if (!cover.uncovered().isEmpty()) {
-        throw new Uncovered(cover.uncovered());
-      }
-      long term = snapshot.term();
-      long index = snapshot.index();
-      Path temporary = snapshots.temporary(term + "_" + index);
-      try {
-        List<SnapshotBlock> blocks = linkBlocks(snapshot, cover, temporary);
-        byte[] hash = snapshot.tsdb().writeSnapshot(temporary);
-        SnapshotManifest manifest =
-            new SnapshotManifest(
-                clusterId,
-                term,
-                index,
-                HexFormat.of().formatHex(hash),
-                headFiles(temporary),
-                blocks,
-                snapshot.members());
-        snapshots.publish(temporary, manifest);
-        return manifest;
-      } catch (IOException | RuntimeException e) {
-        disk.delete(temporary);
-        throw e;
-      }
-    }
-
-    private List<SnapshotFile> headFiles(Path temporary) throws IOException {
-      List<SnapshotFile> files = new ArrayList<>();
-      files.add(SnapshotFile.of(temporary, SnapshotManifest.IMAGE_NAME));
-      for (Path each : BlockFiles.list(temporary.resolve(TsdbSnapshot.CHUNKS_NAME))) {
-        String path = TsdbSnapshot.CHUNKS_NAME + "/" + each.getFileName();
-        Optional<SnapshotFile> known = knownFile(each, path);
-        files.add(known.isPresent() ? known.get() : SnapshotFile.of(temporary, path));
-      }
-      return files;
-    }
-
-    /** Reuses an earlier snapshot's checksum if that snapshot links the same immutable file. */
-    private Optional<SnapshotFile> knownFile(Path file, String path) throws IOException {
-      for (SnapshotManifest earlier : snapshots.list()) {
-        for (SnapshotFile known : earlier.files()) {
-          if (known.path().equals(path)
-              && Files.isSameFile(snapshots.pathOf(earlier).resolve(path), file)) {
-            return Optional.of(known);
-          }
-        }
-      }
-      return Optional.empty();
-    }
-
-    private List<SnapshotBlock> linkBlocks(ShardSnapshot snapshot, BlockCover cover, Path temporary)
-        throws IOException {
-      List<SnapshotBlock> linked = new ArrayList<>();
-      if (cover.blocks().isEmpty()) {
-        return linked;
-      }
-      Path blocks = temporary.resolve(SnapshotBlock.DIRECTORY);
-      disk.createDirectory(blocks);
-      for (Ulid ulid : cover.blocks()) {
-        Path from =
-            snapshot
-                .blocks()
-                .directoryOf(ulid)
-                .orElseThrow(() -> new IllegalStateException("block " + ulid + " is not held"));
-        Path to = blocks.resolve(ulid.toString());
-        BlockFiles.link(disk, from, to);
-        linked.add(new SnapshotBlock(ulid, checksum(snapshot, ulid, to), BlockFiles.of(to)));
-      }
-      disk.forceDirectory(blocks);
-      return linked;
-    }
-
-    /** Reads the block only if it is neither certified nor in an earlier snapshot. */
-    private Digest checksum(ShardSnapshot snapshot, Ulid ulid, Path block) throws IOException {
-      Optional<Digest> known = snapshots.checksumOf(ulid, snapshot.tsdb().manifest());
-      return known.isPresent() ? known.get() : BlockFiles.checksum(block, bytes -> {});
-    }
-
-    /** This node has neither the block of a part nor a stand-in, so the log must be kept. */
-    public static final class Uncovered extends IOException {
-      private static final long serialVersionUID = 1;
-
-      Uncovered(List<Ulid> parts) {
-        super("neither the block nor what stands in for it is on this node: " + parts);
-      }
+    Uncovered(List<Ulid> parts) {
+      super("neither the block nor what stands in for it is on this node: " + parts);
     }
   }
 }

@@ -22,7 +22,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -47,12 +46,10 @@ public final class SnapshotPull {
 
   private final Shard shard;
   private final SnapshotDirectory snapshots;
-  private final PartStore store;
   private final ChunksHead chunks;
   private final BlockPuller blocks;
-  private final FilePull files;
   private final BlockSweeper sweeper;
-  private final Path incoming;
+  private final PartStore store;
   private final Disk disk;
 
   /** Checksums of the blocks that had to be read, so that later rounds don't read them again. */
@@ -64,22 +61,16 @@ public final class SnapshotPull {
   public SnapshotPull(
       Shard shard,
       SnapshotDirectory snapshots,
-      PartStore store,
       ChunksHead chunks,
       BlockPuller blocks,
-      FilePull files,
-      BlockSweeper sweeper,
-      Path incoming,
-      Disk disk) {
+      BlockSweeper sweeper) {
     this.shard = shard;
     this.snapshots = snapshots;
-    this.store = store;
     this.chunks = chunks;
     this.blocks = blocks;
-    this.files = files;
     this.sweeper = sweeper;
-    this.incoming = incoming;
-    this.disk = disk;
+    this.store = blocks.store;
+    this.disk = blocks.disk;
   }
 
   /**
@@ -99,8 +90,7 @@ public final class SnapshotPull {
   private LoadedSnapshot pullLocked(RemoteShard leader, List<RemoteShard> peers, long firstIndex)
       throws IOException, InterruptedException {
     prefetchBlocks(leader, peers);
-    SnapshotManifest manifest = SnapshotManifest.decode(leader.pinSnapshot());
-    snapshots.requireOwn(manifest);
+    SnapshotManifest manifest = snapshots.decodeOwn(leader.pinSnapshot());
     if (manifest.index() + 1 < firstIndex) {
       throw new IOException(
           "snapshot " + manifest.name() + " ends before the leader's log begins at " + firstIndex);
@@ -110,7 +100,7 @@ public final class SnapshotPull {
     Path pulled = pullFiles(leader, manifest);
     List<SnapshotBlock> missing = missing(manifest);
     for (SnapshotBlock block : missing) {
-      Path _ = blocks.fetch(block.ulid(), block.checksum(), block.sizeBytes(), peers);
+      blocks.fetch(block.ulid(), block.checksum(), block.sizeBytes(), peers);
     }
     skippedBytes.add(
         manifest.blocks().stream()
@@ -132,12 +122,11 @@ public final class SnapshotPull {
   /** The first round. Blocks that fail now are left to the second. */
   private void prefetchBlocks(RemoteShard leader, List<RemoteShard> peers)
       throws IOException, InterruptedException {
-    SnapshotManifest manifest = SnapshotManifest.decode(leader.snapshotManifest());
-    snapshots.requireOwn(manifest);
+    SnapshotManifest manifest = snapshots.decodeOwn(leader.snapshotManifest());
     sweeper.keep(manifest.blocks().stream().map(SnapshotBlock::ulid).toList(), manifest.index());
     for (SnapshotBlock block : missing(manifest)) {
       try {
-        Path _ = blocks.fetch(block.ulid(), block.checksum(), block.sizeBytes(), peers);
+        blocks.fetch(block.ulid(), block.checksum(), block.sizeBytes(), peers);
       } catch (IOException e) {
         LOG.warn("block {} is not to be had ahead: {}", block.ulid(), e.toString());
       }
@@ -180,11 +169,11 @@ public final class SnapshotPull {
   /** Pulls the files that belong to no block; deletes those of an older snapshot. */
   private Path pullFiles(RemoteShard leader, SnapshotManifest manifest)
       throws IOException, InterruptedException {
-    Path target = incoming.resolve(FILES_PREFIX + manifest.name());
+    Path target = blocks.incoming.resolve(FILES_PREFIX + manifest.name());
     deleteFilesBut(Optional.of(target));
     Files.createDirectories(target);
     for (SnapshotFile file : manifest.files()) {
-      files.pull(
+      blocks.files.pull(
           target.resolve(file.path()),
           file.sizeBytes(),
           offset -> leader.openSnapshotFile(manifest.name(), file.path(), offset));
@@ -200,10 +189,7 @@ public final class SnapshotPull {
 
   /** Deletes the files of other snapshots that were being pulled; blocks stay. */
   private void deleteFilesBut(Optional<Path> kept) throws IOException {
-    if (!Files.exists(incoming)) {
-      return;
-    }
-    for (Path entry : BlockFiles.list(incoming)) {
+    for (Path entry : BlockFiles.listIfExists(blocks.incoming)) {
       if (String.valueOf(entry.getFileName()).startsWith(FILES_PREFIX)
           && !kept.equals(Optional.of(entry))) {
         disk.delete(entry);
@@ -214,7 +200,7 @@ public final class SnapshotPull {
   private LoadedSnapshot publish(
       SnapshotManifest manifest, Path pulled, List<SnapshotBlock> missing) throws IOException {
     for (SnapshotBlock block : missing) {
-      blocks.adopt(block.ulid(), blocks.complete(block.ulid(), block.checksum()));
+      blocks.adopt(block.ulid(), block.checksum());
       read.put(block.ulid(), block.checksum());
     }
     Path temporary = snapshots.temporary(TEMPORARY_NAME);
@@ -248,18 +234,12 @@ public final class SnapshotPull {
       String[] names = file.path().split("/", -1);
       for (int i = 0; i < names.length - 1; i++) {
         to = to.resolve(names[i]);
-        if (!Files.exists(to)) {
-          disk.createDirectory(to);
-        }
+        disk.createIfMissing(to);
       }
       disk.link(pulled.resolve(file.path()), temporary.resolve(file.path()));
     }
     // Children before their parents.
-    List<Path> directories;
-    try (Stream<Path> tree = Files.walk(temporary)) {
-      directories = tree.filter(Files::isDirectory).toList();
-    }
-    for (Path directory : directories.reversed()) {
+    for (Path directory : BlockFiles.walk(temporary, Files::isDirectory).reversed()) {
       disk.forceDirectory(directory);
     }
   }

@@ -4,8 +4,7 @@ import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.part.PartStore;
 import io.rafttsdb.storage.shard.ShardDirectory.DiskRoom;
-import io.rafttsdb.storage.shard.ShardSnapshot.SnapshotWriter;
-import io.rafttsdb.storage.shard.ShardSnapshot.SnapshotWriter.Uncovered;
+import io.rafttsdb.storage.shard.ShardSnapshot.Uncovered;
 import io.rafttsdb.storage.snapshot.SnapshotDirectory;
 import io.rafttsdb.storage.snapshot.SnapshotManifest;
 import io.rafttsdb.storage.snapshot.SnapshotManifest.SnapshotBlock;
@@ -19,7 +18,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,7 +38,7 @@ public final class SnapshotTaker {
 
   private final Shard shard;
   private final SnapshotDirectory snapshots;
-  private final SnapshotWriter writer;
+
   private final PartStore store;
   private final DiskRoom room;
   private final Schedule schedule;
@@ -54,7 +52,10 @@ public final class SnapshotTaker {
   private volatile boolean wanted;
   private volatile boolean ended;
   private volatile boolean isRoomShort; // until there are two snapshots again
-  private volatile @Nullable CompletableFuture<Void> writing; // set by the apply thread
+
+  /** The last write in the background. Set by the apply thread. */
+  private volatile CompletableFuture<Void> writing = CompletableFuture.completedFuture(null);
+
   private volatile List<String> members;
   private volatile long reportedPurge;
 
@@ -79,7 +80,6 @@ public final class SnapshotTaker {
       Shard shard,
       PartStore store,
       SnapshotDirectory snapshots,
-      SnapshotWriter writer,
       DiskRoom room,
       Schedule schedule,
       List<String> members,
@@ -87,7 +87,7 @@ public final class SnapshotTaker {
       LongSupplier nanoTime) {
     this.shard = shard;
     this.snapshots = snapshots;
-    this.writer = writer;
+
     this.store = store;
     this.room = room;
     this.executor = executor;
@@ -146,10 +146,7 @@ public final class SnapshotTaker {
    */
   public void end() {
     ended = true;
-    CompletableFuture<Void> before = writing;
-    if (before != null) {
-      before.join();
-    }
+    writing.join();
   }
 
   /**
@@ -185,10 +182,7 @@ public final class SnapshotTaker {
    * Apply thread, at a clean stop: writes synchronously. If that fails, the log still has the data.
    */
   public long takeLast(long term, long index) {
-    CompletableFuture<Void> before = writing;
-    if (before != null) {
-      before.join();
-    }
+    writing.join();
     if (ended) {
       return KEEP_LOG;
     }
@@ -267,7 +261,7 @@ public final class SnapshotTaker {
 
   private void write(ShardSnapshot snapshot) throws IOException {
     long start = nanoTime.getAsLong();
-    SnapshotManifest manifest = writer.write(snapshot);
+    SnapshotManifest manifest = snapshot.writeTo(snapshots);
     snapshots.deleteOld();
     isRoomShort = false;
     writtenBytes = manifest.writtenBytes();
@@ -297,8 +291,7 @@ public final class SnapshotTaker {
   }
 
   private boolean isWriting() {
-    CompletableFuture<Void> current = writing;
-    return current != null && !current.isDone();
+    return !writing.isDone();
   }
 
   private double secondsSince(long startNanos) {

@@ -1,7 +1,6 @@
 package io.rafttsdb.storage.snapshot;
 
 import io.rafttsdb.storage.file.Disk;
-import io.rafttsdb.storage.file.Disk.DiskFile;
 import io.rafttsdb.storage.file.OpenFiles;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
@@ -18,13 +17,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -52,7 +50,7 @@ public final class SnapshotDirectory {
   private final Path root;
   private final UUID clusterId;
   private final Disk disk;
-  private final Map<String, Integer> leases = new HashMap<>(); // guarded by this
+  private final Set<String> pinned = new HashSet<>(); // by name; guarded by this
 
   /** Renamed for deletion, but still on the disk. Guarded by this. */
   private final List<Path> undeleted = new ArrayList<>();
@@ -72,9 +70,7 @@ public final class SnapshotDirectory {
    * process may have died between publishing a snapshot and forcing its name.
    */
   public static SnapshotDirectory open(Path root, UUID clusterId, Disk disk) throws IOException {
-    if (!Files.exists(root)) {
-      disk.createDirectory(root);
-    }
+    disk.createIfMissing(root);
     SnapshotDirectory snapshots = new SnapshotDirectory(root, clusterId, disk);
     List<SnapshotManifest> valid = new ArrayList<>();
     for (Path directory : BlockFiles.list(root)) {
@@ -125,11 +121,22 @@ public final class SnapshotDirectory {
     return manifest;
   }
 
-  public void requireOwn(SnapshotManifest manifest) throws IOException {
+  /** Decodes the manifest of another node's snapshot, which must be of this cluster. */
+  public SnapshotManifest decodeOwn(byte[] bytes) throws IOException {
+    SnapshotManifest manifest = SnapshotManifest.decode(bytes);
     if (!manifest.clusterId().equals(clusterId)) {
       throw new IOException(
           "snapshot of cluster " + manifest.clusterId() + ", expected " + clusterId);
     }
+    return manifest;
+  }
+
+  public UUID clusterId() {
+    return clusterId;
+  }
+
+  public Disk disk() {
+    return disk;
   }
 
   public List<SnapshotManifest> list() {
@@ -169,11 +176,7 @@ public final class SnapshotDirectory {
 
   /** Adds the manifest to an otherwise complete and forced directory, and publishes it. */
   public void publish(Path temporary, SnapshotManifest manifest) throws IOException {
-    byte[] bytes = manifest.encode();
-    try (DiskFile file = disk.create(temporary.resolve(SnapshotManifest.FILE_NAME))) {
-      file.write(bytes, 0, bytes.length);
-      file.force();
-    }
+    disk.write(temporary.resolve(SnapshotManifest.FILE_NAME), manifest.encode());
     disk.forceDirectory(temporary);
     Path target = pathOf(manifest);
     synchronized (this) {
@@ -215,7 +218,7 @@ public final class SnapshotDirectory {
    */
   public synchronized boolean deleteOld(int keptMax) throws IOException {
     int before = valid.size();
-    deleteUnless(each -> valid.indexOf(each) < keptMax || leases.containsKey(each.name()));
+    deleteUnless(each -> valid.indexOf(each) < keptMax || pinned.contains(each.name()));
     if (valid.size() >= KEPT) {
       deleteDamaged(valid.getLast().index());
     }
@@ -231,7 +234,7 @@ public final class SnapshotDirectory {
     }
   }
 
-  /** Deletes all snapshots but one, even leased ones, because they have turned out to be wrong. */
+  /** Deletes all snapshots but one, even pinned ones, because they have turned out to be wrong. */
   public synchronized void deleteOthers(long term, long index) throws IOException {
     deleteUnless(each -> each.term() == term && each.index() == index);
   }
@@ -256,30 +259,15 @@ public final class SnapshotDirectory {
     }
   }
 
-  /** The newest snapshot, which stays until the lease is closed; empty where there is none. */
-  public synchronized Optional<SnapshotLease> lease() {
-    return newest()
-        .map(manifest -> {
-          leases.merge(manifest.name(), 1, Integer::sum);
-          return new SnapshotLease(
-              manifest, () -> release(manifest.name()), new AtomicBoolean(true));
-        });
+  /** The newest snapshot, which stays until {@link #unpin}; empty where there is none. */
+  public synchronized Optional<SnapshotManifest> pinNewest() {
+    Optional<SnapshotManifest> newest = newest();
+    newest.ifPresent(manifest -> pinned.add(manifest.name()));
+    return newest;
   }
 
-  private synchronized void release(String name) {
-    leases.computeIfPresent(name, (key, count) -> count == 1 ? null : count - 1);
-  }
-
-  /** Keeps a snapshot from being deleted while it is read. Closing is idempotent. */
-  public record SnapshotLease(SnapshotManifest manifest, Runnable release, AtomicBoolean open)
-      implements AutoCloseable {
-
-    @Override
-    public void close() {
-      if (open.compareAndSet(true, false)) {
-        release.run();
-      }
-    }
+  public synchronized void unpin(String name) {
+    pinned.remove(name);
   }
 
   /**
