@@ -3,14 +3,13 @@ package io.rafttsdb.raft;
 import io.rafttsdb.command.CommandCodec;
 import io.rafttsdb.command.CommandCodec.UnknownFormat;
 import io.rafttsdb.raft.CommandApplier.AppliedEntry;
-import io.rafttsdb.raft.PreparedShard.ReplicaDirectory;
 import io.rafttsdb.raft.log.CommitMark;
+import io.rafttsdb.raft.log.CommittedEntries;
 import io.rafttsdb.raft.log.DirectoryRefused.DamagedLog;
 import io.rafttsdb.raft.log.LogContents;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.snapshot.SnapshotDirectory.SoundSnapshots;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,11 +37,10 @@ record OfflineReplica(
 
   static OfflineReplica of(Path directory, UUID clusterId) throws IOException {
     SoundSnapshots snapshots = SoundSnapshots.of(directory.resolve("snapshots"), clusterId);
-    Path log = ReplicaDirectory.raft(directory).resolve(clusterId.toString()).resolve("current");
+    Path log = directory.resolve("raft").resolve(clusterId.toString()).resolve("current");
     TermIndex start = startOf(snapshots);
     LogContents contents =
-        LogContents.read(
-            log, start.getTerm(), start.getIndex(), RatisProperties.ENTRY_BYTES_MAX, entry -> {});
+        LogContents.read(log, start.getTerm(), start.getIndex(), RatisProperties.ENTRY_BYTES_MAX);
     return new OfflineReplica(log, snapshots, contents, mark(directory));
   }
 
@@ -79,51 +77,30 @@ record OfflineReplica(
 
   /** Applies the log to the shard loaded from the newest snapshot; returns the last entry. */
   TermIndex applyTo(Shard tsdb, Consumer<String> progress) throws IOException, UnknownFormat {
-    TermIndex start = startOf(snapshots);
     CommandApplier applier = new CommandApplier();
-    List<UnknownFormat> unknown = new ArrayList<>(0);
-    LogContents applied =
-        LogContents.read(
-            logDirectory,
-            start.getTerm(),
-            start.getIndex(),
-            RatisProperties.ENTRY_BYTES_MAX,
-            entry -> {
-              if (unknown.isEmpty()) {
-                apply(tsdb, applier, entry, unknown);
-                flushAndReport(tsdb, entry.getIndex(), progress);
-              }
-            });
-    if (!unknown.isEmpty()) {
-      throw unknown.getFirst();
-    }
-    return TermIndex.valueOf(applied.lastTerm(), applied.lastIndex());
-  }
-
-  private static void apply(
-      Shard tsdb, CommandApplier applier, LogEntryProto entry, List<UnknownFormat> unknown) {
-    if (!entry.hasStateMachineLogEntry()) {
-      tsdb.publish(entry.getIndex());
-      return;
-    }
-    try {
-      byte[] bytes = entry.getStateMachineLogEntry().getLogData().toByteArray();
-      AppliedEntry _ = applier.apply(tsdb, entry.getIndex(), CommandCodec.decode(bytes));
-    } catch (UnknownFormat e) {
-      unknown.add(e);
-    }
-  }
-
-  private void flushAndReport(Shard tsdb, long index, Consumer<String> progress) {
-    try {
-      if (index % FLUSH_ENTRIES == 0) {
-        int _ = tsdb.flushChunks();
+    CommitMark end = new CommitMark(log.lastTerm(), log.lastIndex());
+    try (CommittedEntries entries =
+        CommittedEntries.open(
+            logDirectory, startOf(snapshots).getIndex(), end, RatisProperties.ENTRY_BYTES_MAX)) {
+      for (LogEntryProto entry = entries.next(); entry != null; entry = entries.next()) {
+        long index = entry.getIndex();
+        if (index <= tsdb.publishedIndex()) {
+          continue; // segments may overlap in a log that no start has checked
+        }
+        if (entry.hasStateMachineLogEntry()) {
+          byte[] bytes = entry.getStateMachineLogEntry().getLogData().toByteArray();
+          AppliedEntry _ = applier.apply(tsdb, index, CommandCodec.decode(bytes));
+        } else {
+          tsdb.publish(index);
+        }
+        if (index % FLUSH_ENTRIES == 0) {
+          int _ = tsdb.flushChunks();
+        }
+        if (index % PROGRESS_ENTRIES == 0) {
+          progress.accept("applied entry " + index + " of " + log.lastIndex());
+        }
       }
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
     }
-    if (index % PROGRESS_ENTRIES == 0) {
-      progress.accept("applied entry " + index + " of " + log.lastIndex());
-    }
+    return TermIndex.valueOf(log.lastTerm(), log.lastIndex());
   }
 }

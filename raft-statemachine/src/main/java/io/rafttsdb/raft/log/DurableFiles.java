@@ -18,6 +18,14 @@ public final class DurableFiles {
     }
   }
 
+  /** Cuts a file to at most this length, and forces it. */
+  static void truncate(Path file, long sizeBytes) throws IOException {
+    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+      channel.truncate(sizeBytes);
+      channel.force(true);
+    }
+  }
+
   /** Writes a new file and forces its content, but not its directory entry. */
   public static void write(Path file, byte[] bytes) throws IOException {
     try (FileChannel channel =

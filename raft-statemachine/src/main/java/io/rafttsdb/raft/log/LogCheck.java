@@ -3,12 +3,10 @@ package io.rafttsdb.raft.log;
 import io.rafttsdb.raft.log.DirectoryRefused.DamagedLog;
 import io.rafttsdb.raft.log.LogContents.HardState;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -140,9 +138,7 @@ public final class LogCheck {
       }
     }
     for (SegmentFile leftover : segments.subList(0, first)) {
-      repairs.add(
-          new Repair(
-              leftover.path(), 0, leftover.startIndex(), "left over from an interrupted purge"));
+      delete(leftover, "left over from an interrupted purge");
     }
     return segments.subList(first, segments.size());
   }
@@ -172,12 +168,9 @@ public final class LogCheck {
     }
     for (SegmentFile segment : segments) {
       if (segment.startIndex() <= coveredDamage) {
-        repairs.add(
-            new Repair(
-                segment.path(),
-                0,
-                segment.startIndex(),
-                "the log is damaged up to index " + coveredDamage + ", and the snapshot holds it"));
+        delete(
+            segment,
+            "the log is damaged up to index " + coveredDamage + ", and the snapshot holds it");
       }
     }
     long last = Math.max(next - 1, snapshotIndex);
@@ -188,30 +181,33 @@ public final class LogCheck {
 
   /** Index of the segment's last entry, once it is repaired. */
   private long checkSegment(SegmentFile segment) throws IOException, DamagedLog {
-    SegmentReader.Content content = SegmentReader.read(segment, entryBytesMax, this::noteVoters);
-    String flaw = content.flaw();
-    long bad = content.lastIndex() + 1;
-    if (!segment.isOpen()) {
-      if (content.lastIndex() < segment.endIndex() && segment.endIndex() <= snapshotIndex) {
+    try (SegmentReader reader = new SegmentReader(segment, entryBytesMax)) {
+      for (LogEntryProto entry = reader.next(); entry != null; entry = reader.next()) {
+        noteVoters(entry);
+      }
+      String flaw = reader.flaw();
+      long bad = reader.lastIndex() + 1;
+      if (!segment.isOpen() && bad <= segment.endIndex()) {
+        if (segment.endIndex() > snapshotIndex) {
+          throw damaged(
+              segment.path(), reader.soundBytes(), bad, flaw + ", in a segment that was complete");
+        }
         coveredDamage = segment.endIndex();
         return segment.endIndex();
       }
-      if (content.lastIndex() < segment.endIndex()) {
-        String reason = flaw == null ? "the records end before the name says" : flaw;
-        throw damaged(
-            segment.path(), content.soundBytes(), bad, reason + ", in a segment that was complete");
+      if (segment.isOpen() && flaw != null) {
+        if (bad <= mark.index()) {
+          throw damaged(segment.path(), reader.soundBytes(), bad, flaw);
+        }
+        long keptBytes = bad == segment.startIndex() ? 0 : reader.soundBytes();
+        repairs.add(new Repair(segment.path(), keptBytes, bad, flaw));
       }
-      return content.lastIndex();
+      return reader.lastIndex();
     }
-    if (flaw != null) {
-      if (bad <= mark.index()) {
-        throw damaged(segment.path(), content.soundBytes(), bad, flaw);
-      }
-      repairs.add(
-          new Repair(
-              segment.path(), bad == segment.startIndex() ? 0 : content.soundBytes(), bad, flaw));
-    }
-    return content.lastIndex();
+  }
+
+  private void delete(SegmentFile segment, String reason) {
+    repairs.add(new Repair(segment.path(), 0, segment.startIndex(), reason));
   }
 
   private DamagedLog damaged(Path file, long offset, long index, String reason) {
@@ -230,10 +226,7 @@ public final class LogCheck {
       if (keptBytes == 0) {
         Files.delete(file);
       } else {
-        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
-          channel.truncate(keptBytes);
-          channel.force(true);
-        }
+        DurableFiles.truncate(file, keptBytes);
       }
       Path directory = file.toAbsolutePath().getParent();
       if (directory != null) {

@@ -12,7 +12,6 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.jspecify.annotations.Nullable;
 
@@ -40,72 +39,53 @@ public record LogContents(long lastIndex, long lastTerm, @Nullable Flaw flaw) {
   }
 
   /**
-   * Reads a log from the entry after a snapshot on, and passes on its valid entries in order.
+   * Reads a log from the entry after a snapshot on.
    *
    * @param directory Ratis's {@code current} directory of the group
    * @param snapshotTerm 0 without one
    * @param snapshotIndex -1 without one
    */
   public static LogContents read(
-      Path directory,
-      long snapshotTerm,
-      long snapshotIndex,
-      int entryBytesMax,
-      Consumer<LogEntryProto> entries)
-      throws IOException {
+      Path directory, long snapshotTerm, long snapshotIndex, int entryBytesMax) throws IOException {
     LogContents read = new LogContents(snapshotIndex, snapshotTerm, null);
     List<SegmentFile> segments = SegmentFile.list(directory);
     for (int i = 0; i < segments.size() && read.flaw == null; i++) {
       SegmentFile segment = segments.get(i);
       if (segment.isOpen() || segment.endIndex() > snapshotIndex) {
-        read = read.with(segment, i == segments.size() - 1, entryBytesMax, entries);
+        read = read.with(segment, i == segments.size() - 1, entryBytesMax);
       }
     }
     return read;
   }
 
-  private LogContents with(
-      SegmentFile segment, boolean isLast, int entryBytesMax, Consumer<LogEntryProto> entries)
+  private LogContents with(SegmentFile segment, boolean isLast, int entryBytesMax)
       throws IOException {
     if (segment.startIndex() > lastIndex + 1) {
-      return new LogContents(
-          lastIndex,
-          lastTerm,
-          new Flaw(
-              segment.path(),
-              0,
-              lastIndex + 1,
-              "it begins only at index " + segment.startIndex(),
-              false));
+      String reason = "it begins only at index " + segment.startIndex();
+      Flaw gap = new Flaw(segment.path(), 0, lastIndex + 1, reason, false);
+      return new LogContents(lastIndex, lastTerm, gap);
     }
-    long[] last = {lastTerm, lastIndex};
-    SegmentReader.Content content =
-        SegmentReader.read(
-            segment,
-            entryBytesMax,
-            entry -> {
-              if (entry.getIndex() > last[1]) {
-                last[0] = entry.getTerm();
-                last[1] = entry.getIndex();
-                entries.accept(entry);
-              }
-            });
-    String reason = content.flaw();
-    if (reason == null && !segment.isOpen() && content.lastIndex() < segment.endIndex()) {
-      reason = "the records end before the name says";
-    } else if (reason == null && segment.isOpen() && !isLast) {
-      reason = "an open segment before another one";
+    try (SegmentReader reader = new SegmentReader(segment, entryBytesMax)) {
+      long index = lastIndex;
+      long term = lastTerm;
+      for (LogEntryProto entry = reader.next(); entry != null; entry = reader.next()) {
+        if (entry.getIndex() > index) {
+          index = entry.getIndex();
+          term = entry.getTerm();
+        }
+      }
+      String reason = reader.flaw();
+      if (reason == null && segment.isOpen() && !isLast) {
+        reason = "an open segment before another one";
+      }
+      if (reason == null) {
+        return new LogContents(index, term, null);
+      }
+      boolean mayBeTorn = segment.isOpen() && isLast;
+      Flaw found =
+          new Flaw(segment.path(), reader.soundBytes(), reader.lastIndex() + 1, reason, mayBeTorn);
+      return new LogContents(index, term, found);
     }
-    Flaw flaw =
-        reason == null
-            ? null
-            : new Flaw(
-                segment.path(),
-                content.soundBytes(),
-                content.lastIndex() + 1,
-                reason,
-                segment.isOpen() && isLast);
-    return new LogContents(last[1], last[0], flaw);
   }
 
   /** Describes lost committed entries, a line per loss; the mark is null if missing or damaged. */
@@ -171,10 +151,7 @@ public record LogContents(long lastIndex, long lastTerm, @Nullable Flaw flaw) {
     Files.copy(segment.path(), kept, StandardCopyOption.REPLACE_EXISTING);
     force(kept);
     DurableFiles.forceDirectory(aside);
-    try (FileChannel channel = FileChannel.open(segment.path(), StandardOpenOption.WRITE)) {
-      channel.truncate(flaw.offset());
-      channel.force(true);
-    }
+    DurableFiles.truncate(segment.path(), flaw.offset());
     if (!segment.isOpen()) {
       String name = "log_" + segment.startIndex() + "-" + (flaw.index() - 1);
       Files.move(

@@ -1,7 +1,6 @@
 package io.rafttsdb.raft.log;
 
 import java.io.IOException;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -9,6 +8,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * One file of Ratis's segmented log, known by its name.
@@ -32,37 +32,33 @@ record SegmentFile(Path path, long startIndex, long endIndex) {
 
   /** Files that Ratis would read as segments, though it did not write them. */
   static List<Path> listForeign(Path directory) throws IOException {
-    List<Path> foreign = new ArrayList<>();
-    if (Files.isDirectory(directory)) {
-      try (DirectoryStream<Path> paths = Files.newDirectoryStream(directory, "log_*")) {
-        for (Path path : paths) {
-          if (FOREIGN_NAME.matcher(String.valueOf(path.getFileName())).matches()) {
-            foreign.add(path);
-          }
-        }
-      }
+    return files(directory).stream()
+        .filter(path -> FOREIGN_NAME.matcher(String.valueOf(path.getFileName())).matches())
+        .toList();
+  }
+
+  private static List<Path> files(Path directory) throws IOException {
+    if (!Files.isDirectory(directory)) {
+      return List.of();
     }
-    return foreign;
+    try (Stream<Path> paths = Files.list(directory)) {
+      return paths.toList();
+    }
   }
 
   /** The segments of a log directory in order; none where it does not exist. */
   static List<SegmentFile> list(Path directory) throws IOException {
     List<SegmentFile> segments = new ArrayList<>();
-    if (!Files.isDirectory(directory)) {
-      return segments;
-    }
-    try (DirectoryStream<Path> paths = Files.newDirectoryStream(directory, "log_*")) {
-      for (Path path : paths) {
-        String name = String.valueOf(path.getFileName());
-        Matcher closed = CLOSED_NAME.matcher(name);
-        Matcher open = OPEN_NAME.matcher(name);
-        if (closed.matches()) {
-          segments.add(
-              new SegmentFile(
-                  path, Long.parseLong(closed.group(1)), Long.parseLong(closed.group(2))));
-        } else if (open.matches()) {
-          segments.add(new SegmentFile(path, Long.parseLong(open.group(1)), OPEN));
-        }
+    for (Path path : files(directory)) {
+      String name = String.valueOf(path.getFileName());
+      Matcher closed = CLOSED_NAME.matcher(name);
+      Matcher open = OPEN_NAME.matcher(name);
+      if (closed.matches()) {
+        segments.add(
+            new SegmentFile(
+                path, Long.parseLong(closed.group(1)), Long.parseLong(closed.group(2))));
+      } else if (open.matches()) {
+        segments.add(new SegmentFile(path, Long.parseLong(open.group(1)), OPEN));
       }
     }
     segments.sort(Comparator.comparingLong(SegmentFile::startIndex));

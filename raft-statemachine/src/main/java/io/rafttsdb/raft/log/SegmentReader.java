@@ -7,8 +7,6 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.util.Arrays;
 import java.util.Locale;
-import java.util.Objects;
-import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedInputStream;
@@ -27,15 +25,6 @@ final class SegmentReader implements AutoCloseable {
   private static final int CHECKSUM_BYTES = 4;
   private static final int VARINT_BYTES_MAX = 5;
 
-  /**
-   * What a segment holds.
-   *
-   * @param lastIndex of the last valid record; the segment's start minus one if there is none
-   * @param soundBytes length of the file through that record; 0 if even the header is bad
-   * @param flaw why the next record is bad, or null if the records just end
-   */
-  record Content(long lastIndex, long soundBytes, @Nullable String flaw) {}
-
   private final SegmentFile segment;
   private final int entryBytesMax;
   private final InputStream in;
@@ -44,7 +33,8 @@ final class SegmentReader implements AutoCloseable {
   private long offset;
   private long lastIndex;
   private long lastTerm;
-  private @Nullable Content end;
+  private boolean hasEnded;
+  private @Nullable String flaw;
 
   /** Opens a segment; {@code entryBytesMax} is the limit that Ratis is configured with. */
   SegmentReader(SegmentFile segment, int entryBytesMax) throws IOException {
@@ -54,20 +44,25 @@ final class SegmentReader implements AutoCloseable {
     this.lastIndex = segment.startIndex() - 1;
   }
 
-  /** Passes a segment's valid entries on in order; each may only be used during its callback. */
-  static Content read(SegmentFile segment, int entryBytesMax, Consumer<LogEntryProto> entries)
-      throws IOException {
-    try (SegmentReader reader = new SegmentReader(segment, entryBytesMax)) {
-      for (LogEntryProto entry = reader.next(); entry != null; entry = reader.next()) {
-        entries.accept(entry);
-      }
-      return Objects.requireNonNull(reader.end);
-    }
+  /** Index of the last valid record so far; the segment's start minus one if there is none. */
+  long lastIndex() {
+    return lastIndex;
+  }
+
+  /** Length of the file through that record; 0 if even the header is bad. */
+  long soundBytes() {
+    return offset;
+  }
+
+  /** Why {@link #next} gave no entry; null if the records just end, where the name says. */
+  @Nullable String flaw() {
+    boolean isShort = !segment.isOpen() && lastIndex < segment.endIndex();
+    return flaw == null && isShort ? "the records end before the name says" : flaw;
   }
 
   /** The next entry, whose bytes are reused by the next call; null after the last valid one. */
   @Nullable LogEntryProto next() throws IOException {
-    if (end != null) {
+    if (hasEnded) {
       return null;
     }
     if (offset == 0) {
@@ -79,51 +74,27 @@ final class SegmentReader implements AutoCloseable {
     if (!segment.isOpen() && lastIndex >= segment.endIndex()) {
       return end(null);
     }
-    long start = offset;
+
     int first = in.read();
     if (first <= 0) {
       return end(first < 0 ? null : flawAfterZero());
     }
-    Step step = readRecord(first);
-    LogEntryProto entry = step.entry;
-    String flaw = entry == null ? step.flaw : flawInOrder(entry);
-    if (entry == null || flaw != null) {
-      offset = start;
-      return end(flaw);
-    }
-    lastIndex = entry.getIndex();
-    lastTerm = entry.getTerm();
-    return entry;
+    return readRecord(first);
   }
 
-  private @Nullable LogEntryProto end(@Nullable String flaw) {
-    end = new Content(lastIndex, offset, flaw);
+  private @Nullable LogEntryProto end(@Nullable String reason) {
+    hasEnded = true;
+    flaw = reason;
     return null;
   }
 
-  private @Nullable String flawInOrder(LogEntryProto entry) {
-    if (entry.getIndex() != lastIndex + 1) {
-      return "the record has index " + entry.getIndex() + ", expected " + (lastIndex + 1);
-    }
-    return entry.getTerm() < lastTerm
-        ? "the record has term " + entry.getTerm() + " after term " + lastTerm
-        : null;
-  }
-
-  /** An entry, or why there is none. */
-  private record Step(@Nullable LogEntryProto entry, @Nullable String flaw) {
-    static Step bad(String flaw) {
-      return new Step(null, flaw);
-    }
-  }
-
-  private Step readRecord(int firstByte) throws IOException {
+  private @Nullable LogEntryProto readRecord(int firstByte) throws IOException {
     int prefix = 1;
     record[0] = (byte) firstByte;
     while (record[prefix - 1] < 0) {
       int next = in.read();
       if (next < 0 || prefix == VARINT_BYTES_MAX) {
-        return Step.bad("the record's length is cut or no number");
+        return end("the record's length is cut or no number");
       }
       record[prefix++] = (byte) next;
     }
@@ -132,7 +103,7 @@ final class SegmentReader implements AutoCloseable {
       length = length << 7 | (record[i] & 0x7f);
     }
     if (length > entryBytesMax) {
-      return Step.bad("the record's length is " + length + ", at most " + entryBytesMax);
+      return end("the record's length is " + length + ", at most " + entryBytesMax);
     }
     int bodyEnd = prefix + (int) length;
     int total = bodyEnd + CHECKSUM_BYTES;
@@ -140,29 +111,40 @@ final class SegmentReader implements AutoCloseable {
       record = Arrays.copyOf(record, Math.max(total, record.length * 2));
     }
     if (in.readNBytes(record, prefix, total - prefix) < total - prefix) {
-      return Step.bad("the file ends within the record");
+      return end("the file ends within the record");
     }
     crc.reset();
     crc.update(record, 0, bodyEnd);
     int expected = ByteBuffer.wrap(record).getInt(bodyEnd);
     int found = (int) crc.getValue();
     if (expected != found) {
-      return Step.bad(
+      return end(
           String.format(
-              Locale.ROOT,
-              "the record's checksum is %s, its bytes give %s",
-              Integer.toHexString(expected),
-              Integer.toHexString(found)));
+              Locale.ROOT, "the record's checksum is %x, its bytes give %x", expected, found));
     }
-    offset += total;
-    CodedInputStream body =
-        UnsafeByteOperations.unsafeWrap(record, prefix, (int) length).newCodedInput();
+    return parse(prefix, (int) length);
+  }
+
+  /** Takes the entry of a record whose checksum is right, if it continues the log. */
+  private @Nullable LogEntryProto parse(int prefix, int length) throws IOException {
+    CodedInputStream body = UnsafeByteOperations.unsafeWrap(record, prefix, length).newCodedInput();
     body.enableAliasing(true); // avoids copying the payload
+    LogEntryProto entry;
     try {
-      return new Step(LogEntryProto.parseFrom(body), null);
+      entry = LogEntryProto.parseFrom(body);
     } catch (InvalidProtocolBufferException e) {
-      return Step.bad("the record is no log entry: " + e.getMessage());
+      return end("the record is no log entry: " + e.getMessage());
     }
+    if (entry.getIndex() != lastIndex + 1) {
+      return end("the record has index " + entry.getIndex() + ", expected " + (lastIndex + 1));
+    }
+    if (entry.getTerm() < lastTerm) {
+      return end("the record has term " + entry.getTerm() + " after term " + lastTerm);
+    }
+    offset += prefix + length + CHECKSUM_BYTES;
+    lastIndex = entry.getIndex();
+    lastTerm = entry.getTerm();
+    return entry;
   }
 
   /** After a zero where a record would begin: everything else has to be zero too. */
