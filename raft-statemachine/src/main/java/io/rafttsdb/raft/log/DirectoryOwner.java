@@ -3,6 +3,7 @@ package io.rafttsdb.raft.log;
 import io.rafttsdb.raft.log.DirectoryRefused.AccessDenied;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
+import java.nio.file.DirectoryStream;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -12,7 +13,6 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.List;
 import java.util.UUID;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -112,6 +112,8 @@ public record DirectoryOwner(int user, int group) {
 
     private static final Pattern LOG = Pattern.compile("raft-meta(\\.conf)?|log_.*\\d");
 
+    private static final Pattern ANY = Pattern.compile(".*", Pattern.DOTALL);
+
     private FileAccess() {}
 
     /**
@@ -123,24 +125,39 @@ public record DirectoryOwner(int user, int group) {
       Path log = raft.resolve("current");
       require(directory);
       require(directory.resolve("lock"));
-      for (Path each : List.of(raft, raft.resolve("in_use.lock"), log)) {
-        require(each);
-      }
-      requireAll(log, LOG);
+      require(raft);
+      require(raft.resolve("in_use.lock"));
+      requireDirectory(log, LOG);
       for (String name : List.of("snapshots", "blocks", "chunks_head", "incoming")) {
-        require(directory.resolve(name));
-        requireAll(directory.resolve(name), DATA);
+        requireDirectory(directory.resolve(name), DATA);
       }
     }
 
-    private static void requireAll(Path directory, Pattern own) throws IOException, AccessDenied {
-      if (!Files.isDirectory(directory)) {
+    private static void requireDirectory(Path directory, Pattern own)
+        throws IOException, AccessDenied {
+      require(directory);
+      if (Files.isDirectory(directory)) {
+        requireAll(directory, own);
+      }
+    }
+
+    /** Checks a tree, without following links; of its own entries only those with these names. */
+    private static void requireAll(Path tree, Pattern own) throws IOException, AccessDenied {
+      if (!Files.exists(tree, LinkOption.NOFOLLOW_LINKS)) {
         return;
       }
-      Denied denied = new Denied(directory, own);
-      Files.walkFileTree(directory, denied);
-      if (denied.first != null) {
-        throw new AccessDenied(denied.first);
+      boolean isDirectory = Files.isDirectory(tree, LinkOption.NOFOLLOW_LINKS);
+      if (!isInReach(tree, isDirectory)) {
+        throw new AccessDenied(tree);
+      }
+      if (isDirectory) {
+        try (DirectoryStream<Path> entries = Files.newDirectoryStream(tree)) {
+          for (Path entry : entries) {
+            if (own.matcher(String.valueOf(entry.getFileName())).matches()) {
+              requireAll(entry, ANY);
+            }
+          }
+        }
       }
     }
 
@@ -154,46 +171,6 @@ public record DirectoryOwner(int user, int group) {
       boolean isWritten =
           isDirectory || WRITTEN_AGAIN.matcher(String.valueOf(file.getFileName())).matches();
       return Files.isReadable(file) && (!isWritten || Files.isWritable(file));
-    }
-
-    private static final class Denied extends SimpleFileVisitor<Path> {
-      private final Path root;
-      private final Pattern own;
-      private @Nullable Path first;
-
-      Denied(Path root, Pattern own) {
-        this.root = root;
-        this.own = own;
-      }
-
-      private boolean isForeign(Path file) {
-        return root.equals(file.getParent())
-            && !own.matcher(String.valueOf(file.getFileName())).matches();
-      }
-
-      private FileVisitResult look(Path file, boolean isDirectory) {
-        if (isInReach(file, isDirectory)) {
-          return FileVisitResult.CONTINUE;
-        }
-        first = file;
-        return FileVisitResult.TERMINATE;
-      }
-
-      @Override
-      public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes) {
-        return isForeign(directory) ? FileVisitResult.SKIP_SUBTREE : look(directory, true);
-      }
-
-      @Override
-      public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
-        return isForeign(file) ? FileVisitResult.CONTINUE : look(file, false);
-      }
-
-      /** Called for a directory that can't be listed. */
-      @Override
-      public FileVisitResult visitFileFailed(Path file, IOException failure) {
-        return isForeign(file) || !Files.exists(file) ? FileVisitResult.CONTINUE : look(file, true);
-      }
     }
   }
 }
