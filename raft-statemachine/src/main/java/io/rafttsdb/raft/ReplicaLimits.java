@@ -82,37 +82,19 @@ public record ReplicaLimits(
         checkInterval);
   }
 
-  ReplicaLimits withElection(Duration min, Duration max) {
-    return with(min, max, snapshotLogBytes, snapshotInterval, segmentBytes, checkInterval);
-  }
-
-  private ReplicaLimits with(
-      Duration min, Duration max, long logBytes, Duration interval, int segment, Duration check) {
+  /** With snapshots after so many log bytes, and segments small enough that a purge frees some. */
+  public ReplicaLimits withSnapshotLogBytes(long logBytes) {
+    int segment = (int) Math.min(segmentBytes, Math.max(SEGMENT_BYTES_MIN, logBytes / 2));
     return new ReplicaLimits(
-        min,
-        max,
+        electionMin,
+        electionMax,
         logBytes,
-        interval,
+        snapshotInterval,
         snapshotRetry,
         pullBytesPerSecond,
         waitingBytesMax,
         segment,
         purgeGap,
-        check);
-  }
-
-  public ReplicaLimits withSnapshots(long logBytes, Duration interval) {
-    return with(electionMin, electionMax, logBytes, interval, segmentBytes, checkInterval);
-  }
-
-  /** With snapshots after so many log bytes, and segments small enough that a purge frees some. */
-  public ReplicaLimits withSnapshotLogBytes(long logBytes) {
-    int segment = (int) Math.min(segmentBytes, Math.max(SEGMENT_BYTES_MIN, logBytes / 2));
-    return with(electionMin, electionMax, logBytes, snapshotInterval, segment, checkInterval);
-  }
-
-  public ReplicaLimits withCheckInterval(Duration interval) {
-    return with(
-        electionMin, electionMax, snapshotLogBytes, snapshotInterval, segmentBytes, interval);
+        checkInterval);
   }
 }

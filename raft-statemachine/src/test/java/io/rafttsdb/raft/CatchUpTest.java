@@ -24,7 +24,8 @@ class CatchUpTest {
   void makeCluster() throws Exception {
     cluster = new TestCluster(root, 3);
     cluster.limits =
-        SnapshotTest.smallLimits().withElection(Duration.ofMillis(600), Duration.ofMillis(1200));
+        TestLimits.withElection(
+            SnapshotTest.smallLimits(), Duration.ofMillis(600), Duration.ofMillis(1200));
   }
 
   @AfterEach
@@ -63,7 +64,7 @@ class CatchUpTest {
   @Test
   void aLeaderThatDiesWhileItGivesASnapshotTakesNobodyWithIt() throws Exception {
     cluster.start(0);
-    cluster.limits = cluster.limits.withSnapshots(1L << 40, Duration.ofDays(1));
+    cluster.limits = TestLimits.withSnapshots(cluster.limits, 1L << 40, Duration.ofDays(1));
     cluster.start(1);
     cluster.start(2);
     cluster.awaitReady();
@@ -88,9 +89,11 @@ class CatchUpTest {
   void aLeaderThatWasStoppedNeedsNoSnapshotWhereTheLogBeginsWithTheNextOne() throws Exception {
     ReplicaLimits small = cluster.limits;
     cluster.limits =
-        ReplicaLimits.DEFAULT
-            .withElection(small.electionMin(), small.electionMax())
-            .withSnapshots(small.snapshotLogBytes(), small.snapshotInterval());
+        TestLimits.withSnapshots(
+            TestLimits.withElection(
+                ReplicaLimits.DEFAULT, small.electionMin(), small.electionMax()),
+            small.snapshotLogBytes(),
+            small.snapshotInterval());
     cluster.startAll().awaitReady();
     write();
     int stopped = cluster.leaderIndex();

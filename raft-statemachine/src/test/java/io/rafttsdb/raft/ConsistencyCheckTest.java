@@ -25,9 +25,9 @@ class ConsistencyCheckTest {
   void start() throws Exception {
     cluster = new TestCluster(root, 3);
     cluster.limits =
-        SnapshotTest.smallLimits()
-            .withSnapshots(2000, Duration.ofDays(1))
-            .withCheckInterval(Duration.ofSeconds(3));
+        TestLimits.withCheckInterval(
+            TestLimits.withSnapshots(SnapshotTest.smallLimits(), 2000, Duration.ofDays(1)),
+            Duration.ofSeconds(3));
     cluster.startAll().awaitReady();
     write(20);
   }
@@ -129,7 +129,7 @@ class ConsistencyCheckTest {
                 .allSatisfy(each -> {
                   assertThat(metric(each, "state_split")).isOne();
                   assertThat(each.isDiverged()).isFalse();
-                  assertThat(each.quorumLeads()).isFalse();
+                  assertThat(each.raft().leads()).isFalse();
                 }));
     write(1); // samples are taken on
   }

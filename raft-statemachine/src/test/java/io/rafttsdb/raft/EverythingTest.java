@@ -122,7 +122,8 @@ class EverythingTest {
         new Settings(
             RANGE_MS, RANGE_MS, RETENTION_MS, Settings.UNLIMITED, Settings.RANGE_FACTOR_DEFAULT);
     cluster.limits =
-        SnapshotTest.smallLimits().withElection(Duration.ofMillis(600), Duration.ofMillis(1200));
+        TestLimits.withElection(
+            SnapshotTest.smallLimits(), Duration.ofMillis(600), Duration.ofMillis(1200));
     cluster.startAll().awaitReady();
   }
 

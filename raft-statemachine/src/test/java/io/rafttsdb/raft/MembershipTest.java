@@ -84,7 +84,7 @@ class MembershipTest {
   }
 
   private static ReplicaLimits quickElections(ReplicaLimits limits) {
-    return limits.withElection(Duration.ofMillis(600), Duration.ofMillis(1200));
+    return TestLimits.withElection(limits, Duration.ofMillis(600), Duration.ofMillis(1200));
   }
 
   private void change(List<Member> voters, List<Member> listeners) throws Exception {

@@ -26,7 +26,7 @@ class ReadIndexQuorumTest {
   @Test
   void aLeaderThatIsCutOffAnswersNoReadOfAnIndexThatWasConfirmedBefore() throws Exception {
     try (TestCluster cluster = new TestCluster(root, 3)) {
-      cluster.limits = cluster.limits.withElection(Duration.ofMillis(1500), LONG);
+      cluster.limits = TestLimits.withElection(cluster.limits, Duration.ofMillis(1500), LONG);
       cluster.startAll();
       cluster.write(batch("a", 0, 1));
       int leader = cluster.leaderIndex();
@@ -45,7 +45,7 @@ class ReadIndexQuorumTest {
   @Test
   void aFollowerOfALeaderWithoutAMajorityReadsNothing() throws Exception {
     try (TestCluster cluster = new TestCluster(root, 5)) {
-      cluster.limits = cluster.limits.withElection(Duration.ofMillis(1500), LONG);
+      cluster.limits = TestLimits.withElection(cluster.limits, Duration.ofMillis(1500), LONG);
       cluster.startAll();
       cluster.write(batch("a", 0, 1));
       int leader = cluster.leaderIndex();
@@ -67,7 +67,7 @@ class ReadIndexQuorumTest {
   @Test
   void aLeaderThatIsCutOffAcknowledgesNoWrite() throws Exception {
     try (TestCluster cluster = new TestCluster(root, 3)) {
-      cluster.limits = cluster.limits.withElection(Duration.ofMillis(1500), LONG);
+      cluster.limits = TestLimits.withElection(cluster.limits, Duration.ofMillis(1500), LONG);
       cluster.startAll();
       cluster.write(batch("a", 0, 1));
       int leader = cluster.leaderIndex();
@@ -87,7 +87,8 @@ class ReadIndexQuorumTest {
   @Test
   void whoHandsOverIsFollowedAtOnce() throws Exception {
     try (TestCluster cluster = new TestCluster(root, 3)) {
-      cluster.limits = cluster.limits.withElection(Duration.ofDays(1), Duration.ofDays(2));
+      cluster.limits =
+          TestLimits.withElection(cluster.limits, Duration.ofDays(1), Duration.ofDays(2));
       cluster.startAll();
       cluster.write(batch("a", 0, 1));
       int leader = cluster.leaderIndex();

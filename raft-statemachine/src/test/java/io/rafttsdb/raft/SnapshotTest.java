@@ -133,7 +133,7 @@ class SnapshotTest {
 
   @Test
   void whatAnInterruptedPurgeLeftOverGoes() throws Exception {
-    cluster.limits = cluster.limits.withSnapshots(1L << 40, Duration.ofDays(1));
+    cluster.limits = TestLimits.withSnapshots(cluster.limits, 1L << 40, Duration.ofDays(1));
     cluster.startAll();
     write(60);
     cluster.stop(0);
@@ -153,7 +153,7 @@ class SnapshotTest {
 
   @Test
   void timeTriggersThemToo() throws Exception {
-    cluster.limits = cluster.limits.withSnapshots(1L << 40, Duration.ofMillis(500));
+    cluster.limits = TestLimits.withSnapshots(cluster.limits, 1L << 40, Duration.ofMillis(500));
     cluster.startAll();
     write(1);
     await().atMost(TestCluster.PATIENCE).until(() -> !snapshots().isEmpty());

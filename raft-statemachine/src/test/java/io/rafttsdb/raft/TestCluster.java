@@ -56,7 +56,7 @@ final class TestCluster implements AutoCloseable {
   final ConcurrentLinkedQueue<String> failures = new ConcurrentLinkedQueue<>();
 
   /** Without comparisons, so that a test knows every entry. */
-  ReplicaLimits limits = ReplicaLimits.DEFAULT.withCheckInterval(Duration.ofDays(1));
+  ReplicaLimits limits = TestLimits.withCheckInterval(ReplicaLimits.DEFAULT, Duration.ofDays(1));
 
   volatile boolean withholdSnapshots;
 
