@@ -6,6 +6,7 @@ import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.compact.RetentionPlanner.RetentionPlan;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.Manifest;
+import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.BlockKeeper;
 import io.rafttsdb.storage.shard.BlockPolicy;
@@ -86,11 +87,15 @@ public final class LeaderDuties {
   /** Proposes what is due now, if this node leads. */
   public void round() throws InterruptedException {
     for (int commands = 0; commands < ROUND_MAX && quorum.leads(); commands++) {
+      Settings settings = storage.settings();
+      if (settings == null) {
+        break;
+      }
       LeaderPlan plan =
           new LeaderPlan(
               storage.manifest(),
               storage.stats(),
-              storage.settings(),
+              settings,
               storage.cutUpToMs(),
               storage.outOfOrderRanges(),
               policy,
@@ -154,21 +159,19 @@ public final class LeaderDuties {
     }
     splitBlocks = split;
     OptionalLong nowMs = names.trustedNowMs();
-    retentionHeldBack =
-        nowMs.isPresent()
-            && plan.retention(nowMs.getAsLong()) instanceof RetentionPlan.HeldBack back
-            && warn(back);
-  }
-
-  private boolean warn(RetentionPlan.HeldBack back) {
-    if (!retentionHeldBack) {
-      LOG.warn(
-          "nothing is dropped: the newest block {} ends at {} ms, after the present by this node's"
-              + " clock",
-          back.newest(),
-          back.endMs());
+    if (nowMs.isPresent()
+        && plan.retention(nowMs.getAsLong()) instanceof RetentionPlan.HeldBack back) {
+      if (!retentionHeldBack) {
+        LOG.warn(
+            "nothing is dropped: the newest block {} ends at {} ms, after the present by this node's"
+                + " clock",
+            back.newest(),
+            back.endMs());
+      }
+      retentionHeldBack = true;
+    } else {
+      retentionHeldBack = false;
     }
-    return true;
   }
 
   /** Proposes a command; true if it took effect, so that more may be due. */

@@ -24,13 +24,11 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Chooses the next block command from the state at one log index, the voters' reports and the time.
  * It generates ULIDs only for the chosen command. Apply validates every command again.
  *
- * @param settings null before the first settings
  * @param outOfOrderRanges starts of the block ranges with out-of-order samples, ascending
  * @param tombstones the number of tombstone intervals of a built block
  * @param overdue scheduled compactions that no longer block others
@@ -41,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 record LeaderPlan(
     Manifest manifest,
     HeadStats head,
-    @Nullable Settings settings,
+    Settings settings,
     long cutUpToMs,
     List<Long> outOfOrderRanges,
     BlockPolicy policy,
@@ -55,16 +53,13 @@ record LeaderPlan(
 
   /** The next command, if any. Nothing is dropped while the clock is untrusted. */
   Optional<LogCommand> next(BlockVotes votes, Supplier<Ulid> names, OptionalLong trustedNowMs) {
-    Settings present = settings;
-    if (present == null) {
-      return Optional.empty();
-    }
+
     return built(votes)
-        .or(() -> cut(present, names))
-        .or(() -> cutOutOfOrder(present, names))
+        .or(() -> cut(names))
+        .or(() -> cutOutOfOrder(names))
         .or(() -> drop(trustedNowMs))
         .or(() -> clean(names))
-        .or(() -> compact(present, names));
+        .or(() -> compact(names));
   }
 
   /** Rewrites the next block that has a pending delete which is due for cleaning. */
@@ -102,13 +97,13 @@ record LeaderPlan(
     return Optional.empty();
   }
 
-  private Optional<LogCommand> cut(Settings present, Supplier<Ulid> names) {
+  private Optional<LogCommand> cut(Supplier<Ulid> names) {
     if (head.minMs() > head.maxMs()) {
       return Optional.empty();
     }
     HeadSpan span = new HeadSpan(head.minMs(), head.maxMs(), cutUpToMs, manifest.waitingCount());
-    long keptMs = isEarly ? present.blockRangeMs() / 2 : present.lateMaxMs();
-    OptionalLong upToMs = CutPlanner.upToMs(span, present.blockRangeMs(), keptMs);
+    long keptMs = isEarly ? settings.blockRangeMs() / 2 : settings.lateMaxMs();
+    OptionalLong upToMs = CutPlanner.upToMs(span, settings.blockRangeMs(), keptMs);
     return upToMs.isPresent()
         ? Optional.of(new LogCommand.CutHead(upToMs.getAsLong(), names.get()))
         : Optional.empty();
@@ -118,11 +113,11 @@ record LeaderPlan(
    * Cuts ranges that are already cut from the Head, once their out-of-order window has passed or
    * the Head is large.
    */
-  private Optional<LogCommand> cutOutOfOrder(Settings present, Supplier<Ulid> names) {
+  private Optional<LogCommand> cutOutOfOrder(Supplier<Ulid> names) {
     List<ImmutableHeadRange> ranges = new ArrayList<>();
     for (long fromMs : outOfOrderRanges) {
-      long upToMs = fromMs + present.blockRangeMs();
-      boolean isOver = head.maxMs() - present.outOfOrderWindowMs() >= upToMs;
+      long upToMs = fromMs + settings.blockRangeMs();
+      boolean isOver = head.maxMs() - settings.outOfOrderWindowMs() >= upToMs;
       if ((isOver || isEarly) && upToMs <= cutUpToMs && mayBeCut(fromMs, upToMs)) {
         ranges.add(new ImmutableHeadRange(names.get(), Kind.OUT_OF_ORDER, fromMs, upToMs));
       }
@@ -148,22 +143,19 @@ record LeaderPlan(
 
   /** The retention plan, even if it is held back. */
   RetentionPlan retention(long trustedNowMs) {
-    Settings present = settings;
+    long shareBytes = policy.shareOf(settings.retentionBytes());
     RetentionPlanner.Limits limits =
-        present == null
-            ? new RetentionPlanner.Limits(Settings.UNLIMITED, Settings.UNLIMITED)
-            : new RetentionPlanner.Limits(
-                present.retentionMs(), policy.shareOf(present.retentionBytes()));
+        new RetentionPlanner.Limits(settings.retentionMs(), shareBytes);
     return RetentionPlanner.plan(BlockEntry.built(manifest), limits, trustedNowMs);
   }
 
-  private Optional<LogCommand> compact(Settings present, Supplier<Ulid> names) {
+  private Optional<LogCommand> compact(Supplier<Ulid> names) {
     if (isCompacting()) {
       return Optional.empty();
     }
     List<BlockEntry> blocks = BlockEntry.of(manifest, tombstones, Set.of());
     BlockRanges ranges =
-        BlockRanges.of(present.blockRangeMs(), present.rangeFactor(), present.retentionMs());
+        BlockRanges.of(settings.blockRangeMs(), settings.rangeFactor(), settings.retentionMs());
     Optional<CompactionPlan> plan = CompactionPlanner.plan(blocks, ranges);
     return plan.map(found -> new LogCommand.Compact(names.get(), found.sources()));
   }
