@@ -10,19 +10,8 @@ import java.nio.file.StandardOpenOption;
 import java.util.function.LongConsumer;
 
 /** A file read by system calls, which report disk errors, at a bounded rate. */
-public final class ChannelFile implements ReadableFile, Closeable {
-
-  private final Path path;
-  private final FileChannel channel;
-  private final long sizeBytes;
-  private final LongConsumer beforeRead;
-
-  private ChannelFile(Path path, FileChannel channel, long sizeBytes, LongConsumer beforeRead) {
-    this.path = path;
-    this.channel = channel;
-    this.sizeBytes = sizeBytes;
-    this.beforeRead = beforeRead;
-  }
+public record ChannelFile(Path path, FileChannel channel, long sizeBytes, LongConsumer beforeRead)
+    implements ReadableFile, Closeable {
 
   /** Opens a file. {@code beforeRead} gets the size of each read in advance and may block. */
   public static ChannelFile open(Path path, LongConsumer beforeRead) throws IOException {
@@ -33,16 +22,6 @@ public final class ChannelFile implements ReadableFile, Closeable {
       channel.close();
       throw e;
     }
-  }
-
-  @Override
-  public Path path() {
-    return path;
-  }
-
-  @Override
-  public long sizeBytes() {
-    return sizeBytes;
   }
 
   @Override

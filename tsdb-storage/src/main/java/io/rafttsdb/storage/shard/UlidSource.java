@@ -6,21 +6,14 @@ import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 
-/** Generates block ULIDs from the clock's milliseconds and 80 random bits. Thread-safe. */
-public final class UlidSource {
+/**
+ * Generates block ULIDs from the clock's milliseconds and 80 random bits. Thread-safe.
+ *
+ * @param isTrusted says whether decisions may currently be based on the clock
+ */
+public record UlidSource(InstantSource clock, RandomGenerator random, BooleanSupplier isTrusted) {
 
   private static final int RANDOM_BITS_HIGH = 16;
-
-  private final InstantSource clock;
-  private final RandomGenerator random;
-  private final BooleanSupplier isTrusted;
-
-  /** {@code isTrusted} says whether decisions may currently be based on the clock. */
-  public UlidSource(InstantSource clock, RandomGenerator random, BooleanSupplier isTrusted) {
-    this.clock = clock;
-    this.random = random;
-    this.isTrusted = isTrusted;
-  }
 
   /** The clock, in milliseconds since 1970; empty while it can't be trusted. */
   public OptionalLong trustedNowMs() {
