@@ -36,9 +36,8 @@ public final class RateLimiter {
 
   /** Reserves bytes; returns the nanoseconds to wait before using them. */
   public synchronized long reserve(long bytes, long nowNanos) {
-    nextNanos = Math.max(nextNanos, nowNanos - SAVED_NANOS);
-    long waitNanos = nextNanos - nowNanos;
-    nextNanos += (long) (bytes * nanosPerByte);
+    long waitNanos = Math.max(nextNanos - nowNanos, -SAVED_NANOS);
+    nextNanos = nowNanos + waitNanos + (long) (bytes * nanosPerByte);
     return waitNanos;
   }
 
