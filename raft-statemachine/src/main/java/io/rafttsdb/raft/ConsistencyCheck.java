@@ -10,6 +10,7 @@ import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.TsdbSnapshot;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.storage.shard.ShardDirectory;
 import io.rafttsdb.storage.shard.UlidSource;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -45,7 +46,7 @@ final class ConsistencyCheck {
   // Fractions of the interval between two checks: 10 min / 60 is 10 s.
 
   /** Delay before a new leader's first check. */
-  static final int FIRST_FRACTION = 60;
+  private static final int FIRST_FRACTION = 60;
 
   /** Delay after a check that did not end in agreement. */
   private static final int RETRY_FRACTION = 10;
@@ -78,10 +79,10 @@ final class ConsistencyCheck {
   private final AtomicReference<Status> status;
   private final RaftGroupClient raft;
   private final RaftGroupAdmin membership;
-  private final Shard storage;
+  private final ShardDirectory storage;
   private final UlidSource names;
   private final StateReplacement replacement;
-  private final Runnable onDiverged;
+
   private final long intervalNanos;
 
   private @Nullable StateHash open; // being compared
@@ -97,35 +98,23 @@ final class ConsistencyCheck {
   final LongAdder diverged = new LongAdder();
   final LongAdder undecided = new LongAdder();
 
-  /**
-   * {@code onDiverged} is called once, before the state is replaced: it must stop snapshots of the
-   * bad state.
-   */
-  ConsistencyCheck(
-      ReplicaConfig config,
-      StateHashes hashes,
-      AtomicReference<Status> status,
-      RaftGroupClient raft,
-      RaftGroupAdmin membership,
-      Shard storage,
-      UlidSource names,
-      StateReplacement replacement,
-      Runnable onDiverged) {
-    this.self = config.self();
-    this.hashes = hashes;
-    this.status = status;
+  ConsistencyCheck(PreparedShard prepared, RaftGroupClient raft, RaftGroupAdmin membership) {
+    Duration interval = prepared.config.limits().checkInterval();
+    this.self = prepared.config.self();
+    this.hashes = prepared.hashes;
+    this.status = prepared.consistency;
     this.raft = raft;
     this.membership = membership;
-    this.storage = storage;
-    this.names = names;
-    this.replacement = replacement;
-    this.onDiverged = onDiverged;
-    this.intervalNanos = config.limits().checkInterval().toNanos();
+    this.storage = prepared.storage;
+    this.names = prepared.names;
+    this.replacement = new StateReplacement(prepared, raft, interval.dividedBy(FIRST_FRACTION));
+    this.intervalNanos = interval.toNanos();
   }
 
   /** This node's hashes, for the other members. Thread-safe. */
   ConsistencyReport report() {
-    long applied = storage.publishedIndex(); // read first: all Freeze entries up to it were offered
+    long applied =
+        storage.shard().publishedIndex(); // read first: all Freeze entries up to it were offered
     long settled = hashes.isIdle() ? applied : -1;
     return new ConsistencyReport(applied, settled, hashes.known());
   }
@@ -150,7 +139,7 @@ final class ConsistencyCheck {
   }
 
   private void propose() {
-    boolean leads = membership.leads();
+    boolean leads = raft.division().getInfo().isLeaderReady();
     long now = System.nanoTime();
     if (leads && !led) {
       proposeNanos = now + intervalNanos / FIRST_FRACTION;
@@ -161,7 +150,7 @@ final class ConsistencyCheck {
     }
     proposeNanos = now + intervalNanos;
     List<StateHash> known = hashes.known();
-    if (!known.isEmpty() && known.getLast().index() == storage.publishedIndex()) {
+    if (!known.isEmpty() && known.getLast().index() == storage.shard().publishedIndex()) {
       return; // nothing was applied since
     }
     var _ =
@@ -232,7 +221,8 @@ final class ConsistencyCheck {
         if (wrong.contains(self.id())) {
           majority = byApplied(reports, right);
           status.set(Status.DIVERGED);
-          onDiverged.run();
+          storage.served.withholdSnapshots();
+          storage.taker.end();
         } else {
           agreedIndex = own.index();
           status.set(Status.CONSISTENT);
@@ -257,7 +247,7 @@ final class ConsistencyCheck {
   }
 
   private void replace() throws InterruptedException {
-    if (membership.isLeader()) {
+    if (raft.division().getInfo().isLeader()) {
       handOver();
     } else if (replacement.step(majority)) {
       status.set(Status.REPLACED);

@@ -37,7 +37,7 @@ record OfflineReplica(
 
   static OfflineReplica of(Path directory, UUID clusterId) throws IOException {
     SoundSnapshots snapshots = SoundSnapshots.of(directory.resolve("snapshots"), clusterId);
-    Path log = directory.resolve("raft").resolve(clusterId.toString()).resolve("current");
+    Path log = PreparedShard.logDirectory(directory, clusterId);
     TermIndex start = startOf(snapshots);
     LogContents contents =
         LogContents.read(log, start.getTerm(), start.getIndex(), RatisProperties.ENTRY_BYTES_MAX);

@@ -1,5 +1,7 @@
 package io.rafttsdb.raft;
 
+import static io.rafttsdb.raft.RatisProperties.ENTRY_BYTES_MAX;
+
 import io.rafttsdb.raft.ConsistencyCheck.StateHashes;
 import io.rafttsdb.raft.RaftNode.FatalHandler;
 import io.rafttsdb.raft.RaftNode.FaultHandler;
@@ -12,29 +14,44 @@ import io.rafttsdb.raft.log.DirectoryOwner.FileAccess;
 import io.rafttsdb.raft.log.DirectoryRefused;
 import io.rafttsdb.raft.log.LogCheck;
 import io.rafttsdb.storage.model.ClusterVersions;
-import io.rafttsdb.storage.shard.RateLimiter.DiskRateLimiter;
 import io.rafttsdb.storage.shard.ShardDirectory;
 import io.rafttsdb.storage.shard.SnapshotTaker;
 import io.rafttsdb.storage.shard.UlidSource;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Executor;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A shard's replica before Ratis runs it: the directory is locked, checked and loaded. */
+/**
+ * The parts of a shard's replica that exist before Ratis runs it. Its directory is locked, checked,
+ * repaired and loaded: what {@link ShardDirectory} has, a lock, the commit mark, and in {@code
+ * raft/<group id>/current/} Ratis's log, term and vote.
+ */
 final class PreparedShard {
+
+  private static final Logger LOG = LoggerFactory.getLogger(PreparedShard.class);
+
+  /** Staggers snapshots: the last member's thresholds are up to this fraction above the first's. */
+  private static final double SPREAD = 0.25;
 
   final ShardSetup setup;
   final ReplicaConfig config;
   final UlidSource names;
   final FaultHandler fatal;
-  final ReplicaDirectory directory;
+  private final DirectoryLock lock;
+  final ShardDirectory storage;
+  final CommitMark mark; // as found at the start
+  final LogCheck.Checked log;
+  final AtomicReference<ConsistencyCheck.Status> consistency =
+      new AtomicReference<>(ConsistencyCheck.Status.CONSISTENT);
   final CommandApplier applier = new CommandApplier();
   final StateHashes hashes = new StateHashes();
   final SnapshotInstaller installer;
@@ -54,28 +71,81 @@ final class PreparedShard {
     this.config = setup.config();
     this.names = names;
     this.fatal = new FaultHandler(fatalHandler);
-    this.directory = ReplicaDirectory.open(setup, () -> peers.get(), fatal);
+    Path directory = config.directory();
+    this.lock = DirectoryLock.take(directory);
     try {
-      ShardDirectory storage = directory.storage();
-      DiskRateLimiter limiter =
-          new DiskRateLimiter(config.policy().bytesPerSecond(), System::nanoTime);
+      FileAccess.check(directory, config.groupId());
+      this.storage = ShardDirectory.open(storageSetup());
+    } catch (IOException | DirectoryRefused | RuntimeException | Error e) {
+      lock.close();
+      throw e;
+    }
+    try {
+      Path logDirectory = logDirectory(directory, config.groupId());
+      long start = storage.loaded.index();
+      Optional<CommitMark> found = CommitMark.read(directory);
+      this.mark = found.orElse(CommitMark.NONE);
+      this.log = LogCheck.run(logDirectory, found.orElse(null), start, ENTRY_BYTES_MAX);
+      log.repairs().forEach(repair -> LOG.warn("log repaired: {}", repair));
+      if (found.isEmpty()) {
+        mark.write(directory);
+      }
       this.installer =
           new SnapshotInstaller(config, storage.pull, setup.source(), () -> peers.get(), fatal);
-      this.snapshotRequests = new SnapshotRequests(hashes, storage, limiter);
+      this.snapshotRequests = new SnapshotRequests(hashes, storage, config.policy());
       this.machine =
           new TsdbStateMachine(
               storage, applier, installer, snapshotRequests, fatal, () -> wake.run());
-      machine.replay(config.threadName(), directory.committed(config));
-    } catch (IOException | RuntimeException | Error e) {
-      directory.close();
+      machine.replay(
+          config.threadName(), CommittedEntries.open(logDirectory, start, mark, ENTRY_BYTES_MAX));
+    } catch (IOException | DirectoryRefused | RuntimeException | Error e) {
+      closeDirectory();
       throw e;
     }
+  }
+
+  private ShardDirectory.Setup storageSetup() {
+    ReplicaLimits limits = config.limits();
+    Thread.Builder snapshotThread =
+        Thread.ofPlatform()
+            .name(config.threadName() + "-snapshot")
+            .daemon()
+            .uncaughtExceptionHandler(
+                (failed, error) -> fatal.fatal("writing a snapshot failed", error));
+    return new ShardDirectory.Setup(
+        config.directory(),
+        config.groupId(),
+        config.shard(),
+        config.threadName(),
+        setup.room(),
+        () -> setup.source().of(peers.get()),
+        config.policy().bytesPerSecond(),
+        limits.pullBytesPerSecond(),
+        new SnapshotTaker.Schedule(
+            limits.snapshotLogBytes(),
+            limits.snapshotInterval(),
+            limits.snapshotRetry(),
+            1 + SPREAD * config.position() / config.members().size()),
+        config.members().stream().map(Member::description).toList(),
+        snapshotThread::start,
+        System::nanoTime);
+  }
+
+  /** A background thread of this replica, not yet started; its failure is fatal. */
+  PeriodicTask task(String name, Duration pause, PeriodicTask.Round round) {
+    return new PeriodicTask(config.threadName() + "-" + name, pause, round, fatal);
   }
 
   /** Closes everything; call after Ratis has stopped. */
   void close() throws IOException {
     machine.endReplay();
-    directory.close();
+    closeDirectory();
+  }
+
+  private void closeDirectory() throws IOException {
+    try (lock) {
+      storage.close();
+    }
   }
 
   /** Whether no other node votes in this group, nor ever did: no leader waits for this node. */
@@ -83,7 +153,7 @@ final class PreparedShard {
     String self = config.self().id();
     return config.firstRole() == FirstRole.VOTER
         && config.members().size() == 1
-        && directory.log().voters().stream().allMatch(self::equals);
+        && log.voters().stream().allMatch(self::equals);
   }
 
   /**
@@ -91,9 +161,9 @@ final class PreparedShard {
    * version here comes from the snapshot and the replay, so it may be too low but never too high.
    */
   boolean mayHaveGrantedALease() {
-    return directory.log().hasTakenPart()
+    return log.hasTakenPart()
         && !isAlone()
-        && machine.shard().clusterVersion() < ClusterVersions.NO_LEASES;
+        && storage.shard().clusterVersion() < ClusterVersions.NO_LEASES;
   }
 
   RaftGroupId groupId() {
@@ -105,111 +175,13 @@ final class PreparedShard {
     return RaftGroup.valueOf(groupId(), config.firstPeers());
   }
 
-  /**
-   * A replica's directory, locked, checked and repaired, ready for Ratis: what {@link
-   * ShardDirectory} has, a lock, the commit mark, and in {@code raft/<cluster id>/current/} Ratis's
-   * log, term and vote.
-   */
-  record ReplicaDirectory(
-      DirectoryLock lock, ShardDirectory storage, CommitMark mark, LogCheck.Checked log) {
-    private static final Logger LOG = LoggerFactory.getLogger(ReplicaDirectory.class);
+  /** The directory that Ratis keeps a shard's group in. */
+  static Path raftDirectory(Path shard) {
+    return shard.resolve("raft");
+  }
 
-    /**
-     * Staggers snapshots: the last member's thresholds are up to this fraction above the first's.
-     */
-    private static final double SPREAD = 0.25;
-
-    /** Locks and opens a directory; {@code peers} gives the other members at any time. */
-    static ReplicaDirectory open(ShardSetup setup, Supplier<List<Member>> peers, FaultHandler fatal)
-        throws IOException, DirectoryRefused {
-      ReplicaConfig config = setup.config();
-      DirectoryLock lock = DirectoryLock.take(config.directory());
-      try {
-        FileAccess.check(config.directory(), config.groupId());
-        ShardDirectory storage = ShardDirectory.open(storageSetup(setup, peers, fatal));
-        try {
-          return open(config, lock, storage);
-        } catch (IOException | DirectoryRefused | RuntimeException | Error e) {
-          storage.close();
-          throw e;
-        }
-      } catch (IOException | DirectoryRefused | RuntimeException | Error e) {
-        lock.close();
-        throw e;
-      }
-    }
-
-    private static ShardDirectory.Setup storageSetup(
-        ShardSetup setup, Supplier<List<Member>> peers, FaultHandler fatal) {
-      ReplicaConfig config = setup.config();
-      ReplicaLimits limits = config.limits();
-      return new ShardDirectory.Setup(
-          config.directory(),
-          config.groupId(),
-          config.shard(),
-          config.threadName(),
-          setup.room(),
-          () -> setup.source().of(peers.get()),
-          config.policy().bytesPerSecond(),
-          limits.pullBytesPerSecond(),
-          new SnapshotTaker.Schedule(
-              limits.snapshotLogBytes(),
-              limits.snapshotInterval(),
-              limits.snapshotRetry(),
-              1 + SPREAD * config.position() / config.members().size()),
-          config.members().stream().map(Member::description).toList(),
-          snapshotWriter(config, fatal),
-          System::nanoTime);
-    }
-
-    private static Executor snapshotWriter(ReplicaConfig config, FaultHandler fatal) {
-      Thread.Builder thread =
-          Thread.ofPlatform()
-              .name(config.threadName() + "-snapshot")
-              .daemon()
-              .uncaughtExceptionHandler(
-                  (failed, error) -> fatal.fatal("writing a snapshot failed", error));
-      return writing -> {
-        Thread _ = thread.start(writing);
-      };
-    }
-
-    private static ReplicaDirectory open(
-        ReplicaConfig config, DirectoryLock lock, ShardDirectory storage)
-        throws IOException, DirectoryRefused {
-      Path directory = config.directory();
-      Optional<CommitMark> mark = CommitMark.read(directory);
-      LogCheck.Checked checked =
-          LogCheck.run(
-              log(config),
-              mark.orElse(null),
-              storage.loaded.index(),
-              RatisProperties.ENTRY_BYTES_MAX);
-      checked.repairs().forEach(repair -> LOG.warn("log repaired: {}", repair));
-      if (mark.isEmpty()) {
-        CommitMark.NONE.write(directory);
-      }
-      return new ReplicaDirectory(lock, storage, mark.orElse(CommitMark.NONE), checked);
-    }
-
-    private static Path log(ReplicaConfig config) {
-      return raft(config.directory()).resolve(config.groupId().toString()).resolve("current");
-    }
-
-    /** The committed entries after the loaded snapshot, which can be applied without a leader. */
-    CommittedEntries committed(ReplicaConfig config) throws IOException {
-      return CommittedEntries.open(
-          log(config), storage.loaded.index(), mark, RatisProperties.ENTRY_BYTES_MAX);
-    }
-
-    void close() throws IOException {
-      try (lock) {
-        storage.close();
-      }
-    }
-
-    static Path raft(Path directory) {
-      return directory.resolve("raft");
-    }
+  /** The directory of a group's log, term and vote. */
+  static Path logDirectory(Path shard, UUID group) {
+    return raftDirectory(shard).resolve(group.toString()).resolve("current");
   }
 }

@@ -1,5 +1,7 @@
 package io.rafttsdb.raft;
 
+import static java.util.Objects.requireNonNull;
+
 import io.rafttsdb.raft.ReplicaFailure.NotLeader;
 import io.rafttsdb.raft.ReplicaFailure.Outcome;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
@@ -56,9 +58,9 @@ public final class RaftGroupAdmin {
   private final ClientId clientId = ClientId.randomId();
   private final AtomicLong callIds = new AtomicLong();
 
-  RaftGroupAdmin(RaftServer server, RaftGroupId groupId, RaftServer.Division division) {
-    this.server = server;
-    this.groupId = groupId;
+  RaftGroupAdmin(RaftServer.Division division) {
+    this.server = division.getRaftServer();
+    this.groupId = division.getMemberId().getGroupId();
     this.division = division;
   }
 
@@ -100,16 +102,6 @@ public final class RaftGroupAdmin {
           id, new Contact(commits.getOrDefault(id, -1L), follower.getLastRpcElapsedTimeMs()));
     }
     return contacts;
-  }
-
-  /** Whether this node leads, even if it is not ready yet. */
-  boolean isLeader() {
-    return division.getInfo().isLeader();
-  }
-
-  /** Whether this node leads and has applied the entries of earlier terms. */
-  boolean leads() {
-    return division.getInfo().isLeaderReady();
   }
 
   /** Time since this node last heard from a leader; 0 while it leads. */
@@ -193,7 +185,9 @@ public final class RaftGroupAdmin {
     Optional<Member> successor =
         present().voters().stream()
             .filter(voter -> contacts.containsKey(voter.id()))
-            .min(Comparator.comparingLong(voter -> silenceMs(contacts, voter)));
+            .min(
+                Comparator.comparingLong(
+                    voter -> requireNonNull(contacts.get(voter.id())).silentMs()));
     if (successor.isEmpty()) {
       stepDown();
       return;
@@ -203,18 +197,13 @@ public final class RaftGroupAdmin {
           server
               .transferLeadershipAsync(transferRequest(successor.get().peerId(), HAND_OVER_LIMIT))
               .whenComplete((reply, error) -> {
-                if (isLeader()) {
+                if (division.getInfo().isLeader()) {
                   stepDown();
                 }
               });
     } catch (IOException e) {
       LOG.warn("leadership was not handed over", e);
     }
-  }
-
-  private static long silenceMs(Map<String, Contact> contacts, Member voter) {
-    Contact contact = contacts.get(voter.id());
-    return contact == null ? Long.MAX_VALUE : contact.silentMs();
   }
 
   private static List<RaftPeer> peers(List<Member> members) {
@@ -228,7 +217,7 @@ public final class RaftGroupAdmin {
     long deadline = System.nanoTime() + limit.multipliedBy(2).toNanos();
     await(
         () -> server.transferLeadershipAsync(request),
-        () -> System.nanoTime() < deadline,
+        () -> System.nanoTime() - deadline < 0,
         "handing leadership to " + to.name());
   }
 

@@ -2,7 +2,6 @@ package io.rafttsdb.raft;
 
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.LogCommand.CommandResult;
-import io.rafttsdb.raft.CommandApplier.AppliedEntry;
 import io.rafttsdb.raft.ReplicaFailure.NotLeader;
 import io.rafttsdb.raft.ReplicaFailure.Outcome;
 import io.rafttsdb.raft.ReplicaFailure.Overloaded;
@@ -71,18 +70,12 @@ final class RaftGroupClient implements WriteBatcher.Log, Quorum {
   private final AtomicLong callIds = new AtomicLong();
 
   /** The server must be started. */
-  RaftGroupClient(
-      RaftServer server,
-      RaftGroupId groupId,
-      Member self,
-      PeerReports peers,
-      AtomicReference<ConsistencyCheck.Status> status)
-      throws IOException {
-    this.self = self;
-    this.peers = peers;
-    this.status = status;
+  RaftGroupClient(RaftServer server, PreparedShard shard) throws IOException {
+    this.self = shard.config.self();
+    this.peers = shard.setup.reports();
+    this.status = shard.consistency;
     this.server = server;
-    this.groupId = groupId;
+    this.groupId = shard.groupId();
     this.division = server.getDivision(groupId);
     this.protocol = (RaftClientAsynchronousProtocol) division; // Ratis's division implements it
     this.readIndexQuorum = ReadIndexRpc.Quorums.of(server).of(groupId);
@@ -278,14 +271,10 @@ final class RaftGroupClient implements WriteBatcher.Log, Quorum {
     submit(
         entry,
         failure -> {
-          AppliedEntry applied = entry.applied();
-          if (failure != null) {
-            result.completeExceptionally(failure);
-          } else if (applied == null) {
-            result.completeExceptionally(
-                new Unavailable("the answer was lost with the leadership", Outcome.UNKNOWN));
-          } else {
-            result.complete(applied.command());
+          try {
+            result.complete(entry.result(failure).command());
+          } catch (ReplicaFailure e) {
+            result.completeExceptionally(e);
           }
         });
     return result;

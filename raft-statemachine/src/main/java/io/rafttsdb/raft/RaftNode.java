@@ -1,5 +1,6 @@
 package io.rafttsdb.raft;
 
+import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.raft.RaftNode.FatalHandler;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
@@ -10,6 +11,7 @@ import io.rafttsdb.storage.model.IngestSettings;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.shard.ShardDirectory.DiskRoom;
 import io.rafttsdb.storage.shard.UlidSource;
+import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -146,7 +148,7 @@ public final class RaftNode implements AutoCloseable {
       node.startWork(prepared.getFirst());
       return node;
     } catch (IOException | RuntimeException | Error e) {
-      closeAfter(e, server::close);
+      closeAfter(e, server);
       throw e;
     }
   }
@@ -155,21 +157,15 @@ public final class RaftNode implements AutoCloseable {
     shards.forEach(ShardReplica::startWork);
     if (shards.size() > 1) {
       settings =
-          new PeriodicTask(
-              home.config.threadName() + "-settings",
+          home.task(
+              "settings",
               SETTINGS_PAUSE,
-              new SettingsSync(shards)::round,
-              home.fatal);
+              new SettingsSync(shards.getFirst(), shards.subList(1, shards.size()))::round);
       settings.start();
     }
   }
 
-  @FunctionalInterface
-  private interface Closing {
-    void close() throws IOException;
-  }
-
-  private static void closeAfter(Throwable failure, Closing closing) {
+  private static void closeAfter(Throwable failure, Closeable closing) {
     try {
       closing.close();
     } catch (IOException e) {
@@ -253,18 +249,10 @@ public final class RaftNode implements AutoCloseable {
    * if its own differ. It reads them after a read barrier on the home shard, so that a lagging
    * replica never brings back an older value. Single-threaded.
    */
-  static final class SettingsSync {
+  record SettingsSync(ShardReplica home, List<ShardReplica> others) {
     private static final Logger LOG = LoggerFactory.getLogger(SettingsSync.class);
     private static final Duration BARRIER_LIMIT = Duration.ofSeconds(2);
     private static final Duration ANSWER_LIMIT = Duration.ofSeconds(5);
-
-    private final ShardReplica home;
-    private final List<ShardReplica> others;
-
-    SettingsSync(List<ShardReplica> shards) {
-      this.home = shards.getFirst();
-      this.others = shards.subList(1, shards.size());
-    }
 
     /** One round; false, so that the thread pauses after each. */
     boolean round() throws InterruptedException {
@@ -295,7 +283,9 @@ public final class RaftNode implements AutoCloseable {
         Settings wanted = wanted(shard);
         if (wanted != null && differs(shard)) {
           CommandResult result =
-              shard.adopt(wanted).get(ANSWER_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
+              shard
+                  .propose(new LogCommand.Configure(wanted))
+                  .get(ANSWER_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
           if (result instanceof CommandResult.Refused(String reason)) {
             LOG.warn("shard {} refuses the settings of the cluster: {}", shard.shard(), reason);
           }

@@ -1,10 +1,8 @@
 package io.rafttsdb.raft;
 
-import io.rafttsdb.raft.PreparedShard.ReplicaDirectory;
 import io.rafttsdb.raft.RaftNode.RaftTls;
 import java.io.IOException;
 import java.io.InterruptedIOException;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
@@ -13,7 +11,6 @@ import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.grpc.GrpcTlsConfig;
-import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
@@ -35,7 +32,6 @@ import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.apache.ratis.thirdparty.io.grpc.Status;
-import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.apache.ratis.util.ExitUtils;
 import org.jspecify.annotations.Nullable;
 
@@ -74,10 +70,9 @@ final class RatisServer {
     GrpcConfigKeys.Server.setServicesCustomizer( // the interceptor added last runs first
         parameters,
         (builder, types) ->
-            incarnation
-                .customize(
-                    TermCheck.serve(builder, group -> term(started.get(), group)).intercept(reads),
-                    types)
+            TermCheck.serve(builder, group -> term(started.get(), group))
+                .intercept(reads)
+                .intercept(incarnation)
                 .intercept(startup));
     RaftProperties properties = RatisProperties.of(config, config.directory());
     if (isAlone) {
@@ -129,7 +124,8 @@ final class RatisServer {
    */
   static void addGroup(RaftServer server, PreparedShard shard) throws IOException {
     RaftServerConfigKeys.setStorageDir(
-        server.getProperties(), List.of(ReplicaDirectory.raft(shard.config.directory()).toFile()));
+        server.getProperties(),
+        List.of(PreparedShard.raftDirectory(shard.config.directory()).toFile()));
     try {
       RaftClientReply reply =
           server
@@ -183,14 +179,7 @@ final class RatisServer {
    * address. Ratis looks at the group alone: the leader would count what the new incarnation has as
    * an acknowledgement of the old one, which was a voter.
    */
-  record IncarnationInterceptor(RaftPeerId self)
-      implements GrpcServices.Customizer, ServerInterceptor {
-
-    @Override
-    public NettyServerBuilder customize(
-        NettyServerBuilder builder, EnumSet<GrpcServices.Type> types) {
-      return builder.intercept(this);
-    }
+  record IncarnationInterceptor(RaftPeerId self) implements ServerInterceptor {
 
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(

@@ -53,26 +53,18 @@ final class ReplicaMaintenance implements AutoCloseable {
   private volatile boolean dismissed;
 
   ReplicaMaintenance(
-      ReplicaConfig config,
-      CommitMark mark,
-      RaftGroupClient raft,
-      ShardDirectory storage,
-      DiskRoom room,
-      ReadBarrier barrier,
-      ShardSettings settings,
-      FaultHandler fatal) {
+      PreparedShard prepared, RaftGroupClient raft, ReadBarrier barrier, ShardSettings settings) {
     this.raft = raft;
+    this.storage = prepared.storage;
     this.shard = storage.shard();
-    this.storage = storage;
-    this.room = room;
+    this.room = prepared.setup.room();
     this.barrier = barrier;
-    this.fatal = fatal;
-    this.directory = config.directory();
+    this.fatal = prepared.fatal;
+    this.directory = prepared.config.directory();
     this.settings = settings;
-    this.mark = mark;
-    this.duties = new PeriodicTask(config.threadName() + "-duties", PERIOD, this::run, fatal);
-    this.flushing =
-        new PeriodicTask(config.threadName() + "-flush", FLUSH_PERIOD, this::flush, fatal);
+    this.mark = prepared.mark;
+    this.duties = prepared.task("duties", PERIOD, this::run);
+    this.flushing = prepared.task("flush", FLUSH_PERIOD, this::flush);
   }
 
   void start() {

@@ -2,6 +2,9 @@ package io.rafttsdb.raft;
 
 import io.rafttsdb.raft.ConsistencyCheck.StateHashes;
 import io.rafttsdb.raft.ReplicaMetrics.ReplicaMetric.Kind;
+import io.rafttsdb.raft.duty.LeaderDuties;
+import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.shard.BlockKeeper.BlockCounts;
 import io.rafttsdb.storage.shard.ShardDirectory;
 import io.rafttsdb.storage.shard.SnapshotTaker;
@@ -10,7 +13,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.DoubleSupplier;
+import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.Stream;
 import org.apache.ratis.metrics.MetricRegistries;
 import org.apache.ratis.metrics.MetricRegistryInfo;
 import org.apache.ratis.metrics.impl.RatisMetricRegistryImpl;
@@ -28,61 +33,35 @@ public final class ReplicaMetrics {
   private ReplicaMetrics() {}
 
   static List<ReplicaMetric> of(
+      PreparedShard shard,
       WriteBatcher batcher,
-      TsdbStateMachine machine,
-      CommandApplier applier,
-      SnapshotInstaller installer,
-      ShardDirectory storage,
-      ReplicaBlocks blocks,
+      LeaderDuties leader,
       ConsistencyCheck check,
-      StateHashes hashes,
-      AtomicReference<ConsistencyCheck.Status> consistency,
       RaftServer.Division division) {
     ReplicaMetrics list = new ReplicaMetrics();
-    SnapshotTaker taker = storage.taker;
-    list.counter("raft_entries_submitted_total", "Entries submitted here.", batcher.entries::sum);
-    list.counter("raft_requests_submitted_total", "Requests in them.", batcher.requests::sum);
-    list.counter("raft_bytes_submitted_total", "Bytes in them.", batcher.bytes::sum);
-    list.gauge("raft_waiting_bytes", "Bytes of requests without answer.", batcher::waitingBytes);
-    list.counter("raft_entries_applied_total", "Command entries applied.", machine.applied::sum);
-    list.counter("raft_apply_seconds_total", "Time spent applying.", machine::applySeconds);
-    list.counter("raft_entries_malformed_total", "Undecodable entries.", applier.malformed::sum);
-    list.counter("raft_commands_refused_total", "Commands refused.", applier.commandsRefused::sum);
-    list.counter("raft_unknown_refs_total", "Requests of unknown refs.", applier.unknownRefs::sum);
-    list.counter("samples_stored_total", "Samples stored.", applier.samplesStored::sum);
-    list.counter("samples_repeated_total", "Exact repeats accepted.", applier.samplesRepeated::sum);
-    list.counter("samples_refused_total", "Samples refused.", applier.samplesRefused::sum);
-    list.addAttachments(applier.attachments);
-    list.counter("snapshots_taken_total", "Snapshots written.", taker.taken::sum);
-    list.counter("snapshots_failed_total", "Snapshots that failed.", taker.failed::sum);
-    list.counter(
-        "snapshots_uncovered_total",
-        "Snapshots not made for want of a block and of what stands in for it.",
-        taker.uncovered::sum);
-    list.gauge("snapshot_freeze_seconds", "Pause of the last one.", taker::freezeSeconds);
-    list.gauge("snapshot_write_seconds", "Duration of the last one.", taker::writeSeconds);
-    list.gauge("snapshot_log_bytes", "Log applied since the last one.", taker::logBytes);
-    list.counter("snapshots_installed_total", "Snapshots received.", installer.installed::sum);
-    list.counter("snapshot_installs_failed_total", "Failed receptions.", installer.failed::sum);
-    list.counter(
-        "snapshot_install_skipped_bytes_total",
-        "Bytes of blocks that a reception did not have to pull.",
-        storage.pull.skippedBytes::sum);
-    list.counter("pulled_bytes_total", "Bytes pulled from nodes.", storage.files.pulledBytes::sum);
-    list.counter("blocks_pulled_total", "Blocks pulled from nodes.", storage.blocks.pulled::sum);
-    list.counter(
-        "blocks_pulled_wrong_total",
-        "Blocks pulled with wrong bytes.",
-        storage.blocks.wrongBytes::sum);
-    list.counter("blocks_swept_total", "Blocks removed.", storage.sweeper.swept::sum);
-    list.gauge("snapshot_pins", "Snapshots kept for other nodes.", storage.served.pins()::count);
-    list.addBlocks(storage, blocks);
-    list.addCheck(check, hashes, consistency);
+    list.addApply(batcher, shard.machine, shard.applier);
+    list.addSnapshots(shard.storage, shard.installer);
+    list.addBlocks(shard.storage, leader);
+    list.addCheck(check, shard.hashes, shard.consistency);
     list.addFsync(division);
     return List.copyOf(list.metrics);
   }
 
-  private void addAttachments(CommandApplier.AttachmentCounts counts) {
+  private void addApply(WriteBatcher batcher, TsdbStateMachine machine, CommandApplier applier) {
+
+    counter("raft_entries_submitted_total", "Entries submitted here.", batcher.entries::sum);
+    counter("raft_requests_submitted_total", "Requests in them.", batcher.requests::sum);
+    counter("raft_bytes_submitted_total", "Bytes in them.", batcher.bytes::sum);
+    gauge("raft_waiting_bytes", "Bytes of requests without answer.", batcher::waitingBytes);
+    counter("raft_entries_applied_total", "Command entries applied.", machine.applied::sum);
+    counter("raft_apply_seconds_total", "Time spent applying.", machine::applySeconds);
+    counter("raft_entries_malformed_total", "Undecodable entries.", applier.malformed::sum);
+    counter("raft_commands_refused_total", "Commands refused.", applier.commandsRefused::sum);
+    counter("raft_unknown_refs_total", "Requests of unknown refs.", applier.unknownRefs::sum);
+    counter("samples_stored_total", "Samples stored.", applier.samplesStored::sum);
+    counter("samples_repeated_total", "Exact repeats accepted.", applier.samplesRepeated::sum);
+    counter("samples_refused_total", "Samples refused.", applier.samplesRefused::sum);
+    CommandApplier.AttachmentCounts counts = applier.attachments;
     counter("exemplars_stored_total", "Exemplars stored.", counts.stored::sum);
     counter("exemplars_repeated_total", "Exact repeats ignored.", counts.repeated::sum);
     counter(
@@ -97,13 +76,52 @@ public final class ReplicaMetrics {
     counter("metadata_refused_total", "Metadata without room.", counts.metadataRefused::sum);
   }
 
-  private void addBlocks(ShardDirectory storage, ReplicaBlocks blocks) {
+  private void addSnapshots(ShardDirectory storage, SnapshotInstaller installer) {
+    SnapshotTaker taker = storage.taker;
+    counter("snapshots_taken_total", "Snapshots written.", taker.taken::sum);
+    counter("snapshots_failed_total", "Snapshots that failed.", taker.failed::sum);
+    counter(
+        "snapshots_uncovered_total",
+        "Snapshots not made for want of a block and of what stands in for it.",
+        taker.uncovered::sum);
+    gauge("snapshot_freeze_seconds", "Pause of the last one.", taker::freezeSeconds);
+    gauge("snapshot_write_seconds", "Duration of the last one.", taker::writeSeconds);
+    gauge("snapshot_log_bytes", "Log applied since the last one.", taker::logBytes);
+    counter("snapshots_installed_total", "Snapshots received.", installer.installed::sum);
+    counter("snapshot_installs_failed_total", "Failed receptions.", installer.failed::sum);
+    counter(
+        "snapshot_install_skipped_bytes_total",
+        "Bytes of blocks that a reception did not have to pull.",
+        storage.pull.skippedBytes::sum);
+    counter("pulled_bytes_total", "Bytes pulled from nodes.", storage.files.pulledBytes::sum);
+    counter("blocks_pulled_total", "Blocks pulled from nodes.", storage.blocks.pulled::sum);
+    counter(
+        "blocks_pulled_wrong_total",
+        "Blocks pulled with wrong bytes.",
+        storage.blocks.wrongBytes::sum);
+    counter("blocks_swept_total", "Blocks removed.", storage.sweeper.swept::sum);
+    gauge("snapshot_pins", "Snapshots kept for other nodes.", storage.served.pins()::count);
+  }
+
+  private void addBlocks(ShardDirectory storage, LeaderDuties leader) {
+    Shard shard = storage.shard();
+    Supplier<Stream<ManifestPart>> parts = () -> shard.manifest().parts().stream();
     BlockCounts counts = storage.keeper.counts;
-    gauge("blocks", "Blocks that the shard has.", blocks::certifiedBlocks);
-    gauge("blocks_bytes", "Their size.", blocks::certifiedBytes);
-    gauge("blocks_present", "Those that this node has.", blocks::presentBlocks);
-    gauge("blocks_pending", "Blocks that a majority has yet to build.", blocks::pendingBlocks);
-    gauge("deletes_borne", "Deletes that a block bears.", blocks::pendingDeletes);
+    gauge(
+        "blocks",
+        "Blocks that the shard has.",
+        () -> parts.get().filter(ManifestPart::isBuilt).count());
+    gauge(
+        "blocks_bytes", "Their size.", () -> parts.get().mapToLong(ManifestPart::sizeBytes).sum());
+    gauge(
+        "blocks_present",
+        "Those that this node has.",
+        () -> parts.get().map(ManifestPart::ulid).filter(storage::has).count());
+    gauge(
+        "blocks_pending",
+        "Blocks that a majority has yet to build.",
+        () -> shard.manifest().pendingBlocks().size());
+    gauge("deletes_borne", "Deletes that a block bears.", () -> shard.manifest().deletes().size());
     counter("blocks_built_total", "Blocks built here.", counts.built::sum);
     counter("blocks_built_bytes_total", "Bytes of them.", counts.builtBytes::sum);
     counter("blocks_fetched_total", "Blocks got from another node.", counts.fetched::sum);
@@ -111,11 +129,11 @@ public final class ReplicaMetrics {
     counter("blocks_differing_total", "Blocks unlike the majority's.", counts.differing::sum);
     counter("blocks_damaged_total", "Damaged blocks set aside.", counts.quarantined::sum);
     counter("blocks_scrubbed_total", "Blocks read again.", storage.scrubber.scrubbed::sum);
-    gauge("blocks_split", "Blocks without a majority.", blocks.leader::splitBlocks);
+    gauge("blocks_split", "Blocks without a majority.", leader::splitBlocks);
     gauge(
         "retention_held_back",
         "1 while nothing is dropped since the newest block ends in the future.",
-        () -> blocks.leader.isRetentionHeldBack() ? 1 : 0);
+        () -> leader.isRetentionHeldBack() ? 1 : 0);
   }
 
   private void addCheck(

@@ -1,7 +1,6 @@
 package io.rafttsdb.raft;
 
 import io.rafttsdb.command.CommandCodec.UnknownFormat;
-import io.rafttsdb.raft.PreparedShard.ReplicaDirectory;
 import io.rafttsdb.raft.log.CommitMark;
 import io.rafttsdb.raft.log.DirectoryLock;
 import io.rafttsdb.raft.log.DirectoryRefused;
@@ -200,9 +199,7 @@ public final class ReplicaRecovery {
     private void write(ShardRecovery storage, TermIndex applied) throws IOException {
       storage.writeSnapshot(
           newGroup, applied.getTerm(), applied.getIndex(), List.of(self.description()));
-      HardState.begin(
-          ReplicaDirectory.raft(to).resolve(newGroup.toString()).resolve("current"),
-          applied.getTerm());
+      HardState.begin(PreparedShard.logDirectory(to, newGroup), applied.getTerm());
       new CommitMark(applied.getTerm(), applied.getIndex()).write(to);
       storage.finish();
     }

@@ -7,7 +7,7 @@ import io.rafttsdb.raft.ReplicaFailure.NotLeader;
 import io.rafttsdb.raft.ReplicaFailure.Outcome;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.raft.ReplicaMetrics.ReplicaMetric;
-import io.rafttsdb.raft.SnapshotInstaller.StateReplacement;
+import io.rafttsdb.raft.duty.LeaderDuties;
 import io.rafttsdb.raft.duty.VersionDuty;
 import io.rafttsdb.raft.log.LogCheck;
 import io.rafttsdb.storage.Shard;
@@ -15,7 +15,6 @@ import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.model.AppendResult;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.SampleBatch;
-import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Settings.SettingsChange;
 import io.rafttsdb.storage.model.Transaction;
 import io.rafttsdb.storage.model.Ulid;
@@ -36,7 +35,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionInfo;
@@ -55,13 +54,17 @@ public final class ShardReplica implements AutoCloseable {
   private static final Duration BARRIER_RETRY = Duration.ofMillis(50);
   private static final Duration CHECK_PAUSE = Duration.ofMillis(500);
   private static final Duration VERSION_PAUSE = Duration.ofMillis(200);
+  private static final Duration BLOCKS_PAUSE = Duration.ofMillis(500);
+
+  /** Pause between two scrubs of all blocks. */
+  private static final Duration SCRUB_PAUSE = Duration.ofDays(1);
 
   private static final String DIVERGED =
       "this node's state is not that of the majority, and is being replaced";
 
   private final RaftNode node;
   private final PreparedShard prepared;
-  private final Member self;
+
   private final FaultHandler fatal;
   private final ShardDirectory storage;
   private final RaftGroupClient raft;
@@ -70,15 +73,16 @@ public final class ShardReplica implements AutoCloseable {
   private final ReadBarrier barrier;
   private final ReplicaMaintenance duties;
   private final StallDetector stallDetector;
-  private final PeriodicTask stallChecks;
   private final ShardSettings settings;
   private final VersionDuty version;
-  private final PeriodicTask versions;
-  private final ReplicaBlocks blocks;
-  private final AtomicReference<ConsistencyCheck.Status> consistency =
-      new AtomicReference<>(ConsistencyCheck.Status.CONSISTENT);
+  private final LeaderDuties leaderDuties;
   private final ConsistencyCheck check;
-  private final PeriodicTask checks;
+  private final PeriodicTask stallChecks;
+  private final PeriodicTask scrubbing;
+
+  /** The threads that a stop interrupts first, in this order. */
+  private final List<PeriodicTask> tasks;
+
   private final List<ReplicaMetric> metrics;
   private final AtomicBoolean closed = new AtomicBoolean();
 
@@ -87,13 +91,11 @@ public final class ShardReplica implements AutoCloseable {
     ReplicaConfig config = prepared.config;
     this.node = node;
     this.prepared = prepared;
-    this.self = config.self();
+
     this.fatal = prepared.fatal;
-    this.storage = prepared.directory.storage();
-    this.raft =
-        new RaftGroupClient(
-            server, prepared.groupId(), self, prepared.setup.reports(), consistency);
-    this.membership = new RaftGroupAdmin(server, prepared.groupId(), raft.division());
+    this.storage = prepared.storage;
+    this.raft = new RaftGroupClient(server, prepared);
+    this.membership = new RaftGroupAdmin(raft.division());
     storage.taker.setMembers(membership.present().all().stream().map(Member::description).toList());
     this.batcher =
         new WriteBatcher(
@@ -103,70 +105,48 @@ public final class ShardReplica implements AutoCloseable {
             (thread, error) -> fatal.fatal("no entries can be submitted any more", error));
     this.barrier = new ReadBarrier(raft::barrier);
     this.version = new VersionDuty(storage.shard(), raft, System::nanoTime);
-    this.versions =
-        new PeriodicTask(
-            config.threadName() + "-version", VERSION_PAUSE, this::raiseVersion, fatal);
-    this.settings =
-        new ShardSettings(
-            config, storage.shard(), raft, version::isSettled, () -> prepared.wake.run());
-    this.duties =
-        new ReplicaMaintenance(
-            config,
-            prepared.directory.mark(),
-            raft,
-            storage,
-            prepared.setup.room(),
-            barrier,
-            settings,
-            fatal);
+    this.settings = new ShardSettings(prepared, raft, version::isSettled);
+    this.duties = new ReplicaMaintenance(prepared, raft, barrier, settings);
     this.stallDetector = new StallDetector(raft::progress, membership::handOver);
-    this.stallChecks =
-        new PeriodicTask(
-            config.threadName() + "-watch", StallDetector.INTERVAL, stallDetector::check, fatal);
-    this.blocks = new ReplicaBlocks(config, storage, raft, prepared.names, fatal);
-    this.check =
-        new ConsistencyCheck(
-            config,
-            prepared.hashes,
-            consistency,
-            raft,
-            membership,
+    this.leaderDuties =
+        new LeaderDuties(
             storage.shard(),
+            storage.tombstones,
+            storage.keeper,
+            raft,
+            config.policy(),
             prepared.names,
-            new StateReplacement(
-                storage.pull,
-                storage.snapshots,
-                raft,
-                prepared.setup.source(),
-                config.limits().checkInterval().dividedBy(ConsistencyCheck.FIRST_FRACTION)),
-            () -> {
-              storage.served.withholdSnapshots();
-              storage.taker.end();
-            });
-    this.checks =
-        new PeriodicTask(config.threadName() + "-check", CHECK_PAUSE, check::round, fatal);
-    prepared.hashes.wakes(checks::wake);
-    this.metrics =
-        ReplicaMetrics.of(
-            batcher,
-            prepared.machine,
-            prepared.applier,
-            prepared.installer,
-            storage,
-            blocks,
-            check,
-            prepared.hashes,
-            consistency,
-            raft.division());
+            System::nanoTime);
+    this.check = new ConsistencyCheck(prepared, raft, membership);
+    this.metrics = ReplicaMetrics.of(prepared, batcher, leaderDuties, check, raft.division());
+    this.stallChecks = prepared.task("watch", StallDetector.INTERVAL, stallDetector::check);
+    this.scrubbing = prepared.task("scrub", SCRUB_PAUSE, storage.scrubber::step);
+    this.tasks = tasks();
     prepared.peers = raft::otherMembers;
     long lastIndex = raft.lastLogIndex();
     storage.sweeper.replayTo(lastIndex);
     prepared.snapshotRequests.replayTo(lastIndex);
+  }
+
+  /** Creates the tasks, and tells those who wake them. */
+  private List<PeriodicTask> tasks() {
+    PeriodicTask checks = prepared.task("check", CHECK_PAUSE, check::round);
+    PeriodicTask versions = prepared.task("version", VERSION_PAUSE, this::raiseVersion);
+    PeriodicTask keeping = prepared.task("blocks", BLOCKS_PAUSE, storage.keeper::step);
+    PeriodicTask leading = prepared.task("leader", BLOCKS_PAUSE, this::leaderRound);
+    prepared.hashes.wakes(checks::wake);
+    storage.watchReads(keeping::wake);
     prepared.wake =
         () -> {
           versions.wake();
           duties.wake();
         };
+    return List.of(checks, versions, keeping, scrubbing, leading);
+  }
+
+  private boolean leaderRound() throws InterruptedException {
+    leaderDuties.round();
+    return false;
   }
 
   /** One step of raising the cluster version, which the first settings wait for. */
@@ -183,9 +163,7 @@ public final class ShardReplica implements AutoCloseable {
     batcher.start();
     duties.start();
     stallChecks.start();
-    blocks.start();
-    versions.start();
-    checks.start();
+    tasks.forEach(PeriodicTask::start);
   }
 
   /**
@@ -208,7 +186,7 @@ public final class ShardReplica implements AutoCloseable {
   public long awaitReadable(Duration timeout) throws Unavailable, InterruptedException {
     long deadline = System.nanoTime() + timeout.toNanos();
     while (true) {
-      if (consistency.get().isDiverged()) {
+      if (isDiverged()) {
         throw new Unavailable(DIVERGED, Outcome.NOT_STORED);
       }
       String stall = stallDetector.reason();
@@ -270,7 +248,7 @@ public final class ShardReplica implements AutoCloseable {
     if (!running) {
       return "the Ratis division is not running";
     }
-    if (consistency.get().isDiverged()) {
+    if (isDiverged()) {
       return DIVERGED;
     }
     if (!stallDetector.reason().isEmpty()) {
@@ -320,7 +298,9 @@ public final class ShardReplica implements AutoCloseable {
 
   /** Starts a scrub; {@link ScrubReport#done} reaches the returned number when it has finished. */
   public long scrubNow() {
-    return blocks.scrubNow();
+    long number = storage.scrubber.ask();
+    scrubbing.wake();
+    return number;
   }
 
   public ScrubReport scrubReport() {
@@ -334,7 +314,7 @@ public final class ShardReplica implements AutoCloseable {
 
   /** Whether this node's state differs from the majority's, so that it refuses reads. */
   public boolean isDiverged() {
-    return consistency.get().isDiverged();
+    return prepared.consistency.get().isDiverged();
   }
 
   /**
@@ -342,7 +322,8 @@ public final class ShardReplica implements AutoCloseable {
    * or the leader changed during the transfer. The owner then closes and restarts the replica.
    */
   public boolean isReplaced() {
-    return consistency.get() == ConsistencyCheck.Status.REPLACED || prepared.installer.isLeftOver();
+    return prepared.consistency.get() == ConsistencyCheck.Status.REPLACED
+        || prepared.installer.isLeftOver();
   }
 
   public boolean hasBlock(Ulid ulid) {
@@ -356,33 +337,24 @@ public final class ShardReplica implements AutoCloseable {
 
   /** Completes when samples deleted before the call are gone from all blocks of this shard. */
   public CompletableFuture<CommandResult> cleanTombstones() {
-    ReplicaFailure failure = whyNotLeading();
-    return failure != null
-        ? CompletableFuture.failedFuture(failure)
-        : blocks.leader.cleanTombstones();
+    return ifLeading(leaderDuties::cleanTombstones);
   }
 
   /**
    * Changes settings, one change at a time; throws IllegalArgumentException for an invalid value.
    */
   public CompletableFuture<CommandResult> configure(SettingsChange change) {
-    ReplicaFailure failure = whyNotLeading();
-    return failure != null ? CompletableFuture.failedFuture(failure) : settings.change(change);
+    return ifLeading(() -> settings.change(change));
   }
 
   /** While leading, cuts the Head early: this saves memory, but accepts fewer late samples. */
   public void cutEarly(boolean wanted) {
-    blocks.leader.cutEarly(wanted);
+    leaderDuties.cutEarly(wanted);
   }
 
   /** Whether this shard has settings, or may have its first ones. */
   boolean mayBegin() {
     return storage().settings() != null || version.isSettled();
-  }
-
-  /** Proposes the settings that another shard has, on the leader. */
-  CompletableFuture<CommandResult> adopt(Settings present) {
-    return propose(new LogCommand.Configure(present));
   }
 
   /** Requests a snapshot at the entry that {@link #freeze} will append. One request at a time. */
@@ -428,9 +400,14 @@ public final class ShardReplica implements AutoCloseable {
             });
   }
 
-  private CompletableFuture<CommandResult> propose(LogCommand command) {
+  CompletableFuture<CommandResult> propose(LogCommand command) {
+    return ifLeading(() -> raft.propose(command));
+  }
+
+  private CompletableFuture<CommandResult> ifLeading(
+      Supplier<CompletableFuture<CommandResult>> work) {
     ReplicaFailure failure = whyNotLeading();
-    return failure != null ? CompletableFuture.failedFuture(failure) : raft.propose(command);
+    return failure != null ? CompletableFuture.failedFuture(failure) : work.get();
   }
 
   private @Nullable ReplicaFailure whyNotLeading() {
@@ -448,7 +425,7 @@ public final class ShardReplica implements AutoCloseable {
   }
 
   public Member self() {
-    return self;
+    return prepared.config.self();
   }
 
   public ServedFiles servedFiles() {
@@ -478,16 +455,11 @@ public final class ShardReplica implements AutoCloseable {
 
   /** What was cut from the log at startup, for the operator. */
   public List<LogCheck.Repair> repairs() {
-    return prepared.directory.log().repairs();
+    return prepared.log.repairs();
   }
 
   public List<ReplicaMetric> metrics() {
     return metrics;
-  }
-
-  /** Whether this node leads and may decide about blocks. */
-  boolean quorumLeads() {
-    return raft.leads();
   }
 
   /** For tests that send what no writer would. */
@@ -505,9 +477,7 @@ public final class ShardReplica implements AutoCloseable {
   void prepareStop() {
     closed.set(true);
     batcher.close();
-    checks.close();
-    versions.close();
-    blocks.close();
+    tasks.forEach(PeriodicTask::close);
     duties.close();
     stallChecks.close();
     prepared.installer.stop();

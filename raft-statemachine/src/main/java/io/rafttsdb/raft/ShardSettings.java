@@ -26,30 +26,19 @@ import org.slf4j.LoggerFactory;
 final class ShardSettings {
   private static final Logger LOG = LoggerFactory.getLogger(ShardSettings.class);
 
+  private final PreparedShard prepared;
   private final Shard storage;
   private final RaftGroupClient raft;
-  private final Settings first;
-  private final SettingsChange configured;
-  private final boolean isHome;
   private final BooleanSupplier mayBegin;
-  private final Runnable changed;
   private final AtomicBoolean proposing = new AtomicBoolean();
   private final AtomicBoolean changing = new AtomicBoolean();
   private boolean compared; // used only by check()
 
-  ShardSettings(
-      ReplicaConfig config,
-      Shard storage,
-      RaftGroupClient raft,
-      BooleanSupplier mayBegin,
-      Runnable changed) {
-    this.storage = storage;
+  ShardSettings(PreparedShard prepared, RaftGroupClient raft, BooleanSupplier mayBegin) {
+    this.prepared = prepared;
+    this.storage = prepared.storage.shard();
     this.raft = raft;
-    this.first = config.firstSettings();
-    this.configured = config.configured();
-    this.isHome = config.shard() == 0;
     this.mayBegin = mayBegin;
-    this.changed = changed;
   }
 
   /**
@@ -57,12 +46,13 @@ final class ShardSettings {
    * present ones with the configuration. On the thread of {@link ReplicaMaintenance}.
    */
   void check(boolean isCaughtUp) {
-    if (!isHome) {
+    if (prepared.config.shard() != 0) {
       return;
     }
     Settings present = storage.settings();
     if (present == null) {
       if (mayBegin.getAsBoolean()) {
+        Settings first = prepared.config.firstSettings();
         boolean knowsReplicas = storage.clusterVersion() >= ClusterVersions.REPLICAS;
         propose(knowsReplicas ? first.with(IngestSettings.DEFAULT) : first);
       }
@@ -73,7 +63,7 @@ final class ShardSettings {
   }
 
   private void compare(Settings present) {
-    SettingsChange differing = configured.differingFrom(present);
+    SettingsChange differing = prepared.config.configured().differingFrom(present);
     if (differing.equals(SettingsChange.NONE)) {
       return;
     }
@@ -101,7 +91,7 @@ final class ShardSettings {
             }
             proposing.set(false);
             if (failure == null) {
-              changed.run();
+              prepared.wake.run();
             }
           });
     }
@@ -116,21 +106,23 @@ final class ShardSettings {
     if (!changing.compareAndSet(false, true)) {
       return unavailable("the settings are being changed already");
     }
-    CompletableFuture<CommandResult> result = null;
     try {
-      Settings present = storage.settings();
-      result =
-          present == null
-              ? unavailable("the cluster waits for its first settings")
-              : !change.ingest().isEmpty() && storage.clusterVersion() < ClusterVersions.REPLICAS
-                  ? unavailable("not all members run a version that knows these settings")
-                  : raft.propose(new LogCommand.Configure(change.over(present)));
-    } finally {
-      if (result == null) {
-        changing.set(false);
-      }
+      return proposeChange(change).whenComplete((done, problem) -> changing.set(false));
+    } catch (RuntimeException | Error e) {
+      changing.set(false);
+      throw e;
     }
-    return result.whenComplete((done, problem) -> changing.set(false));
+  }
+
+  private CompletableFuture<CommandResult> proposeChange(SettingsChange change) {
+    Settings present = storage.settings();
+    if (present == null) {
+      return unavailable("the cluster waits for its first settings");
+    }
+    if (!change.ingest().isEmpty() && storage.clusterVersion() < ClusterVersions.REPLICAS) {
+      return unavailable("not all members run a version that knows these settings");
+    }
+    return raft.propose(new LogCommand.Configure(change.over(present)));
   }
 
   private static CompletableFuture<CommandResult> unavailable(String reason) {

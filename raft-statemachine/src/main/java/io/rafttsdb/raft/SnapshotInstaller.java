@@ -2,8 +2,8 @@ package io.rafttsdb.raft;
 
 import io.rafttsdb.raft.RaftNode.FaultHandler;
 import io.rafttsdb.storage.shard.LoadedSnapshot;
+import io.rafttsdb.storage.shard.ShardDirectory;
 import io.rafttsdb.storage.shard.SnapshotPull;
-import io.rafttsdb.storage.snapshot.SnapshotDirectory;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -177,24 +177,17 @@ final class SnapshotInstaller {
   static final class StateReplacement {
     private static final Logger LOG = LoggerFactory.getLogger(StateReplacement.class);
 
-    private final SnapshotPull pull;
-    private final SnapshotDirectory snapshots;
+    private final ShardDirectory storage;
     private final RaftGroupClient raft;
     private final SnapshotSource source;
     private final Duration retry; // of a step that failed
     private @Nullable TermIndex pulled;
     private long notBeforeNanos = System.nanoTime();
 
-    StateReplacement(
-        SnapshotPull pull,
-        SnapshotDirectory snapshots,
-        RaftGroupClient raft,
-        SnapshotSource source,
-        Duration retry) {
-      this.pull = pull;
-      this.snapshots = snapshots;
+    StateReplacement(PreparedShard prepared, RaftGroupClient raft, Duration retry) {
+      this.storage = prepared.storage;
       this.raft = raft;
-      this.source = source;
+      this.source = prepared.setup.source();
       this.retry = retry;
     }
 
@@ -210,7 +203,7 @@ final class SnapshotInstaller {
           pulled = snapshot;
         }
         if (raft.hasForced(snapshot)) {
-          snapshots.deleteOthers(snapshot.getTerm(), snapshot.getIndex());
+          storage.snapshots.deleteOthers(snapshot.getTerm(), snapshot.getIndex());
           return true;
         }
       } catch (IOException e) {
@@ -225,7 +218,7 @@ final class SnapshotInstaller {
       for (Member member : majority) {
         try {
           LoadedSnapshot state =
-              pull.pull(source.of(member), source.of(majority), raft.firstLogIndex());
+              storage.pull.pull(source.of(member), source.of(majority), raft.firstLogIndex());
           state.shard().close(); // the next start loads it again, and then the log
           return TsdbStateMachine.entryOf(state);
         } catch (IOException e) {

@@ -2,6 +2,7 @@ package io.rafttsdb.raft;
 
 import io.rafttsdb.raft.ConsistencyCheck.StateHashes;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.storage.shard.BlockPolicy;
 import io.rafttsdb.storage.shard.RateLimiter.DiskRateLimiter;
 import io.rafttsdb.storage.shard.ShardDirectory;
 import io.rafttsdb.storage.shard.ShardSnapshot;
@@ -33,10 +34,10 @@ public final class SnapshotRequests {
   private volatile long replayTo = Long.MAX_VALUE;
   private volatile @Nullable Ticket ticket;
 
-  SnapshotRequests(StateHashes hashes, ShardDirectory storage, DiskRateLimiter limiter) {
+  SnapshotRequests(StateHashes hashes, ShardDirectory storage, BlockPolicy policy) {
     this.hashes = hashes;
     this.storage = storage;
-    this.limiter = limiter;
+    this.limiter = new DiskRateLimiter(policy.bytesPerSecond(), System::nanoTime);
   }
 
   /** A claim on the snapshot at a future Freeze entry; closing it releases the snapshot. */

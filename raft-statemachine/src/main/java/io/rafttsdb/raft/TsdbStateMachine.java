@@ -25,6 +25,8 @@ import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftGroupMemberId;
+import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.storage.FileInfo;
@@ -109,10 +111,6 @@ final class TsdbStateMachine extends BaseStateMachine {
 
   static TermIndex entryOf(LoadedSnapshot snapshot) {
     return TermIndex.valueOf(snapshot.term(), snapshot.index());
-  }
-
-  Shard shard() {
-    return shard;
   }
 
   /** Makes the next snapshot the final one, which is finished before takeSnapshot returns. */
@@ -296,9 +294,7 @@ final class TsdbStateMachine extends BaseStateMachine {
   }
 
   @Override
-  public void notifyLeaderChanged(
-      org.apache.ratis.protocol.RaftGroupMemberId member,
-      org.apache.ratis.protocol.RaftPeerId leader) {
+  public void notifyLeaderChanged(RaftGroupMemberId member, RaftPeerId leader) {
     installer.leaderChanged(leader.toString());
     leaderChanged.run();
   }

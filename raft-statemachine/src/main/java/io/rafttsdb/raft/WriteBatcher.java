@@ -180,18 +180,13 @@ final class WriteBatcher implements AutoCloseable {
     } finally {
       lock.unlock();
     }
-    AppliedEntry applied = entry.applied();
-    ReplicaFailure why = failure;
-    if (why == null && applied == null) {
-      why = new Unavailable("the answer was lost with the leadership", Outcome.UNKNOWN);
-    }
-    for (int i = 0; i < joined.size(); i++) {
-      CompletableFuture<AppendResult> result = joined.get(i).result;
-      if (why != null || applied == null) {
-        result.completeExceptionally(why);
-      } else {
-        result.complete(applied.appends().get(i));
+    try {
+      List<AppendResult> results = entry.result(failure).appends();
+      for (int i = 0; i < joined.size(); i++) {
+        joined.get(i).result.complete(results.get(i));
       }
+    } catch (ReplicaFailure why) {
+      joined.forEach(request -> request.result.completeExceptionally(why));
     }
   }
 
@@ -303,9 +298,19 @@ final class WriteBatcher implements AutoCloseable {
       applied = result;
     }
 
-    /** The result of apply; null before it, or if the entry was applied without this context. */
-    @Nullable AppliedEntry applied() {
-      return applied;
+    /**
+     * The result of apply, once the log has answered. Throws the log's failure, if any, and also if
+     * the entry was applied without this context.
+     */
+    AppliedEntry result(@Nullable ReplicaFailure failure) throws ReplicaFailure {
+      if (failure != null) {
+        throw failure;
+      }
+      AppliedEntry result = applied;
+      if (result == null) {
+        throw new Unavailable("the answer was lost with the leadership", Outcome.UNKNOWN);
+      }
+      return result;
     }
   }
 }

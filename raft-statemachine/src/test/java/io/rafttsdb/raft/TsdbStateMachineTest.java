@@ -2,18 +2,16 @@ package io.rafttsdb.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.raft.ConsistencyCheck.StateHashes;
-import io.rafttsdb.raft.PreparedShard.ReplicaDirectory;
-import io.rafttsdb.raft.RaftNode.FaultHandler;
 import io.rafttsdb.raft.RaftNode.ShardSetup;
 import io.rafttsdb.raft.ReplicaConfig.FirstRole;
 import io.rafttsdb.raft.log.DirectoryRefused;
 import io.rafttsdb.storage.model.Settings.SettingsChange;
 import io.rafttsdb.storage.shard.BlockPolicy;
-import io.rafttsdb.storage.shard.RateLimiter.DiskRateLimiter;
-import io.rafttsdb.storage.shard.ShardDirectory;
+import io.rafttsdb.storage.shard.UlidSource;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.UUID;
 import org.apache.ratis.protocol.ClientId;
@@ -30,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** What Ratis gets when it asks for what this state machine does not offer. */
 class TsdbStateMachineTest {
   @TempDir private Path root;
-  private ReplicaDirectory directory;
+  private PreparedShard prepared;
   private TsdbStateMachine machine;
 
   @BeforeEach
@@ -57,28 +55,19 @@ class TsdbStateMachineTest {
         new ReportsInProcess(member -> {
           throw new IOException("nobody is there");
         });
-    FaultHandler fatal =
-        new FaultHandler((reason, cause) -> {
-          throw new AssertionError(reason, cause);
-        });
-    directory =
-        ReplicaDirectory.open(
-            new ShardSetup(config, nobody, silent, () -> Long.MAX_VALUE), List::of, fatal);
-    ShardDirectory storage = directory.storage();
-    machine =
-        new TsdbStateMachine(
-            storage,
-            new CommandApplier(),
-            new SnapshotInstaller(config, storage.pull, nobody, List::of, fatal),
-            new SnapshotRequests(
-                new StateHashes(), storage, new DiskRateLimiter(Long.MAX_VALUE, System::nanoTime)),
-            fatal,
-            () -> {});
+    prepared =
+        new PreparedShard(
+            new ShardSetup(config, nobody, silent, () -> Long.MAX_VALUE),
+            new UlidSource(InstantSource.system(), new SecureRandom(), () -> true),
+            (reason, cause) -> {
+              throw new AssertionError(reason, cause);
+            });
+    machine = prepared.machine;
   }
 
   @AfterEach
   void close() throws IOException {
-    directory.close();
+    prepared.close();
   }
 
   /** Each answer is there at once, and none waits for an index. */
