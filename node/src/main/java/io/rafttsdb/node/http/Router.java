@@ -52,7 +52,7 @@ public final class Router {
 
     /** What the named segments match. Throws IllegalArgumentException if one is badly encoded. */
     Map<String, String> named(String path) {
-      if (path.equals(pattern)) {
+      if (!pattern.contains("{")) {
         return Map.of();
       }
       String[] parts = path.split("/", -1);

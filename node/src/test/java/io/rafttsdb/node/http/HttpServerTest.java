@@ -332,6 +332,7 @@ class HttpServerTest {
     "/api/v1/label/job/values, job",
     "/api/v1/label/a%2Fb/values, a/b",
     "/api/v1/label/a+b%20c/values, a+b c",
+    "/api/v1/label/{name}/values, {name}",
   })
   void aNamedSegmentIsDecoded(String path, String name) throws IOException {
     try (RawClient client = start(HttpLimits.DEFAULT)) {
