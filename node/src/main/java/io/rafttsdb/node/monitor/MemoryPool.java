@@ -70,24 +70,26 @@ public final class MemoryPool {
   }
 
   /**
-   * Waits in FIFO order for a share. Throws {@link MemoryRefused} on timeout, or if the request can
-   * never fit.
+   * Waits in FIFO order for a share of this size, but for no more than seven eighths of the pool,
+   * which shrinks meanwhile as the Heads grow. Throws {@link MemoryRefused} on timeout.
    */
-  public Share take(long bytes, Duration wait) throws InterruptedException {
+  public Share take(long wantedBytes, Duration wait) throws InterruptedException {
     long nanos = wait.toNanos();
     lock.lockInterruptibly();
     Long ticket = ++lastTicket;
     try {
       waiters.add(ticket);
-      while (!isFree(bytes) || (bytes > SMALL_BYTES && !ticket.equals(waiters.peek()))) {
-        checkSize(bytes);
+      while (true) {
+        long bytes = Math.min(wantedBytes, oneBytesMax());
+        if (isFree(bytes) && (bytes <= SMALL_BYTES || ticket.equals(waiters.peek()))) {
+          add(bytes);
+          return new Share(bytes);
+        }
         if (nanos <= 0) {
           throw taken(bytes);
         }
         nanos = freed.awaitNanos(nanos);
       }
-      add(bytes);
-      return new Share(bytes);
     } finally {
       waiters.remove(ticket);
       freed.signalAll(); // the next in the queue may fit
@@ -95,12 +97,8 @@ public final class MemoryPool {
     }
   }
 
-  /**
-   * The most that one request may wait for. More is granted if it is free, and otherwise refused as
-   * too large: the pool shrinks as the Heads grow, so a request for exactly this much may already
-   * be above it.
-   */
-  public long oneBytesMax() {
+  /** A share may grow beyond this only while the memory is free; else it is too large. */
+  private long oneBytesMax() {
     long max = bytesMax.getAsLong();
     return max - max / OTHERS_SHARE;
   }

@@ -291,8 +291,7 @@ class Reads {
             || memoryWait(deadlineNanos).isZero()) {
           throw e;
         }
-        long more = e.neededBytes() + e.neededBytes() / 2;
-        bytes = runs + 1 < RUNS_MAX ? Math.min(more, pool.oneBytesMax()) : pool.oneBytesMax();
+        bytes = runs + 1 < RUNS_MAX ? e.neededBytes() + e.neededBytes() / 2 : Long.MAX_VALUE;
       } finally {
         if (!isHeld) {
           memory.close();

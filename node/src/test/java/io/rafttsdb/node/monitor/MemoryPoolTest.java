@@ -1,7 +1,6 @@
 package io.rafttsdb.node.monitor;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.awaitility.Awaitility.await;
 
@@ -65,12 +64,22 @@ final class MemoryPoolTest {
 
   @Test
   void theLimitOfOneRequestIsOnWaitingAndNotOnWhatIsFree() throws Exception {
-    long most = pool.oneBytesMax();
-    max.addAndGet(-MIB); // the Head has grown since the request asked for the limit
-    try (MemoryPool.Share share = pool.take(most, LONG)) {
+    try (MemoryPool.Share share = pool.take(Long.MAX_VALUE, LONG)) {
+      assertThat(share.bytes()).isEqualTo(max.get() / 8 * 7);
       share.add(max.get());
-      assertThat(refusalOf(() -> take(most, LONG)).kind()).isEqualTo(Kind.TOO_LARGE);
     }
+  }
+
+  @Test
+  void whoWaitsForTheMostIsNotRefusedBecauseTheHeadGrowsMeanwhile() throws Exception {
+    MemoryPool.Share first = pool.take(60 * MIB, LONG);
+    CompletableFuture<Void> large =
+        CompletableFuture.runAsync(() -> takeAndClose(87 * MIB), Thread::startVirtualThread);
+    await().until(() -> pool.waiting() == 1);
+    max.set(80 * MIB);
+    first.close();
+    assertThat(large).succeedsWithin(LONG);
+    assertThat(pool.numbers().refusedTooLarge()).isZero();
   }
 
   @Test
@@ -111,13 +120,10 @@ final class MemoryPoolTest {
   }
 
   @Test
-  void waitingEndsInTimeAndWhereItIsInVain() throws Exception {
+  void waitingEndsInTime() throws Exception {
     try (MemoryPool.Share _ = pool.take(60 * MIB, LONG)) {
       assertThat(refusalOf(() -> take(50 * MIB, Duration.ofMillis(1))).kind())
           .isEqualTo(Kind.TAKEN);
-      assertThatThrownBy(() -> pool.take(101 * MIB, LONG)).hasMessageContaining("101 MiB");
-      max.set(50 * MIB); // the Head has grown
-      assertThat(refusalOf(() -> take(51 * MIB, LONG)).kind()).isEqualTo(Kind.TOO_LARGE);
     }
   }
 
