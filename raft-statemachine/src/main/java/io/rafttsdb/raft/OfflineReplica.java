@@ -101,6 +101,13 @@ record OfflineReplica(
         }
       }
     }
+    if (tsdb.publishedIndex() != log.lastIndex()) {
+      throw new IOException(
+          "expected the log to end at entry "
+              + log.lastIndex()
+              + ", as when it was checked, but it ends at "
+              + tsdb.publishedIndex());
+    }
     return TermIndex.valueOf(log.lastTerm(), log.lastIndex());
   }
 }
