@@ -113,11 +113,6 @@ public final class FloatText {
     return new String(bytes, 0, write(value, bytes, 0), US_ASCII);
   }
 
-  /** Formats like Go's {@code %g}, with the fewest digits that identify the value. */
-  public static String general(double value) {
-    return NumberText.general(value);
-  }
-
   /** Formats like Go's {@code %e}, with the fewest digits that identify the value. */
   public static String scientific(double value) {
     if (!Double.isFinite(value)) {

@@ -2,6 +2,7 @@ package io.rafttsdb.node.query;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.promql.ast.NumberText;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Samples;
 import java.io.IOException;
@@ -114,6 +115,6 @@ class FederationTest {
     "4.9e-324,5e-324", "0.1,0.1"
   })
   void numbersAreThoseOfGo(double value, String text) {
-    assertThat(FloatText.general(value)).isEqualTo(text);
+    assertThat(NumberText.general(value)).isEqualTo(text);
   }
 }

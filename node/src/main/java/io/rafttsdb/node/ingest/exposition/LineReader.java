@@ -3,7 +3,6 @@ package io.rafttsdb.node.ingest.exposition;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.ingest.Refusals.BadItem;
-import io.rafttsdb.node.query.FloatText;
 import io.rafttsdb.node.text.EpochUnit;
 import io.rafttsdb.promql.ast.NumberText;
 import java.io.IOException;
@@ -296,7 +295,7 @@ final class LineReader {
       if (value == 0) {
         return "0.0"; // of either sign
       }
-      String general = FloatText.general(value);
+      String general = NumberText.general(value);
       return general.contains("e") || general.contains(".") ? general : general + ".0";
     }
   }
