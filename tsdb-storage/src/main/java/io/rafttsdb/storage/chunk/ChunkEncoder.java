@@ -104,15 +104,7 @@ public final class ChunkEncoder {
 
   /** The next chunk's counter state: the reason its first sample did not fit, or else its hint. */
   private CounterState firstState() {
-    CounterState known = refused;
-    if (known != null) {
-      return known;
-    }
-    return switch (samples.histogram().hint()) {
-      case GAUGE -> CounterState.GAUGE;
-      case RESET -> CounterState.RESET;
-      case UNKNOWN, NOT_RESET -> CounterState.UNKNOWN;
-    };
+    return refused == null ? CounterState.of(samples.histogram(), CounterState.UNKNOWN) : refused;
   }
 
   private void advance(long previousMs) {

@@ -2,8 +2,6 @@ package io.rafttsdb.storage.chunk;
 
 import io.rafttsdb.storage.model.BucketLayout;
 import io.rafttsdb.storage.model.BucketLayout.BucketSpans;
-import io.rafttsdb.storage.model.FloatHistogram;
-import io.rafttsdb.storage.model.IntegerHistogram;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
 import io.rafttsdb.storage.model.Samples.SampleKind;
@@ -73,7 +71,7 @@ public record Continuation(
     if (newest.isStale()) {
       return refused(next, layout, CounterState.UNKNOWN);
     }
-    if (countFell(newest, next)) {
+    if (totalFell(next.kind(), newest.countBits(), next.countBits())) {
       return refused(next, layout, CounterState.RESET);
     }
     if (!next.layout().sameResolution(layout)) {
@@ -101,43 +99,23 @@ public record Continuation(
         : new Continuation(false, layout, found, found);
   }
 
-  private static boolean countFell(NativeHistogram newest, NativeHistogram next) {
-    return switch (newest) {
-      case IntegerHistogram before ->
-          Long.compareUnsigned(((IntegerHistogram) next).count(), before.count()) < 0;
-      case FloatHistogram before ->
-          isLess(true, ((FloatHistogram) next).countBits(), before.countBits());
-    };
+  /** Compares counts of all observations, or of the zero bucket: as integers they are unsigned. */
+  private static boolean totalFell(SampleKind kind, long wasBits, long isBits) {
+    return kind == SampleKind.FLOAT_HISTOGRAM
+        ? isLess(true, isBits, wasBits)
+        : Long.compareUnsigned(isBits, wasBits) < 0;
   }
 
   private static boolean anyBucketFell(NativeHistogram newest, NativeHistogram next) {
-    boolean isZeroLess =
-        switch (newest) {
-          case IntegerHistogram before ->
-              Long.compareUnsigned(((IntegerHistogram) next).zeroCount(), before.zeroCount()) < 0;
-          case FloatHistogram before ->
-              isLess(true, ((FloatHistogram) next).zeroCountBits(), before.zeroCountBits());
-        };
+
     BucketLayout was = newest.layout();
     BucketLayout is = next.layout();
     boolean areFloats = newest.kind() == SampleKind.FLOAT_HISTOGRAM;
-    return isZeroLess
-        || fell(areFloats, was.positive(), positive(newest), is.positive(), positive(next))
-        || fell(areFloats, was.negative(), negative(newest), is.negative(), negative(next));
-  }
-
-  private static long[] positive(NativeHistogram histogram) {
-    return switch (histogram) {
-      case IntegerHistogram integers -> IntegerHistogram.counts(integers.positiveDeltas());
-      case FloatHistogram floats -> floats.positiveBits();
-    };
-  }
-
-  private static long[] negative(NativeHistogram histogram) {
-    return switch (histogram) {
-      case IntegerHistogram integers -> IntegerHistogram.counts(integers.negativeDeltas());
-      case FloatHistogram floats -> floats.negativeBits();
-    };
+    return totalFell(next.kind(), newest.zeroCountBits(), next.zeroCountBits())
+        || fell(
+            areFloats, was.positive(), newest.positiveBits(), is.positive(), next.positiveBits())
+        || fell(
+            areFloats, was.negative(), newest.negativeBits(), is.negative(), next.negativeBits());
   }
 
   private static boolean isLess(boolean areFloats, long bits, long thanBits) {
@@ -198,21 +176,19 @@ public record Continuation(
   /** The counter reset header of a histogram chunk: the top two bits of its third byte. */
   public enum CounterState {
     /** It is unknown whether a reset precedes the first sample. */
-    UNKNOWN(0b00, CounterResetHint.NOT_RESET),
+    UNKNOWN(0b00),
     /** No reset precedes the first sample. */
-    NOT_RESET(0b01, CounterResetHint.NOT_RESET),
+    NOT_RESET(0b01),
     /** A reset precedes the first sample. */
-    RESET(0b10, CounterResetHint.NOT_RESET),
-    GAUGE(0b11, CounterResetHint.GAUGE);
+    RESET(0b10),
+    GAUGE(0b11);
 
     private static final int SHIFT = 6;
 
     private final int code;
-    private final CounterResetHint laterHint;
 
-    CounterState(int code, CounterResetHint laterHint) {
+    CounterState(int code) {
       this.code = code;
-      this.laterHint = laterHint;
     }
 
     static CounterState of(byte flags) {
@@ -221,6 +197,17 @@ public record Continuation(
         case 0b01 -> NOT_RESET;
         case 0b10 -> RESET;
         default -> GAUGE;
+      };
+    }
+
+    /**
+     * The state of a new chunk: from its first histogram's hint if decisive, else {@code known}.
+     */
+    static CounterState of(NativeHistogram first, CounterState known) {
+      return switch (first.hint()) {
+        case GAUGE -> GAUGE;
+        case RESET -> RESET;
+        case UNKNOWN, NOT_RESET -> known;
       };
     }
 
@@ -234,7 +221,10 @@ public record Continuation(
      * because the previous chunk may be gone or another may have been inserted.
      */
     CounterResetHint hint(boolean first) {
-      return first && this != GAUGE ? CounterResetHint.UNKNOWN : laterHint;
+      if (this == GAUGE) {
+        return CounterResetHint.GAUGE;
+      }
+      return first ? CounterResetHint.UNKNOWN : CounterResetHint.NOT_RESET;
     }
   }
 }

@@ -38,7 +38,7 @@ public final class OpenHistograms {
   /** The first chunk of a series, or the first after floats. */
   public OpenHistograms(long timestampMs, NativeHistogram first, long rangeMs) {
     this.rangeMs = rangeMs;
-    writer = new HistogramWriter(stateOf(first, CounterState.UNKNOWN), timestampMs, first);
+    writer = new HistogramWriter(CounterState.of(first, CounterState.UNKNOWN), timestampMs, first);
     minMs = timestampMs;
     endMs = ChunkCut.rangeEndMs(timestampMs, rangeMs);
   }
@@ -64,7 +64,7 @@ public final class OpenHistograms {
     }
     byte[] ended = writer.toBytes();
     CounterState known = due ? continuation.ifCut() : continuation.ifRefused();
-    writer = new HistogramWriter(stateOf(histogram, known), timestampMs, histogram);
+    writer = new HistogramWriter(CounterState.of(histogram, known), timestampMs, histogram);
     minMs = timestampMs;
     endMs = ChunkCut.rangeEndMs(timestampMs, rangeMs);
     planned &= !due;
@@ -84,17 +84,6 @@ public final class OpenHistograms {
     boolean full = timestampMs >= endMs || writer.sizeBytes() >= 2 * SIZE_BYTES_TARGET;
     return full
         && (writer.count() >= SAMPLES_MIN || timestampMs >= ChunkCut.rangeEndMs(minMs, rangeMs));
-  }
-
-  /**
-   * Counter state of a new chunk: from the first histogram's hint if decisive, else {@code known}.
-   */
-  private static CounterState stateOf(NativeHistogram first, CounterState known) {
-    return switch (first.hint()) {
-      case GAUGE -> CounterState.GAUGE;
-      case RESET -> CounterState.RESET;
-      case UNKNOWN, NOT_RESET -> known;
-    };
   }
 
   /** The open chunk's writer; replaced with each new chunk. */

@@ -6,7 +6,6 @@ import io.rafttsdb.storage.chunk.ChunkPointer;
 import io.rafttsdb.storage.merge.MergedSeries.PartChunks;
 import io.rafttsdb.storage.merge.MergedSeries.PartChunks.ReadFailure;
 import io.rafttsdb.storage.model.NativeHistogram;
-import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.SampleCursor.FloatRun;
 import io.rafttsdb.storage.model.Samples.SampleKind;
@@ -195,8 +194,6 @@ public final class ChunkCursor implements SampleCursor {
   @Override
   public NativeHistogram histogram() {
     NativeHistogram histogram = samples().histogram();
-    return isAfterDeleted && histogram.hint() != CounterResetHint.GAUGE
-        ? histogram.with(CounterResetHint.UNKNOWN)
-        : histogram;
+    return isAfterDeleted ? histogram.withUnknownReset() : histogram;
   }
 }

@@ -1,7 +1,6 @@
 package io.rafttsdb.storage.merge;
 
 import io.rafttsdb.storage.model.NativeHistogram;
-import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.SampleCursor.FloatRun;
 import io.rafttsdb.storage.model.Samples.SampleKind;
@@ -53,13 +52,6 @@ public final class MergeCursor implements SampleCursor {
     /** Seeks to the lower bound. Returns false at the end. */
     boolean settle() {
       return arrive(cursor.seek(timestampMs));
-    }
-
-    NativeHistogram histogramAfterOther() {
-      NativeHistogram histogram = cursor.histogram();
-      return histogram.hint() == CounterResetHint.GAUGE
-          ? histogram
-          : histogram.with(CounterResetHint.UNKNOWN);
     }
 
     private boolean arrive(boolean isThere) {
@@ -226,6 +218,7 @@ public final class MergeCursor implements SampleCursor {
 
   @Override
   public NativeHistogram histogram() {
-    return isConsecutive ? present().cursor.histogram() : present().histogramAfterOther();
+    NativeHistogram histogram = present().cursor.histogram();
+    return isConsecutive ? histogram : histogram.withUnknownReset();
   }
 }

@@ -1,6 +1,5 @@
 package io.rafttsdb.storage.model;
 
-import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -163,14 +162,6 @@ public record BucketLayout(
     return side
         + (" side: bucket number " + (bucket + 1) + " has observation count of " + count)
         + ": histogram has a bucket whose observation count is negative";
-  }
-
-  /** Whether equal bucket indexes mean equal ranges in both, and both or neither are gauges. */
-  static boolean sameFrame(NativeHistogram a, NativeHistogram b) {
-    return a.layout().schema() == b.layout().schema()
-        && a.layout().zeroThresholdBits() == b.layout().zeroThresholdBits()
-        && a.layout().sameBounds(b.layout())
-        && (a.hint() == CounterResetHint.GAUGE) == (b.hint() == CounterResetHint.GAUGE);
   }
 
   private static long withoutSignOfZero(long bits) {

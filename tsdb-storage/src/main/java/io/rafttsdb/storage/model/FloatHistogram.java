@@ -59,27 +59,6 @@ public record FloatHistogram(
         BucketSpans.widen(layout.negative(), wider.negative(), negativeBits));
   }
 
-  @Override
-  public boolean sameSample(NativeHistogram other) {
-    return other instanceof FloatHistogram histogram
-        && (isStale()
-            ? histogram.isStale()
-            : sumBits == histogram.sumBits
-                && countBits == histogram.countBits
-                && zeroCountBits == histogram.zeroCountBits
-                && BucketLayout.sameFrame(this, histogram)
-                && BucketSpans.sameBuckets(
-                    layout.positive(),
-                    positiveBits,
-                    histogram.layout.positive(),
-                    histogram.positiveBits)
-                && BucketSpans.sameBuckets(
-                    layout.negative(),
-                    negativeBits,
-                    histogram.layout.negative(),
-                    histogram.negativeBits));
-  }
-
   /** The count is not compared with the buckets, whose sum depends on the order of additions. */
   @Override
   public @Nullable String problem() {

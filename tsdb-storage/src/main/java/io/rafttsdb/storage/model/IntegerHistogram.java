@@ -43,6 +43,26 @@ public record IntegerHistogram(
   }
 
   @Override
+  public long countBits() {
+    return count;
+  }
+
+  @Override
+  public long zeroCountBits() {
+    return zeroCount;
+  }
+
+  @Override
+  public long[] positiveBits() {
+    return counts(positiveDeltas);
+  }
+
+  @Override
+  public long[] negativeBits() {
+    return counts(negativeDeltas);
+  }
+
+  @Override
   public IntegerHistogram empty() {
     BucketLayout none = layout.with(BucketSpans.NONE, BucketSpans.NONE);
     return new IntegerHistogram(none, CounterResetHint.UNKNOWN, 0, 0, 0, NO_BUCKETS, NO_BUCKETS);
@@ -80,27 +100,6 @@ public record IntegerHistogram(
       counts[i] -= counts[i - 1];
     }
     return counts;
-  }
-
-  @Override
-  public boolean sameSample(NativeHistogram other) {
-    return other instanceof IntegerHistogram histogram
-        && (isStale()
-            ? histogram.isStale()
-            : sumBits == histogram.sumBits
-                && count == histogram.count
-                && zeroCount == histogram.zeroCount
-                && BucketLayout.sameFrame(this, histogram)
-                && BucketSpans.sameBuckets(
-                    layout.positive(),
-                    counts(positiveDeltas),
-                    histogram.layout.positive(),
-                    counts(histogram.positiveDeltas))
-                && BucketSpans.sameBuckets(
-                    layout.negative(),
-                    counts(negativeDeltas),
-                    histogram.layout.negative(),
-                    counts(histogram.negativeDeltas)));
   }
 
   @Override

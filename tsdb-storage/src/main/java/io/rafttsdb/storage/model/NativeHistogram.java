@@ -1,5 +1,6 @@
 package io.rafttsdb.storage.model;
 
+import io.rafttsdb.storage.model.BucketLayout.BucketSpans;
 import io.rafttsdb.storage.model.Samples.SampleKind;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +18,19 @@ public sealed interface NativeHistogram permits IntegerHistogram, FloatHistogram
   long sumBits();
 
   SampleKind kind();
+
+  /**
+   * The count of all observations. Like the three numbers below it is an integer or the bits of a
+   * float, as {@link #kind} says.
+   */
+  long countBits();
+
+  long zeroCountBits();
+
+  /** The count of each positive bucket; not to be modified. */
+  long[] positiveBits();
+
+  long[] negativeBits();
 
   /** Whether this is a stale marker, of which only the hint is meaningful. */
   default boolean isStale() {
@@ -39,6 +53,11 @@ public sealed interface NativeHistogram permits IntegerHistogram, FloatHistogram
   /** The same observations with another counter reset hint. */
   NativeHistogram with(CounterResetHint hint);
 
+  /** For use after another sample than the one that its hint refers to. A gauge stays a gauge. */
+  default NativeHistogram withUnknownReset() {
+    return hint() == CounterResetHint.GAUGE ? this : with(CounterResetHint.UNKNOWN);
+  }
+
   /** The same observations in a layout that has all buckets of this one, and perhaps more. */
   NativeHistogram in(BucketLayout wider);
 
@@ -46,7 +65,26 @@ public sealed interface NativeHistogram permits IntegerHistogram, FloatHistogram
    * Whether both have bit-identical numbers in the same buckets, and both or neither are gauges.
    * Ignores empty buckets, since a chunk adds them, and a counter's reset hint.
    */
-  boolean sameSample(NativeHistogram other);
+  default boolean sameSample(NativeHistogram other) {
+    if (kind() != other.kind() || sumBits() != other.sumBits()) {
+      return false;
+    }
+    if (isStale()) {
+      return true;
+    }
+    BucketLayout mine = layout();
+    BucketLayout its = other.layout();
+    return countBits() == other.countBits()
+        && zeroCountBits() == other.zeroCountBits()
+        && (hint() == CounterResetHint.GAUGE) == (other.hint() == CounterResetHint.GAUGE)
+        && mine.schema() == its.schema()
+        && mine.zeroThresholdBits() == its.zeroThresholdBits()
+        && mine.sameBounds(its)
+        && BucketSpans.sameBuckets(
+            mine.positive(), positiveBits(), its.positive(), other.positiveBits())
+        && BucketSpans.sameBuckets(
+            mine.negative(), negativeBits(), its.negative(), other.negativeBits());
+  }
 
   /** Why Prometheus would refuse these numbers, or null if it would store them. */
   @Nullable String problem();
