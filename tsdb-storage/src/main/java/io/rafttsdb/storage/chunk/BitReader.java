@@ -47,10 +47,11 @@ class BitReader {
     if (bits == 0) {
       return 0;
     }
-    long field = take(bits);
-    if (bits == Long.SIZE) {
-      return field;
-    }
+    return bits == Long.SIZE ? take(bits) : signed(take(bits), bits);
+  }
+
+  /** Sign-extends a field whose range reaches one further up than down ({@link BitWriter#fits}). */
+  static long signed(long field, int bits) {
     long half = 1L << (bits - 1);
     return field > half ? field - (half << 1) : field;
   }

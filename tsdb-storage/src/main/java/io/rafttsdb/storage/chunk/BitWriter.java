@@ -1,8 +1,7 @@
 package io.rafttsdb.storage.chunk;
 
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.VarHandle;
-import java.nio.ByteOrder;
+import static io.rafttsdb.storage.chunk.BitReader.LONG;
+
 import java.util.Arrays;
 
 /**
@@ -24,9 +23,6 @@ final class BitWriter {
 
   /** Bits are written eight bytes at a time, and may begin within a byte. */
   private static final int SLACK_BYTES = Long.BYTES + 1;
-
-  private static final VarHandle LONG =
-      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
   private byte[] bytes;
   private int bitLength;

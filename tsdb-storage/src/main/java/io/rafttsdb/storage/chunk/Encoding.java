@@ -3,7 +3,6 @@ package io.rafttsdb.storage.chunk;
 import io.rafttsdb.storage.chunk.Chunk.CorruptChunk;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.Samples.SampleKind;
-import java.util.Arrays;
 
 /** A chunk's encoding; the code is the byte stored in files. */
 public enum Encoding {
@@ -46,13 +45,7 @@ public enum Encoding {
     while (samples.next()) {
       // Only the end position is needed.
     }
-    int bits =
-        samples instanceof XorReader floats
-            ? floats.bitLength()
-            : ((HistogramReader) samples).bitLength();
-    byte[] exact = Arrays.copyOf(bytes, XorWriter.sizeBytes(bits));
-    XorWriter.endAt(exact, bits, count);
-    return exact;
+    return XorWriter.completed(bytes, ((BitReader) samples).bitLength(), count);
   }
 
   /** Throws {@link CorruptChunk} for an unknown code. */

@@ -16,13 +16,13 @@ import org.jspecify.annotations.Nullable;
  * <p>Not thread-safe. Invalid bytes throw {@link CorruptChunk} or, if undetectable, yield wrong
  * samples. It never allocates more buckets than the chunk has bits.
  */
-public final class HistogramReader implements SequentialCursor {
+public final class HistogramReader extends BitReader implements SequentialCursor {
 
   private final SampleKind kind;
-  private final byte[] bytes;
+
   private final int count;
   private final CounterState state;
-  private final BitReader in;
+
   BucketLayout layout = BucketLayout.EMPTY;
   HistogramFields fields;
   private int read;
@@ -36,11 +36,11 @@ public final class HistogramReader implements SequentialCursor {
     if (bytes.length < HistogramWriter.HEADER_BYTES) {
       throw new CorruptChunk("expected a histogram chunk, found " + bytes.length + " bytes");
     }
+    super(bytes, HistogramWriter.HEADER_BYTES);
     this.kind = kind;
-    this.bytes = bytes;
     this.count = count;
     this.state = CounterState.of(bytes[HistogramWriter.FLAGS]);
-    this.in = new BitReader(bytes, HistogramWriter.HEADER_BYTES);
+
     this.fields = HistogramFields.of(kind, layout);
   }
 
@@ -53,14 +53,14 @@ public final class HistogramReader implements SequentialCursor {
     current = null;
     try {
       if (read == 0) {
-        layout = LayoutCodec.read(in);
+        layout = LayoutCodec.read(this);
         fields = HistogramFields.of(kind, layout);
-        timestampMs = in.takeVarbitInt();
-        fields.readFirst(in);
+        timestampMs = takeVarbitInt();
+        fields.readFirst(this);
       } else {
-        deltaMs += in.takeVarbitInt();
+        deltaMs += takeVarbitInt();
         timestampMs += deltaMs;
-        fields.readNext(in);
+        fields.readNext(this);
       }
     } catch (CorruptChunk e) {
       throw new CorruptChunk("sample " + (read + 1) + " of " + count + ": " + e.getMessage());
@@ -107,15 +107,11 @@ public final class HistogramReader implements SequentialCursor {
     return read;
   }
 
-  public int bitLength() {
-    return in.bitLength();
-  }
-
   /**
    * Returns a writer that continues the chunk. Read all samples first; the reader is then unusable.
    */
   public HistogramWriter toWriter() {
-    in.checkEnd(read, count);
+    checkEnd(read, count);
     if (state.flags() != bytes[HistogramWriter.FLAGS]) {
       throw new CorruptChunk("expected flags of two bits, found " + bytes[HistogramWriter.FLAGS]);
     }

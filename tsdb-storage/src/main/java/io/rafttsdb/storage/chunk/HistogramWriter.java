@@ -5,7 +5,6 @@ import io.rafttsdb.storage.model.BucketLayout;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
 import io.rafttsdb.storage.model.Samples.SampleKind;
-import java.util.Arrays;
 
 /**
  * Writes one histogram chunk in Prometheus's encoding 2 or 3 (tsdb/chunkenc/histogram.go and
@@ -156,8 +155,6 @@ public final class HistogramWriter {
 
   /** The chunk as Prometheus stores it, a copy of exactly its size. */
   public byte[] toBytes() {
-    byte[] exact = Arrays.copyOf(out.array(), sizeBytes());
-    XorWriter.endAt(exact, out.bitLength(), count);
-    return exact;
+    return XorWriter.completed(out.array(), out.bitLength(), count);
   }
 }

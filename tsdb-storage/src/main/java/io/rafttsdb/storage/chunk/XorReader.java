@@ -156,12 +156,6 @@ public final class XorReader extends BitReader implements SequentialCursor {
     valueBits = value;
   }
 
-  /** Sign-extends a delta-of-delta, whose range reaches one further up than down. */
-  private static long signed(long field, int bits) {
-    long half = 1L << (bits - 1);
-    return field > half ? field - (half << 1) : field;
-  }
-
   private static long longField(byte[] chunk, int at, int bits) {
     int used = at & 7;
     long field = (long) LONG.get(chunk, at >>> 3) << used >>> (64 - bits);

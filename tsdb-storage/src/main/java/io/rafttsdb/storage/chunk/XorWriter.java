@@ -1,8 +1,7 @@
 package io.rafttsdb.storage.chunk;
 
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.VarHandle;
-import java.nio.ByteOrder;
+import static io.rafttsdb.storage.chunk.BitReader.LONG;
+
 import java.util.Arrays;
 
 /**
@@ -35,9 +34,6 @@ public final class XorWriter {
 
   /** Bits are written eight bytes at a time, so the array reaches this far beyond a sample. */
   private static final int SLACK_BYTES = SAMPLE_BYTES_MAX + Long.BYTES + 1;
-
-  private static final VarHandle LONG =
-      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
   /** Leading zeros while no window of significant bits is set. */
   static final byte NO_WINDOW = -1;
@@ -140,7 +136,12 @@ public final class XorWriter {
 
   /** The chunk as Prometheus stores it, a copy of exactly its size. */
   public byte[] toBytes() {
-    byte[] exact = Arrays.copyOf(bytes, sizeBytes());
+    return completed(bytes, bitLength, count);
+  }
+
+  /** Copies the first samples in the array of a writer of any encoding, as a complete chunk. */
+  public static byte[] completed(byte[] array, int bitLength, int count) {
+    byte[] exact = Arrays.copyOf(array, sizeBytes(bitLength));
     endAt(exact, bitLength, count);
     return exact;
   }

@@ -22,7 +22,6 @@ import io.rafttsdb.storage.model.Settings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -214,11 +213,11 @@ public final class HeadSnapshot implements AutoCloseable {
   private Chunk copyOf(HeadChunk open, int i) {
     byte[] bytes;
     try {
-      bytes = Arrays.copyOf(openArray(open, i), XorWriter.sizeBytes(openBitLengths[i]));
+      bytes = XorWriter.completed(openArray(open, i), openBitLengths[i], openCounts[i]);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    XorWriter.endAt(bytes, openBitLengths[i], openCounts[i]);
+
     long maxMs = open.minMs;
     SampleCursor samples = open.encoding().samples(bytes, openCounts[i]);
     while (samples.next()) {
