@@ -187,35 +187,17 @@ final class ExemplarBuffer {
   /**
    * The exemplars of one state, in insertion order. {@link ExemplarBuffer} shares the arrays but
    * writes only past the slice's end, so a published slice never changes and can be read on any
-   * thread.
+   * thread. Positions count from the start of the first array; only the last may still be filled.
    */
-  static final class ExemplarSlice {
+  @SuppressWarnings("ArrayRecordComponent") // shared, never compared
+  record ExemplarSlice(@Nullable SeriesExemplar[][] blocks, int start, int end, long bytes) {
 
     static final int BLOCK = 1 << 10;
 
     static final ExemplarSlice EMPTY = new ExemplarSlice(new SeriesExemplar[0][], 0, 0, 0);
 
-    private final @Nullable SeriesExemplar[][] blocks;
-    private final int start;
-    private final int end;
-    private final long bytes;
-
-    /**
-     * Positions count from the start of the first array; only the last array may still be filled.
-     */
-    ExemplarSlice(@Nullable SeriesExemplar[][] blocks, int start, int end, long bytes) {
-      this.blocks = blocks;
-      this.start = start;
-      this.end = end;
-      this.bytes = bytes;
-    }
-
     int count() {
       return end - start;
-    }
-
-    long bytes() {
-      return bytes;
     }
 
     SeriesExemplar get(int i) {

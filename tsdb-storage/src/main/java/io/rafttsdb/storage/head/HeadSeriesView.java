@@ -2,7 +2,6 @@ package io.rafttsdb.storage.head;
 
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.block.Intervals;
-import io.rafttsdb.storage.block.Intervals.Interval;
 import io.rafttsdb.storage.chunk.Chunk;
 import io.rafttsdb.storage.chunk.ChunkPointer;
 import io.rafttsdb.storage.chunk.XorReader;
@@ -73,12 +72,11 @@ public final class HeadSeriesView implements SeriesView {
   HeadSeriesView and(HeadSeriesView later) {
     List<CapturedChunk> chunks = new ArrayList<>(inOrder);
     chunks.addAll(later.inOrder);
-    List<Interval> intervals = new ArrayList<>(deleted.ranges());
-    intervals.addAll(later.deleted.ranges());
+
     List<OutOfOrderSamples> others = new ArrayList<>(outOfOrder);
     others.addAll(later.outOfOrder);
     return new HeadSeriesView(
-        labelBytes, chunks, Intervals.of(intervals), others, selection, rangeMs);
+        labelBytes, chunks, deleted.with(later.deleted), others, selection, rangeMs);
   }
 
   @Override
@@ -105,14 +103,8 @@ public final class HeadSeriesView implements SeriesView {
   }
 
   /** Either all in-order samples in memory, or the out-of-order samples of one head. */
-  public static final class HeadPart implements MergedSeries.Part {
-    private final HeadSeriesView series;
-    private final @Nullable OutOfOrderSamples outOfOrder;
-
-    private HeadPart(HeadSeriesView series, @Nullable OutOfOrderSamples outOfOrder) {
-      this.series = series;
-      this.outOfOrder = outOfOrder;
-    }
+  public record HeadPart(HeadSeriesView series, @Nullable OutOfOrderSamples outOfOrder)
+      implements MergedSeries.Part {
 
     /** Merge priority: in-order samples rank first, the Head's out-of-order samples last. */
     public int rank(ToIntFunction<Ulid> rankOf) {

@@ -69,7 +69,7 @@ record HeadState(
     for (ImmutableOutOfOrderHead part : outOfOrderParts) {
       OutOfOrder immutable = part.samplesOf(ref);
       if (immutable != null) {
-        OutOfOrder samples = immutable.without(part.deletedLater(ref));
+        OutOfOrder samples = immutable.without(part.later().of(ref));
         if (samples.reaches(minMs, maxMs, rangeMs())) {
           found.add(new OutOfOrderSamples(part.range().ulid(), samples));
         }

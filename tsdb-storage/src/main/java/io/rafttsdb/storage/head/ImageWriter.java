@@ -236,11 +236,12 @@ public final class ImageWriter {
   private void writePart(ImmutableOutOfOrderHead part) throws IOException {
     writeRange(part.range());
     long refBefore = 0;
-    for (int i = 0; i < part.seriesCount(); i++) {
-      writeRefAndLabels(part.series(i), refBefore);
-      refBefore = part.series(i).ref;
-      writeOutOfOrder(part.samples(i));
-      writeIntervals(part.deletedLater(part.series(i).ref));
+    for (int i = 0; i < part.members().length; i++) {
+      MemSeries series = part.members()[i];
+      writeRefAndLabels(series, refBefore);
+      refBefore = series.ref;
+      writeOutOfOrder(part.samples()[i]);
+      writeIntervals(part.later().of(series.ref));
     }
     output.putUvarint(0);
   }

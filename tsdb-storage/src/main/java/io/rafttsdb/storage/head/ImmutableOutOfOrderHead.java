@@ -1,6 +1,5 @@
 package io.rafttsdb.storage.head;
 
-import io.rafttsdb.storage.block.Intervals;
 import io.rafttsdb.storage.head.ChunkStore.ChunkLease;
 import io.rafttsdb.storage.head.HeadReader.UnreadSeries;
 import io.rafttsdb.storage.index.Refs;
@@ -15,18 +14,20 @@ import org.jspecify.annotations.Nullable;
  * The out-of-order samples of one aligned range as of their cut. A series' chunks are merged into
  * non-overlapping ones on demand. Label sets are unique, because all series were live at the cut.
  * Immutable.
+ *
+ * @param refs ascending; {@code members} and {@code samples} are in the same order
+ * @param later what was deleted after the cut
  */
-public final class ImmutableOutOfOrderHead implements ImmutableHead {
-
-  private final ImmutableHeadRange range;
-  private final long[] refs;
-  private final MemSeries[] series;
-  private final OutOfOrder[] samples;
-  private final long sampleCount;
-  private final long bytes;
-
-  /** What was deleted after the cut. */
-  private final HeadDeletes later;
+@SuppressWarnings("ArrayRecordComponent") // never compared
+record ImmutableOutOfOrderHead(
+    ImmutableHeadRange range,
+    long[] refs,
+    MemSeries[] members,
+    OutOfOrder[] samples,
+    long sampleCount,
+    long bytes,
+    HeadDeletes later)
+    implements ImmutableHead {
 
   /** Collects series in ref order. Not thread-safe, and unusable after build. */
   static final class Builder {
@@ -55,34 +56,22 @@ public final class ImmutableOutOfOrderHead implements ImmutableHead {
     }
 
     ImmutableOutOfOrderHead build(ImmutableHeadRange range) {
-      return new ImmutableOutOfOrderHead(range, this);
+      boolean isFull = count == refs.length;
+      return new ImmutableOutOfOrderHead(
+          range,
+          isFull ? refs : Arrays.copyOf(refs, count),
+          isFull ? series : Arrays.copyOf(series, count),
+          isFull ? samples : Arrays.copyOf(samples, count),
+          sampleCount,
+          bytes,
+          HeadDeletes.NONE);
     }
-  }
-
-  private ImmutableOutOfOrderHead(ImmutableHeadRange range, Builder parts) {
-    boolean isFull = parts.count == parts.refs.length;
-    this.range = range;
-    this.refs = isFull ? parts.refs : Arrays.copyOf(parts.refs, parts.count);
-    this.series = isFull ? parts.series : Arrays.copyOf(parts.series, parts.count);
-    this.samples = isFull ? parts.samples : Arrays.copyOf(parts.samples, parts.count);
-    this.sampleCount = parts.sampleCount;
-    this.bytes = parts.bytes;
-    this.later = HeadDeletes.NONE;
-  }
-
-  private ImmutableOutOfOrderHead(ImmutableOutOfOrderHead same, HeadDeletes later) {
-    this.range = same.range;
-    this.refs = same.refs;
-    this.series = same.series;
-    this.samples = same.samples;
-    this.sampleCount = same.sampleCount;
-    this.bytes = same.bytes;
-    this.later = later;
   }
 
   /** Returns a copy with deletes made after the cut, which its block does not include. */
   ImmutableOutOfOrderHead without(HeadDeletes deletes) {
-    return deletes.isEmpty() ? this : new ImmutableOutOfOrderHead(this, later.and(deletes));
+    return new ImmutableOutOfOrderHead(
+        range, refs, members, samples, sampleCount, bytes, later.and(deletes));
   }
 
   /** Deletes [minMs, maxMs] in some series. */
@@ -96,40 +85,9 @@ public final class ImmutableOutOfOrderHead implements ImmutableHead {
     return without(deletes.build());
   }
 
-  Intervals deletedLater(long ref) {
-    return later.of(ref);
-  }
-
-  @Override
-  public ImmutableHeadRange range() {
-    return range;
-  }
-
-  @Override
-  public long sampleCount() {
-    return sampleCount;
-  }
-
-  @Override
-  public long bytes() {
-    return bytes;
-  }
-
   @Override
   public ChunkLease hold() {
     return ChunkLease.MEMORY;
-  }
-
-  int seriesCount() {
-    return refs.length;
-  }
-
-  MemSeries series(int i) {
-    return series[i];
-  }
-
-  OutOfOrder samples(int i) {
-    return samples[i];
   }
 
   /** Returns a series' samples as of the cut, or null. */
@@ -144,7 +102,7 @@ public final class ImmutableOutOfOrderHead implements ImmutableHead {
   }
 
   private UnreadSeries unread(int i) {
-    Labels labels = series[i].labels();
+    Labels labels = members[i].labels();
     return new UnreadSeries(
         labels, () -> samples[i].toChunkSeries(labels, range.upToMs() - range.fromMs()));
   }

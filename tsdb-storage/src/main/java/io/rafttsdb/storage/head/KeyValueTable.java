@@ -10,7 +10,6 @@ import io.rafttsdb.storage.model.Transaction.Change;
 import io.rafttsdb.storage.model.Transaction.Condition;
 import io.rafttsdb.storage.model.Transaction.KeyValue;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -20,8 +19,11 @@ import org.jspecify.annotations.Nullable;
  * The key-values of a shard. Each transaction copies the table, so it suits thousands of keys that
  * change a few times a second. The limits are part of the format, equal on every replica.
  * Immutable.
+ *
+ * @param revision that of the last transaction
+ * @param length of all keys and values together
  */
-final class KeyValueTable {
+record KeyValueTable(NavigableMap<String, KeyValue> values, long revision, long length) {
 
   static final int KEYS_MAX = 100_000;
   static final int KEY_LENGTH_MAX = 1 << 10;
@@ -34,19 +36,6 @@ final class KeyValueTable {
 
   static final KeyValueTable EMPTY =
       new KeyValueTable(new TreeMap<>(Bytewise.ORDER), KeyValue.ABSENT, 0);
-
-  private final NavigableMap<String, KeyValue> values;
-
-  /** Revision of the last transaction. */
-  private final long revision;
-
-  private final long length;
-
-  private KeyValueTable(NavigableMap<String, KeyValue> values, long revision, long length) {
-    this.values = values;
-    this.revision = revision;
-    this.length = length;
-  }
 
   /** Returns the first key whose revision differs from its condition, or null. */
   @Nullable String overtaken(List<Condition> conditions) {
@@ -103,18 +92,9 @@ final class KeyValueTable {
 
   /** Returns the entries whose keys start with the prefix, sorted by key. */
   List<KeyValue> startingWith(String prefix) {
-    List<KeyValue> found = new ArrayList<>();
-    for (KeyValue each : values.tailMap(prefix, true).values()) {
-      if (!each.key().startsWith(prefix)) {
-        break;
-      }
-      found.add(each);
-    }
-    return found;
-  }
-
-  long revision() {
-    return revision;
+    return values.tailMap(prefix, true).values().stream()
+        .takeWhile(each -> each.key().startsWith(prefix))
+        .toList();
   }
 
   /** Writes the format of docs/format/head-image.md. */

@@ -10,7 +10,7 @@ import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.MetricMetadata.MetricType;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.Collection;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -22,24 +22,16 @@ import org.jspecify.annotations.Nullable;
  * senders repeat all their metadata every minute.
  *
  * <p>The limits are part of the format, equal on every replica. Immutable.
+ *
+ * @param all sorted by family
  */
-final class MetadataTable {
+record MetadataTable(List<MetricMetadata> all, long bytes) {
 
   static final int FAMILIES_MAX = 50_000;
   static final long BYTES_MAX = 16 << 20;
   static final int FAMILY_BYTES_MAX = 16 << 10;
 
-  static final MetadataTable EMPTY = new MetadataTable(new MetricMetadata[0], 0);
-
-  /** Sorted by family. */
-  private final MetricMetadata[] families;
-
-  private final long bytes;
-
-  private MetadataTable(MetricMetadata[] families, long bytes) {
-    this.families = families;
-    this.bytes = bytes;
-  }
+  static final MetadataTable EMPTY = new MetadataTable(List.of(), 0);
 
   /** The updated table, and the number of rejected entries. */
   record Changed(MetadataTable table, int refused) {}
@@ -58,7 +50,7 @@ final class MetadataTable {
       }
       int size = entry.bytes();
       long grown = total + size - (present == null ? 0 : present.bytes());
-      boolean isFull = present == null && families.length + added == FAMILIES_MAX;
+      boolean isFull = present == null && all.size() + added == FAMILIES_MAX;
       if (entry.family().isEmpty() || size > FAMILY_BYTES_MAX || isFull || grown > BYTES_MAX) {
         refused++;
         continue;
@@ -68,34 +60,31 @@ final class MetadataTable {
       changes.put(entry.family(), entry);
     }
     MetadataTable table =
-        changes.isEmpty() ? this : new MetadataTable(merged(changes, added), total);
+        changes.isEmpty() ? this : new MetadataTable(merged(changes.values(), added), total);
     return new Changed(table, refused);
   }
 
-  private MetricMetadata[] merged(SortedMap<String, MetricMetadata> changes, int added) {
-    MetricMetadata[] merged = new MetricMetadata[families.length + added];
+  private List<MetricMetadata> merged(Collection<MetricMetadata> changes, int added) {
+    List<MetricMetadata> merged = new ArrayList<>(all.size() + added);
     int from = 0;
-    int count = 0;
-    for (MetricMetadata change : changes.values()) {
+    for (MetricMetadata change : changes) {
       int place = place(change.family());
-      boolean isNew = place < 0;
-      int at = isNew ? -place - 1 : place;
-      System.arraycopy(families, from, merged, count, at - from);
-      count += at - from;
-      merged[count++] = change;
-      from = isNew ? at : at + 1;
+      int at = place < 0 ? -place - 1 : place;
+      merged.addAll(all.subList(from, at));
+      merged.add(change);
+      from = place < 0 ? at : at + 1;
     }
-    System.arraycopy(families, from, merged, count, families.length - from);
+    merged.addAll(all.subList(from, all.size()));
     return merged;
   }
 
   /** Binary search: the family's index, or (-insertion point - 1). */
   private int place(String family) {
     int low = 0;
-    int high = families.length - 1;
+    int high = all.size() - 1;
     while (low <= high) {
       int middle = (low + high) >>> 1;
-      int order = Bytewise.ORDER.compare(families[middle].family(), family);
+      int order = Bytewise.ORDER.compare(all.get(middle).family(), family);
       if (order == 0) {
         return middle;
       }
@@ -110,25 +99,17 @@ final class MetadataTable {
 
   @Nullable MetricMetadata get(String family) {
     int place = place(family);
-    return place < 0 ? null : families[place];
-  }
-
-  List<MetricMetadata> all() {
-    return Arrays.asList(families);
+    return place < 0 ? null : all.get(place);
   }
 
   int count() {
-    return families.length;
-  }
-
-  long bytes() {
-    return bytes;
+    return all.size();
   }
 
   /** Writes the format of docs/format/head-image.md. */
   void write(DiskOutput output) throws IOException {
-    output.putUvarint(families.length);
-    for (MetricMetadata each : families) {
+    output.putUvarint(all.size());
+    for (MetricMetadata each : all) {
       output.putByte(each.type().number());
       output.putSized(each.family().getBytes(UTF_8));
       output.putSized(each.help().getBytes(UTF_8));

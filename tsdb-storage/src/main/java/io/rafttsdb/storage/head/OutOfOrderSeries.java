@@ -80,7 +80,8 @@ final class OutOfOrderSeries {
       portion.read(page);
       part.add(portion.series, portion.inside, portion.count);
       for (int i = 0; i < portion.count; i++) {
-        keep(portion.series[i], portion.samples[i], portion.rest(i), cutUpToMs);
+        OutOfOrder all = portion.samples[i];
+        keep(portion.series[i], all, all.outside(range.fromMs(), range.upToMs()), cutUpToMs);
       }
     });
     totals.outOfOrderWasCut(range.fromMs());
@@ -122,12 +123,6 @@ final class OutOfOrderSeries {
           inside[count++] = found;
         }
       }
-    }
-
-    OutOfOrder rest(int i) {
-      return inside[i] == samples[i]
-          ? OutOfOrder.NONE
-          : samples[i].outside(range.fromMs(), range.upToMs());
     }
   }
 

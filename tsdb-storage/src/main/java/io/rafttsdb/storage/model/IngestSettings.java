@@ -51,7 +51,8 @@ public record IngestSettings(
       new IngestSettings("", "cluster", 30_000, 100, List.of(), "", 0, 0, 1);
 
   /** For new clusters. Safe as a default, since no sender uses this label for another purpose. */
-  public static final IngestSettings DEFAULT = OFF.withReplicaLabel(REPLICA_LABEL_DEFAULT);
+  public static final IngestSettings DEFAULT =
+      OFF.with(Map.of(REPLICA_LABEL, REPLICA_LABEL_DEFAULT));
 
   private static final int PREFERENCES_MAX = 100;
   private static final int RELABEL_CONFIGS_MAX = 1 << 16;
@@ -88,19 +89,6 @@ public record IngestSettings(
     if (!isRight) {
       throw new IllegalArgumentException("expected " + expected + ", got " + got);
     }
-  }
-
-  public IngestSettings withReplicaLabel(String label) {
-    return new IngestSettings(
-        label,
-        clusterLabel,
-        failoverTimeoutMs,
-        clustersMax,
-        preferences,
-        relabelConfigs,
-        seriesMax,
-        seriesOfMetricMax,
-        shards);
   }
 
   /** One shard's share of a limit. */
