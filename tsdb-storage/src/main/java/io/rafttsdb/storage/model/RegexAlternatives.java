@@ -2,7 +2,8 @@ package io.rafttsdb.storage.model;
 
 import com.google.re2j.Pattern;
 import java.util.ArrayList;
-import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -36,15 +37,19 @@ final class RegexAlternatives {
       texts.add(ofOne);
       ofOne.forEach(text -> counts.merge(text, 1, Integer::sum));
     }
+    Comparator<String> rarestThenLongest =
+        Comparator.comparingInt((String text) -> counts.getOrDefault(text, 0))
+            .thenComparingInt(text -> -text.length());
     for (int i = 0; i < alternatives.size(); i++) {
       String alternative = alternatives.get(i);
       Set<String> values = LiteralRegex.values(alternative);
-      String text = rarest(texts.get(i), counts);
+
       if (values != null) {
         literals.addAll(values);
-      } else if (text == null) {
+      } else if (texts.get(i).isEmpty()) {
         others.add(matcher(alternative));
       } else {
+        String text = Collections.min(texts.get(i), rarestThenLongest);
         byText.computeIfAbsent(text, _ -> new ArrayList<>()).add(matcher(alternative));
       }
     }
@@ -116,20 +121,6 @@ final class RegexAlternatives {
     return false;
   }
 
-  private static @Nullable String rarest(Collection<String> texts, Map<String, Integer> counts) {
-    String rarest = null;
-    for (String text : texts) {
-      int order =
-          rarest == null
-              ? -1
-              : Integer.compare(counts.getOrDefault(text, 0), counts.getOrDefault(rarest, 0));
-      if (order < 0 || (order == 0 && rarest != null && text.length() > rarest.length())) {
-        rarest = text;
-      }
-    }
-    return rarest;
-  }
-
   /**
    * Splits an expression into its top-level alternatives, which may be enclosed in one group.
    * Returns the expression itself if they are few or can't be split safely.
@@ -197,17 +188,9 @@ final class RegexAlternatives {
   /**
    * One element of a regular expression: a character, an escape, a class, or a group as a whole.
    */
-  static final class RegexScan {
+  private record RegexScan(String expression, int start) {
 
     private static final String OPERATORS = ".+*?|^$){";
-
-    private final String expression;
-    private final int start;
-
-    RegexScan(String expression, int start) {
-      this.expression = expression;
-      this.start = start;
-    }
 
     /** Where the next element begins; -1 if this one is unterminated. */
     int next() {
