@@ -3,7 +3,6 @@ package io.rafttsdb.storage.head;
 import io.rafttsdb.storage.head.ChunkStore.ChunkLease;
 import io.rafttsdb.storage.head.KeyValueTable.TableFull;
 import io.rafttsdb.storage.head.SeriesTable.SeriesPage;
-import io.rafttsdb.storage.index.IndexQuery;
 import io.rafttsdb.storage.index.Refs;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.model.AppendResult;
@@ -175,9 +174,7 @@ public final class Head implements Closeable {
       throw new IllegalArgumentException("empty time range [" + minMs + ", " + maxMs + "]");
     }
     contents.changed();
-    Refs unwanted =
-        new IndexQuery(contents.index, this::labelsOfAny, contents.table.nextRef())
-            .select(matchers);
+    Refs unwanted = select(matchers, contents.table.nextRef());
     HeadDeletes.Rows inOrder = new HeadDeletes.Rows();
     for (int i = 0; i < unwanted.count(); i++) {
       long ref = unwanted.get(i);
@@ -191,7 +188,12 @@ public final class Head implements Closeable {
     contents.outOfOrder.delete(unwanted, minMs, maxMs);
   }
 
-  Labels labelsOfAny(long ref) {
+  /** The matching series below a ref, dropped ones included. Thread-safe. */
+  Refs select(List<Matcher> matchers, long endRef) {
+    return contents.index.select(matchers, endRef, this::labelsOfAny);
+  }
+
+  private Labels labelsOfAny(long ref) {
     MemSeries series = contents.table.series(ref);
     return series == null ? Labels.EMPTY : series.labels();
   }

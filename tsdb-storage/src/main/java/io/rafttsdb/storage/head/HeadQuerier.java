@@ -4,7 +4,6 @@ import io.rafttsdb.storage.head.ChunkStore.ChunkLease;
 import io.rafttsdb.storage.head.ExemplarBuffer.ExemplarSlice;
 import io.rafttsdb.storage.head.Isolation.NotesSince;
 import io.rafttsdb.storage.head.Isolation.SeriesCounts;
-import io.rafttsdb.storage.index.IndexQuery;
 import io.rafttsdb.storage.index.LabelBytes;
 import io.rafttsdb.storage.index.Refs;
 import io.rafttsdb.storage.manifest.Manifest;
@@ -30,7 +29,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
-import java.util.function.Function;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -51,8 +49,6 @@ public final class HeadQuerier {
   public HeadQuerier(Head head) {
     this.head = head;
   }
-
-  private record Selected(HeadState state, List<SeriesCounts> counts) {}
 
   public long publishedIndex() {
     return head.published().index();
@@ -135,7 +131,7 @@ public final class HeadQuerier {
   public SelectedHeadSeries select(List<Selection> selections, int seriesMax) {
     ChunkLease lease = head.contents.chunks.lease();
     try {
-      return answer(selections, selected -> selectedSeries(selected, selections, seriesMax, lease));
+      return capture(selections, seriesMax, lease);
     } catch (RuntimeException e) {
       lease.close();
       throw e;
@@ -143,27 +139,30 @@ public final class HeadQuerier {
   }
 
   private static SelectedHeadSeries selectedSeries(
-      Selected selected, List<Selection> selections, int seriesMax, ChunkLease lease) {
+      HeadState state,
+      List<SeriesCounts> counts,
+      List<Selection> selections,
+      int seriesMax,
+      ChunkLease lease) {
     List<List<HeadSeriesView>> result = new ArrayList<>(selections.size());
     int left = seriesMax;
     for (int k = 0; k < selections.size(); k++) {
-      List<HeadSeriesView> views = views(selected, k, selections.get(k), lease);
+      List<HeadSeriesView> views = views(state, counts.get(k), selections.get(k), lease);
       left -= views.size();
       if (left < 0) {
         throw new LimitExceeded(seriesMax);
       }
       result.add(views);
     }
-    return SelectedHeadSeries.of(selected.state, result, lease);
+    return SelectedHeadSeries.of(state, result, lease);
   }
 
   /** Returns the sorted series of a selection, joining a dropped series with its re-created one. */
   private static List<HeadSeriesView> views(
-      Selected selected, int k, Selection selection, ChunkLease lease) {
-    SeriesCounts counts = selected.counts.get(k);
+      HeadState state, SeriesCounts counts, Selection selection, ChunkLease lease) {
     List<HeadSeriesView> found = new ArrayList<>();
     for (int i = 0; i < counts.count(); i++) {
-      HeadSeriesView series = counts.view(i, selection, selected.state, lease);
+      HeadSeriesView series = counts.view(i, selection, state, lease);
       if (series != null) {
         found.add(series);
       }
@@ -190,16 +189,12 @@ public final class HeadQuerier {
   }
 
   public List<Labels> series(List<Selection> selections) {
-    return answer(
-        selections,
-        selected -> {
-          TreeSet<Labels> labels = new TreeSet<>();
-          for (int k = 0; k < selections.size(); k++) {
-            views(selected, k, selections.get(k), ChunkLease.MEMORY)
-                .forEach(series -> labels.add(series.labels()));
-          }
-          return List.copyOf(labels);
-        });
+    TreeSet<Labels> labels = new TreeSet<>();
+    for (List<HeadSeriesView> views :
+        capture(selections, Integer.MAX_VALUE, ChunkLease.MEMORY).series) {
+      views.forEach(series -> labels.add(series.labels()));
+    }
+    return List.copyOf(labels);
   }
 
   public Set<String> labelNames(List<Selection> selections) {
@@ -233,12 +228,12 @@ public final class HeadQuerier {
       BiConsumer<Labels, Set<String>> texts) {
     for (int tries = 0; tries < QUERY_TRIES_MAX; tries++) {
       HeadState state = head.published();
-      IndexQuery query = new IndexQuery(head.contents.index, head::labelsOfAny, state.nextRef());
       NotesSince notes = new NotesSince(head.contents.ring, state.ringPosition());
       Set<String> found = new HashSet<>();
       boolean complete = true;
       for (Selection selection : selections) {
-        Refs within = selection.matchers().isEmpty() ? null : query.select(selection.matchers());
+        List<Matcher> matchers = selection.matchers();
+        Refs within = matchers.isEmpty() ? null : head.select(matchers, state.nextRef());
         LiveLabels live = new LiveLabels(head.contents.table, state, notes, selection, within);
         // A selection's cost must not depend on how many other series exist.
         boolean isSmall = within != null && within.count() <= SERIES_PER_LIST * listCount;
@@ -248,7 +243,7 @@ public final class HeadQuerier {
                     ? live.addOfSelected(found, texts)
                     : live.addTo(found, candidates.apply(state.nextRef())));
       }
-      if (complete && head.published().forgottenCount() == state.forgottenCount()) { // see answer()
+      if (complete && head.published().forgottenCount() == state.forgottenCount()) { // see capture
         return found;
       }
     }
@@ -256,49 +251,31 @@ public final class HeadQuerier {
   }
 
   /**
-   * Computes an answer from one state. Meanwhile head GC may free cut-off data that a later state
-   * no longer needs: it unlinks chunks and removes series from the table and the index. The apply
+   * Selects series from one state. Meanwhile head GC may free cut-off data that a later state no
+   * longer needs: it unlinks chunks and removes series from the table and the index. The apply
    * thread does so only after publishing a state with a higher forgottenCount, and with release or
    * volatile writes. So a query that saw any of it finds that state at its end, and retries.
    */
-  private <T> T answer(List<Selection> selections, Function<Selected, T> from) {
+  private SelectedHeadSeries capture(List<Selection> selections, int seriesMax, ChunkLease lease) {
     for (int tries = 0; tries < QUERY_TRIES_MAX; tries++) {
       HeadState state = head.published();
-      List<Refs> refs = select(selections, state);
+      long endRef = state.nextRef();
+      List<Refs> refs =
+          selections.stream().map(each -> head.select(each.matchers(), endRef)).toList();
       HeadState later = head.published();
-      if (later.nextRef() == state.nextRef() && later.forgottenCount() == state.forgottenCount()) {
+      if (later.nextRef() == endRef && later.forgottenCount() == state.forgottenCount()) {
         state = later; // same series, fewer notes to read
       }
-      List<SeriesCounts> counts = counts(refs, state);
-      if (counts != null) {
-        T answer = from.apply(new Selected(state, counts));
+      NotesSince notes = new NotesSince(head.contents.ring, state.ringPosition());
+      List<SeriesCounts> counts = refs.stream().map(SeriesCounts::new).toList();
+      if (counts.stream().allMatch(each -> each.read(head.contents.table, notes))) {
+        SelectedHeadSeries answer = selectedSeries(state, counts, selections, seriesMax, lease);
         if (head.published().forgottenCount() == state.forgottenCount()) {
           return answer;
         }
       }
     }
     throw new QueryOvertaken(QUERY_TRIES_MAX);
-  }
-
-  private List<Refs> select(List<Selection> selections, HeadState state) {
-    IndexQuery query = new IndexQuery(head.contents.index, head::labelsOfAny, state.nextRef());
-    return selections.stream().map(selection -> query.select(selection.matchers())).toList();
-  }
-
-  private @Nullable List<SeriesCounts> counts(List<Refs> refs, HeadState state) {
-    NotesSince notes = new NotesSince(head.contents.ring, state.ringPosition());
-    List<SeriesCounts> all = new ArrayList<>(refs.size());
-    for (Refs selected : refs) {
-      SeriesCounts counts = new SeriesCounts(head.contents.table, selected);
-      if (!counts.read(notes)) {
-        return null;
-      }
-      all.add(counts);
-    }
-    for (SeriesCounts counts : all) {
-      counts.rollBack(notes);
-    }
-    return all;
   }
 
   /**

@@ -151,15 +151,10 @@ final class Isolation {
       return count == 0;
     }
 
+    /** The place of a series' note, or -1. */
     int find(long ref) {
-      for (int slot = first(ref); ; slot = slot + 1 & refs.length - 1) {
-        if (refs[slot] == ref) {
-          return slot;
-        }
-        if (refs[slot] == 0) {
-          return -1;
-        }
-      }
+      int slot = slotOf(ref);
+      return refs[slot] == ref ? slot : -1;
     }
 
     long total(int place) {
@@ -175,12 +170,9 @@ final class Isolation {
     }
 
     private void put(long ref, long total, long newest, @Nullable OutOfOrder samples) {
-      int slot = first(ref);
-      while (refs[slot] != 0) {
-        if (refs[slot] == ref) {
-          return;
-        }
-        slot = slot + 1 & refs.length - 1;
+      int slot = slotOf(ref);
+      if (refs[slot] != 0) {
+        return;
       }
       refs[slot] = ref;
       totals[slot] = total;
@@ -210,9 +202,14 @@ final class Isolation {
       }
     }
 
-    private int first(long ref) {
+    /** The slot of a ref, or the free one that it would get. */
+    private int slotOf(long ref) {
       long mixed = ref * 0x9e3779b97f4a7c15L;
-      return (int) (mixed >>> 32) & refs.length - 1;
+      int slot = (int) (mixed >>> 32) & refs.length - 1;
+      while (refs[slot] != 0 && refs[slot] != ref) {
+        slot = slot + 1 & refs.length - 1;
+      }
+      return slot;
     }
   }
 
@@ -225,7 +222,6 @@ final class Isolation {
     /** Series read between two checks of the ring. */
     private static final int PORTION_SERIES = 1024;
 
-    private final SeriesTable table;
     private final Refs refs;
     private final @Nullable MemSeries[] series;
     private final @Nullable HeadChunk[] newest;
@@ -236,8 +232,7 @@ final class Isolation {
     /** Scratch list, reused because there are many series and most have few chunks. */
     private final List<CapturedChunk> found = new ArrayList<>();
 
-    SeriesCounts(SeriesTable table, Refs refs) {
-      this.table = table;
+    SeriesCounts(Refs refs) {
       this.refs = refs;
       this.series = new MemSeries[refs.count()];
       this.newest = new HeadChunk[refs.count()];
@@ -246,8 +241,10 @@ final class Isolation {
       this.newestMs = new long[refs.count()];
     }
 
-    /** Reads all series. Returns false if notes were overwritten before they could be collected. */
-    boolean read(NotesSince notes) {
+    /**
+     * Reads all series as of the notes' state. Returns false if notes were overwritten too soon.
+     */
+    boolean read(SeriesTable table, NotesSince notes) {
       for (int i = 0; i < series.length; ) {
         int end = Math.min(series.length, i + PORTION_SERIES);
         for (; i < end; i++) {
@@ -264,13 +261,12 @@ final class Isolation {
           return false;
         }
       }
+      rollBack(notes);
       return true;
     }
 
-    /**
-     * Undoes the changes made after the state. Call after the last {@link #read} on these notes.
-     */
-    void rollBack(NotesSince notes) {
+    /** Undoes the changes made after the state. */
+    private void rollBack(NotesSince notes) {
       if (notes.isEmpty()) {
         return;
       }

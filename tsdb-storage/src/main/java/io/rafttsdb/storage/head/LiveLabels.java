@@ -21,34 +21,21 @@ import org.jspecify.annotations.Nullable;
  * Finds the label names or values that occur in a selection's series in one state. One series per
  * candidate is enough, and usually the first will do. So it reads a few series of every candidate,
  * then more of those still unresolved, instead of all series. Owned by one reader thread.
+ *
+ * @param within the series that match the selection; null means all series
  */
-final class LiveLabels {
+record LiveLabels(
+    SeriesTable table,
+    HeadState state,
+    NotesSince notes,
+    Selection selection,
+    @Nullable Refs within) {
 
   /** Factor by which the series read per candidate grow from round to round. */
   private static final int GROWTH = 8;
 
   /** Most series read at once. */
   private static final int SERIES_MAX = 1 << 20;
-
-  private final SeriesTable table;
-  private final HeadState state;
-  private final NotesSince notes;
-  private final Selection selection;
-  private final @Nullable Refs within;
-
-  /** {@code within} has the series that match the selection; null means all series. */
-  LiveLabels(
-      SeriesTable table,
-      HeadState state,
-      NotesSince notes,
-      Selection selection,
-      @Nullable Refs within) {
-    this.table = table;
-    this.state = state;
-    this.notes = notes;
-    this.selection = selection;
-    this.within = within;
-  }
 
   /** A label name or value, and its series not yet checked. */
   private static final class Candidate {
@@ -109,11 +96,11 @@ final class LiveLabels {
 
   /** Adds the names or values of all matching series. Returns false if notes were overwritten. */
   boolean addOfSelected(Set<String> found, BiConsumer<Labels, Set<String>> texts) {
-    SeriesCounts counts = new SeriesCounts(table, requireNonNull(within));
-    if (!counts.read(notes)) {
+    SeriesCounts counts = new SeriesCounts(requireNonNull(within));
+    if (!counts.read(table, notes)) {
       return false;
     }
-    counts.rollBack(notes);
+
     for (int i = 0; i < counts.count(); i++) {
       HeadSeriesView series = counts.view(i, selection, state, ChunkLease.MEMORY);
       if (series != null) {
@@ -134,11 +121,11 @@ final class LiveLabels {
     long[] sorted = Arrays.copyOf(refs, count);
     Arrays.sort(sorted);
     Refs distinct = Refs.ofSorted(sorted);
-    SeriesCounts counts = new SeriesCounts(table, distinct);
-    if (!counts.read(notes)) {
+    SeriesCounts counts = new SeriesCounts(distinct);
+    if (!counts.read(table, notes)) {
       return false;
     }
-    counts.rollBack(notes);
+
     boolean[] live = new boolean[distinct.count()];
     for (int i = 0; i < live.length; i++) {
       live[i] = counts.view(i, selection, state, ChunkLease.MEMORY) != null;

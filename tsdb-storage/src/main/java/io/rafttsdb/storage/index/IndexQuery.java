@@ -12,7 +12,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * label's values or against the series found so far, whichever is cheaper. The cost of a selection
  * thus depends on what its literal values find, not on the size of the index.
  */
-public final class IndexQuery {
+final class IndexQuery<E extends Exception> {
 
   /** Reading the labels of one series costs about as much as reading this many postings. */
   private static final int LISTED_PER_SERIES = 16;
@@ -33,15 +32,10 @@ public final class IndexQuery {
   /** Limit on the values whose match result is cached. */
   private static final int TRIED_MAX = 1 << 14;
 
-  private final PostingsSource index;
+  private final PostingsSource<E> index;
 
-  IndexQuery(PostingsSource index) {
+  IndexQuery(PostingsSource<E> index) {
     this.index = index;
-  }
-
-  /** A query of the Head's index, among the refs [1, endRef). */
-  public IndexQuery(LabelIndex index, LongFunction<Labels> labelsOf, long endRef) {
-    this(index.below(endRef, labelsOf));
   }
 
   /** A matcher, and the non-empty values of its label that name or remove a series. */
@@ -65,7 +59,7 @@ public final class IndexQuery {
   }
 
   /** The series that satisfy all matchers; all series without matchers. */
-  public Refs select(List<Matcher> matchers) {
+  Refs select(List<Matcher> matchers) throws E {
     List<Condition> conditions = new ArrayList<>(matchers.stream().map(Condition::of).toList());
     // Naming before removing, and literals first: they leave few series for the expensive tests.
     conditions.sort(
@@ -80,7 +74,7 @@ public final class IndexQuery {
     return found == null ? index.all() : found;
   }
 
-  private Refs apply(Condition condition, @Nullable Refs found) {
+  private Refs apply(Condition condition, @Nullable Refs found) throws E {
     if (found == null) {
       return seriesWith(condition);
     }
@@ -97,16 +91,20 @@ public final class IndexQuery {
     return condition.names ? found.intersect(series) : found.without(series);
   }
 
-  private Refs seriesWith(Condition condition) {
+  private Refs seriesWith(Condition condition) throws E {
     String name = condition.matcher.name();
     if (condition.test instanceof ValueTest.Literals(var values)) {
-      return Refs.union(values.stream().map(value -> index.series(name, value)).toList());
+      List<Refs> lists = new ArrayList<>();
+      for (String value : values) {
+        lists.add(index.series(name, value));
+      }
+      return Refs.union(lists);
     }
     return requireNonNull(index.series(name, condition.test, Long.MAX_VALUE));
   }
 
   /** Series often share a value, which is then tried once. */
-  private Refs filter(Matcher matcher, Refs found) {
+  private Refs filter(Matcher matcher, Refs found) throws E {
     BitSet kept = new BitSet(found.count());
     Map<String, Boolean> tried = new HashMap<>();
     for (int i = 0; i < found.count(); i++) {
@@ -123,22 +121,19 @@ public final class IndexQuery {
     return found.filtered(kept);
   }
 
-  /**
-   * An index as a query sees it: the Head's, up to a ref, or a block's. Thread-safe. Read errors
-   * are thrown as {@link java.io.UncheckedIOException}.
-   */
-  interface PostingsSource {
+  /** An index as a query sees it: the Head's, up to a ref, or a block's. E is its read error. */
+  interface PostingsSource<E extends Exception> {
 
-    Refs all();
+    Refs all() throws E;
 
-    Refs series(String name, String value);
+    Refs series(String name, String value) throws E;
 
     /** Null if there are more than {@code countMax} postings; stops reading at that point. */
-    @Nullable Refs series(String name, ValueTest test, long countMax);
+    @Nullable Refs series(String name, ValueTest test, long countMax) throws E;
 
     int valueCount(String name);
 
-    Labels labelsOf(long ref);
+    Labels labelsOf(long ref) throws E;
   }
 
   /** The condition that a matcher sets for the values of its label, without its negation. */

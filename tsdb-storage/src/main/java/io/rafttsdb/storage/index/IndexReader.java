@@ -34,21 +34,16 @@ public final class IndexReader {
   private final SymbolTable symbols;
   private final PostingsTable table;
 
-  private IndexReader(ReadableFile file, Toc toc, SymbolTable symbols, PostingsTable table) {
+  private IndexReader(ReadableFile file) throws IOException {
     this.file = file;
-    this.toc = toc;
-    this.symbols = symbols;
-    this.table = table;
+    toc = Toc.read(file);
+    symbols = SymbolTable.read(file, toc.symbols());
+    table = PostingsTable.read(file, toc.postingsTable());
   }
 
   /** Checks all but series and postings, which are checked when they are read. */
   public static IndexReader open(ReadableFile file) throws IOException {
-    Toc toc = Toc.read(file);
-    return new IndexReader(
-        file,
-        toc,
-        SymbolTable.read(file, toc.symbols()),
-        PostingsTable.read(file, toc.postingsTable()));
+    return new IndexReader(file);
   }
 
   public long sizeBytes() {
@@ -74,11 +69,7 @@ public final class IndexReader {
   }
 
   public Refs select(List<Matcher> matchers) throws IOException {
-    try {
-      return new IndexQuery(new Source()).select(matchers);
-    } catch (UncheckedIOException e) {
-      throw e.getCause();
-    }
+    return new IndexQuery<>(new Source()).select(matchers);
   }
 
   public List<String> labelNames() {
@@ -112,11 +103,7 @@ public final class IndexReader {
 
   private Refs postings(String name, String value) throws IOException {
     long position = table.postings(name, value);
-    return position == PostingsTable.NONE ? Refs.NONE : postings(position);
-  }
-
-  private Refs postings(long position) throws IOException {
-    return postings(file, toc, position);
+    return position == PostingsTable.NONE ? Refs.NONE : postings(file, position);
   }
 
   /**
@@ -128,7 +115,7 @@ public final class IndexReader {
     return in.uint32();
   }
 
-  private static Refs postings(ReadableFile file, Toc toc, long position) throws IOException {
+  private Refs postings(ReadableFile from, long position) throws IOException {
     if (position < toc.postings() || position >= toc.postingsEnd()) {
       throw new CorruptFile(
           file.path(),
@@ -136,7 +123,7 @@ public final class IndexReader {
           "postings between " + toc.postings() + " and " + toc.postingsEnd(),
           "place " + position);
     }
-    FileScanner in = new FileScanner(file, position, toc.postingsEnd(), POSTINGS_WINDOW_BYTES);
+    FileScanner in = new FileScanner(from, position, toc.postingsEnd(), POSTINGS_WINDOW_BYTES);
     long length = in.uint32();
     in.startChecksum();
     long count = in.uint32();
@@ -159,43 +146,36 @@ public final class IndexReader {
   }
 
   /** This index as a query sees it. For one query. */
-  private final class Source implements PostingsSource {
+  private final class Source implements PostingsSource<IOException> {
     private final SeriesCursor cursor = cursor();
 
     @Override
-    public Refs all() {
-      return series("", "");
+    public Refs all() throws IOException {
+      return postings("", "");
     }
 
     @Override
-    public Refs series(String name, String value) {
-      try {
-        return postings(name, value);
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
+    public Refs series(String name, String value) throws IOException {
+      return postings(name, value);
     }
 
     @Override
-    public @Nullable Refs series(String name, ValueTest test, long countMax) {
+    public @Nullable Refs series(String name, ValueTest test, long countMax) throws IOException {
       List<Refs> matching = new ArrayList<>();
       long[] left = {countMax};
-      try {
-        table.forEach(
-            name,
-            test.commonPrefix(),
-            (value, position) -> {
-              if (test.accepts(new String(value, UTF_8))) {
-                left[0] -= countMax == Long.MAX_VALUE ? 0 : count(position);
-                if (left[0] >= 0) {
-                  matching.add(postings(position));
-                }
+      table.forEach(
+          name,
+          test.commonPrefix(),
+          (value, position) -> {
+            if (test.accepts(new String(value, UTF_8))) {
+              left[0] -= countMax == Long.MAX_VALUE ? 0 : count(position);
+              if (left[0] >= 0) {
+                matching.add(postings(file, position));
               }
-              return left[0] >= 0;
-            });
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
+            }
+            return left[0] >= 0;
+          });
+
       return left[0] < 0 ? null : Refs.union(matching);
     }
 
@@ -205,14 +185,10 @@ public final class IndexReader {
     }
 
     @Override
-    public Labels labelsOf(long ref) {
-      try {
-        ReadInterrupted.check();
-        cursor.read(ref);
-        return cursor.labels();
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
+    public Labels labelsOf(long ref) throws IOException {
+      ReadInterrupted.check();
+      cursor.read(ref);
+      return cursor.labels();
     }
   }
 
@@ -222,18 +198,23 @@ public final class IndexReader {
     private static final byte[] EMPTY = {};
 
     private final LabelPairs pairs = new LabelPairs();
+    private final ReadableFile lists = new ReadAhead(file);
+    private final PostingsTable.Walk entries;
+
+    Verifier() throws IOException {
+      entries = table.new Walk();
+    }
 
     private long verify(SeriesVisitor visitor) throws IOException {
       symbols.checkOrder();
-      PostingsTable.Walk entries = table.new Walk();
-      ReadableFile lists = new ReadAhead(file);
-      Refs all = postingsOf(entries, lists, EMPTY, EMPTY);
+
+      Refs all = postingsOf(EMPTY, EMPTY);
       int seriesCount = checkSeries(all, visitor);
       pairs.order();
       pairs.postings(
           labels -> SeriesScanner.forEachLabel(file, toc.series(), toc.seriesEnd(), labels),
           Math.max(IndexWriter.POSTINGS_IDS_MIN, seriesCount),
-          (pair, ids, start, end) -> checkPostings(entries, lists, pair, ids, start, end));
+          this::checkPostings);
       if (entries.next()) {
         throw corrupt(entries.position, "the end of the labels", "an entry of " + entries.entry);
       }
@@ -241,9 +222,7 @@ public final class IndexReader {
     }
 
     /** The postings of the next table entry, which must be for the given label. */
-    private Refs postingsOf(
-        PostingsTable.Walk entries, ReadableFile lists, byte[] name, byte[] value)
-        throws IOException {
+    private Refs postingsOf(byte[] name, byte[] value) throws IOException {
       boolean isThere = entries.next();
       if (!isThere || !entries.entry.is(name, value)) {
         throw corrupt(
@@ -251,7 +230,7 @@ public final class IndexReader {
             "an entry of " + PostingsTable.text(name, value),
             isThere ? entries.entry.toString() : "the end");
       }
-      return IndexReader.postings(lists, toc, entries.entry.postings);
+      return postings(lists, entries.entry.postings);
     }
 
     private CorruptFile corrupt(long offset, String expected, String found) {
@@ -290,12 +269,8 @@ public final class IndexReader {
       return count;
     }
 
-    private void checkPostings(
-        PostingsTable.Walk entries, ReadableFile lists, int pair, int[] ids, int start, int end)
-        throws IOException {
-      Refs found =
-          postingsOf(
-              entries, lists, symbols.symbol(pairs.name(pair)), symbols.symbol(pairs.value(pair)));
+    private void checkPostings(int pair, int[] ids, int start, int end) throws IOException {
+      Refs found = postingsOf(symbols.symbol(pairs.name(pair)), symbols.symbol(pairs.value(pair)));
       boolean isEqual = found.count() == end - start;
       for (int i = 0; isEqual && i < found.count(); i++) {
         isEqual = found.get(i) == Integer.toUnsignedLong(ids[start + i]);

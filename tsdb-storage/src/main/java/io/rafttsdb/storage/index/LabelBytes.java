@@ -11,18 +11,6 @@ public final class LabelBytes {
 
   private LabelBytes() {}
 
-  public static byte[][] of(Labels labels) {
-    byte[] canonical = labels.canonical();
-    byte[][] each = new byte[labels.count()][];
-    int start = 0;
-    for (int i = 0; i < each.length; i++) {
-      int end = labels.endOfLabel(start);
-      each[i] = Arrays.copyOfRange(canonical, start, end);
-      start = end;
-    }
-    return each;
-  }
-
   public static Labels join(byte[][] each) {
     int length = 0;
     for (byte[] label : each) {

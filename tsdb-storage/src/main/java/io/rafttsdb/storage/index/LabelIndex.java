@@ -4,6 +4,7 @@ import io.rafttsdb.storage.index.IndexQuery.PostingsSource;
 import io.rafttsdb.storage.index.IndexQuery.ValueTest;
 import io.rafttsdb.storage.model.HeadStats.LabelCounts;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.Matcher;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.ArrayList;
@@ -93,7 +94,7 @@ public final class LabelIndex {
   }
 
   public IndexRemoval removal() {
-    return new IndexRemoval(names, lists);
+    return new IndexRemoval();
   }
 
   public int valueCount(String name) {
@@ -144,25 +145,31 @@ public final class LabelIndex {
 
       @Override
       public long seriesOf(String name, String value) {
-        PostingsList list = values(name).get(value);
-        return list == null ? 0 : list.below(endRef).count();
+        return refsOf(values(name).get(value), endRef).count();
       }
     };
   }
 
+  private static Refs refsOf(@Nullable PostingsList list, long endRef) {
+    return list == null ? Refs.NONE : list.below(endRef);
+  }
+
+  /** The series among the refs [1, endRef) that satisfy all matchers. */
+  public Refs select(List<Matcher> matchers, long endRef, LongFunction<Labels> labelsOf) {
+    return new IndexQuery<>(below(endRef, labelsOf)).select(matchers);
+  }
+
   /** This index as a query sees it: the series below a ref. */
-  PostingsSource below(long endRef, LongFunction<Labels> labelsOf) {
-    return new PostingsSource() {
+  PostingsSource<RuntimeException> below(long endRef, LongFunction<Labels> labelsOf) {
+    return new PostingsSource<>() {
       @Override
       public Refs all() {
-        PostingsList list = names.getOrDefault(ALL, Collections.emptyMap()).get(ALL);
-        return list == null ? Refs.NONE : list.below(endRef);
+        return refsOf(names.getOrDefault(ALL, Map.of()).get(ALL), endRef);
       }
 
       @Override
       public Refs series(String name, String value) {
-        PostingsList list = values(name).get(value);
-        return list == null ? Refs.NONE : list.below(endRef);
+        return refsOf(values(name).get(value), endRef);
       }
 
       @Override
@@ -195,9 +202,7 @@ public final class LabelIndex {
   }
 
   private Map<String, PostingsList> values(String name) {
-    return name.equals(ALL)
-        ? Collections.emptyMap()
-        : names.getOrDefault(name, Collections.emptyMap());
+    return name.equals(ALL) ? Map.of() : names.getOrDefault(name, Map.of());
   }
 
   /**
@@ -205,20 +210,13 @@ public final class LabelIndex {
    * between steps. Each list is replaced atomically, so readers see the old or the new one. Writer
    * only.
    */
-  public static final class IndexRemoval {
+  public final class IndexRemoval {
 
-    private final Map<String, Map<String, PostingsList>> names;
-    private final LabelTable lists;
-    private final Iterator<Map.Entry<String, Map<String, PostingsList>>> nextNames;
+    private final Iterator<Map.Entry<String, Map<String, PostingsList>>> nextNames =
+        names.entrySet().iterator();
     private Map<String, PostingsList> values = Map.of();
     private Iterator<Map.Entry<String, PostingsList>> nextValues = Collections.emptyIterator();
     private @Nullable String name;
-
-    IndexRemoval(Map<String, Map<String, PostingsList>> names, LabelTable lists) {
-      this.names = names;
-      this.lists = lists;
-      this.nextNames = names.entrySet().iterator();
-    }
 
     /**
      * Examines about {@code refs} refs and returns whether all lists are done. For refs that
@@ -283,7 +281,7 @@ public final class LabelIndex {
       }
     }
 
-    private final byte[] labelBytes;
+    final byte[] labelBytes;
 
     /**
      * The first ref, to which int[] values are relative; set before the first count is published.
@@ -302,10 +300,6 @@ public final class LabelIndex {
 
     boolean isOf(byte[] bytes, int start, int end) {
       return Arrays.equals(labelBytes, 0, labelBytes.length, bytes, start, end);
-    }
-
-    int labelHash() {
-      return LabelTable.hash(labelBytes, 0, labelBytes.length);
     }
 
     /** The list's own array if the bytes are equal. Invalid UTF-8 may differ yet decode alike. */

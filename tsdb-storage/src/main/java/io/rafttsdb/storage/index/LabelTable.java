@@ -26,13 +26,17 @@ final class LabelTable {
 
   /** The list of the label in bytes[start, end), or null. */
   @Nullable PostingsList get(byte[] bytes, int start, int end) {
-    int slot = first(hash(bytes, start, end));
-    PostingsList list = slots[slot];
-    while (list != null && !list.isOf(bytes, start, end)) {
-      slot = after(slot);
-      list = slots[slot];
+    return slots[slotOf(bytes, start, end)];
+  }
+
+  /** The slot of a label, or the free one that it would get. */
+  private int slotOf(byte[] bytes, int start, int end) {
+    int mixed = hash(bytes, start, end) * 0x9e3779b9;
+    int slot = (mixed ^ mixed >>> 15) & (slots.length - 1);
+    while (slots[slot] != null && !slots[slot].isOf(bytes, start, end)) {
+      slot = (slot + 1) & (slots.length - 1);
     }
-    return list;
+    return slot;
   }
 
   /** Adds a list whose label is not in the table yet. */
@@ -40,16 +44,12 @@ final class LabelTable {
     if (used >= slots.length / 2) {
       rehash();
     }
-    slots[freeFor(list)] = list;
+    slots[slotOf(list)] = list;
     used++;
   }
 
-  private int freeFor(PostingsList list) {
-    int slot = first(list.labelHash());
-    while (slots[slot] != null) {
-      slot = after(slot);
-    }
-    return slot;
+  private int slotOf(PostingsList list) {
+    return slotOf(list.labelBytes, 0, list.labelBytes.length);
   }
 
   /** Drops the deleted slots, and grows only if the live lists need it. */
@@ -63,7 +63,7 @@ final class LabelTable {
     slots = new PostingsList[live.size() > slots.length / 4 ? slots.length * 2 : slots.length];
     used = live.size();
     for (PostingsList list : live) {
-      slots[freeFor(list)] = list;
+      slots[slotOf(list)] = list;
     }
   }
 
@@ -75,16 +75,13 @@ final class LabelTable {
   /** Replaces a list with another for the same label, or removes it on null. No-op if absent. */
   @SuppressWarnings("ReferenceEquality") // exactly this one
   void replace(PostingsList list, @Nullable PostingsList next) {
-    int slot = first(list.labelHash());
-    while (slots[slot] != null && slots[slot] != list) {
-      slot = after(slot);
-    }
-    if (slots[slot] != null) {
+    int slot = slotOf(list);
+    if (slots[slot] == list) {
       slots[slot] = next == null ? DELETED : next;
     }
   }
 
-  static int hash(byte[] bytes, int start, int end) {
+  private static int hash(byte[] bytes, int start, int end) {
     long hash = 0;
     int at = start;
     for (; at <= end - Long.BYTES; at += Long.BYTES) {
@@ -94,14 +91,5 @@ final class LabelTable {
       hash = hash * 31 + bytes[at];
     }
     return Long.hashCode(hash);
-  }
-
-  private int first(int hash) {
-    int mixed = hash * 0x9e3779b9;
-    return (mixed ^ mixed >>> 15) & (slots.length - 1);
-  }
-
-  private int after(int slot) {
-    return (slot + 1) & (slots.length - 1);
   }
 }

@@ -153,9 +153,9 @@ record PostingsTable(
   long postings(String name, String value) throws IOException {
     byte[] wanted = value.getBytes(UTF_8);
     long[] found = {NONE};
-    forEachFrom(
+    forEach(
         name,
-        wanted,
+        value,
         (next, postings) -> {
           if (Arrays.equals(next, wanted)) {
             found[0] = postings;
@@ -167,19 +167,7 @@ record PostingsTable(
 
   /** Visits the values of a name that have a prefix, in order. */
   void forEach(String name, String prefix, ValueVisitor visitor) throws IOException {
-    byte[] start = prefix.getBytes(UTF_8);
-    forEachFrom(
-        name,
-        start,
-        (value, postings) -> {
-          boolean isWithin =
-              value.length >= start.length
-                  && Arrays.equals(value, 0, start.length, start, 0, start.length);
-          return isWithin && visitor.value(value, postings);
-        });
-  }
-
-  private void forEachFrom(String name, byte[] from, ValueVisitor visitor) throws IOException {
+    byte[] from = prefix.getBytes(UTF_8);
     Name range = ranges.get(name);
     if (range == null) {
       return;
@@ -196,11 +184,18 @@ record PostingsTable(
     for (; at < range.end; at++) {
       ReadInterrupted.check();
       entry.read(in);
-      if (Arrays.compareUnsigned(entry.value, from) >= 0
-          && !visitor.value(entry.value, entry.postings)) {
+      if (Arrays.compareUnsigned(entry.value, from) < 0) {
+        continue;
+      }
+      if (!startsWith(entry.value, from) || !visitor.value(entry.value, entry.postings)) {
         return;
       }
     }
+  }
+
+  private static boolean startsWith(byte[] value, byte[] prefix) {
+    return value.length >= prefix.length
+        && Arrays.equals(value, 0, prefix.length, prefix, 0, prefix.length);
   }
 
   /** The last sampled entry whose value is at or before {@code from}, or -1. */

@@ -2,7 +2,7 @@ package io.rafttsdb.storage.head;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.storage.index.LabelBytes;
+import io.rafttsdb.storage.index.LabelIndex;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -34,10 +34,11 @@ final class SeriesLookupRaceTest {
               }
             });
 
+    byte[][] labelBytes = new LabelIndex().share(added);
     for (int round = 0; round < ROUNDS; round++) {
       SeriesTable table = new SeriesTable();
       present.set(table);
-      table.add(new MemSeries(table.pageFor(1), 1, LabelBytes.of(added)), added);
+      table.add(new MemSeries(table.pageFor(1), 1, labelBytes), added);
     }
     isOver.set(true);
     request.join();

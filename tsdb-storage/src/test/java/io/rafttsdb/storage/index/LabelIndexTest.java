@@ -77,14 +77,14 @@ class LabelIndexTest {
       SplittableRandom random) {
     TreeSet<Long> all = new TreeSet<>();
     model.values().forEach(all::addAll);
-    PostingsSource found = index.below(endRef, any -> Labels.EMPTY);
+    PostingsSource<RuntimeException> found = index.below(endRef, any -> Labels.EMPTY);
     assertThat(list(found.all())).containsExactlyElementsOf(all);
     assertThat(list(found.series("b", "1"))).containsExactlyElementsOf(all);
     model.forEach((value, refs) ->
         assertThat(list(found.series("a", value))).containsExactlyElementsOf(refs));
     if (!all.isEmpty()) {
       long bound = all.first() + random.nextLong(all.last() - all.first() + 2);
-      PostingsSource earlier = index.below(bound, any -> Labels.EMPTY);
+      PostingsSource<RuntimeException> earlier = index.below(bound, any -> Labels.EMPTY);
       assertThat(list(earlier.all())).containsExactlyElementsOf(all.headSet(bound));
     }
   }
@@ -150,10 +150,12 @@ class LabelIndexTest {
       }
       sets.add(set.build());
       bytes.add(
-          random.nextBoolean() ? index.add(i, sets.getLast()) : LabelBytes.of(sets.getLast()));
+          random.nextBoolean()
+              ? index.add(i, sets.getLast())
+              : new LabelIndex().share(sets.getLast()));
     }
     sets.add(Labels.of("n", "v".repeat(300)));
-    bytes.add(LabelBytes.of(sets.getLast()));
+    bytes.add(new LabelIndex().share(sets.getLast()));
     for (int i = 0; i < sets.size(); i++) {
       for (int j = 0; j < sets.size(); j++) {
         assertThat(Integer.signum(LabelBytes.compare(bytes.get(i), bytes.get(j))))
