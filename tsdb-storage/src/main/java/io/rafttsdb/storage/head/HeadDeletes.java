@@ -21,11 +21,9 @@ import java.util.List;
  * without what was deleted before the cut; later deletes are attached to it as predicates. So its
  * bytes depend only on the log.
  */
-final class HeadDeletes {
+record HeadDeletes(HeadDeletes.Rows rows) {
 
   static final HeadDeletes NONE = new HeadDeletes(new Rows(0));
-
-  private final Rows rows;
 
   /** Rows sorted by ref; those of one ref are sorted by time and disjoint. */
   static final class Rows {
@@ -57,6 +55,25 @@ final class HeadDeletes {
       count++;
     }
 
+    /** Adds another table's row that sorts at or after all of these, joining it if it touches. */
+    private void join(Rows from, int row) {
+      int last = count - 1;
+      long fromMs = from.minMs[row];
+      if (count > 0
+          && refs[last] == from.refs[row]
+          && (fromMs <= maxMs[last] || fromMs - 1 == maxMs[last])) {
+        maxMs[last] = Math.max(maxMs[last], from.maxMs[row]);
+      } else {
+        add(from.refs[row], fromMs, from.maxMs[row]);
+      }
+    }
+
+    private boolean isBefore(int row, Rows other, int its) {
+      return refs[row] == other.refs[its]
+          ? minMs[row] < other.minMs[its]
+          : refs[row] < other.refs[its];
+    }
+
     HeadDeletes build() {
       return count == 0 ? NONE : new HeadDeletes(this);
     }
@@ -74,10 +91,6 @@ final class HeadDeletes {
       }
       return low;
     }
-  }
-
-  private HeadDeletes(Rows rows) {
-    this.rows = rows;
   }
 
   boolean isEmpty() {
@@ -117,36 +130,13 @@ final class HeadDeletes {
     int mine = 0;
     int its = 0;
     while (mine < rows.count || its < more.rows.count) {
-      long myRef = mine < rows.count ? rows.refs[mine] : Long.MAX_VALUE;
-      long itsRef = its < more.rows.count ? more.rows.refs[its] : Long.MAX_VALUE;
-      long ref = Math.min(myRef, itsRef);
-      int myEnd = myRef == ref ? rows.first(ref + 1) : mine;
-      int itsEnd = itsRef == ref ? more.rows.first(ref + 1) : its;
-      if (myRef == itsRef) {
-        union(ref, of(ref), more.of(ref), all);
-      } else if (myRef == ref) {
-        copy(rows, mine, myEnd, all);
+      if (its == more.rows.count || (mine < rows.count && rows.isBefore(mine, more.rows, its))) {
+        all.join(rows, mine++);
       } else {
-        copy(more.rows, its, itsEnd, all);
+        all.join(more.rows, its++);
       }
-      mine = myEnd;
-      its = itsEnd;
     }
     return all.build();
-  }
-
-  private static void union(long ref, Intervals mine, Intervals its, Rows all) {
-    List<Interval> both = new ArrayList<>(mine.ranges());
-    both.addAll(its.ranges());
-    for (Interval each : Intervals.of(both).ranges()) {
-      all.add(ref, each.minMs(), each.maxMs());
-    }
-  }
-
-  private static void copy(Rows from, int start, int end, Rows all) {
-    for (int row = start; row < end; row++) {
-      all.add(from.refs[row], from.minMs[row], from.maxMs[row]);
-    }
   }
 
   HeadDeletes reaching(long fromMs) {

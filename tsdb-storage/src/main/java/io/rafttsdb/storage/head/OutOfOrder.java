@@ -2,7 +2,6 @@ package io.rafttsdb.storage.head;
 
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.block.Intervals;
-import io.rafttsdb.storage.block.Intervals.Interval;
 import io.rafttsdb.storage.chunk.Chunk;
 import io.rafttsdb.storage.chunk.ChunkEncoder;
 import io.rafttsdb.storage.head.SampleLookup.Stored;
@@ -70,11 +69,7 @@ final class OutOfOrder {
   }
 
   OutOfOrder without(Intervals more) {
-    Intervals all = deleted;
-    for (Interval each : more.ranges()) {
-      all = all.with(each.minMs(), each.maxMs());
-    }
-    return all.equals(deleted) ? this : new OutOfOrder(chunks, buffer, all);
+    return more.isEmpty() ? this : new OutOfOrder(chunks, buffer, deleted.with(more));
   }
 
   /** Returns a copy in which the existing samples in [fromMs, toMs] are deleted. */
