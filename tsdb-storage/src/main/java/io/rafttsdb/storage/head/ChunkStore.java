@@ -43,10 +43,24 @@ public final class ChunkStore implements Closeable {
   /** Chunks forced together; bounds the extra memory that a long queue needs. */
   private static final int PORTION_CHUNKS = 1 << 16;
 
+  /**
+   * A full queue would take a few hundred MiB of references. Beyond it, a chunk stays in memory and
+   * is flushed with the next one of its series.
+   */
+  private static final int QUEUED_MAX = 1 << 22;
+
   private final @Nullable HeadChunkFiles files;
   private final Closeable afterClose;
-  private final FlushQueue queue = new FlushQueue();
+
   private final FreedMemory freed = new FreedMemory();
+
+  /** A series, and a chunk whose closed predecessors are still in memory. */
+  private record Queued(long ref, MemoryChunk after) {}
+
+  /** The apply thread adds and another thread takes; neither blocks. */
+  private final Queue<Queued> queue = new ConcurrentLinkedQueue<>();
+
+  private final AtomicInteger queuedCount = new AtomicInteger();
 
   /** Per file number, the start time of the newest chunk written to it. Guarded by this. */
   private final Map<Integer, Long> newestMs = new HashMap<>();
@@ -101,8 +115,9 @@ public final class ChunkStore implements Closeable {
 
   /** Queues the in-memory chunks before {@code after} for flushing. Apply thread only. */
   void add(long ref, MemoryChunk after) {
-    if (files != null) {
-      queue.add(ref, after);
+    if (files != null && queuedCount.get() < QUEUED_MAX) {
+      queuedCount.incrementAndGet();
+      queue.add(new Queued(ref, after));
     }
   }
 
@@ -126,7 +141,9 @@ public final class ChunkStore implements Closeable {
     }
     files.rotate();
     NamedChunks named = new NamedChunks(table, Math.toIntExact(namedCount + restoredCount));
-    named.find(files.endedPaths());
+    for (Path file : files.endedPaths()) {
+      HeadChunkScan.ended(file, bytes -> {}, named::look);
+    }
     if (named.foundCount != namedCount + restoredCount) {
       throw new CorruptFile(
           image,
@@ -134,7 +151,7 @@ public final class ChunkStore implements Closeable {
           namedCount + " chunks in files beside it, as it names them",
           Long.toString(named.foundCount));
     }
-    newestMs.putAll(named.newestMs);
+
     deleteUnneeded(files, Long.MIN_VALUE);
   }
 
@@ -147,8 +164,8 @@ public final class ChunkStore implements Closeable {
       return 0;
     }
     int flushed = 0;
-    for (int left = queue.count(); left > 0; left -= PORTION_CHUNKS) {
-      List<FlushQueue.Item> portion = queue.take(Math.min(left, PORTION_CHUNKS));
+    for (int left = queuedCount.get(); left > 0; left -= PORTION_CHUNKS) {
+      Map<Long, MemoryChunk> portion = take(Math.min(left, PORTION_CHUNKS));
       flushed += flushChunks(files, portion, published.get());
     }
     long floorMs = published.get().floorMs();
@@ -157,14 +174,24 @@ public final class ChunkStore implements Closeable {
     return flushed;
   }
 
+  /**
+   * Takes up to {@code max} items off the queue, by ref: a series' last covers its earlier ones.
+   */
+  private Map<Long, MemoryChunk> take(int max) {
+    Map<Long, MemoryChunk> series = new LinkedHashMap<>();
+    for (int taken = 0; taken < max && !queue.isEmpty(); taken++) {
+      Queued item = queue.remove();
+      queuedCount.decrementAndGet();
+      series.put(item.ref, item.after);
+    }
+    return series;
+  }
+
   /** The closed chunks before {@code after}, and the disk form of the last, valid once forced. */
   private record Appended(MemoryChunk after, List<MemoryChunk> closed, DiskChunk onDisk) {}
 
-  private int flushChunks(HeadChunkFiles into, List<FlushQueue.Item> portion, HeadState state)
+  private int flushChunks(HeadChunkFiles into, Map<Long, MemoryChunk> series, HeadState state)
       throws IOException {
-    // A series' last item covers its earlier ones.
-    Map<Long, MemoryChunk> series = new LinkedHashMap<>();
-    portion.forEach(item -> series.put(item.ref(), item.after()));
     List<Appended> appended = new ArrayList<>(series.size());
     for (Map.Entry<Long, MemoryChunk> each : series.entrySet()) {
       MemoryChunk after = each.getValue();
@@ -242,8 +269,7 @@ public final class ChunkStore implements Closeable {
 
   /**
    * Memory freed by flushing. {@link HeadTotals} counts every chunk as in memory; this is the
-   * node-local correction. SeriesEntry per block range, because a cut removes whole ranges.
-   * Thread-safe.
+   * node-local correction. Kept per block range, because a cut removes whole ranges. Thread-safe.
    */
   static final class FreedMemory {
 
@@ -267,47 +293,6 @@ public final class ChunkStore implements Closeable {
     /** Drops the ranges before that of {@code endMs}; that range must have no earlier chunk. */
     void forget(long endMs, long rangeMs) {
       bytes.headMap(Math.floorDiv(endMs, rangeMs), false).clear();
-    }
-  }
-
-  /**
-   * Closed chunks waiting to be flushed. The apply thread adds and another thread takes; neither
-   * blocks. If the queue is full, a chunk stays in memory and is flushed with the next one of its
-   * series.
-   */
-  static final class FlushQueue {
-
-    /** A full queue would take a few hundred MiB of references. */
-    static final int CHUNKS_MAX = 1 << 22;
-
-    private final Queue<Item> items = new ConcurrentLinkedQueue<>();
-    private final AtomicInteger count = new AtomicInteger();
-
-    /** A series, and a chunk whose closed predecessors are still in memory. */
-    record Item(long ref, MemoryChunk after) {}
-
-    void add(long ref, MemoryChunk after) {
-      if (count.get() < CHUNKS_MAX) {
-        count.incrementAndGet();
-        items.add(new Item(ref, after));
-      }
-    }
-
-    int count() {
-      return count.get();
-    }
-
-    List<Item> take(int max) {
-      List<Item> taken = new ArrayList<>();
-      while (taken.size() < max) {
-        Item item = items.poll();
-        if (item == null) {
-          break;
-        }
-        taken.add(item);
-      }
-      count.addAndGet(-taken.size());
-      return taken;
     }
   }
 
@@ -369,9 +354,9 @@ public final class ChunkStore implements Closeable {
 
   /**
    * Verifies the chunks that an image refers to: scans every chunk file, and counts the chunks that
-   * match a reference exactly. Not thread-safe.
+   * match a reference exactly, noting them in {@link #newestMs}. Not thread-safe.
    */
-  static final class NamedChunks {
+  private final class NamedChunks {
 
     /** An odd constant with well-mixed bits: 2^64 divided by the golden ratio. */
     private static final long MULTIPLIER = 0x9e3779b97f4a7c15L;
@@ -379,40 +364,23 @@ public final class ChunkStore implements Closeable {
     /** Sorted {@link #digest}s of the referenced chunks, since a series may have very many. */
     private final long[] named;
 
-    /** Per file number, the start time of the newest referenced chunk. */
-    final Map<Integer, Long> newestMs = new HashMap<>();
-
+    private int end;
     long foundCount;
 
     /** {@code count} is the number of chunks on disk over all series of the image. */
     NamedChunks(SeriesTable table, int count) {
-      long[] digests = new long[count];
-      int[] end = new int[1];
-      table.forEach(
-          1,
-          table.nextRef(),
-          series -> {
-            for (HeadChunk chunk = series.newest(); chunk != null; chunk = chunk.previous()) {
-              if (chunk instanceof DiskChunk onDisk) {
-                digests[end[0]++] =
-                    digest(
-                        series.ref,
-                        onDisk.place,
-                        chunk.encoding(),
-                        chunk.minMs,
-                        chunk.closedMaxMs(),
-                        chunk.facts());
-              }
-            }
-          });
-      Arrays.sort(digests);
-      named = digests;
+      named = new long[count];
+      table.forEach(1, table.nextRef(), this::add);
+      Arrays.sort(named);
     }
 
-    /** Scans the files; throws if one is damaged. */
-    void find(List<Path> files) throws IOException {
-      for (Path file : files) {
-        HeadChunkScan.ended(file, bytes -> {}, this::look);
+    private void add(MemSeries series) {
+      for (HeadChunk chunk = series.newest(); chunk != null; chunk = chunk.previous()) {
+        if (chunk instanceof DiskChunk onDisk) {
+          long maxMs = chunk.closedMaxMs();
+          named[end++] =
+              digest(series.ref, onDisk.place, chunk.encoding(), chunk.minMs, maxMs, chunk.facts());
+        }
       }
     }
 
