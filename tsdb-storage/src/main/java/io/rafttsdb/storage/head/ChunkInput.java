@@ -266,8 +266,9 @@ final class ChunkInput {
   /** Reads the chunks of a live series, and decodes the open one to restore its writer's state. */
   MemSeries series(long ref, Labels labels) throws IOException {
     long count = input.uvarint();
+    MemSeries series = new MemSeries(head.table.pageFor(ref), ref, head.index.share(labels));
     if (count == 0) {
-      return new MemSeries(head.table.pageFor(ref), ref, head.index.share(labels));
+      return series;
     }
     HeadChunk closed = null;
     long samples = 0;
@@ -275,76 +276,49 @@ final class ChunkInput {
       closed = closed(ref, closed, samples, head.immutableHeads.cutUpToMs());
       samples += closed.sampleCount();
     }
-    Encoding encoding = encoding();
-    byte[] open = bytes(encoding);
-    Place place = new Place(ref, labels, closed, samples);
     try {
-      return encoding == Encoding.XOR ? resume(place, open) : resume(place, encoding, open);
+      resume(series, closed, samples);
     } catch (CorruptChunk e) {
       throw input.corrupt("an open chunk before", String.valueOf(e.getMessage()));
     }
+    return series;
   }
 
-  private record Place(long ref, Labels labels, @Nullable HeadChunk closed, long samplesBefore) {
-
-    MemoryChunk open(Encoding encoding, long minMs, byte[] bytes) {
-      return new MemoryChunk(encoding, closed, samplesBefore, minMs, bytes);
+  private void resume(MemSeries series, @Nullable HeadChunk closed, long samplesBefore)
+      throws IOException {
+    Encoding encoding = encoding();
+    byte[] bytes = bytes(encoding);
+    SampleCursor samples = encoding.samples(bytes, XorReader.countOf(bytes));
+    samples.next();
+    long minMs = samples.timestampMs();
+    if (minMs < head.immutableHeads.cutUpToMs()
+        || (closed != null && minMs <= closed.closedMaxMs())) {
+      throw input.corrupt("an open chunk after all others", "one from " + minMs);
     }
-  }
-
-  private MemSeries resume(Place place, byte[] open) throws IOException {
-    XorReader samples = new XorReader(open, XorReader.countOf(open));
-    long minMs = firstMs(place, samples);
     long newestMs = minMs;
     long predictMs = minMs;
-    while (samples.next()) {
+    for (int number = 2; samples.next(); number++) {
       newestMs = laterMs(samples, newestMs);
-      if (samples.read() == ChunkCut.SAMPLES_PREDICT) {
+      if (number == ChunkCut.SAMPLES_PREDICT) {
         predictMs = newestMs;
       }
     }
-    return new MemSeries(
-        head.table.pageFor(place.ref),
-        place.ref,
-        head.index.share(place.labels),
-        place.open(Encoding.XOR, minMs, open),
-        samples.toWriter(),
-        predictMs,
-        head.totals.rangeMs());
+    MemoryChunk open = new MemoryChunk(encoding, closed, samplesBefore, minMs, bytes);
+    if (samples instanceof XorReader floats) {
+      series.resume(open, floats.toWriter(), predictMs, head.totals.rangeMs());
+    } else {
+      series.resume(open, openHistograms((HistogramReader) samples, minMs));
+    }
   }
 
-  private MemSeries resume(Place place, Encoding encoding, byte[] open) throws IOException {
-    HistogramReader samples = new HistogramReader(encoding.kind(), open, XorReader.countOf(open));
-    long minMs = firstMs(place, samples);
-    long newestMs = minMs;
-    while (samples.next()) {
-      newestMs = laterMs(samples, newestMs);
-    }
+  private OpenHistograms openHistograms(HistogramReader samples, long minMs) throws IOException {
     int planned = input.uint8();
     if (planned != ImageFormat.END_PLANNED && planned != ImageFormat.END_OF_RANGE) {
       throw input.corrupt("whether an end is planned, 0 or 1", "" + planned);
     }
     boolean isPlanned = planned == ImageFormat.END_PLANNED;
     long endMs = isPlanned ? input.int64() : ChunkCut.rangeEndMs(minMs, head.totals.rangeMs());
-    OpenHistograms histograms =
-        new OpenHistograms(samples.toWriter(), minMs, endMs, isPlanned, head.totals.rangeMs());
-    return new MemSeries(
-        head.table.pageFor(place.ref),
-        place.ref,
-        head.index.share(place.labels),
-        place.open(encoding, minMs, open),
-        histograms);
-  }
-
-  private long firstMs(Place place, SampleCursor samples) throws IOException {
-    samples.next();
-    long minMs = samples.timestampMs();
-    HeadChunk closed = place.closed;
-    if (minMs < head.immutableHeads.cutUpToMs()
-        || (closed != null && minMs <= closed.closedMaxMs())) {
-      throw input.corrupt("an open chunk after all others", "one from " + minMs);
-    }
-    return minMs;
+    return new OpenHistograms(samples.toWriter(), minMs, endMs, isPlanned, head.totals.rangeMs());
   }
 
   private long laterMs(SampleCursor samples, long afterMs) throws IOException {

@@ -91,9 +91,10 @@ final class MemSeries {
     page.newestMs(ref, Long.MIN_VALUE);
   }
 
-  /** Restores a series with an open histogram chunk, which switches to the writer's array. */
-  MemSeries(SeriesPage page, long ref, byte[][] labels, MemoryChunk newest, OpenHistograms open) {
-    this(page, ref, labels);
+  /**
+   * Restores an empty series from its open histogram chunk, which switches to the writer's array.
+   */
+  void resume(MemoryChunk newest, OpenHistograms open) {
     this.newest = newest;
     histograms = open;
     newest.moveTo(open.writer().array());
@@ -102,20 +103,12 @@ final class MemSeries {
   }
 
   /**
-   * Restores a series with an open float chunk, which switches to the writer's array.
+   * Restores an empty series from its open float chunk, which switches to the writer's array.
    *
    * @param predictMs timestamp of sample number {@link ChunkCut#SAMPLES_PREDICT}, if the chunk has
    *     more samples than that
    */
-  MemSeries(
-      SeriesPage page,
-      long ref,
-      byte[][] labels,
-      MemoryChunk newest,
-      XorWriter writer,
-      long predictMs,
-      long rangeMs) {
-    this(page, ref, labels);
+  void resume(MemoryChunk newest, XorWriter writer, long predictMs, long rangeMs) {
     this.writer = writer;
     this.newest = newest;
     newest.moveTo(writer.array());
