@@ -4,6 +4,7 @@ import io.rafttsdb.storage.model.HeadStats;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * The Head's counters per block range, so that a cut knows what it removes without visiting any
@@ -16,8 +17,8 @@ final class HeadTotals {
 
   private final TreeMap<Long, RangeTotals> ranges = new TreeMap<>();
 
-  /** Counts of out-of-order samples by the start of their range. */
-  private final TreeMap<Long, Long> outOfOrder = new TreeMap<>();
+  /** Starts of the ranges that have out-of-order samples. */
+  private final TreeSet<Long> outOfOrder = new TreeSet<>();
 
   private List<Long> outOfOrderRanges = List.of();
   private final RangeTotals all = new RangeTotals(0);
@@ -70,17 +71,20 @@ final class HeadTotals {
   }
 
   void outOfOrder(long timestampMs, OutOfOrder before, OutOfOrder after) {
-    if (outOfOrder.merge(rangeStartMs(timestampMs), 1L, Long::sum) == 1) {
-      outOfOrderRanges = List.copyOf(outOfOrder.keySet());
-    }
+    addOutOfOrderRange(timestampMs);
     exchanged(before, after);
   }
 
   /** Counts the out-of-order samples of a series read from an image. */
   void outOfOrder(OutOfOrder restored) {
     exchanged(OutOfOrder.NONE, restored);
-    restored.forEachTime(timestampMs -> outOfOrder.merge(rangeStartMs(timestampMs), 1L, Long::sum));
-    outOfOrderRanges = List.copyOf(outOfOrder.keySet());
+    restored.forEachTime(this::addOutOfOrderRange);
+  }
+
+  private void addOutOfOrderRange(long timestampMs) {
+    if (outOfOrder.add(rangeStartMs(timestampMs))) {
+      outOfOrderRanges = List.copyOf(outOfOrder);
+    }
   }
 
   /** Adjusts the totals when a series' out-of-order samples are replaced. */
@@ -95,7 +99,7 @@ final class HeadTotals {
   /** Drops a range whose out-of-order samples were all cut off. */
   void outOfOrderWasCut(long startMs) {
     outOfOrder.remove(startMs);
-    outOfOrderRanges = List.copyOf(outOfOrder.keySet());
+    outOfOrderRanges = List.copyOf(outOfOrder);
   }
 
   List<Long> outOfOrderRanges() {

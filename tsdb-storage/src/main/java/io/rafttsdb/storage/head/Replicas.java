@@ -154,18 +154,15 @@ final class Replicas {
       return;
     }
     BitSet owners = new BitSet();
-    table.forEach(
-        1,
-        table.nextRef(),
-        series -> {
-          Ownership present = series.ownership();
-          if (present != null && series.page.isLive(series.ref)) {
-            Ownership left = present.after(cutUpToMs);
-            series.ownership(left);
-            owners.set(left.owner());
-            left.holes().forEach(hole -> owners.set(hole.owner()));
-          }
-        });
+    table.forEach(series -> {
+      Ownership present = series.ownership();
+      if (present != null && series.page.isLive(series.ref)) {
+        Ownership left = present.after(cutUpToMs);
+        series.ownership(left);
+        owners.set(left.owner());
+        left.holes().forEach(hole -> owners.set(hole.owner()));
+      }
+    });
     keep(owners);
   }
 

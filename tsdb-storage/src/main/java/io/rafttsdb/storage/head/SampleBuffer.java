@@ -12,9 +12,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Samples of one series in columns, sorted by unique timestamps. A sample is a float or a native
- * histogram; the histogram column is omitted if all are floats. Immutable.
+ * histogram; the histogram column is omitted if all are floats. For a histogram the bits are 0; for
+ * a float the histogram is null. Immutable.
  */
-final class SampleBuffer {
+@SuppressWarnings("ArrayRecordComponent") // never compared
+record SampleBuffer(
+    long[] timesMs, long[] bits, @Nullable NativeHistogram @Nullable [] histograms) {
 
   /** Accounted memory of a sample without its histogram. */
   static final int SAMPLE_BYTES = 16;
@@ -23,18 +26,6 @@ final class SampleBuffer {
   private static final int HISTOGRAM_BYTES = 256;
 
   static final SampleBuffer EMPTY = new SampleBuffer(new long[0], new long[0], null);
-
-  private final long[] timesMs;
-  private final long[] bits;
-  private final @Nullable NativeHistogram @Nullable [] histograms;
-
-  /** For a histogram the bits are 0; for a float the histogram is null. */
-  private SampleBuffer(
-      long[] timesMs, long[] bits, @Nullable NativeHistogram @Nullable [] histograms) {
-    this.timesMs = timesMs;
-    this.bits = bits;
-    this.histograms = histograms;
-  }
 
   int count() {
     return timesMs.length;
@@ -130,46 +121,41 @@ final class SampleBuffer {
   }
 
   SampleCursor samples() {
-    return new Cursor(this);
+    return new Cursor();
   }
 
-  private static final class Cursor implements SequentialCursor {
-    private final SampleBuffer buffer;
+  private final class Cursor implements SequentialCursor {
     private int at = -1;
-
-    Cursor(SampleBuffer buffer) {
-      this.buffer = buffer;
-    }
 
     @Override
     public boolean next() {
-      at = Math.min(at + 1, buffer.count());
-      return at < buffer.count();
+      at = Math.min(at + 1, count());
+      return at < count();
     }
 
     @Override
     public boolean isOnSample() {
-      return at >= 0 && at < buffer.count();
+      return at >= 0 && at < count();
     }
 
     @Override
     public long timestampMs() {
-      return buffer.timesMs[at];
+      return timesMs[at];
     }
 
     @Override
     public long valueBits() {
-      return buffer.bits[at];
+      return bits[at];
     }
 
     @Override
     public SampleKind kind() {
-      return buffer.kind(at);
+      return SampleBuffer.this.kind(at);
     }
 
     @Override
     public NativeHistogram histogram() {
-      NativeHistogram histogram = buffer.histogram(at);
+      NativeHistogram histogram = SampleBuffer.this.histogram(at);
       if (histogram == null) {
         throw new IllegalStateException("a histogram was asked for at a float");
       }

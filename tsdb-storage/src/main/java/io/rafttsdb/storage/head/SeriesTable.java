@@ -7,6 +7,7 @@ import io.rafttsdb.storage.model.SampleBatch;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -119,6 +120,11 @@ final class SeriesTable {
       }
       ref = page == null ? pageAfter(ref) : pageEnd;
     }
+  }
+
+  /** Visits all series, dropped ones included. Apply thread only. */
+  void forEach(Consumer<MemSeries> action) {
+    forEach(1, nextRef, action);
   }
 
   void forEachPage(Consumer<SeriesPage> action) {
@@ -302,8 +308,8 @@ final class SeriesTable {
     /** One bit per series: it has no samples after the last cut. */
     private final long[] dropped = new long[SERIES / Long.SIZE];
 
-    /** One bit per series: it has out-of-order samples, so no cut drops it. */
-    private final long[] pinned = new long[SERIES / Long.SIZE];
+    /** One bit per series: it has out-of-order samples, so no cut drops it. Apply thread only. */
+    private final BitSet pinned = new BitSet();
 
     private int count;
 
@@ -342,12 +348,10 @@ final class SeriesTable {
     /** Copies the pinned series in ref order, and returns their count. Apply thread only. */
     int copyPinnedTo(MemSeries[] target) {
       int end = 0;
-      for (int word = 0; word < pinned.length; word++) {
-        for (long bits = pinned[word]; bits != 0; bits &= bits - 1) {
-          MemSeries each = series[(word << 6) + Long.numberOfTrailingZeros(bits)];
-          if (each != null) {
-            target[end++] = each;
-          }
+      for (int slot = pinned.nextSetBit(0); slot >= 0; slot = pinned.nextSetBit(slot + 1)) {
+        MemSeries each = series[slot];
+        if (each != null) {
+          target[end++] = each;
         }
       }
       return end;
@@ -365,27 +369,19 @@ final class SeriesTable {
 
     /** Whether any series has out-of-order samples. Apply thread only. */
     boolean hasPinned() {
-      for (long word : pinned) {
-        if (word != 0) {
-          return true;
-        }
-      }
-      return false;
+      return !pinned.isEmpty();
     }
 
     boolean isPinned(long ref) {
-      int slot = (int) ref & MASK;
-      return (pinned[slot >>> 6] & 1L << slot) != 0;
+      return pinned.get((int) ref & MASK);
     }
 
     void pin(long ref) {
-      int slot = (int) ref & MASK;
-      pinned[slot >>> 6] |= 1L << slot;
+      pinned.set((int) ref & MASK);
     }
 
     void unpin(long ref) {
-      int slot = (int) ref & MASK;
-      pinned[slot >>> 6] &= ~(1L << slot);
+      pinned.clear((int) ref & MASK);
     }
 
     void drop(long ref) {
@@ -396,8 +392,8 @@ final class SeriesTable {
     /** Drops the unpinned series whose samples are all before a time. */
     void dropBefore(long timestampMs) {
       for (int slot = 0; slot < SERIES; slot++) {
-        if (newestMs[slot] < timestampMs && series[slot] != null) {
-          dropped[slot >>> 6] |= 1L << slot & ~pinned[slot >>> 6];
+        if (newestMs[slot] < timestampMs && series[slot] != null && !pinned.get(slot)) {
+          dropped[slot >>> 6] |= 1L << slot;
         }
       }
     }
@@ -446,14 +442,11 @@ final class SeriesTable {
 
     private Map<String, Integer> count() {
       Map<String, Integer> counts = new HashMap<>();
-      table.forEach(
-          1,
-          table.nextRef(),
-          series -> {
-            if (series.page.isLive(series.ref)) {
-              counts.merge(series.labels().metricName(), 1, Integer::sum);
-            }
-          });
+      table.forEach(series -> {
+        if (series.page.isLive(series.ref)) {
+          counts.merge(series.labels().metricName(), 1, Integer::sum);
+        }
+      });
       return counts;
     }
 
