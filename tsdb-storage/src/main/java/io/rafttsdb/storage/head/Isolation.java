@@ -1,5 +1,8 @@
 package io.rafttsdb.storage.head;
 
+import static java.lang.invoke.ConstantBootstraps.fieldVarHandle;
+import static java.lang.invoke.MethodHandles.lookup;
+
 import io.rafttsdb.storage.block.Intervals;
 import io.rafttsdb.storage.head.ChunkStore.ChunkLease;
 import io.rafttsdb.storage.head.HeadSeriesView.CapturedChunk;
@@ -50,15 +53,8 @@ final class Isolation {
 
   private static final VarHandle SLOT = MethodHandles.arrayElementVarHandle(long[].class);
   private static final VarHandle SAMPLES = MethodHandles.arrayElementVarHandle(OutOfOrder[].class);
-  private static final VarHandle POSITION;
-
-  static {
-    try {
-      POSITION = MethodHandles.lookup().findVarHandle(Isolation.class, "position", long.class);
-    } catch (ReflectiveOperationException e) {
-      throw new ExceptionInInitializerError(e);
-    }
-  }
+  private static final VarHandle POSITION =
+      fieldVarHandle(lookup(), "position", VarHandle.class, Isolation.class, long.class);
 
   /** Longs per note: ref, previous sample count, previous newest timestamp. */
   private static final int NOTE_WORDS = 3;

@@ -1,5 +1,8 @@
 package io.rafttsdb.storage.head;
 
+import static java.lang.invoke.ConstantBootstraps.fieldVarHandle;
+import static java.lang.invoke.MethodHandles.lookup;
+
 import io.rafttsdb.storage.chunk.ChunkCut;
 import io.rafttsdb.storage.chunk.Encoding;
 import io.rafttsdb.storage.chunk.HistogramWriter;
@@ -12,7 +15,6 @@ import io.rafttsdb.storage.index.LabelIndex;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.Samples.SampleKind;
-import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import org.jspecify.annotations.Nullable;
 
@@ -35,20 +37,12 @@ final class MemSeries {
   /** Accounted memory of the histogram writer and the idle float writer, without arrays. */
   private static final int HISTOGRAMS_BYTES = 416;
 
-  private static final VarHandle NEWEST;
-  private static final VarHandle TOTAL;
-  private static final VarHandle OUT_OF_ORDER;
-
-  static {
-    try {
-      MethodHandles.Lookup lookup = MethodHandles.lookup();
-      NEWEST = lookup.findVarHandle(MemSeries.class, "newest", HeadChunk.class);
-      OUT_OF_ORDER = lookup.findVarHandle(MemSeries.class, "outOfOrder", OutOfOrder.class);
-      TOTAL = lookup.findVarHandle(MemSeries.class, "total", long.class);
-    } catch (ReflectiveOperationException e) {
-      throw new ExceptionInInitializerError(e);
-    }
-  }
+  private static final VarHandle NEWEST =
+      fieldVarHandle(lookup(), "newest", VarHandle.class, MemSeries.class, HeadChunk.class);
+  private static final VarHandle TOTAL =
+      fieldVarHandle(lookup(), "total", VarHandle.class, MemSeries.class, long.class);
+  private static final VarHandle OUT_OF_ORDER =
+      fieldVarHandle(lookup(), "outOfOrder", VarHandle.class, MemSeries.class, OutOfOrder.class);
 
   /** The page that holds its newest timestamp. */
   final SeriesPage page;

@@ -1,9 +1,11 @@
 package io.rafttsdb.storage.head;
 
+import static java.lang.invoke.ConstantBootstraps.fieldVarHandle;
+import static java.lang.invoke.MethodHandles.lookup;
+
 import io.rafttsdb.storage.chunk.Encoding;
 import io.rafttsdb.storage.chunk.XorReader;
 import io.rafttsdb.storage.head.HeadChunk.ChunkFacts;
-import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,18 +19,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class MemoryChunk extends HeadChunk {
 
-  private static final VarHandle BYTES;
-  private static final VarHandle LINK;
-
-  static {
-    try {
-      MethodHandles.Lookup lookup = MethodHandles.lookup();
-      BYTES = lookup.findVarHandle(MemoryChunk.class, "bytes", byte[].class);
-      LINK = lookup.findVarHandle(MemoryChunk.class, "link", Object.class);
-    } catch (ReflectiveOperationException e) {
-      throw new ExceptionInInitializerError(e);
-    }
-  }
+  private static final VarHandle BYTES =
+      fieldVarHandle(lookup(), "bytes", VarHandle.class, MemoryChunk.class, byte[].class);
+  private static final VarHandle LINK =
+      fieldVarHandle(lookup(), "link", VarHandle.class, MemoryChunk.class, Object.class);
 
   /**
    * The previous chunk in memory, the {@link DiskChunk#packed} array of earlier chunks on disk, or
