@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,23 +39,46 @@ final class IndexQuery<E extends Exception> {
     this.index = index;
   }
 
-  /** A matcher, and the non-empty values of its label that name or remove a series. */
-  private record Condition(Matcher matcher, ValueTest test, boolean names) {
+  /**
+   * A matcher, and the non-empty values of its label that name or remove a series.
+   *
+   * @param isWanted accepts those values
+   * @param literals all of them, or null if they can't be listed
+   * @param prefix all of them begin with it, which spares most of the matching
+   */
+  record Condition(
+      Matcher matcher,
+      boolean names,
+      Predicate<String> isWanted,
+      @Nullable Set<String> literals,
+      String prefix) {
+
     static Condition of(Matcher matcher) {
-      ValueTest positive = ValueTest.of(matcher);
-      boolean negative =
-          switch (matcher.type()) {
-            case EQUAL, REGEX -> false;
-            case NOT_EQUAL, NOT_REGEX -> true;
-          };
+      Matcher.Type type = matcher.type();
+      boolean isRegex = type == Matcher.Type.REGEX || type == Matcher.Type.NOT_REGEX;
+      boolean isNegative = type == Matcher.Type.NOT_EQUAL || type == Matcher.Type.NOT_REGEX;
+      String text = matcher.value();
+      Set<String> literals = isRegex ? LiteralRegex.values(text) : Set.of(text);
+      String prefix = literals == null ? LiteralRegex.prefix(text) : "";
+      Predicate<String> positive;
+      if (literals != null) {
+        positive = literals::contains;
+      } else if (text.equals(".*")) {
+        positive = value -> true;
+      } else if (text.equals(".+")) {
+        positive = value -> !value.isEmpty();
+      } else {
+        positive = value -> value.startsWith(prefix) && matcher.matches(value) != isNegative;
+      }
       boolean names = !matcher.matchesEmpty();
       // Named are the values that the matcher accepts, removed those that it refuses.
-      ValueTest test = names == negative ? value -> !positive.accepts(value) : positive;
-      return new Condition(matcher, test, names);
+      return names == isNegative
+          ? new Condition(matcher, names, positive.negate(), null, "")
+          : new Condition(matcher, names, positive, literals, prefix);
     }
 
     boolean isListed() {
-      return test instanceof ValueTest.Literals;
+      return literals != null;
     }
   }
 
@@ -83,7 +107,7 @@ final class IndexQuery<E extends Exception> {
       series = seriesWith(condition);
     } else if (found.count() >= index.valueCount(condition.matcher.name())) {
       long countMax = LISTED_PER_SERIES * (long) found.count();
-      series = index.series(condition.matcher.name(), condition.test, countMax);
+      series = index.series(condition, countMax);
     }
     if (series == null) {
       return filter(condition.matcher, found);
@@ -93,14 +117,15 @@ final class IndexQuery<E extends Exception> {
 
   private Refs seriesWith(Condition condition) throws E {
     String name = condition.matcher.name();
-    if (condition.test instanceof ValueTest.Literals(var values)) {
+    Set<String> values = condition.literals;
+    if (values != null) {
       List<Refs> lists = new ArrayList<>();
       for (String value : values) {
         lists.add(index.series(name, value));
       }
       return Refs.union(lists);
     }
-    return requireNonNull(index.series(name, condition.test, Long.MAX_VALUE));
+    return requireNonNull(index.series(condition, Long.MAX_VALUE));
   }
 
   /** Series often share a value, which is then tried once. */
@@ -129,63 +154,10 @@ final class IndexQuery<E extends Exception> {
     Refs series(String name, String value) throws E;
 
     /** Null if there are more than {@code countMax} postings; stops reading at that point. */
-    @Nullable Refs series(String name, ValueTest test, long countMax) throws E;
+    @Nullable Refs series(Condition condition, long countMax) throws E;
 
     int valueCount(String name);
 
     Labels labelsOf(long ref) throws E;
-  }
-
-  /** The condition that a matcher sets for the values of its label, without its negation. */
-  @FunctionalInterface
-  interface ValueTest {
-
-    boolean accepts(String value);
-
-    default String commonPrefix() {
-      return "";
-    }
-
-    record Literals(Set<String> values) implements ValueTest {
-      @Override
-      public boolean accepts(String value) {
-        return values.contains(value);
-      }
-    }
-
-    /** Values with a prefix that an expression matches; the prefix spares most of the matching. */
-    record Expression(String prefix, Matcher regex) implements ValueTest {
-      @Override
-      public boolean accepts(String value) {
-        return value.startsWith(prefix) && regex.matches(value);
-      }
-
-      @Override
-      public String commonPrefix() {
-        return prefix;
-      }
-    }
-
-    static ValueTest of(Matcher matcher) {
-      return switch (matcher.type()) {
-        case EQUAL, NOT_EQUAL -> new Literals(Set.of(matcher.value()));
-        case REGEX -> ofRegex(matcher);
-        case NOT_REGEX -> ofRegex(new Matcher(Matcher.Type.REGEX, matcher.name(), matcher.value()));
-      };
-    }
-
-    private static ValueTest ofRegex(Matcher regex) {
-      String expression = regex.value();
-      if (expression.equals(".*")) {
-        return value -> true;
-      }
-      if (expression.equals(".+")) {
-        return value -> !value.isEmpty();
-      }
-      Set<String> literals = LiteralRegex.values(expression);
-      return literals == null
-          ? new Expression(LiteralRegex.prefix(expression), regex)
-          : new Literals(literals);
-    }
   }
 }

@@ -7,8 +7,8 @@ import io.rafttsdb.storage.file.FileScanner;
 import io.rafttsdb.storage.file.ReadableFile;
 import io.rafttsdb.storage.file.ReadableFile.ReadInterrupted;
 import io.rafttsdb.storage.index.IndexFormat.Toc;
+import io.rafttsdb.storage.index.IndexQuery.Condition;
 import io.rafttsdb.storage.index.IndexQuery.PostingsSource;
-import io.rafttsdb.storage.index.IndexQuery.ValueTest;
 import io.rafttsdb.storage.index.SeriesCursor.SeriesScanner;
 import io.rafttsdb.storage.model.CorruptFile;
 import io.rafttsdb.storage.model.Labels;
@@ -160,14 +160,14 @@ public final class IndexReader {
     }
 
     @Override
-    public @Nullable Refs series(String name, ValueTest test, long countMax) throws IOException {
+    public @Nullable Refs series(Condition condition, long countMax) throws IOException {
       List<Refs> matching = new ArrayList<>();
       long[] left = {countMax};
       table.forEach(
-          name,
-          test.commonPrefix(),
+          condition.matcher().name(),
+          condition.prefix(),
           (value, position) -> {
-            if (test.accepts(new String(value, UTF_8))) {
+            if (condition.isWanted().test(new String(value, UTF_8))) {
               left[0] -= countMax == Long.MAX_VALUE ? 0 : count(position);
               if (left[0] >= 0) {
                 matching.add(postings(file, position));

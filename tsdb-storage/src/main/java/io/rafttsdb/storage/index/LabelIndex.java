@@ -1,11 +1,13 @@
 package io.rafttsdb.storage.index;
 
+import static java.lang.invoke.ConstantBootstraps.fieldVarHandle;
+import static java.lang.invoke.MethodHandles.lookup;
+
+import io.rafttsdb.storage.index.IndexQuery.Condition;
 import io.rafttsdb.storage.index.IndexQuery.PostingsSource;
-import io.rafttsdb.storage.index.IndexQuery.ValueTest;
 import io.rafttsdb.storage.model.HeadStats.LabelCounts;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
-import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -173,11 +175,12 @@ public final class LabelIndex {
       }
 
       @Override
-      public @Nullable Refs series(String name, ValueTest test, long countMax) {
+      public @Nullable Refs series(Condition condition, long countMax) {
         List<Refs> matching = new ArrayList<>();
         long left = countMax;
-        for (Map.Entry<String, PostingsList> value : values(name).entrySet()) {
-          if (test.accepts(value.getKey())) {
+        for (Map.Entry<String, PostingsList> value :
+            values(condition.matcher().name()).entrySet()) {
+          if (condition.isWanted().test(value.getKey())) {
             Refs refs = value.getValue().below(endRef);
             left -= refs.count();
             if (left < 0) {
@@ -268,18 +271,10 @@ public final class LabelIndex {
    */
   static final class PostingsList {
 
-    private static final VarHandle COUNT;
-    private static final VarHandle REFS;
-
-    static {
-      try {
-        MethodHandles.Lookup lookup = MethodHandles.lookup();
-        COUNT = lookup.findVarHandle(PostingsList.class, "count", int.class);
-        REFS = lookup.findVarHandle(PostingsList.class, "refs", Object.class);
-      } catch (ReflectiveOperationException e) {
-        throw new ExceptionInInitializerError(e);
-      }
-    }
+    private static final VarHandle COUNT =
+        fieldVarHandle(lookup(), "count", VarHandle.class, PostingsList.class, int.class);
+    private static final VarHandle REFS =
+        fieldVarHandle(lookup(), "refs", VarHandle.class, PostingsList.class, Object.class);
 
     final byte[] labelBytes;
 
