@@ -142,7 +142,7 @@ public final class ChunkStore implements Closeable {
     files.rotate();
     NamedChunks named = new NamedChunks(table, Math.toIntExact(namedCount + restoredCount));
     for (Path file : files.endedPaths()) {
-      HeadChunkScan.ended(file, bytes -> {}, named::look);
+      HeadChunkScan.ended(file, named::look);
     }
     if (named.foundCount != namedCount + restoredCount) {
       throw new CorruptFile(
@@ -370,7 +370,7 @@ public final class ChunkStore implements Closeable {
     /** {@code count} is the number of chunks on disk over all series of the image. */
     NamedChunks(SeriesTable table, int count) {
       named = new long[count];
-      table.forEach(1, table.nextRef(), this::add);
+      table.forEach(this::add);
       Arrays.sort(named);
     }
 

@@ -57,10 +57,6 @@ final class HeadChunkFile {
     return number;
   }
 
-  long readableBytes() {
-    return view.readableBytes;
-  }
-
   void grown(long forcedBytes) throws IOException {
     View before = view;
     long unmapped = forcedBytes - before.mappedBytes;

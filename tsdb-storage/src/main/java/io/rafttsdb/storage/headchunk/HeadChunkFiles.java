@@ -258,12 +258,6 @@ public final class HeadChunkFiles implements Closeable {
     return ended.values().stream().map(HeadChunkFile::path).toList();
   }
 
-  public synchronized long sizeBytes() {
-    Growing present = growing;
-    long growingBytes = present == null ? 0 : present.file.readableBytes();
-    return growingBytes + ended.values().stream().mapToLong(HeadChunkFile::readableBytes).sum();
-  }
-
   /** Hard-links all finished files into an empty directory; returns their numbers, ascending. */
   public synchronized List<Integer> link(Path into) throws IOException {
     checkOpen();
@@ -315,13 +309,6 @@ public final class HeadChunkFiles implements Closeable {
       throw new UsedAfterClose("Head chunks in " + directory);
     }
     return new HeadChunkLease(epoch);
-  }
-
-  /** Reads a chunk. Its file must not be deleted meanwhile. */
-  public FlushedChunk read(long place) throws IOException {
-    try (HeadChunkLease lease = acquire()) {
-      return lease.read(place);
-    }
   }
 
   /** Files are unmapped when the last lease is closed. Unforced chunks may be lost. */

@@ -26,7 +26,6 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -43,15 +42,12 @@ public final class HeadChunkScan {
   /**
    * Verifies a finished file, live or in a snapshot, and passes on its chunks in order, up to the
    * first damage.
-   *
-   * @param beforeRead gets the size of each read beforehand, and may block to throttle it
    */
-  public static void ended(Path path, LongConsumer beforeRead, Consumer<FlushedChunk> chunks)
-      throws IOException {
+  public static void ended(Path path, Consumer<FlushedChunk> chunks) throws IOException {
     int number =
         HeadChunkFormat.number(String.valueOf(path.getFileName()))
             .orElseThrow(() -> new IllegalArgumentException(path + " is no file of Head chunks"));
-    try (ChannelFile file = ChannelFile.open(path, beforeRead)) {
+    try (ChannelFile file = ChannelFile.open(path, bytes -> {})) {
       HeadChunkRecord.checkHeader(file, number);
       Found found = records(file, number, chunks);
       if (found.damage != null) {

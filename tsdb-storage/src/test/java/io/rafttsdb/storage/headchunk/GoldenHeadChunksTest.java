@@ -1,5 +1,6 @@
 package io.rafttsdb.storage.headchunk;
 
+import static io.rafttsdb.storage.headchunk.RandomChunks.read;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.chunk.Chunk;
@@ -66,11 +67,11 @@ class GoldenHeadChunksTest {
     try (HeadChunkFiles files =
         HeadChunkFiles.open(new LocalDisk(), directory, 1 << 20, Runnable::run).files()) {
       for (int i = 0; i < CHUNKS.size(); i++) {
-        CHUNKS.get(i).assertIs(files.read(PLACES.get(i)));
+        CHUNKS.get(i).assertIs(read(files, PLACES.get(i)));
       }
     }
     List<Long> found = new ArrayList<>();
-    HeadChunkScan.ended(file, bytes -> {}, chunk -> found.add(chunk.place()));
+    HeadChunkScan.ended(file, chunk -> found.add(chunk.place()));
     assertThat(found).isEqualTo(PLACES);
   }
 }

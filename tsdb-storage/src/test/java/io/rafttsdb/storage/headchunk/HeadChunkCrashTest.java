@@ -1,5 +1,6 @@
 package io.rafttsdb.storage.headchunk;
 
+import static io.rafttsdb.storage.headchunk.RandomChunks.read;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.file.CrashingDisk;
@@ -133,10 +134,10 @@ class HeadChunkCrashTest {
     try (HeadChunkFiles files = opened.files()) {
       for (int number : files.endedFiles()) {
         Path path = directory.resolve(HeadChunkFormat.name(number));
-        HeadChunkScan.ended(path, bytes -> {}, found -> chunks.put(found.place(), found));
+        HeadChunkScan.ended(path, found -> chunks.put(found.place(), found));
       }
       for (Map.Entry<Long, FlushedChunk> entry : chunks.entrySet()) {
-        FlushedChunk read = files.read(entry.getKey());
+        FlushedChunk read = read(files, entry.getKey());
         new Owned(read.seriesRef(), read.chunk()).assertIs(entry.getValue());
       }
     }

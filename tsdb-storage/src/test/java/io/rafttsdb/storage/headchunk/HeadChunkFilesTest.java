@@ -1,5 +1,6 @@
 package io.rafttsdb.storage.headchunk;
 
+import static io.rafttsdb.storage.headchunk.RandomChunks.read;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -75,24 +76,23 @@ class HeadChunkFilesTest {
       assertThat(HeadChunkPlace.file(place)).isEqualTo(1);
       assertThat(HeadChunkPlace.offset(place)).isEqualTo(HeadChunkFormat.HEADER_BYTES);
       assertThat(files.isForced(place)).isFalse();
-      assertThatThrownBy(() -> files.read(place))
+      assertThatThrownBy(() -> read(files, place))
           .isInstanceOf(CorruptFile.class)
           .hasMessageContaining("at offset 16: expected a chunk, found a file that can be read up");
 
       files.force();
       assertThat(files.isForced(place)).isTrue();
-      first.assertIs(files.read(place));
-      assertThat(files.read(place).place()).isEqualTo(place);
+      first.assertIs(read(files, place));
+      assertThat(read(files, place).place()).isEqualTo(place);
 
       Owned second = chunks.next();
       long next = append(files, second);
       assertThat(next).isGreaterThan(place);
       assertThat(files.isForced(next)).isFalse();
-      first.assertIs(files.read(place));
+      first.assertIs(read(files, place));
       files.rotate();
       assertThat(files.isForced(next)).isTrue();
-      second.assertIs(files.read(next));
-      assertThat(files.sizeBytes()).isEqualTo(Files.size(file(1)));
+      second.assertIs(read(files, next));
     }
   }
 
@@ -173,13 +173,13 @@ class HeadChunkFilesTest {
       assertThat(unmaps).isEmpty();
       another.close();
       assertThat(unmaps).hasSize(1);
-      assertThatThrownBy(() -> files.read(place))
+      assertThatThrownBy(() -> read(files, place))
           .isInstanceOf(CorruptFile.class)
           .hasMessageContaining("found no such file");
       assertThatThrownBy(() -> another.read(keptPlace)).isInstanceOf(UsedAfterClose.class);
-      kept.assertIs(files.read(keptPlace));
+      kept.assertIs(read(files, keptPlace));
       unmaps.getFirst().run();
-      kept.assertIs(files.read(keptPlace));
+      kept.assertIs(read(files, keptPlace));
     }
     assertThat(unmaps).hasSize(2);
   }
@@ -242,14 +242,13 @@ class HeadChunkFilesTest {
       HeadChunkFiles.restore(DISK, snapshot, target);
       try (HeadChunkFiles files = open(target).files()) {
         assertThat(files.endedFiles()).containsExactly(1, 2);
-        owned.get(0).assertIs(files.read(places.get(0)));
-        owned.get(1).assertIs(files.read(places.get(1)));
+        owned.get(0).assertIs(read(files, places.get(0)));
+        owned.get(1).assertIs(read(files, places.get(1)));
         assertThat(HeadChunkPlace.file(append(files, owned.get(2)))).isEqualTo(3);
       }
     }
     assertThat(names()).containsExactly("000001", "000002", "000003", "other", "snapshot");
-    HeadChunkScan.ended(
-        snapshot.resolve("000002"), bytes -> {}, found -> owned.get(1).assertIs(found));
+    HeadChunkScan.ended(snapshot.resolve("000002"), found -> owned.get(1).assertIs(found));
   }
 
   @Test
@@ -267,7 +266,7 @@ class HeadChunkFilesTest {
     Opened opened = open(directory);
     try (HeadChunkFiles files = opened.files()) {
       assertThat(opened.cutBytes()).isEqualTo(3);
-      owned.assertIs(files.read(place));
+      owned.assertIs(read(files, place));
       assertThat(files.endedFiles()).containsExactly(1);
       assertThat(Files.size(file(1))).isEqualTo(before.length - 3 + HeadChunkFormat.MARK_BYTES);
     }
@@ -371,7 +370,7 @@ class HeadChunkFilesTest {
         channel.truncate(0);
       }
       long last = place;
-      assertThatThrownBy(() -> files.read(last))
+      assertThatThrownBy(() -> read(files, last))
           .isInstanceOf(IOException.class)
           .hasMessageContaining("000001 can't be read");
     }
@@ -404,7 +403,7 @@ class HeadChunkFilesTest {
       assertThatThrownBy(() -> append(files, owned)).hasMessageContaining("not written any more");
       assertThatThrownBy(files::rotate).hasMessageContaining("not written any more");
       assertThat(files.isForced(lost)).isFalse();
-      owned.assertIs(files.read(place));
+      owned.assertIs(read(files, place));
     }
   }
 }

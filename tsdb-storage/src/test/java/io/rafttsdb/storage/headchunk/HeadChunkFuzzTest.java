@@ -1,5 +1,6 @@
 package io.rafttsdb.storage.headchunk;
 
+import static io.rafttsdb.storage.headchunk.RandomChunks.read;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -68,7 +69,7 @@ class HeadChunkFuzzTest {
 
   private List<FlushedChunk> scan(Path file) throws IOException {
     List<FlushedChunk> chunks = new ArrayList<>();
-    HeadChunkScan.ended(file, bytes -> {}, chunks::add);
+    HeadChunkScan.ended(file, chunks::add);
     return chunks;
   }
 
@@ -124,7 +125,7 @@ class HeadChunkFuzzTest {
     try (HeadChunkFiles files = opened.files()) {
       for (Map.Entry<Long, Owned> entry : appended.entrySet()) {
         try {
-          entry.getValue().assertIs(files.read(entry.getKey()));
+          entry.getValue().assertIs(read(files, entry.getKey()));
         } catch (CorruptFile e) {
           unread++;
         }
@@ -177,13 +178,13 @@ class HeadChunkFuzzTest {
         long place = HeadChunkPlace.of(1, offset);
         Owned owned = appended.get(place);
         if (owned == null) {
-          assertThatThrownBy(() -> files.read(place)).isInstanceOf(CorruptFile.class);
+          assertThatThrownBy(() -> read(files, place)).isInstanceOf(CorruptFile.class);
         } else {
-          owned.assertIs(files.read(place));
+          owned.assertIs(read(files, place));
         }
       }
       for (long place : new long[] {0, 1, -1, Long.MIN_VALUE, Long.MAX_VALUE}) {
-        assertThatThrownBy(() -> files.read(place)).isInstanceOf(CorruptFile.class);
+        assertThatThrownBy(() -> read(files, place)).isInstanceOf(CorruptFile.class);
       }
     }
   }

@@ -1,5 +1,6 @@
 package io.rafttsdb.storage.headchunk;
 
+import static io.rafttsdb.storage.headchunk.RandomChunks.read;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.file.Disk;
@@ -186,7 +187,7 @@ class HeadChunkModelTest {
         boolean isForced = entry.getKey() < forcedEnd;
         assertThat(files.isForced(entry.getKey())).isEqualTo(isForced);
         if (isForced) {
-          entry.getValue().assertIs(files.read(entry.getKey()));
+          entry.getValue().assertIs(read(files, entry.getKey()));
         }
       }
       List<Long> ended = new ArrayList<>();
@@ -194,7 +195,6 @@ class HeadChunkModelTest {
         Path path = directory.resolve(HeadChunkFormat.name(number));
         HeadChunkScan.ended(
             path,
-            bytes -> {},
             found -> {
               RandomChunks.assertAppended(appended, found);
               ended.add(found.place());

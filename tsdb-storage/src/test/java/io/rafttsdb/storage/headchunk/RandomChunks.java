@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.chunk.Chunk;
 import io.rafttsdb.storage.chunk.Encoding;
+import io.rafttsdb.storage.headchunk.HeadChunkFiles.HeadChunkLease;
 import io.rafttsdb.storage.headchunk.HeadChunkFiles.HeadChunkLease.FlushedChunk;
+import java.io.IOException;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -35,6 +37,13 @@ final class RandomChunks {
 
     void assertIs(FlushedChunk read) {
       assertThat(is(read)).as("%s is %s", read, this).isTrue();
+    }
+  }
+
+  /** Reads one chunk under a lease of its own. */
+  static FlushedChunk read(HeadChunkFiles files, long place) throws IOException {
+    try (HeadChunkLease lease = files.acquire()) {
+      return lease.read(place);
     }
   }
 
