@@ -48,7 +48,7 @@ class AttachmentsTest {
   }
 
   private static AppendResult judged(int stored, Attached attached) {
-    return new AppendResult.Judged(stored, 0, 0, 0, List.of(), attached);
+    return new AppendResult.Judged(stored, 0, 0, 0, List.of(), attached, 0);
   }
 
   private SelectedExemplars exemplars(Matcher... matchers) {

@@ -194,7 +194,8 @@ final class ModelShard {
         refused.size(),
         (int) histograms,
         refused.subList(0, kept),
-        attachments.append(batch, row -> seriesOf(batch, row)));
+        attachments.append(batch, row -> seriesOf(batch, row)),
+        0);
   }
 
   private @Nullable Labels seriesOf(SampleBatch batch, int row) {

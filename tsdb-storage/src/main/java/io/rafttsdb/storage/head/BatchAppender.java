@@ -6,7 +6,6 @@ import io.rafttsdb.storage.model.AppendResult;
 import io.rafttsdb.storage.model.AppendResult.Attached;
 import io.rafttsdb.storage.model.AppendResult.Reason;
 import io.rafttsdb.storage.model.AppendResult.Refused;
-import io.rafttsdb.storage.model.IngestSettings;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.Replica;
@@ -25,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * Validates the samples of a request in order and stores the valid ones. The outcome depends only
  * on the Head and the request.
  *
- * <p>Owned by the apply thread.
+ * <p>For one request, on the apply thread.
  */
 final class BatchAppender {
 
@@ -38,50 +37,50 @@ final class BatchAppender {
   private static final int TOUCH_ROWS = 64;
 
   private final HeadContents contents;
-  private final SampleLookup lookup;
+  private final SampleBatch batch;
+  private final Settings settings;
 
-  /** Samples stored since {@link #takeStoredCount}. */
-  private long storedCount;
+  /** Samples from this time on may create or extend a series. Fixed at the start of the request. */
+  private final long minValidMs;
 
-  /** Keeps the reads of {@link MemSeries#touch} from being optimized away. */
-  @SuppressWarnings("UnusedVariable")
-  private long touched;
+  /** Start of the out-of-order window, fixed likewise; meaningless without a window. */
+  private final long windowStartMs;
 
-  BatchAppender(HeadContents contents) {
+  private int stored;
+  private int repeated;
+  private int duplicates;
+  private int refusedCount;
+  private int refusedHistograms;
+  private final List<Refused> refused = new ArrayList<>();
+
+  BatchAppender(HeadContents contents, Settings settings, SampleBatch batch) {
     this.contents = contents;
-    this.lookup = new SampleLookup(contents.chunks);
+    this.settings = settings;
+    this.batch = batch;
+    minValidMs = contents.minValidMs();
+    windowStartMs = contents.behindNewest(settings.outOfOrderWindowMs());
   }
 
-  long takeStoredCount() {
-    long count = storedCount;
-    storedCount = 0;
-    return count;
-  }
-
-  public AppendResult append(SampleBatch batch) {
-    Settings present = contents.settings();
-    if (present == null) {
-      return new AppendResult.NoSettings();
-    }
+  AppendResult append() {
     @Nullable MemSeries[] named = new MemSeries[batch.rowCount()];
-    long unknown = findByRef(batch, named);
+    long unknown = findByRef(named);
     if (unknown != SampleBatch.NO_REF) {
       return new AppendResult.UnknownRef(unknown);
     }
-    Verdicts verdicts = new Verdicts();
-    Bounds bounds = contents.bounds(present);
     for (int start = 0; start < named.length; start += TOUCH_ROWS) {
       int end = Math.min(start + TOUCH_ROWS, named.length);
-      touched = MemSeries.touch(named, start, end);
+      contents.touched = MemSeries.touch(named, start, end);
       for (int row = start; row < end; row++) {
-        appendRow(batch, row, named[row], present, bounds, verdicts);
+        appendRow(row, named[row] == null ? find(row) : named[row]);
       }
     }
-    return verdicts.result(batch.hasAttachments() ? appendAttachments(batch) : Attached.NONE);
+    Attached attached = batch.hasAttachments() ? appendAttachments() : Attached.NONE;
+    return new AppendResult.Judged(
+        stored, repeated, refusedCount, refusedHistograms, refused, attached, duplicates);
   }
 
   /** Resolves the rows that have a ref to their series. Returns the first unknown ref, if any. */
-  private long findByRef(SampleBatch batch, @Nullable MemSeries[] named) {
+  private long findByRef(@Nullable MemSeries[] named) {
     for (int row = 0; row < named.length; row++) {
       long ref = batch.ref(row);
       if (ref != SampleBatch.NO_REF) {
@@ -95,38 +94,38 @@ final class BatchAppender {
     return SampleBatch.NO_REF;
   }
 
-  private @Nullable MemSeries findByLabels(Labels labels) {
-    long ref = contents.table.refOf(labels);
+  /** The series of a row, or null if it does not exist yet. */
+  private @Nullable MemSeries find(int row) {
+    long ref = batch.ref(row);
+    if (ref == SampleBatch.NO_REF) {
+      ref = contents.table.refOf(batch.definition(row));
+    }
     return ref == SampleBatch.NO_REF ? null : contents.table.series(ref);
   }
 
-  private void appendRow(
-      SampleBatch batch,
-      int row,
-      @Nullable MemSeries named,
-      Settings settings,
-      Bounds bounds,
-      Verdicts verdicts) {
+  private void appendRow(int row, @Nullable MemSeries existing) {
     long rangeMs = settings.blockRangeMs();
-    MemSeries series = named == null ? findByLabels(batch.definition(row)) : named;
+    MemSeries series = existing;
     Sender sender = batch.sender(row);
     if (series != null && sender != null) {
-      takeOver(series, sender, batch, row, settings.ingest(), bounds);
+      takeOver(series, sender, row);
     }
     boolean noted = false;
     for (int i = batch.sampleStart(row); i < batch.sampleEnd(row); i++) {
       long timestampMs = batch.timestampMs(i);
       NativeHistogram histogram = batch.histogram(i);
-      if (series != null && sender != null && isDuplicate(series, sender, settings, timestampMs)) {
-        verdicts.duplicates += batch.isStart(i) ? 0 : 1;
+      if (series != null
+          && sender != null
+          && judge(series, sender, timestampMs) != ReplicaVerdict.TAKEN) {
+        duplicates += batch.isStart(i) ? 0 : 1;
         continue;
       }
       boolean isInOrder =
-          timestampMs >= bounds.minValidMs() && (series == null || timestampMs > series.newestMs());
+          timestampMs >= minValidMs && (series == null || timestampMs > series.newestMs());
       if (batch.isStart(i) && !(isInOrder && isAfterAll(series, timestampMs))) {
         continue;
       }
-      if (!isInOrder && !isNew(series, batch, row, i, bounds, verdicts)) {
+      if (!isInOrder && !isNew(series, row, i)) {
         continue;
       }
       if (series == null) {
@@ -134,7 +133,7 @@ final class BatchAppender {
         Reason beyond =
             contents.limits.refusal(labels, settings.ingest(), contents.totals.seriesCount());
         if (beyond != null) {
-          verdicts.refused(row, i, histogram != null, beyond);
+          refuse(row, i, beyond);
           continue;
         }
         series = create(labels); // older states exclude it by its ref: no undo note
@@ -143,48 +142,41 @@ final class BatchAppender {
       }
       noted = true;
       if (sender != null) {
-        own(series, sender.replica(), batch, i, settings.ingest());
+        own(series, sender.replica(), i);
       }
       if (isInOrder) {
         store(series, timestampMs, batch.valueBits(i), histogram, rangeMs);
       } else {
         contents.outOfOrder.insert(series, timestampMs, batch.valueBits(i), histogram, rangeMs);
       }
-      stored(timestampMs);
-      verdicts.stored++;
+      contents.stored(timestampMs);
+      stored++;
     }
   }
 
   /** Makes the sender the owner of the series if its row justifies a takeover. */
-  private void takeOver(
-      MemSeries series,
-      Sender sender,
-      SampleBatch batch,
-      int row,
-      IngestSettings settings,
-      Bounds bounds) {
+  private void takeOver(MemSeries series, Sender sender, int row) {
     Ownership present = series.ownership();
     int last = batch.sampleEnd(row) - 1;
     if (present == null
         || last < batch.sampleStart(row)
-        || batch.timestampMs(last) < bounds.minValidMs()
+        || batch.timestampMs(last) < minValidMs
         || contents.replicas.isSame(present.owner(), sender.replica())) {
       return;
     }
     long newestMs = series.newestMs();
     long timestampMs = batch.timestampMs(last);
     Takeover reason = null;
-    Ownership changed = present;
-    if (judge(series, sender, settings, timestampMs) == ReplicaVerdict.TAKES_OVER) {
+    if (judge(series, sender, timestampMs) == ReplicaVerdict.TAKES_OVER) {
       reason = timestampMs - newestMs > present.lateMs() ? Takeover.LATE : Takeover.PREFERRED;
     } else if (sender.standsIn() && timestampMs > newestMs - present.lateMs()) {
       reason = Takeover.STALE;
-    } else if (timestampMs > newestMs && isUpAgain(series, batch, last)) {
+    } else if (timestampMs > newestMs && isUpAgain(series, last)) {
       reason = Takeover.DOWN;
     }
     if (reason != null) {
       int id = contents.replicas.enter(sender.replica());
-      changed =
+      Ownership changed =
           reason == Takeover.DOWN
               ? present.takenOverAtOnce(id, newestMs)
               : present.takenOver(id, newestMs);
@@ -195,34 +187,31 @@ final class BatchAppender {
   }
 
   /** Whether the owner failed to scrape the target and this replica succeeded. */
-  private static boolean isUpAgain(MemSeries series, SampleBatch batch, int sample) {
+  private boolean isUpAgain(MemSeries series, int sample) {
     return batch.histogram(sample) == null
         && batch.valueBits(sample) == UP
         && series.endsWith(DOWN, null)
         && series.labels().metricName().equals("up");
   }
 
-  private ReplicaVerdict judge(
-      MemSeries series, Sender sender, IngestSettings settings, long timestampMs) {
+  private ReplicaVerdict judge(MemSeries series, Sender sender, long timestampMs) {
     return contents.replicas.judge(
-        series, sender.replica(), settings, contents.immutableHeads.cutUpToMs(), timestampMs);
-  }
-
-  private boolean isDuplicate(
-      MemSeries series, Sender sender, Settings settings, long timestampMs) {
-    return judge(series, sender, settings.ingest(), timestampMs) != ReplicaVerdict.TAKEN;
+        series,
+        sender.replica(),
+        settings.ingest(),
+        contents.immutableHeads.cutUpToMs(),
+        timestampMs);
   }
 
   /** Updates the series' ownership before a sample of the replica is stored. */
-  private void own(
-      MemSeries series, Replica replica, SampleBatch batch, int sample, IngestSettings settings) {
+  private void own(MemSeries series, Replica replica, int sample) {
     Ownership present = series.ownership();
     if (present == null) {
       int id = contents.replicas.enter(replica);
       if (id == Replicas.NOBODY) {
         return; // no free id: store it as if it had no replica
       }
-      present = Ownership.begun(id, (int) settings.failoverTimeoutMs());
+      present = Ownership.begun(id, (int) settings.ingest().failoverTimeoutMs());
     }
     long timestampMs = batch.timestampMs(sample);
     boolean isRegular =
@@ -245,36 +234,38 @@ final class BatchAppender {
   }
 
   /** Returns true if a sample that is not in order should be stored; else records its verdict. */
-  private boolean isNew(
-      @Nullable MemSeries series,
-      SampleBatch batch,
-      int row,
-      int i,
-      Bounds bounds,
-      Verdicts verdicts) {
+  private boolean isNew(@Nullable MemSeries series, int row, int i) {
     long timestampMs = batch.timestampMs(i);
-    Reason refusal = bounds.refusalOf(timestampMs);
-    if (refusal == null) {
-      Stored found =
-          series == null
-              ? Stored.NOTHING
-              : lookup.find(
-                  series,
-                  timestampMs,
-                  batch.valueBits(i),
-                  batch.histogram(i),
-                  contents.immutableHeads.cutUpToMs());
-      if (found == Stored.SAME_VALUE) {
-        verdicts.repeated++;
-        return false;
-      }
-      refusal =
-          found == Stored.OTHER_VALUE ? Reason.DUPLICATE : bounds.refusalOutOfOrder(timestampMs);
+    boolean hasWindow = settings.outOfOrderWindowMs() > 0;
+    boolean isInWindow = hasWindow && timestampMs >= windowStartMs;
+    if (timestampMs < minValidMs && !isInWindow) {
+      refuse(row, i, hasWindow ? Reason.TOO_OLD : Reason.OUT_OF_BOUNDS);
+      return false;
     }
-    if (refusal != null) {
-      verdicts.refused(row, i, batch.histogram(i) != null, refusal);
+    long cutUpToMs = contents.immutableHeads.cutUpToMs();
+    Stored found =
+        series == null
+            ? Stored.NOTHING
+            : contents.lookup.find(
+                series, timestampMs, batch.valueBits(i), batch.histogram(i), cutUpToMs);
+    if (found == Stored.SAME_VALUE) {
+      repeated++;
+    } else if (found == Stored.OTHER_VALUE) {
+      refuse(row, i, Reason.DUPLICATE);
+    } else if (isInWindow || contents.takesLate()) {
+      return true;
+    } else {
+      refuse(row, i, hasWindow ? Reason.TOO_OLD : Reason.OUT_OF_ORDER);
     }
-    return refusal == null;
+    return false;
+  }
+
+  private void refuse(int row, int sample, Reason reason) {
+    if (refusedCount < AppendResult.REFUSED_KEPT_MAX) {
+      refused.add(new Refused(row, sample, reason));
+    }
+    refusedCount++;
+    refusedHistograms += batch.histogram(sample) == null ? 0 : 1;
   }
 
   private void store(
@@ -316,11 +307,6 @@ final class BatchAppender {
     }
   }
 
-  private void stored(long timestampMs) {
-    storedCount++;
-    contents.stored(timestampMs);
-  }
-
   private MemSeries create(Labels labels) {
     long ref = contents.table.nextRef();
     byte[][] shared = contents.index.add(ref, labels); // readers skip unpublished refs
@@ -333,118 +319,44 @@ final class BatchAppender {
    * Stores a request's exemplars and metadata, after its samples. An exemplar is rejected unless
    * its series is in the Head by then.
    */
-  private Attached appendAttachments(SampleBatch batch) {
-    int stored = 0;
-    int repeated = 0;
+  private Attached appendAttachments() {
+    int added = 0;
+    int known = 0;
     int outOfOrder = 0;
     int tooLong = 0;
     int withoutSeries = 0;
     for (RowExemplar each : batch.exemplars()) {
-      if (isOwnedByOtherReplica(batch, each.row())) {
-        repeated++;
+      MemSeries series = find(each.row());
+      if (series != null && isOwnedByOther(series, batch.sender(each.row()))) {
+        known++;
         continue;
       }
-      Labels series = series(batch, each.row());
+
       if (series == null) {
         withoutSeries++;
         continue;
       }
-      switch (contents.exemplars.add(series, each.exemplar())) {
-        case STORED -> stored++;
-        case REPEATED -> repeated++;
+      boolean isByRef = batch.ref(each.row()) != SampleBatch.NO_REF;
+      Labels labels = isByRef ? series.labels() : batch.definition(each.row());
+      switch (contents.exemplars.add(labels, each.exemplar())) {
+        case STORED -> added++;
+        case REPEATED -> known++;
         case OUT_OF_ORDER -> outOfOrder++;
         case TOO_LONG -> tooLong++;
       }
     }
-    if (stored > 0) {
+    if (added > 0) {
       contents.changedWithoutSamples();
     }
-    int refused = contents.addMetadata(batch.metadata());
-    return new Attached(stored, repeated, outOfOrder, tooLong, withoutSeries, refused);
+    int metadataRefused = contents.addMetadata(batch.metadata());
+    return new Attached(added, known, outOfOrder, tooLong, withoutSeries, metadataRefused);
   }
 
-  /** Whether the row's series is owned by a replica other than its sender. */
-  private boolean isOwnedByOtherReplica(SampleBatch batch, int row) {
-    Sender sender = batch.sender(row);
-    if (sender == null) {
-      return false;
-    }
-    long ref =
-        batch.ref(row) == SampleBatch.NO_REF
-            ? contents.table.refOf(batch.definition(row))
-            : batch.ref(row);
-    MemSeries series = ref == SampleBatch.NO_REF ? null : contents.table.series(ref);
-    Ownership present = series == null ? null : series.ownership();
-    return present != null && !contents.replicas.isSame(present.owner(), sender.replica());
-  }
-
-  private @Nullable Labels series(SampleBatch batch, int row) {
-    long ref = batch.ref(row);
-    if (ref == SampleBatch.NO_REF) {
-      Labels defined = batch.definition(row);
-      return contents.table.refOf(defined) == SampleBatch.NO_REF ? null : defined;
-    }
-    MemSeries series = contents.table.series(ref);
-    return series == null ? null : series.labels();
-  }
-
-  static final class Verdicts {
-
-    private int stored;
-    private int repeated;
-    private int refusedCount;
-    private int refusedHistograms;
-    private int duplicates;
-    private List<Refused> refused = List.of();
-
-    void refused(int row, int sample, boolean isHistogram, Reason reason) {
-      if (refusedCount == 0) {
-        refused = new ArrayList<>();
-      }
-      if (refusedCount < AppendResult.REFUSED_KEPT_MAX) {
-        refused.add(new Refused(row, sample, reason));
-      }
-      refusedCount++;
-      refusedHistograms += isHistogram ? 1 : 0;
-    }
-
-    AppendResult.Judged result(Attached attached) {
-      return new AppendResult.Judged(
-          stored, repeated, refusedCount, refusedHistograms, refused, attached, duplicates);
-    }
-  }
-
-  /**
-   * The oldest acceptable timestamps, fixed at the start of a request.
-   *
-   * @param minValidMs samples from this time on may create or extend a series
-   * @param takesLate whether those samples may also be out of order
-   * @param windowStartMs start of the out-of-order window; meaningless without a window
-   */
-  record Bounds(long minValidMs, boolean takesLate, boolean hasWindow, long windowStartMs) {
-
-    /** Subtracts, saturating at {@link Long#MIN_VALUE}. */
-    static long behind(long timeMs, long lengthMs) {
-      return timeMs < Long.MIN_VALUE + lengthMs ? Long.MIN_VALUE : timeMs - lengthMs;
-    }
-
-    /** Why a sample is rejected regardless of what is stored, or null. */
-    @Nullable Reason refusalOf(long timestampMs) {
-      if (timestampMs >= minValidMs || (hasWindow && timestampMs >= windowStartMs)) {
-        return null;
-      }
-      return hasWindow ? Reason.TOO_OLD : Reason.OUT_OF_BOUNDS;
-    }
-
-    /** Why a new out-of-order sample is rejected, or null. */
-    @Nullable Reason refusalOutOfOrder(long timestampMs) {
-      if (takesLate && timestampMs >= minValidMs) {
-        return null;
-      }
-      if (!hasWindow) {
-        return Reason.OUT_OF_ORDER;
-      }
-      return timestampMs < windowStartMs ? Reason.TOO_OLD : null;
-    }
+  /** Whether a series is owned by a replica other than the sender. */
+  private boolean isOwnedByOther(MemSeries series, @Nullable Sender sender) {
+    Ownership present = series.ownership();
+    return sender != null
+        && present != null
+        && !contents.replicas.isSame(present.owner(), sender.replica());
   }
 }

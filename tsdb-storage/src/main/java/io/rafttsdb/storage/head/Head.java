@@ -46,16 +46,11 @@ public final class Head implements Closeable {
   private static final int GC_SERIES_MIN = 512;
 
   final HeadContents contents;
-  private final BatchAppender appender;
+
   private volatile HeadState published;
 
   public Head() {
-    this(RING_NOTES);
-  }
-
-  /** {@code ringNotes} is the capacity of the undo ring, a power of two. */
-  public Head(int ringNotes) {
-    this(ringNotes, ChunkStore.MEMORY);
+    this(ChunkStore.MEMORY);
   }
 
   /** An empty Head whose full chunks go to a store, which is closed with it. */
@@ -63,6 +58,7 @@ public final class Head implements Closeable {
     this(RING_NOTES, chunks);
   }
 
+  /** {@code ringNotes} is the capacity of the undo ring, a power of two. */
   Head(int ringNotes, ChunkStore chunks) {
     this(new HeadContents(ringNotes, chunks), NOTHING_PUBLISHED);
   }
@@ -70,7 +66,7 @@ public final class Head implements Closeable {
   /** A Head over contents that are in their state after the given entry. */
   Head(HeadContents contents, long entryIndex) {
     this.contents = contents;
-    this.appender = new BatchAppender(contents);
+
     this.published = contents.state(entryIndex);
   }
 
@@ -81,7 +77,12 @@ public final class Head implements Closeable {
 
   /** Raises the cluster version; returns false unless it is the next one. */
   public boolean raiseTo(int clusterVersion) {
-    return contents.raiseTo(clusterVersion);
+    if (clusterVersion != contents.clusterVersion + 1) {
+      return false;
+    }
+    contents.changed();
+    contents.clusterVersion = clusterVersion;
+    return true;
   }
 
   /**
@@ -89,15 +90,18 @@ public final class Head implements Closeable {
    * java.io.UncheckedIOException} means that the disk failed mid-batch, and the node must stop.
    */
   public AppendResult append(SampleBatch batch) {
-    return appender.append(batch);
+    Settings settings = contents.settings();
+    return settings == null
+        ? new AppendResult.NoSettings()
+        : new BatchAppender(contents, settings, batch).append();
   }
 
   /** Applies all of a transaction, or nothing if a condition fails. */
   public Outcome commit(Transaction transaction) {
-    if (contents.clusterVersion() < ClusterVersions.KEY_VALUES) {
+    if (contents.clusterVersion < ClusterVersions.KEY_VALUES) {
       return new Outcome.Refused("not all members know transactions: upgrade them");
     }
-    String overtaken = contents.keyValues().overtaken(transaction.conditions());
+    String overtaken = contents.keyValues.overtaken(transaction.conditions());
     if (overtaken != null) {
       return new Outcome.Overtaken(overtaken);
     }
@@ -106,8 +110,9 @@ public final class Head implements Closeable {
       return new Outcome.Refused("expected settings before samples, found none");
     }
     try {
-      KeyValueTable changed = contents.keyValues().with(transaction.changes());
-      contents.keyValues(changed);
+      KeyValueTable changed = contents.keyValues.with(transaction.changes());
+      contents.changedWithoutSamples();
+      contents.keyValues = changed;
       return new Outcome.Taken(changed.revision(), samples == null ? null : append(samples));
     } catch (TableFull e) {
       return new Outcome.Refused(String.valueOf(e.getMessage()));
@@ -152,16 +157,18 @@ public final class Head implements Closeable {
   }
 
   public Manifest manifest() {
-    return contents.manifest();
+    return contents.manifest;
   }
 
   public void manifest(Manifest changed) {
-    contents.manifest(changed);
+    contents.changed();
+    contents.manifest = changed;
   }
 
   /** Installs a manifest that has the same samples in different parts. */
   public void rearranged(Manifest changed) {
-    contents.rearranged(changed);
+    contents.changedWithoutSamples();
+    contents.manifest = changed;
   }
 
   /**
@@ -247,7 +254,7 @@ public final class Head implements Closeable {
     }
     contents.immutableHeads.takeForgotten();
     published = contents.state(entryIndex);
-    contents.immutableHeads.collectGarbage(GC_SERIES_MIN + appender.takeStoredCount());
+    contents.immutableHeads.collectGarbage(GC_SERIES_MIN + contents.takeStoredCount());
   }
 
   /** Thread-safe. */

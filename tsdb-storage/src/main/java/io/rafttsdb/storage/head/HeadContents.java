@@ -1,6 +1,5 @@
 package io.rafttsdb.storage.head;
 
-import io.rafttsdb.storage.head.BatchAppender.Bounds;
 import io.rafttsdb.storage.head.HeadTotals.RangeTotals;
 import io.rafttsdb.storage.head.SeriesTable.SeriesLimits;
 import io.rafttsdb.storage.index.LabelIndex;
@@ -29,6 +28,7 @@ final class HeadContents {
   final LabelIndex index = new LabelIndex();
   final Isolation ring;
   final ChunkStore chunks;
+  final SampleLookup lookup;
   final HeadTotals totals = new HeadTotals();
   final ImmutableHeads immutableHeads = new ImmutableHeads(table, index);
   final OutOfOrderSeries outOfOrder;
@@ -37,14 +37,21 @@ final class HeadContents {
   final SeriesLimits limits = new SeriesLimits(table);
 
   private @Nullable Settings settings;
-  private int clusterVersion = ClusterVersions.NONE;
-  private long maxMs = Long.MIN_VALUE;
 
-  private MetadataTable metadata = MetadataTable.EMPTY;
-  private KeyValueTable keyValues = KeyValueTable.EMPTY;
+  // Whoever sets one of these calls changed() or changedWithoutSamples().
+  int clusterVersion = ClusterVersions.NONE;
+  long maxMs = Long.MIN_VALUE;
+  MetadataTable metadata = MetadataTable.EMPTY;
+  KeyValueTable keyValues = KeyValueTable.EMPTY;
 
-  /** SeriesEntry here only to be published atomically with the data in memory. */
-  private Manifest manifest = Manifest.EMPTY;
+  /** Kept here only to be published atomically with the data in memory. */
+  Manifest manifest = Manifest.EMPTY;
+
+  /** Keeps the reads of {@link MemSeries#touch} from being optimized away. */
+  long touched;
+
+  /** Samples stored since {@link #takeStoredCount}. */
+  private long storedCount;
 
   private boolean isChanged;
 
@@ -58,6 +65,7 @@ final class HeadContents {
     this.ring = new Isolation(ringNotes);
     this.outOfOrder = new OutOfOrderSeries(table, ring, totals);
     this.chunks = chunks;
+    this.lookup = new SampleLookup(chunks);
   }
 
   @Nullable Settings settings() {
@@ -76,59 +84,15 @@ final class HeadContents {
     return true;
   }
 
-  int clusterVersion() {
-    return clusterVersion;
-  }
-
-  boolean raiseTo(int version) {
-    if (version != clusterVersion + 1) {
-      return false;
-    }
-    clusterVersion(version);
-    return true;
-  }
-
-  void clusterVersion(int version) {
-    changed();
-    clusterVersion = version;
-  }
-
-  Manifest manifest() {
-    return manifest;
-  }
-
-  void manifest(Manifest changed) {
-    changed();
-    manifest = changed;
-  }
-
-  /** Installs a manifest that has the same samples in different parts. */
-  void rearranged(Manifest changed) {
-    changedWithoutSamples();
-    manifest = changed;
-  }
-
   /** Stores metric metadata, and returns how many entries were rejected. */
+  @SuppressWarnings("ReferenceEquality") // the same table if nothing changed
   int addMetadata(List<MetricMetadata> entries) {
     MetadataTable.Changed change = metadata.with(entries);
     if (change.table() != metadata) {
-      metadata(change.table());
+      changedWithoutSamples();
+      metadata = change.table();
     }
     return change.refused();
-  }
-
-  void metadata(MetadataTable changed) {
-    changedWithoutSamples();
-    metadata = changed;
-  }
-
-  KeyValueTable keyValues() {
-    return keyValues;
-  }
-
-  void keyValues(KeyValueTable changed) {
-    changedWithoutSamples();
-    keyValues = changed;
   }
 
   /** Records that any query result may have changed. */
@@ -152,27 +116,25 @@ final class HeadContents {
   void stored(long timestampMs) {
     changedFrom(timestampMs);
     maxMs = Math.max(maxMs, timestampMs);
+    storedCount++;
   }
 
-  long maxMs() {
-    return maxMs;
-  }
-
-  void maxMs(long newestMs) {
-    maxMs = newestMs;
+  long takeStoredCount() {
+    long count = storedCount;
+    storedCount = 0;
+    return count;
   }
 
   /**
    * Older samples are rejected: they were cut off, or are too far behind the shard's newest. Old
    * and new members must agree on each entry, so the rule depends on the cluster version.
    */
-  private long minValidMs() {
+  long minValidMs() {
     Settings present = settings;
     if (present == null) {
       return Long.MIN_VALUE;
     }
-    long oldestMs =
-        takesLate() ? Bounds.behind(maxMs, present.lateMaxMs()) : halfRangeBehind(present);
+    long oldestMs = takesLate() ? behindNewest(present.lateMaxMs()) : halfRangeBehind(present);
     return Math.max(immutableHeads.cutUpToMs(), oldestMs);
   }
 
@@ -180,21 +142,13 @@ final class HeadContents {
     return clusterVersion >= ClusterVersions.LATE_SAMPLES;
   }
 
-  /** The earlier of {@code presentMs} and the oldest time that a sender's backlog may hold. */
-  long oldestMs(long presentMs) {
-    Settings present = settings;
-    return present == null
-        ? presentMs
-        : Math.min(presentMs, Bounds.behind(maxMs, present.lateMaxMs()));
+  /** A time before the newest sample, saturating at {@link Long#MIN_VALUE}. */
+  long behindNewest(long lengthMs) {
+    return maxMs < Long.MIN_VALUE + lengthMs ? Long.MIN_VALUE : maxMs - lengthMs;
   }
 
-  Bounds bounds(Settings present) {
-    long windowMs = present.outOfOrderWindowMs();
-    return new Bounds(minValidMs(), takesLate(), windowMs > 0, Bounds.behind(maxMs, windowMs));
-  }
-
-  long halfRangeBehind(Settings present) {
-    return Bounds.behind(maxMs, present.blockRangeMs() / 2);
+  private long halfRangeBehind(Settings present) {
+    return behindNewest(present.blockRangeMs() / 2);
   }
 
   /** Adds a live series from an image; returns false if its label set already exists. */
@@ -232,16 +186,12 @@ final class HeadContents {
 
   /** Indexes all series of an image, and queues their full chunks for flushing. */
   void indexRestored() {
-    table.forEach(
-        1,
-        table.nextRef(),
-        series -> {
-          index.add(series.ref, series.labelBytes());
-          if (series.newest() instanceof MemoryChunk after
-              && after.previous() instanceof MemoryChunk) {
-            chunks.add(series.ref, after);
-          }
-        });
+    table.forEach(series -> {
+      index.add(series.ref, series.labelBytes());
+      if (series.newest() instanceof MemoryChunk after && after.previous() instanceof MemoryChunk) {
+        chunks.add(series.ref, after);
+      }
+    });
   }
 
   CutResult cut(long upToMs, Ulid ulid) {
@@ -303,7 +253,8 @@ final class HeadContents {
    */
   @Nullable String cutEmpty(long upToMs, long newestMs) {
     long cutUpToMs = immutableHeads.cutUpToMs();
-    if (settings == null) {
+    Settings present = settings;
+    if (present == null) {
       return "expected settings, found none";
     }
     if (newestMs >= upToMs) {
@@ -322,8 +273,8 @@ final class HeadContents {
     }
     changed();
     maxMs = Math.max(maxMs, newestMs);
-    immutableHeads.moveTo(
-        takesLate() ? offRangeBoundary(Math.min(upToMs, oldestMs(oldestMs))) : upToMs);
+    long backlogMs = Math.min(oldestMs, behindNewest(present.lateMaxMs()));
+    immutableHeads.moveTo(takesLate() ? offRangeBoundary(Math.min(upToMs, backlogMs)) : upToMs);
     return null;
   }
 

@@ -49,7 +49,7 @@ public final class ImageReader {
   private final FileScanner input;
   private final ChunkInput chunks;
   private final HeadContents head;
-  private long rangeMs;
+
   private long nextRef;
   private long cutUpToMs;
   private final HeadDeletes.Rows headDeletes = new HeadDeletes.Rows();
@@ -87,6 +87,7 @@ public final class ImageReader {
       store.restore(file, head.table, reader.chunks.namedCount());
       head.immutableHeads.restore(reader.parts, reader.outOfOrderParts, reader.deletes);
       head.indexRestored();
+      head.changed();
       return new Head(head, index);
     }
   }
@@ -124,18 +125,18 @@ public final class ImageReader {
     head.table.nextRef(nextRef);
     head.immutableHeads.restore(cutUpToMs, waiting);
     readSeries(this::readHeadSeries);
-    if (head.maxMs() > maxMs) {
+    if (head.maxMs > maxMs) {
       throw input.corrupt("newest timestamp of the series at most " + maxMs, "a newer one");
     }
-    head.maxMs(maxMs);
+    head.maxMs = maxMs;
     head.exemplars.read(input);
-    head.metadata(MetadataTable.read(input));
+    head.metadata = MetadataTable.read(input);
     if (version >= ImageFormat.VERSION_OF_REPLICAS) {
       readIngestSettings();
       head.replicas.read(input, head.table);
     }
     if (version >= ImageFormat.VERSION_OF_KEY_VALUES) {
-      head.keyValues(KeyValueTable.read(input));
+      head.keyValues = KeyValueTable.read(input);
     }
     deletes = headDeletes.build();
     readParts();
@@ -149,7 +150,7 @@ public final class ImageReader {
   private void readManifest() throws IOException {
     byte[] bytes = input.bytes(input.length(ImageFormat.MANIFEST_BYTES_MAX, "manifest"));
     try {
-      head.manifest(ManifestCodec.decode(bytes));
+      head.manifest = ManifestCodec.decode(bytes);
     } catch (IllegalArgumentException e) {
       throw input.corrupt("a manifest", String.valueOf(e.getMessage()));
     }
@@ -186,7 +187,7 @@ public final class ImageReader {
       } catch (IllegalArgumentException e) {
         throw input.corrupt("settings before", String.valueOf(e.getMessage()));
       }
-      rangeMs = blockRangeMs;
+
     } else if (presence != ImageFormat.SETTINGS_ABSENT
         || (blockRangeMs | windowMs | retentionMs | retentionBytes | rangeFactor) != 0) {
       throw input.corrupt("settings, or zeros", "presence " + presence + " and others");
@@ -212,11 +213,11 @@ public final class ImageReader {
           "a cluster version up to " + ClusterVersions.KNOWN,
           "version " + Integer.toUnsignedString(version) + ": upgrade this node");
     }
-    head.clusterVersion(version);
+    head.clusterVersion = version;
   }
 
   private void readHeadSeries(long ref) throws IOException {
-    if (rangeMs == 0) {
+    if (head.settings() == null) {
       throw input.corrupt("no series without settings", "a series");
     }
     Labels labels = chunks.labels();

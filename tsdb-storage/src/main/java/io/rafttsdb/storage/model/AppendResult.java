@@ -30,18 +30,8 @@ public sealed interface AppendResult {
       refused = List.copyOf(refused);
     }
 
-    public Judged(
-        int stored,
-        int repeated,
-        int refusedCount,
-        int refusedHistograms,
-        List<Refused> refused,
-        Attached attached) {
-      this(stored, repeated, refusedCount, refusedHistograms, refused, attached, 0);
-    }
-
     public Judged(int stored, int repeated, int refusedCount, List<Refused> refused) {
-      this(stored, repeated, refusedCount, 0, refused, Attached.NONE);
+      this(stored, repeated, refusedCount, 0, refused, Attached.NONE, 0);
     }
   }
 

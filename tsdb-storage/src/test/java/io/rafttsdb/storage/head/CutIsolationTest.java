@@ -70,7 +70,7 @@ class CutIsolationTest {
 
   @TempDir private Path directory;
 
-  private Head head = new Head(256);
+  private Head head = new Head(256, ChunkStore.MEMORY);
   private HeadQuerier reader = new HeadQuerier(head);
   private final AtomicInteger images = new AtomicInteger();
   private final AtomicInteger captures = new AtomicInteger();

@@ -46,7 +46,7 @@ class FlushStressTest {
   private static final long STEP_MS = 50;
 
   @TempDir private Path directory;
-  private Head head = new Head(256);
+  private Head head = new Head(256, ChunkStore.MEMORY);
   private HeadQuerier reader = new HeadQuerier(head);
   private final AtomicInteger readersLeft = new AtomicInteger(READERS);
 

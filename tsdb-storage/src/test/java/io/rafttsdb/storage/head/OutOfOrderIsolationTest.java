@@ -47,7 +47,7 @@ class OutOfOrderIsolationTest {
   private static final long MIDDLE_MS = 1000 * RANGE_MS;
   private static final int ENTRIES_PER_CAPTURE = 8;
 
-  private final Head head = new Head(256);
+  private final Head head = new Head(256, ChunkStore.MEMORY);
   private final HeadQuerier reader = new HeadQuerier(head);
   private final AtomicInteger captures = new AtomicInteger();
   private final AtomicInteger readersLeft = new AtomicInteger(READERS);

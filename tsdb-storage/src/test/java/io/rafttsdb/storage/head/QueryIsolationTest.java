@@ -45,7 +45,7 @@ class QueryIsolationTest {
   /** The writer waits for a query so often, lest it runs away from slow readers. */
   private static final int ENTRIES_PER_CAPTURE = 16;
 
-  private Head head = new Head(64);
+  private Head head = new Head(64, ChunkStore.MEMORY);
   private HeadQuerier reader = new HeadQuerier(head);
   private final AtomicInteger captures = new AtomicInteger();
   private final AtomicInteger readersLeft = new AtomicInteger(READERS);
