@@ -75,7 +75,7 @@ public final class PromQl {
       Expr expr, long timeMs, SeriesSource source, QueryLimits within, QueryMemory memory) {
     checkTime(timeMs);
     Budget budget = budget(within, memory);
-    Expr constant = new QueryConstants(timeMs, timeMs, 0).in(expr);
+    Expr constant = QueryConstants.of(timeMs, timeMs, 0).in(expr);
     return evaluate(
         new Plan(constant, Grid.at(timeMs), timeMs, within.lookback().toMillis()),
         source,
@@ -117,7 +117,7 @@ public final class PromQl {
     }
     Grid grid = new Grid(startMs, stepMs, (int) count);
     Budget budget = budget(within, memory);
-    Expr constant = new QueryConstants(startMs, endMs, stepMs).in(expr);
+    Expr constant = QueryConstants.of(startMs, endMs, stepMs).in(expr);
     return evaluate(
         new Plan(constant, grid, endMs, within.lookback().toMillis()),
         source,
@@ -139,7 +139,7 @@ public final class PromQl {
    * For a divisible query: samples after the returned time can't affect steps up to {@code timeMs}.
    */
   public long newestSampleMs(Expr expr, long timeMs, long stepMs, QueryLimits within) {
-    Expr constant = new QueryConstants(timeMs, timeMs, stepMs).in(expr);
+    Expr constant = QueryConstants.of(timeMs, timeMs, stepMs).in(expr);
     return new Plan(constant, Grid.at(timeMs), timeMs, within.lookback().toMillis())
         .selections().stream().mapToLong(Selection::maxMs).max().orElse(Long.MIN_VALUE);
   }

@@ -17,6 +17,18 @@ public sealed interface Expr {
 
   Span span();
 
+  /** A selector or subquery: what can have modifiers. */
+  sealed interface Modifiable extends Expr {
+    Modifiers modifiers();
+
+    Modifiable with(Modifiers modifiers, Span span);
+  }
+
+  /** The samples of a time range, stored or computed. */
+  sealed interface Range extends Modifiable {
+    long rangeMs();
+  }
+
   /**
    * A number, or a duration in seconds; one written as a duration ({@code 5m}) is printed as one.
    */
@@ -26,9 +38,15 @@ public sealed interface Expr {
   record StringLiteral(String value, boolean unicode, Span span) implements Expr {}
 
   /** The newest sample of each series at a time; the metric's name is among the matchers. */
-  record VectorSelector(List<Matcher> matchers, Modifiers modifiers, Span span) implements Expr {
+  record VectorSelector(List<Matcher> matchers, Modifiers modifiers, Span span)
+      implements Modifiable {
     public VectorSelector {
       matchers = List.copyOf(matchers);
+    }
+
+    @Override
+    public VectorSelector with(Modifiers modifiers, Span span) {
+      return new VectorSelector(matchers, modifiers, span);
     }
 
     /** The metric name of all its series, or null if they may have several. */
@@ -52,16 +70,22 @@ public sealed interface Expr {
    */
   record MatrixSelector(
       VectorSelector selector, long rangeMs, @Nullable DurationExpr rangeExpr, Span span)
-      implements Expr {
+      implements Range {
     public MatrixSelector {
       if (rangeMs < 0 || (rangeExpr != null && rangeMs != 0)) {
         throw new IllegalArgumentException("range of " + rangeMs + " ms, or " + rangeExpr);
       }
     }
 
+    @Override
+    public Modifiers modifiers() {
+      return selector.modifiers();
+    }
+
+    @Override
     public MatrixSelector with(Modifiers modifiers, Span span) {
-      VectorSelector changed = new VectorSelector(selector.matchers(), modifiers, selector.span());
-      return new MatrixSelector(changed, rangeMs, rangeExpr, span);
+      return new MatrixSelector(
+          selector.with(modifiers, selector.span()), rangeMs, rangeExpr, span);
     }
   }
 
@@ -81,7 +105,7 @@ public sealed interface Expr {
       @Nullable DurationExpr stepExpr,
       Modifiers modifiers,
       Span span)
-      implements Expr {
+      implements Range {
     public Subquery {
       if (rangeMs < 0 || (rangeExpr != null && rangeMs != 0)) {
         throw new IllegalArgumentException("range of " + rangeMs + " ms, or " + rangeExpr);
@@ -91,6 +115,7 @@ public sealed interface Expr {
       }
     }
 
+    @Override
     public Subquery with(Modifiers modifiers, Span span) {
       return new Subquery(operand, rangeMs, rangeExpr, stepMs, stepExpr, modifiers, span);
     }
@@ -130,27 +155,26 @@ public sealed interface Expr {
 
   record Paren(Expr inner, Span span) implements Expr {}
 
-  /** Its selectors; as in Prometheus an aggregation's operand comes before its parameter. */
-  static List<VectorSelector> selectors(Expr expr) {
-    return switch (expr) {
-      case NumberLiteral _, StringLiteral _ -> List.of();
-      case VectorSelector selector -> List.of(selector);
+  /** The nodes directly below; as in Prometheus an aggregation's operand precedes its parameter. */
+  default List<Expr> children() {
+    return switch (this) {
+      case NumberLiteral _, StringLiteral _, VectorSelector _ -> List.of();
       case MatrixSelector matrix -> List.of(matrix.selector());
-      case Subquery subquery -> selectors(subquery.operand());
-      case Unary unary -> selectors(unary.operand());
-      case Paren paren -> selectors(paren.inner());
-      case Call call -> selectors(call.arguments());
-      case Binary binary -> selectors(List.of(binary.left(), binary.right()));
-      case Aggregation aggregation -> {
-        Expr parameter = aggregation.parameter();
-        Expr operand = aggregation.operand();
-        yield parameter == null ? selectors(operand) : selectors(List.of(operand, parameter));
-      }
+      case Subquery subquery -> List.of(subquery.operand());
+      case Unary unary -> List.of(unary.operand());
+      case Paren paren -> List.of(paren.inner());
+      case Call call -> call.arguments();
+      case Binary binary -> List.of(binary.left(), binary.right());
+      case Aggregation(_, Expr parameter, Expr operand, _, _, _) ->
+          parameter == null ? List.of(operand) : List.of(operand, parameter);
     };
   }
 
-  private static List<VectorSelector> selectors(List<Expr> exprs) {
-    return exprs.stream().flatMap(each -> selectors(each).stream()).toList();
+  /** Its selectors, in the order of {@link #children}. */
+  static List<VectorSelector> selectors(Expr expr) {
+    return expr instanceof VectorSelector selector
+        ? List.of(selector)
+        : expr.children().stream().flatMap(child -> selectors(child).stream()).toList();
   }
 
   static Expr unwrap(Expr expr) {

@@ -1,8 +1,5 @@
 package io.rafttsdb.promql.eval;
 
-import io.rafttsdb.promql.ast.Modifiers;
-import io.rafttsdb.promql.ast.Modifiers.At;
-
 /**
  * The steps of an evaluation: {@code startMs}, {@code startMs + stepMs}, and so on.
  *
@@ -39,21 +36,6 @@ public record Grid(long startMs, long stepMs, int count) {
 
     /** Shorter than a whole chunk at scrape intervals of five seconds or more. */
     private static final long GAP_MS_MAX = 10 * 60_000;
-
-    /** {@code startMs} and {@code endMs} are what {@code start()} and {@code end()} mean. */
-    static Lookback of(Modifiers modifiers, Grid grid, long startMs, long endMs) {
-      At at = modifiers.at();
-      if (at == null) {
-        return new Lookback(grid.startMs() - modifiers.offsetMs(), grid.stepMs(), grid.count());
-      }
-      long fixedMs =
-          switch (at) {
-            case At.Time(long timeMs) -> timeMs;
-            case At.Start() -> startMs;
-            case At.End() -> endMs;
-          };
-      return new Lookback(fixedMs - modifiers.offsetMs(), 0, grid.count());
-    }
 
     long timeMs(int step) {
       return firstMs + step * stepMs;

@@ -1,17 +1,14 @@
 package io.rafttsdb.promql.eval;
 
+import static java.util.Objects.requireNonNull;
+
 import io.rafttsdb.promql.ast.Expr;
-import io.rafttsdb.promql.ast.Expr.Aggregation;
-import io.rafttsdb.promql.ast.Expr.Binary;
 import io.rafttsdb.promql.ast.Expr.Call;
 import io.rafttsdb.promql.ast.Expr.MatrixSelector;
-import io.rafttsdb.promql.ast.Expr.NumberLiteral;
-import io.rafttsdb.promql.ast.Expr.Paren;
-import io.rafttsdb.promql.ast.Expr.StringLiteral;
 import io.rafttsdb.promql.ast.Expr.Subquery;
-import io.rafttsdb.promql.ast.Expr.Unary;
 import io.rafttsdb.promql.ast.Expr.VectorSelector;
 import io.rafttsdb.promql.ast.Modifiers;
+import io.rafttsdb.promql.ast.Modifiers.At;
 import io.rafttsdb.promql.ast.Modifiers.RangeEnds;
 import io.rafttsdb.promql.eval.Grid.Lookback;
 import io.rafttsdb.promql.function.EndValues;
@@ -54,7 +51,15 @@ public final class Plan {
 
   /** The reference times of a selector or subquery; the grid must not be empty. */
   Lookback lookback(Modifiers modifiers, Grid grid) {
-    return Lookback.of(modifiers, grid, query.startMs(), endMs);
+    long firstMs =
+        switch (modifiers.at()) {
+          case null -> grid.startMs();
+          case At.Time(long timeMs) -> timeMs;
+          case At.Start() -> query.startMs();
+          case At.End() -> endMs;
+        };
+    long stepMs = modifiers.at() == null ? grid.stepMs() : 0;
+    return new Lookback(firstMs - modifiers.offsetMs(), stepMs, grid.count());
   }
 
   public List<Selection> selections() {
@@ -62,11 +67,7 @@ public final class Plan {
   }
 
   int place(VectorSelector selector) {
-    Integer place = places.get(selector);
-    if (place == null) {
-      throw new IllegalStateException("selector at " + selector.span() + " was not planned");
-    }
-    return place;
+    return requireNonNull(places.get(selector), "the selector was not planned");
   }
 
   boolean isInvariant(Expr expr) {
@@ -77,14 +78,13 @@ public final class Plan {
   private boolean visit(Expr expr, Grid grid) {
     boolean same =
         switch (expr) {
-          case NumberLiteral _, StringLiteral _ -> true;
           case VectorSelector selector -> {
             boolean isSmoothed = selector.modifiers().ends() == RangeEnds.SMOOTHED;
             select(selector, lookbackMs, isSmoothed ? lookbackMs : 0, grid);
             yield selector.modifiers().at() != null;
           }
           case MatrixSelector(VectorSelector selector, long rangeMs, var _, var _) -> {
-            EndValues ends = ends(selector);
+            EndValues ends = ends(selector.modifiers());
             select(selector, rangeMs + ends.beforeMs(), ends.afterMs(), grid);
             yield selector.modifiers().at() != null;
           }
@@ -98,15 +98,8 @@ public final class Plan {
             selectInfo(call, grid);
             yield false;
           }
-          case Call call -> visitAll(call.arguments(), grid) && !usesTime(call);
-          case Aggregation aggregation -> {
-            boolean operand = visit(aggregation.operand(), grid);
-            Expr parameter = aggregation.parameter();
-            yield (parameter == null || visit(parameter, grid)) && operand;
-          }
-          case Binary binary -> visitAll(List.of(binary.left(), binary.right()), grid);
-          case Unary unary -> visit(unary.operand(), grid);
-          case Paren paren -> visit(paren.inner(), grid);
+          case Call call -> visitChildren(call, grid) && !usesTime(call);
+          default -> visitChildren(expr, grid);
         };
     if (same) {
       invariant.add(expr);
@@ -114,10 +107,10 @@ public final class Plan {
     return same;
   }
 
-  private boolean visitAll(List<Expr> exprs, Grid grid) {
+  private boolean visitChildren(Expr expr, Grid grid) {
     boolean same = true;
-    for (Expr expr : exprs) {
-      same &= visit(expr, grid);
+    for (Expr child : expr.children()) {
+      same &= visit(child, grid);
     }
     return same;
   }
@@ -133,8 +126,8 @@ public final class Plan {
   }
 
   /** How far beyond its range a selector needs samples. */
-  EndValues ends(VectorSelector selector) {
-    return switch (selector.modifiers().ends()) {
+  EndValues ends(Modifiers modifiers) {
+    return switch (modifiers.ends()) {
       case PLAIN -> EndValues.NONE;
       case ANCHORED -> new EndValues(RangeEnds.ANCHORED, lookbackMs, 0);
       case SMOOTHED -> new EndValues(RangeEnds.SMOOTHED, lookbackMs, lookbackMs);
@@ -157,11 +150,7 @@ public final class Plan {
    * Prometheus, only within the time range of the call's first selector.
    */
   VectorSelector infoSelector(Call call) {
-    VectorSelector selector = infoSelectors.get(call);
-    if (selector == null) {
-      throw new IllegalStateException("info at " + call.span() + " was not planned");
-    }
-    return selector;
+    return requireNonNull(infoSelectors.get(call), "the call was not planned");
   }
 
   private void selectInfo(Call call, Grid grid) {

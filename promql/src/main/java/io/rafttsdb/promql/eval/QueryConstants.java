@@ -24,17 +24,11 @@ import org.jspecify.annotations.Nullable;
  * Replaces what is constant for a whole query with numbers: duration expressions, {@code start()},
  * {@code end()}, {@code step()} and {@code range()}.
  */
-public final class QueryConstants {
-
-  private final double startSeconds;
-  private final double endSeconds;
-  private final double stepSeconds;
+public record QueryConstants(double startSeconds, double endSeconds, double stepSeconds) {
 
   /** {@code stepMs} is 0 for an instant query. */
-  public QueryConstants(long startMs, long endMs, long stepMs) {
-    this.startSeconds = startMs / 1000.0;
-    this.endSeconds = endMs / 1000.0;
-    this.stepSeconds = stepMs / 1000.0;
+  public static QueryConstants of(long startMs, long endMs, long stepMs) {
+    return new QueryConstants(startMs / 1000.0, endMs / 1000.0, stepMs / 1000.0);
   }
 
   /** Returns the rewritten expression; throws {@link InvalidQuery} for an invalid duration. */
@@ -44,19 +38,7 @@ public final class QueryConstants {
       case VectorSelector selector -> selector(selector);
       case MatrixSelector(VectorSelector selector, long rangeMs, var rangeExpr, var span) ->
           new MatrixSelector(selector(selector), positive(rangeMs, rangeExpr), null, span);
-      case Subquery(
-              Expr operand,
-              long rangeMs,
-              var rangeExpr,
-              long stepMs,
-              var stepExpr,
-              Modifiers modifiers,
-              var span) -> {
-        Modifiers calculated = modifiers(modifiers);
-        long innerStepMs = positive(stepMs, stepExpr);
-        yield new Subquery(
-            in(operand), positive(rangeMs, rangeExpr), null, innerStepMs, null, calculated, span);
-      }
+      case Subquery subquery -> subquery(subquery);
       case Call call -> call(call);
       case Aggregation(var op, var parameter, Expr operand, boolean without, var names, var span) ->
           new Aggregation(
@@ -66,6 +48,14 @@ public final class QueryConstants {
       case Unary(boolean minus, Expr operand, var span) -> new Unary(minus, in(operand), span);
       case Paren(Expr inner, var span) -> new Paren(in(inner), span);
     };
+  }
+
+  private Subquery subquery(Subquery subquery) {
+    Modifiers modifiers = modifiers(subquery.modifiers());
+    long stepMs = positive(subquery.stepMs(), subquery.stepExpr());
+    Expr operand = in(subquery.operand());
+    long rangeMs = positive(subquery.rangeMs(), subquery.rangeExpr());
+    return new Subquery(operand, rangeMs, null, stepMs, null, modifiers, subquery.span());
   }
 
   private Expr call(Call call) {
@@ -80,8 +70,7 @@ public final class QueryConstants {
   }
 
   private VectorSelector selector(VectorSelector selector) {
-    return new VectorSelector(
-        selector.matchers(), modifiers(selector.modifiers()), selector.span());
+    return selector.with(modifiers(selector.modifiers()), selector.span());
   }
 
   private Modifiers modifiers(Modifiers modifiers) {
@@ -128,24 +117,21 @@ public final class QueryConstants {
       case ADD -> left + right;
       case SUBTRACT -> left - right;
       case MULTIPLY -> left * right;
-      case DIVIDE -> {
-        if (right == 0) {
-          throw wrong(operation, "division by zero");
-        }
-        yield left / right;
-      }
-      case MODULO -> {
-        if (right == 0) {
-          throw wrong(operation, "modulo by zero");
-        }
-        yield left % right;
-      }
+      case DIVIDE -> left / divisor(right, operation, "division");
+      case MODULO -> left % divisor(right, operation, "modulo");
       case POWER -> Elementary.pow(left, right);
       case STEP -> stepSeconds;
       case RANGE -> endSeconds - startSeconds;
       case MIN_OF -> Math.min(left, right);
       case MAX_OF -> Math.max(left, right);
     };
+  }
+
+  private static double divisor(double value, Operation operation, String name) {
+    if (value == 0) {
+      throw wrong(operation, name + " by zero");
+    }
+    return value;
   }
 
   private static InvalidQuery wrong(Operation operation, String problem) {

@@ -5,10 +5,10 @@ import static java.util.Objects.requireNonNull;
 import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.ast.Expr.Call;
 import io.rafttsdb.promql.ast.Expr.MatrixSelector;
+import io.rafttsdb.promql.ast.Expr.Range;
 import io.rafttsdb.promql.ast.Expr.Span;
 import io.rafttsdb.promql.ast.Expr.Subquery;
 import io.rafttsdb.promql.ast.Expr.VectorSelector;
-import io.rafttsdb.promql.ast.Modifiers;
 import io.rafttsdb.promql.ast.Modifiers.RangeEnds;
 import io.rafttsdb.promql.eval.Budget.Kept;
 import io.rafttsdb.promql.eval.Budget.SampleCounts;
@@ -46,7 +46,7 @@ final class RangeCall {
 
   private final Evaluator evaluator;
   private final Grid grid;
-  private final Expr range;
+  private final Range range;
   private final long rangeMs;
   private final Lookback times; // the reference time of each step
   private final EndValues ends;
@@ -60,7 +60,7 @@ final class RangeCall {
   /** {@code ends} says how far the samples reach beyond the range. */
   private RangeCall(
       Evaluator evaluator,
-      Expr range,
+      Range range,
       List<Expr> scalars,
       EndValues ends,
       WindowFunction compute,
@@ -68,33 +68,22 @@ final class RangeCall {
       Grid grid) {
     this.evaluator = evaluator;
     this.grid = grid;
-    this.range = Expr.unwrap(range);
+    this.range = range;
+    rangeMs = range.rangeMs();
     this.ends = ends;
     this.compute = compute;
     this.ofHistograms = ofHistograms;
-    place = this.range.span();
+    place = range.span();
     for (Expr scalar : scalars) {
       parameters.add(evaluator.scalar(scalar, grid));
     }
-    Modifiers modifiers;
-    switch (this.range) {
-      case MatrixSelector matrix -> {
-        modifiers = matrix.selector().modifiers();
-        rangeMs = matrix.rangeMs();
-      }
-      case Subquery subquery -> {
-        modifiers = subquery.modifiers();
-        rangeMs = subquery.rangeMs();
-      }
-      default -> throw new IllegalStateException("no range: " + range);
-    }
-    times = evaluator.plan.lookback(modifiers, grid);
+    times = evaluator.plan.lookback(range.modifiers(), grid);
     own = new Columns(evaluator.budget, this::ofHistograms);
   }
 
   static void evaluate(
       Evaluator evaluator, Call call, OverRange function, Grid grid, SeriesSink sink) {
-    Expr range = range(call);
+    Range range = range(call);
     String name = call.function();
     EndValues ends = ends(evaluator, range, name);
     boolean isPlain = ends.ends() == RangeEnds.PLAIN;
@@ -117,7 +106,7 @@ final class RangeCall {
     Kept ofSeen = new Kept(evaluator.budget);
     rangeCall.each((labels, column) -> {
       if (function.traits() == Traits.FOR_COUNTERS && hasFloat(column)) {
-        evaluator.names.annotateNonCounter(labels, evaluator.annotations, rangeCall.range.span());
+        evaluator.names.annotateNonCounter(labels, evaluator.annotations, range.span());
       }
       if (isQuantile) {
         rangeCall.annotateInvalidQuantiles(column);
@@ -134,29 +123,23 @@ final class RangeCall {
     ofSeen.dropAll();
   }
 
-  static Expr range(Call call) {
-    return call.arguments().stream()
-        .filter(each -> !Types.isScalar(each))
-        .findFirst()
-        .orElseThrow();
+  static Range range(Call call) {
+    Expr first = Expr.unwrap(call.arguments().getFirst());
+    return first instanceof Range range ? range : (Range) Expr.unwrap(call.arguments().get(1));
   }
 
   /**
    * How far beyond its range a selector needs samples; throws if the function does not support its
    * modifier.
    */
-  private static EndValues ends(Evaluator evaluator, Expr range, String function) {
-    if (Expr.unwrap(range) instanceof MatrixSelector matrix) {
-      EndValues ends = evaluator.plan.ends(matrix.selector());
-      EndValues.check(ends.ends(), function);
-      return ends;
-    }
-    return EndValues.NONE;
+  private static EndValues ends(Evaluator evaluator, Range range, String function) {
+    EndValues.check(range.modifiers().ends(), function);
+    return evaluator.plan.ends(range.modifiers());
   }
 
   /** 1 at each step with a sample in the range, for a call that has no other argument. */
   static void presence(Evaluator evaluator, Call call, Grid grid, SeriesSink sink) {
-    Expr range = range(call);
+    Range range = range(call);
     EndValues ends = ends(evaluator, range, call.function());
     new RangeCall(evaluator, range, List.of(), ends, (_, _) -> 1, (_, _, _) -> 1, grid).each(sink);
   }
@@ -165,7 +148,7 @@ final class RangeCall {
   static void smoothed(Evaluator evaluator, VectorSelector selector, Grid grid, SeriesSink sink) {
     long lookbackMs = evaluator.plan.lookbackMs;
     EndValues ends = new EndValues(RangeEnds.SMOOTHED, 0, lookbackMs);
-    Expr range = new MatrixSelector(selector, lookbackMs, null, selector.span());
+    Range range = new MatrixSelector(selector, lookbackMs, null, selector.span());
     new RangeCall(
             evaluator, range, List.of(), ends, (window, _) -> ends.atEnd(window), ends::atEnd, grid)
         .each(sink);
@@ -207,7 +190,6 @@ final class RangeCall {
             });
         samples.leaveSubquery();
       }
-      default -> throw new IllegalStateException("no range: " + range);
     }
     own.kept.dropAll();
   }

@@ -36,44 +36,40 @@ public final class RangeParts {
   /** Annotations give times in seconds, and those of two steps must differ. */
   private static final long STEP_MIN_MS = 1_000;
 
-  private final long stepMs;
-
-  private RangeParts(long stepMs) {
-    this.stepMs = stepMs;
-  }
+  private RangeParts() {}
 
   /**
    * Assumes that names are dropped at once, without type and unit labels, and that parts have at
    * least two steps.
    */
   public static boolean areIndependent(Expr expr, long stepMs) {
-    return stepMs >= STEP_MIN_MS && new RangeParts(stepMs).areIndependent(expr);
+    boolean all = stepMs >= STEP_MIN_MS && allowsParts(expr, stepMs);
+    for (Expr child : expr.children()) { // a stream would need several stack frames a level
+      all = all && areIndependent(child, stepMs);
+    }
+    return all;
   }
 
-  private boolean areIndependent(Expr expr) {
+  /** Whether the node itself does, whatever its children are. */
+  private static boolean allowsParts(Expr expr, long stepMs) {
     return switch (expr) {
-      case NumberLiteral _, StringLiteral _ -> true;
       case VectorSelector selector -> areOfStep(selector.modifiers());
-      case MatrixSelector matrix ->
-          areOfStep(matrix.selector().modifiers()) && !isExpression(matrix.rangeExpr());
+      case MatrixSelector matrix -> !isExpression(matrix.rangeExpr());
       case Subquery subquery ->
           areOfStep(subquery.modifiers())
               && !isExpression(subquery.rangeExpr())
               && !isExpression(subquery.stepExpr())
-              && isContinuous(subquery)
-              && areIndependent(subquery.operand());
-      case Unary unary -> areIndependent(unary.operand());
-      case Paren paren -> areIndependent(paren.inner());
-      case Binary binary -> areIndependent(binary.left()) && areIndependent(binary.right());
-      case Call call -> isIndependent(call);
-      case Aggregation aggregation -> isIndependent(aggregation);
+              && isContinuous(subquery, stepMs);
+      case Call call -> allowsParts(call);
+      case Aggregation aggregation -> allowsParts(aggregation);
+      case NumberLiteral _, StringLiteral _, Unary _, Paren _, Binary _ -> true;
     };
   }
 
   /**
    * Otherwise the operand is also evaluated between two steps' ranges, or not at all within one.
    */
-  private boolean isContinuous(Subquery subquery) {
+  private static boolean isContinuous(Subquery subquery, long stepMs) {
     long ownStepMs = subquery.stepMs() > 0 ? subquery.stepMs() : Plan.SUBQUERY_STEP_DEFAULT_MS;
     return ownStepMs >= STEP_MIN_MS && subquery.rangeMs() >= Math.max(stepMs, ownStepMs);
   }
@@ -88,29 +84,25 @@ public final class RangeParts {
     return duration instanceof Operation;
   }
 
-  private boolean isIndependent(Call call) {
-    boolean isAlone =
-        switch (call.function()) {
-          case "start", "end", "range", "info" -> false;
-          case "histogram_quantile", "histogram_quantiles", "histogram_fraction" ->
-              call.arguments().stream().allMatch(RangeParts::isOrdered);
-          default ->
-              !(Functions.of(call.function()) instanceof Function.OverRange range)
-                  || range.traits() == Traits.KEEPS_NAME
-                  || MetricNames.areDroppable(RangeCall.range(call));
-        };
-    return isAlone && call.arguments().stream().allMatch(this::areIndependent);
+  private static boolean allowsParts(Call call) {
+    return switch (call.function()) {
+      case "start", "end", "range", "info" -> false;
+      case "histogram_quantile", "histogram_quantiles", "histogram_fraction" ->
+          call.arguments().stream().allMatch(RangeParts::isOrdered);
+      default ->
+          !(Functions.of(call.function()) instanceof Function.OverRange range)
+              || range.traits() == Traits.KEEPS_NAME
+              || MetricNames.areDroppable(RangeCall.range(call));
+    };
   }
 
-  private boolean isIndependent(Aggregation aggregation) {
+  private static boolean allowsParts(Aggregation aggregation) {
     Expr parameter = aggregation.parameter();
     boolean isConstant =
         parameter == null
             || Expr.unwrap(parameter) instanceof NumberLiteral
             || Expr.unwrap(parameter) instanceof StringLiteral;
-    return isConstant
-        && (!dependsOnOrder(aggregation.op()) || isOrdered(aggregation.operand()))
-        && areIndependent(aggregation.operand());
+    return isConstant && (!dependsOnOrder(aggregation.op()) || isOrdered(aggregation.operand()));
   }
 
   private static boolean dependsOnOrder(AggregateOp op) {

@@ -2,6 +2,7 @@ package io.rafttsdb.promql.eval;
 
 import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.ast.Expr.MatrixSelector;
+import io.rafttsdb.promql.ast.Expr.Range;
 import io.rafttsdb.promql.ast.Expr.Subquery;
 import io.rafttsdb.promql.ast.Modifiers.RangeEnds;
 import io.rafttsdb.promql.eval.Budget.Kept;
@@ -34,7 +35,7 @@ public final class Results {
       case STRING -> new Value.StringValue(timeMs, Relabeling.text(expr));
       case INSTANT_VECTOR -> vector(evaluator, expr, grid);
       case RANGE_VECTOR ->
-          switch (Expr.unwrap(expr)) {
+          switch ((Range) Expr.unwrap(expr)) {
             case MatrixSelector matrix -> samples(evaluator, matrix, grid);
             case Subquery subquery -> {
               evaluator.samples.enterSubquery();
@@ -44,7 +45,6 @@ public final class Results {
               found.series().forEach(points -> evaluator.samples.add(0, points.count()));
               yield found;
             }
-            default -> throw new IllegalStateException("no range: " + expr);
           };
     };
   }
@@ -70,10 +70,10 @@ public final class Results {
   }
 
   private static Value samples(Evaluator evaluator, MatrixSelector matrix, Grid grid) {
-    Lookback times = evaluator.plan.lookback(matrix.selector().modifiers(), grid);
+    Lookback times = evaluator.plan.lookback(matrix.modifiers(), grid);
     List<Points> series = new ArrayList<>();
     Window window = new Window();
-    EndValues ends = evaluator.plan.ends(matrix.selector());
+    EndValues ends = evaluator.plan.ends(matrix.modifiers());
     for (SeriesView view : evaluator.series(matrix.selector())) {
       window.reset(view.samples(), times.firstMs());
       window.slide(

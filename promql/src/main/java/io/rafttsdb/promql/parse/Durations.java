@@ -7,7 +7,6 @@ import io.rafttsdb.promql.ast.Expr.DurationExpr.Literal;
 import io.rafttsdb.promql.ast.Expr.DurationExpr.Op;
 import io.rafttsdb.promql.ast.Expr.DurationExpr.Operation;
 import io.rafttsdb.promql.ast.Expr.NumberLiteral;
-import io.rafttsdb.promql.ast.Expr.Span;
 import io.rafttsdb.promql.parse.Tokens.Token;
 import io.rafttsdb.promql.parse.Tokens.Token.Kind;
 import java.util.Locale;
@@ -81,7 +80,7 @@ final class Durations {
       tokens.take();
       int precedence = operator.precedence();
       DurationExpr right = binary(operator.isRightAssociative() ? precedence : precedence + 1);
-      left = new Operation(op, left, right, false, spanFrom(start));
+      left = new Operation(op, left, right, false, tokens.spanFrom(start));
     }
   }
 
@@ -112,7 +111,7 @@ final class Durations {
     return switch (operand) {
       case Literal(double seconds, boolean duration) when minus -> new Literal(-seconds, duration);
       case Operation _ when minus ->
-          new Operation(Op.SUBTRACT, null, operand, false, spanFrom(sign.start()));
+          new Operation(Op.SUBTRACT, null, operand, false, tokens.spanFrom(sign.start()));
       default -> operand;
     };
   }
@@ -160,14 +159,10 @@ final class Durations {
       right = binary(BinaryOp.LOOSEST);
     }
     take(Kind.RIGHT_PAREN);
-    return new Operation(op, left, right, false, spanFrom(name.start()));
+    return new Operation(op, left, right, false, tokens.spanFrom(name.start()));
   }
 
   private void take(Kind kind) {
     tokens.take(kind, context, EXPECTED);
-  }
-
-  private Span spanFrom(int start) {
-    return new Span(start, tokens.last().span().end());
   }
 }

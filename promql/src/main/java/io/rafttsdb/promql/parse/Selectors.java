@@ -5,6 +5,7 @@ import com.google.re2j.PatternSyntaxException;
 import io.rafttsdb.promql.ast.DurationText;
 import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.ast.Expr.MatrixSelector;
+import io.rafttsdb.promql.ast.Expr.Modifiable;
 import io.rafttsdb.promql.ast.Expr.NumberLiteral;
 import io.rafttsdb.promql.ast.Expr.Span;
 import io.rafttsdb.promql.ast.Expr.Subquery;
@@ -32,6 +33,8 @@ import java.util.function.Supplier;
 final class Selectors {
 
   static final String LABEL_MATCHING = "label matching";
+  private static final String AFTER_SELECTOR =
+      " modifier must be preceded by an instant vector selector or range vector selector";
 
   /** Maximum distance of an {@code @} time from 1970, so that time arithmetic can't overflow. */
   static final double AT_SECONDS_MAX = 1e15;
@@ -193,19 +196,14 @@ final class Selectors {
       throw tokens.error(start, ends.word() + " modifier is experimental and not enabled");
     }
     tokens.take();
-    String problem =
-        String.format(
-            Locale.ROOT,
-            "%s modifier must be preceded by an instant vector selector or range vector selector",
-            ends.word());
-    Modifiers modifiers = modifiers(expr, problem);
-    if (expr instanceof Subquery) {
-      throw tokens.error(start, problem);
+    if (!(expr instanceof Modifiable selector) || expr instanceof Subquery) {
+      throw tokens.error(start, ends.word() + AFTER_SELECTOR);
     }
+    Modifiers modifiers = selector.modifiers();
     if (modifiers.ends() != RangeEnds.PLAIN && modifiers.ends() != ends) {
       throw tokens.error(start, "anchored and smoothed modifiers cannot be used together");
     }
-    return with(expr, modifiers.withEnds(ends));
+    return selector.with(modifiers.withEnds(ends), tokens.spanFrom(start));
   }
 
   private Expr range(Expr expr) {
@@ -271,45 +269,28 @@ final class Selectors {
   }
 
   private Expr withOffset(Expr expr, Duration offset) {
-    Modifiers modifiers =
-        modifiers(
-            expr,
-            "offset modifier must be preceded by an instant vector selector or range vector"
-                + " selector or a subquery");
-    if (modifiers.hasOffset()) {
-      throw tokens.error(expr.span().start(), "offset may not be set multiple times");
+    int start = expr.span().start();
+    Modifiable target = modifiable(expr, "offset");
+    if (target.modifiers().hasOffset()) {
+      throw tokens.error(start, "offset may not be set multiple times");
     }
-    return with(expr, modifiers.withOffset(offset.ms(), offset.expr()));
+    return target.with(
+        target.modifiers().withOffset(offset.ms(), offset.expr()), tokens.spanFrom(start));
   }
 
   private Expr withAt(Expr expr, At at) {
-    Modifiers modifiers =
-        modifiers(
-            expr,
-            "@ modifier must be preceded by an instant vector selector or range vector selector"
-                + " or a subquery");
-    if (modifiers.at() != null) {
-      throw tokens.error(expr.span().start(), "@ <timestamp> may not be set multiple times");
+    int start = expr.span().start();
+    Modifiable target = modifiable(expr, "@");
+    if (target.modifiers().at() != null) {
+      throw tokens.error(start, "@ <timestamp> may not be set multiple times");
     }
-    return with(expr, modifiers.withAt(at));
+    return target.with(target.modifiers().withAt(at), tokens.spanFrom(start));
   }
 
-  private Modifiers modifiers(Expr expr, String problem) {
-    return switch (expr) {
-      case VectorSelector selector -> selector.modifiers();
-      case MatrixSelector matrix -> matrix.selector().modifiers();
-      case Subquery subquery -> subquery.modifiers();
-      default -> throw tokens.error(expr.span().start(), problem);
-    };
-  }
-
-  private Expr with(Expr expr, Modifiers modifiers) {
-    Span span = expr.span().to(tokens.last().span());
-    return switch (expr) {
-      case VectorSelector selector -> new VectorSelector(selector.matchers(), modifiers, span);
-      case MatrixSelector matrix -> matrix.with(modifiers, span);
-      case Subquery subquery -> subquery.with(modifiers, span);
-      default -> throw new IllegalStateException("modifier on " + expr);
-    };
+  private Modifiable modifiable(Expr expr, String modifier) {
+    if (expr instanceof Modifiable target) {
+      return target;
+    }
+    throw tokens.error(expr.span().start(), modifier + AFTER_SELECTOR + " or a subquery");
   }
 }

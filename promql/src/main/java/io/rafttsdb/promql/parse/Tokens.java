@@ -32,6 +32,11 @@ final class Tokens {
     return lexer.token(Math.max(at - 1, 0));
   }
 
+  /** From an offset to the end of the token taken last. */
+  Span spanFrom(int start) {
+    return new Span(start, last().span().end());
+  }
+
   Token take() {
     Token token = lexer.token(at);
     if (token.kind() != Kind.END) {
