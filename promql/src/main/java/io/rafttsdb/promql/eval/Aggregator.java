@@ -1,6 +1,5 @@
 package io.rafttsdb.promql.eval;
 
-import io.rafttsdb.promql.ast.AggregateOp;
 import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.ast.Expr.Aggregation;
 import io.rafttsdb.promql.ast.Expr.Span;
@@ -44,18 +43,14 @@ final class Aggregator {
   }
 
   void evaluate(SeriesSink sink) {
-    Expr operand = aggregation.operand();
     switch (aggregation.op()) {
-      case TOPK, BOTTOMK -> {
-        boolean greatest = aggregation.op() == AggregateOp.TOPK;
-        new TopK(evaluator, grouping, TopK.counts(scalarParameter()), greatest, grid)
-            .evaluate(operand, () -> annotateIgnoredHistogram(aggregation.span()), sink);
-      }
-      case LIMITK -> new LimitK(evaluator, operand, scalarParameter(), grid).first(grouping, sink);
+      case TOPK, BOTTOMK ->
+          choice().best(grouping, () -> annotateIgnoredHistogram(aggregation.span()), sink);
+      case LIMITK -> choice().first(grouping, sink);
       case LIMIT_RATIO -> {
-        double[] ratios = scalarParameter();
-        annotateInvalidRatios(ratios);
-        new LimitK(evaluator, operand, ratios, grid).ratio(sink);
+        SeriesChoice choice = choice();
+        annotateInvalidRatios(choice.parameters());
+        choice.ratio(sink);
       }
       case COUNT_VALUES -> new CountValues(labelParameter()).evaluate(sink);
       case QUANTILE -> {
@@ -171,6 +166,10 @@ final class Aggregator {
       case TOPK, BOTTOMK, LIMITK, LIMIT_RATIO, COUNT_VALUES ->
           throw new IllegalStateException(aggregation.op() + " has no accumulator");
     };
+  }
+
+  private SeriesChoice choice() {
+    return new SeriesChoice(evaluator, aggregation, scalarParameter(), grid);
   }
 
   private double[] scalarParameter() {

@@ -211,7 +211,7 @@ record Calls(Evaluator evaluator, Call call, Grid grid) {
       String name = Relabeling.text(argument);
       order = order.thenComparing(series -> series.labels.get(name), Calls::compareNaturally);
     }
-    return order.thenComparing(series -> series.labels);
+    return order.thenComparing(Series.BY_LABELS);
   }
 
   /** A range query is not sorted, and gets a warning instead. */
@@ -233,7 +233,7 @@ record Calls(Evaluator evaluator, Call call, Grid grid) {
     }
     List<Series> series = Series.collect(evaluator, operand, grid);
     series.sort(evaluator.budget.counting(order));
-    Series.release(evaluator, series, grid);
+
     Series.emitAll(evaluator.budget, series, consumer);
   }
 

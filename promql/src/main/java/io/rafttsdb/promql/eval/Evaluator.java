@@ -164,7 +164,7 @@ public final class Evaluator {
   private void vectorOfLevel(Expr expr, Grid grid, SeriesSink sink) {
     List<Series> prepared = ready.remove(expr);
     if (prepared != null) {
-      Series.release(this, prepared, grid);
+
       Series.emitAll(budget, prepared, sink);
       return;
     }

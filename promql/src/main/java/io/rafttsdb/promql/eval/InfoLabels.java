@@ -82,9 +82,9 @@ final class InfoLabels {
       List<InfoSeries> candidates = infos.getOrDefault(identity(series.labels), List.of());
       enrich(series, candidates, dropsBare, merge);
     }
-    Series.release(evaluator, base, grid);
+    Series.release(evaluator.budget, base);
     plain.clear();
-    Series.drop(evaluator, base);
+    Series.drop(evaluator.budget, base);
     ofInfos.dropAll();
     merge.flush(sink);
   }

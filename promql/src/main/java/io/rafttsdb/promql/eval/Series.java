@@ -17,6 +17,8 @@ final class Series {
   /** Replaces a series that was passed on, so that it can be garbage collected. */
   private static final Series GONE = new Series(Labels.EMPTY, new double[0]);
 
+  static final Comparator<Series> BY_LABELS = Comparator.comparing(series -> series.labels);
+
   final Labels labels;
   final double[] column;
 
@@ -60,12 +62,15 @@ final class Series {
    * Releases the sample count; the memory stays accounted until the series are passed on or
    * dropped.
    */
-  static void release(Evaluator evaluator, List<Series> collected, Grid grid) {
-    evaluator.budget.release((long) collected.size() * grid.count());
+  static void release(Budget budget, List<Series> collected) {
+    if (!collected.isEmpty()) {
+      budget.release((long) collected.size() * collected.getFirst().column.length);
+    }
   }
 
-  /** Passes all series to the sink, which accounts for those that it keeps. */
+  /** Releases all series and passes them to the sink, which accounts for those that it keeps. */
   static void emitAll(Budget budget, List<Series> collected, SeriesSink sink) {
+    release(budget, collected);
     for (int i = 0; i < collected.size(); i++) {
       Series series = collected.set(i, GONE);
       budget.drop(series.bytes());
@@ -73,9 +78,9 @@ final class Series {
     }
   }
 
-  static void drop(Evaluator evaluator, List<Series> collected) {
+  static void drop(Budget budget, List<Series> collected) {
     for (Series series : collected) {
-      evaluator.budget.drop(series.bytes());
+      budget.drop(series.bytes());
     }
     collected.clear();
   }
@@ -87,7 +92,6 @@ final class Series {
 
     private final Budget budget;
     private final Map<Labels, double[]> byLabels = new LinkedHashMap<>();
-    private long held;
 
     SeriesMerge(Budget budget) {
       this.budget = budget;
@@ -98,7 +102,7 @@ final class Series {
       double[] merged = byLabels.get(labels);
       if (merged == null) {
         budget.hold(column.length);
-        held += column.length;
+
         budget.keep(Kept.of(labels, column));
         byLabels.put(labels, column);
       } else if (!addTo(merged, column)) {
@@ -125,13 +129,12 @@ final class Series {
      * evaluated together.
      */
     void flush(SeriesSink sink) {
-      budget.release(held);
-      held = 0;
+
       List<Series> all = new ArrayList<>(byLabels.size());
       byLabels.forEach((labels, column) -> all.add(new Series(labels, column)));
       byLabels.clear();
       if (!all.isEmpty() && all.getFirst().column.length > 1) {
-        all.sort(Comparator.comparing(series -> series.labels));
+        all.sort(BY_LABELS);
       }
       emitAll(budget, all, sink);
     }

@@ -112,7 +112,7 @@ final class SetOperation {
     while (operands.size() > 1) {
       List<Series> series = Series.collect(evaluator, operands.pop(), grid);
       series.forEach(each -> dropPresent(present, each.labels, each.column));
-      Series.release(evaluator, series, grid);
+
       Series.emitAll(
           evaluator.budget,
           series,

@@ -92,12 +92,12 @@ final class VectorMatch {
     }
     many.forEach(series -> evaluator.dropHistograms(series.column));
     one.forEach(series -> evaluator.dropHistograms(series.column));
-    Series.release(evaluator, many, grid);
-    Series.release(evaluator, one, grid);
+    Series.release(evaluator.budget, many);
+    Series.release(evaluator.budget, one);
     groups.clear();
     fillers.dropAll();
-    Series.drop(evaluator, many);
-    Series.drop(evaluator, one);
+    Series.drop(evaluator.budget, many);
+    Series.drop(evaluator.budget, one);
     merge.flush(sink);
   }
 

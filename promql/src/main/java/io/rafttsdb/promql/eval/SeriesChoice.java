@@ -1,0 +1,343 @@
+package io.rafttsdb.promql.eval;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.rafttsdb.promql.ast.AggregateOp;
+import io.rafttsdb.promql.ast.Expr.Aggregation;
+import io.rafttsdb.promql.ast.NumberText;
+import io.rafttsdb.promql.eval.Budget.Kept;
+import io.rafttsdb.promql.eval.Series.SeriesSink;
+import io.rafttsdb.promql.value.Column;
+import io.rafttsdb.promql.value.HistogramTable;
+import io.rafttsdb.promql.value.QueryException.EvaluationError;
+import io.rafttsdb.storage.model.Labels;
+import java.io.ByteArrayOutputStream;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Evaluates the aggregations that choose some of their input series at each step. */
+@SuppressWarnings("ArrayRecordComponent") // the parameters are k or the ratio at each step
+record SeriesChoice(Evaluator evaluator, Aggregation aggregation, double[] parameters, Grid grid) {
+
+  private static final double TWO_63 = 0x1p63;
+  private static final double TWO_64 = 0x1p64;
+
+  /** Longest string whose length Prometheus encodes in one byte. */
+  private static final int SHORT_MAX = 254;
+
+  private static final int LONG_MARK = 255;
+
+  /**
+   * topk and bottomk: at each step the k best series of each group. A single step has them in order
+   * of value. Runs {@code ignoredHistograms} if a histogram is dropped at a step with k above 0.
+   */
+  void best(Grouping grouping, Runnable ignoredHistograms, SeriesSink sink) {
+    long[] k = counts();
+    List<Series> all = inLabelOrder();
+    Map<Labels, List<Series>> groups = new LinkedHashMap<>();
+    for (Series series : all) {
+      for (int i = 0; i < k.length; i++) {
+        if (k[i] > 0 && HistogramTable.isHistogram(series.column[i])) {
+          ignoredHistograms.run();
+          break;
+        }
+      }
+      evaluator.dropHistograms(series.column);
+      groups.computeIfAbsent(grouping.key(series.labels), _ -> new ArrayList<>()).add(series);
+    }
+    if (grid.count() == 1) {
+      Series.release(evaluator.budget, all);
+      for (List<Series> group : groups.values()) {
+        for (int place : new Ranking(group).best(0, k[0])) {
+          sink.accept(group.get(place).labels, group.get(place).column);
+        }
+      }
+      Series.drop(evaluator.budget, all);
+      return;
+    }
+    all.clear();
+    for (List<Series> group : groups.values()) {
+      new Ranking(group).keepBest(k);
+      all.addAll(group);
+    }
+    groups.clear();
+    Series.emitAll(evaluator.budget, all, sink);
+  }
+
+  /** limitk: at each step the first k series of each group in the order of their labels. */
+  void first(Grouping grouping, SeriesSink sink) {
+    long[] k = counts();
+    Kept kept = new Kept(evaluator.budget);
+    Map<Labels, long[]> taken = new HashMap<>();
+    SeriesSink limit =
+        (labels, column) -> {
+          Labels key = grouping.key(labels);
+          long[] ofGroup = taken.get(key);
+          if (ofGroup == null) {
+            kept.add(Kept.of(key, column));
+            ofGroup = new long[k.length];
+            taken.put(key, ofGroup);
+          }
+          for (int i = 0; i < column.length; i++) {
+            if (!Column.isAbsent(column[i]) && ofGroup[i]++ >= k[i]) {
+              evaluator.drop(column, i);
+            }
+          }
+          emit(labels, column, sink);
+        };
+    Series.emitAll(evaluator.budget, inLabelOrder(), limit);
+    kept.dropAll();
+  }
+
+  /**
+   * limit_ratio: the series whose Prometheus label hash is below the ratio; a negative ratio
+   * selects from the other end.
+   */
+  void ratio(SeriesSink sink) {
+    if (Arrays.stream(parameters).anyMatch(Double::isNaN)) {
+      throw new EvaluationError("Ratio value is NaN");
+    }
+    evaluator.vector(
+        aggregation.operand(),
+        grid,
+        (labels, column) -> {
+          double place = place(labels);
+          for (int i = 0; i < column.length; i++) {
+            double ratio = parameters[i];
+            boolean chosen = ratio >= 0 ? place < Math.min(1, ratio) : place >= 1 + ratio;
+            if (!chosen) {
+              evaluator.drop(column, i);
+            }
+          }
+          emit(labels, column, sink);
+        });
+  }
+
+  private static void emit(Labels labels, double[] column, SeriesSink sink) {
+    if (!Column.isEmpty(column)) {
+      sink.accept(labels, column);
+    }
+  }
+
+  private List<Series> inLabelOrder() {
+    List<Series> all = Series.collect(evaluator, aggregation.operand(), grid);
+    all.sort(evaluator.budget.counting(Series.BY_LABELS));
+    return all;
+  }
+
+  /** Converts the parameter to a count at each step; an invalid value at any step is an error. */
+  private long[] counts() {
+    if (Arrays.stream(parameters).anyMatch(Double::isNaN)) {
+      throw new EvaluationError("Parameter value is NaN");
+    }
+    boolean none = Arrays.stream(parameters).allMatch(k -> k < 1);
+    long[] counts = new long[parameters.length];
+    for (int i = 0; i < counts.length && !none; i++) {
+      double k = parameters[i];
+      if (Math.abs(k) >= TWO_63) {
+        String problem = k > 0 ? " overflows int64" : " underflows int64";
+        throw new EvaluationError("Scalar value " + NumberText.general(k) + problem);
+      }
+      counts[i] = Math.max(0, (long) k);
+    }
+    return counts;
+  }
+
+  /** A label set's hash, scaled to the range from 0 to 1. */
+  private static double place(Labels labels) {
+    long hash = XxHash64.of(prometheusBytes(labels));
+    double unsigned = hash >= 0 ? hash : ((hash >>> 1) | (hash & 1)) * 2.0;
+    return unsigned / TWO_64;
+  }
+
+  /**
+   * Like {@link Labels#canonical}, but a string's length is one byte, or 255 and three more bytes.
+   */
+  private static byte[] prometheusBytes(Labels labels) {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    labels.forEach((name, value) -> {
+      append(name, bytes);
+      append(value, bytes);
+    });
+    return bytes.toByteArray();
+  }
+
+  private static void append(String text, ByteArrayOutputStream bytes) {
+    byte[] utf8 = text.getBytes(UTF_8);
+    if (utf8.length <= SHORT_MAX) {
+      bytes.write(utf8.length);
+    } else {
+      bytes.write(LONG_MARK);
+      bytes.write(utf8.length);
+      bytes.write(utf8.length >> 8);
+      bytes.write(utf8.length >> 16);
+    }
+    bytes.writeBytes(utf8);
+  }
+
+  /**
+   * Ranks the series of a group, which are in label order, by their values at a step. NaN ranks
+   * below any number; ties go to the series whose labels sort first.
+   */
+  private final class Ranking {
+
+    private final List<Series> group;
+    private final boolean greatest = aggregation.op() == AggregateOp.TOPK;
+    private final double[] values; // at the step, by place in the group
+    private final int[] heap; // the places of the best so far, with the worst on top for eviction
+    private int size;
+
+    Ranking(List<Series> group) {
+      this.group = group;
+      values = new double[group.size()];
+      heap = new int[group.size()];
+    }
+
+    /** Removes all values but the k best of each step from the columns. */
+    void keepBest(long[] k) {
+      for (int step = 0; step < k.length; step++) {
+        int[] chosen = best(step, k[step]);
+        for (Series series : group) {
+          series.column[step] = Column.absent();
+        }
+        for (int place : chosen) {
+          group.get(place).column[step] = values[place];
+        }
+        evaluator.budget.work(group.size());
+      }
+    }
+
+    /** The places of the k best series, best first. */
+    int[] best(int step, long k) {
+      for (int place = 0; place < values.length; place++) {
+        values[place] = group.get(place).column[step];
+        if (Column.isAbsent(values[place])) {
+          continue;
+        }
+        if (size < k) {
+          add(place);
+        } else if (size > 0 && isWorse(heap[0], place)) {
+          replaceWorst(place);
+        }
+      }
+      int[] sorted = new int[size];
+      while (size > 0) {
+        sorted[--size] = heap[0];
+        replaceWorst(heap[size]);
+      }
+      return sorted;
+    }
+
+    private void add(int place) {
+      int node = size++;
+      while (node > 0 && isWorse(place, heap[(node - 1) / 2])) {
+        heap[node] = heap[(node - 1) / 2];
+        node = (node - 1) / 2;
+      }
+      heap[node] = place;
+    }
+
+    private void replaceWorst(int place) {
+      int node = 0;
+      while (2 * node + 1 < size) {
+        int left = 2 * node + 1;
+        int child = left + 1 < size && isWorse(heap[left + 1], heap[left]) ? left + 1 : left;
+        if (!isWorse(heap[child], place)) {
+          break;
+        }
+        heap[node] = heap[child];
+        node = child;
+      }
+      heap[node] = place;
+    }
+
+    private boolean isWorse(int place, int thanPlace) {
+      double value = values[place];
+      double than = values[thanPlace];
+      if (Double.isNaN(value) || Double.isNaN(than)) {
+        return Double.isNaN(value) && (!Double.isNaN(than) || place > thanPlace);
+      }
+      if (value == than) {
+        return place > thanPlace;
+      }
+      return greatest ? value < than : value > than;
+    }
+  }
+
+  /** The hash XXH64 with seed 0 (github.com/Cyan4973/xxHash, doc/xxhash_spec.md). */
+  static final class XxHash64 {
+
+    private static final VarHandle LONG =
+        MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
+    private static final VarHandle INT =
+        MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
+
+    private static final long PRIME_1 = 0x9E3779B185EBCA87L;
+    private static final long PRIME_2 = 0xC2B2AE3D27D4EB4FL;
+    private static final long PRIME_3 = 0x165667B19E3779F9L;
+    private static final long PRIME_4 = 0x85EBCA77C2B2AE63L;
+    private static final long PRIME_5 = 0x27D4EB2F165667C5L;
+
+    private static final int STRIPE_BYTES = 32;
+    private static final int LANE_BYTES = 8;
+
+    private XxHash64() {}
+
+    static long of(byte[] input) {
+      int at = 0;
+      long hash = PRIME_5;
+      if (input.length >= STRIPE_BYTES) {
+        // The first is PRIME_1 + PRIME_2.
+        long[] lanes = {0x60EA27EEADC0B5D6L, PRIME_2, 0, -PRIME_1};
+        for (; at + STRIPE_BYTES <= input.length; at += STRIPE_BYTES) {
+          for (int lane = 0; lane < lanes.length; lane++) {
+            lanes[lane] = round(lanes[lane], (long) LONG.get(input, at + lane * LANE_BYTES));
+          }
+        }
+        hash =
+            Long.rotateLeft(lanes[0], 1)
+                + Long.rotateLeft(lanes[1], 7)
+                + Long.rotateLeft(lanes[2], 12)
+                + Long.rotateLeft(lanes[3], 18);
+        for (long lane : lanes) {
+          hash = (hash ^ round(0, lane)) * PRIME_1 + PRIME_4;
+        }
+      }
+      return avalanche(tail(hash + input.length, input, at));
+    }
+
+    private static long tail(long start, byte[] input, int from) {
+      long hash = start;
+      int at = from;
+      for (; at + Long.BYTES <= input.length; at += Long.BYTES) {
+        hash = Long.rotateLeft(hash ^ round(0, (long) LONG.get(input, at)), 27) * PRIME_1 + PRIME_4;
+      }
+      if (at + Integer.BYTES <= input.length) {
+        long word = Integer.toUnsignedLong((int) INT.get(input, at));
+        hash = Long.rotateLeft(hash ^ (word * PRIME_1), 23) * PRIME_2 + PRIME_3;
+        at += Integer.BYTES;
+      }
+      for (; at < input.length; at++) {
+        hash = Long.rotateLeft(hash ^ (Byte.toUnsignedLong(input[at]) * PRIME_5), 11) * PRIME_1;
+      }
+      return hash;
+    }
+
+    private static long round(long lane, long input) {
+      return Long.rotateLeft(lane + input * PRIME_2, 31) * PRIME_1;
+    }
+
+    private static long avalanche(long hash) {
+      long mixed = (hash ^ (hash >>> 33)) * PRIME_2;
+      mixed = (mixed ^ (mixed >>> 29)) * PRIME_3;
+      return mixed ^ (mixed >>> 32);
+    }
+  }
+}
