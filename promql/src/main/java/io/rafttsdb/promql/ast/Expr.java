@@ -35,7 +35,12 @@ public sealed interface Expr {
   record NumberLiteral(double value, boolean duration, Span span) implements Expr {}
 
   /** If not {@code unicode}, the literal had invalid UTF-8 bytes, which were replaced. */
-  record StringLiteral(String value, boolean unicode, Span span) implements Expr {}
+  record StringLiteral(String value, boolean unicode, Span span) implements Expr {
+
+    public boolean isLabelName() {
+      return unicode && !value.isEmpty();
+    }
+  }
 
   /** The newest sample of each series at a time; the metric's name is among the matchers. */
   record VectorSelector(List<Matcher> matchers, Modifiers modifiers, Span span)
@@ -175,6 +180,11 @@ public sealed interface Expr {
     return expr instanceof VectorSelector selector
         ? List.of(selector)
         : expr.children().stream().flatMap(child -> selectors(child).stream()).toList();
+  }
+
+  /** The literal of an expression of type string; there is no other way to make a string. */
+  static StringLiteral string(Expr expr) {
+    return (StringLiteral) unwrap(expr);
   }
 
   static Expr unwrap(Expr expr) {

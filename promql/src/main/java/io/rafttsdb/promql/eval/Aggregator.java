@@ -1,5 +1,7 @@
 package io.rafttsdb.promql.eval;
 
+import static java.util.Objects.requireNonNull;
+
 import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.ast.Expr.Aggregation;
 import io.rafttsdb.promql.ast.Expr.Span;
@@ -177,21 +179,15 @@ final class Aggregator {
   }
 
   private String labelParameter() {
-    if (Expr.unwrap(parameter()) instanceof StringLiteral string) {
-      if (string.value().isEmpty() || !string.unicode()) {
-        throw new EvaluationError("invalid label name " + Quoting.quote(string.value()));
-      }
-      return string.value();
+    StringLiteral label = Expr.string(parameter());
+    if (!label.isLabelName()) {
+      throw new EvaluationError("invalid label name " + Quoting.quote(label.value()));
     }
-    throw new IllegalStateException("no string: " + parameter());
+    return label.value();
   }
 
   private Expr parameter() {
-    Expr parameter = aggregation.parameter();
-    if (parameter == null) {
-      throw new IllegalStateException("no parameter in " + aggregation);
-    }
-    return parameter;
+    return requireNonNull(aggregation.parameter());
   }
 
   private void annotateInvalidQuantiles(double[] quantiles) {

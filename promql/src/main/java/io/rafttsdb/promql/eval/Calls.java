@@ -86,8 +86,8 @@ record Calls(Evaluator evaluator, Call call, Grid grid) {
       case "sort_by_label" -> sort(byLabels(), false, sink);
       case "sort_by_label_desc" -> sort(byLabels().reversed(), false, sink);
       case "info" -> new InfoLabels(evaluator, call, grid).evaluate(sink);
-      case "label_replace" -> Relabeling.replace(evaluator, call, grid, sink);
-      case "label_join" -> Relabeling.join(evaluator, call, grid, sink);
+      case "label_replace" -> new Relabeling(evaluator, call, grid).replace(sink);
+      case "label_join" -> new Relabeling(evaluator, call, grid).join(sink);
       case "histogram_quantile" -> new HistogramQuantile(evaluator, call, 1, grid).quantile(sink);
       case "histogram_quantiles" -> new HistogramQuantile(evaluator, call, 0, grid).quantiles(sink);
       case "histogram_fraction" -> new HistogramQuantile(evaluator, call, 2, grid).fraction(sink);
@@ -208,7 +208,7 @@ record Calls(Evaluator evaluator, Call call, Grid grid) {
   private Comparator<Series> byLabels() {
     Comparator<Series> order = (_, _) -> 0;
     for (Expr argument : call.arguments().subList(1, call.arguments().size())) {
-      String name = Relabeling.text(argument);
+      String name = Expr.string(argument).value();
       order = order.thenComparing(series -> series.labels.get(name), Calls::compareNaturally);
     }
     return order.thenComparing(Series.BY_LABELS);

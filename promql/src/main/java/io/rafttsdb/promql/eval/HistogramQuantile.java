@@ -58,7 +58,7 @@ final class HistogramQuantile {
 
   /** histogram_quantiles: several quantiles of each histogram, distinguished by a label. */
   void quantiles(SeriesSink sink) {
-    String label = Relabeling.text(call.arguments().get(1));
+    String label = Expr.string(call.arguments().get(1)).value();
     SeriesMerge merge = new SeriesMerge(evaluator.budget);
     for (int i = 2; i < call.arguments().size(); i++) {
       double[] quantiles = evaluator.scalar(call.arguments().get(i), grid);

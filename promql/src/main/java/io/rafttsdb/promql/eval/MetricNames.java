@@ -1,22 +1,14 @@
 package io.rafttsdb.promql.eval;
 
 import io.rafttsdb.promql.ast.AggregateOp;
+import io.rafttsdb.promql.ast.BinaryOp;
 import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.ast.Expr.Aggregation;
 import io.rafttsdb.promql.ast.Expr.Binary;
 import io.rafttsdb.promql.ast.Expr.Call;
-import io.rafttsdb.promql.ast.Expr.MatrixSelector;
-import io.rafttsdb.promql.ast.Expr.NumberLiteral;
-import io.rafttsdb.promql.ast.Expr.Paren;
 import io.rafttsdb.promql.ast.Expr.Span;
-import io.rafttsdb.promql.ast.Expr.StringLiteral;
-import io.rafttsdb.promql.ast.Expr.Subquery;
-import io.rafttsdb.promql.ast.Expr.Unary;
 import io.rafttsdb.promql.ast.Expr.VectorSelector;
 import io.rafttsdb.promql.ast.Quoting;
-import io.rafttsdb.promql.function.Function;
-import io.rafttsdb.promql.function.Functions;
-import io.rafttsdb.promql.function.Functions.Types;
 import io.rafttsdb.promql.value.Annotations;
 import io.rafttsdb.storage.model.Labels;
 import java.util.Set;
@@ -108,16 +100,20 @@ public final class MetricNames {
 
   /** Whether the series certainly stay distinct without their names. */
   static boolean areDroppable(Expr expr) {
+    if (expr instanceof Binary binary && (binary.op().isArithmetic() || binary.returnBool())) {
+      return !binary.matching().include().contains(Labels.METRIC_NAME);
+    }
+    if (SeriesMapping.of(expr) instanceof SeriesMapping(Expr operand, boolean keepsNames)) {
+      return !keepsNames || areDroppable(operand);
+    }
     return switch (expr) {
-      case NumberLiteral _, StringLiteral _ -> true;
-      case Unary unary -> unary.minus() || areDroppable(unary.operand());
       case VectorSelector selector -> selector.metricName() != null;
-      case MatrixSelector matrix -> matrix.selector().metricName() != null;
-      case Subquery subquery -> areDroppable(subquery.operand());
-      case Paren paren -> areDroppable(paren.inner());
       case Aggregation aggregation -> areDroppable(aggregation);
-      case Binary binary -> areDroppable(binary);
+      case Binary binary ->
+          (binary.op() == BinaryOp.AND || binary.op() == BinaryOp.UNLESS)
+              && areDroppable(binary.left());
       case Call call -> areDroppable(call);
+      default -> true; // a literal
     };
   }
 
@@ -129,35 +125,12 @@ public final class MetricNames {
         && (aggregation.without() || !aggregation.grouping().contains(Labels.METRIC_NAME));
   }
 
-  private static boolean areDroppable(Binary binary) {
-    if (binary.op().isSet()) {
-      return switch (binary.op()) {
-        case OR -> false;
-        default -> areDroppable(binary.left());
-      };
-    }
-    if (binary.op().isArithmetic() || binary.returnBool()) {
-      return !binary.matching().include().contains(Labels.METRIC_NAME);
-    }
-    if (Types.isScalar(binary.left())) {
-      return areDroppable(binary.right());
-    }
-    return Types.isScalar(binary.right()) && areDroppable(binary.left());
-  }
-
   private static boolean areDroppable(Call call) {
-    return switch (Functions.of(call.function())) {
-      case Function.OverRange range ->
-          range.traits() != Function.Traits.KEEPS_NAME
-              || call.arguments().stream().allMatch(MetricNames::areDroppable);
-      case Function.PerPoint _ -> true;
-      case Function.Special _ ->
-          switch (call.function()) {
-            case "label_replace", "label_join", "info" -> false;
-            case "sort", "sort_desc", "sort_by_label", "sort_by_label_desc" ->
-                areDroppable(call.arguments().getFirst());
-            default -> true;
-          };
+    return switch (call.function()) {
+      case "label_replace", "label_join", "info" -> false;
+      case "sort", "sort_desc", "sort_by_label", "sort_by_label_desc" ->
+          areDroppable(call.arguments().getFirst());
+      default -> true;
     };
   }
 }

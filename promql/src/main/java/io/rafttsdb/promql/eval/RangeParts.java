@@ -20,7 +20,6 @@ import io.rafttsdb.promql.ast.Modifiers.At;
 import io.rafttsdb.promql.function.Function;
 import io.rafttsdb.promql.function.Function.Traits;
 import io.rafttsdb.promql.function.Functions;
-import io.rafttsdb.promql.function.Functions.Types;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -114,54 +113,38 @@ public final class RangeParts {
 
   /** Whether the order of the series is independent of which of them have values. */
   private static boolean isOrdered(Expr expr) {
+    SeriesMapping mapping = SeriesMapping.of(expr);
+    if (mapping != null) {
+      return isOrdered(mapping.operand());
+    }
     return switch (expr) {
-      case NumberLiteral _, StringLiteral _, VectorSelector _, MatrixSelector _ -> true;
-      case Subquery subquery -> isOrdered(subquery.operand());
-      case Paren paren -> isOrdered(paren.inner());
-      case Unary unary -> isOrdered(unary.operand());
-      case Binary binary -> isOrdered(binary);
-      case Call call -> isOrdered(call);
+      case Binary binary when binary.op() == BinaryOp.AND || binary.op() == BinaryOp.UNLESS ->
+          isOrdered(binary.left());
+      case Call call when Functions.of(call.function()) instanceof Function.Special ->
+          isOrdered(call);
       case Aggregation aggregation ->
           switch (aggregation.op()) {
             case TOPK, BOTTOMK -> false;
             case LIMIT_RATIO -> isOrdered(aggregation.operand());
             default -> true;
           };
+      // Series that are selected, matched or merged are emitted in label order.
+      default -> true;
     };
-  }
-
-  /** Series that are matched or merged are emitted in label order. */
-  private static boolean isOrdered(Binary binary) {
-    if (binary.op() == BinaryOp.AND || binary.op() == BinaryOp.UNLESS) {
-      return isOrdered(binary.left());
-    }
-    if (Types.isScalar(binary.left())) {
-      return isOrdered(binary.right());
-    }
-    return !Types.isScalar(binary.right()) || isOrdered(binary.left());
   }
 
   private static boolean isOrdered(Call call) {
-    return switch (Functions.of(call.function())) {
-      case Function.OverRange _ -> isOrdered(RangeCall.range(call));
-      case Function.PerPoint _ -> isFirstOrdered(call);
-      case Function.Special _ ->
-          switch (call.function()) {
-            case "time", "pi", "scalar", "vector", "absent", "absent_over_time" -> true;
-            case "histogram_quantile", "histogram_quantiles", "histogram_fraction" -> true;
-            case "timestamp",
-                "histogram_count",
-                "histogram_sum",
-                "histogram_avg",
-                "histogram_stddev",
-                "histogram_stdvar" ->
-                isFirstOrdered(call);
-            default -> false;
-          };
+    return switch (call.function()) {
+      case "time", "pi", "scalar", "vector", "absent", "absent_over_time" -> true;
+      case "histogram_quantile", "histogram_quantiles", "histogram_fraction" -> true;
+      case "timestamp",
+          "histogram_count",
+          "histogram_sum",
+          "histogram_avg",
+          "histogram_stddev",
+          "histogram_stdvar" ->
+          isOrdered(call.arguments().getFirst());
+      default -> false;
     };
-  }
-
-  private static boolean isFirstOrdered(Call call) {
-    return call.arguments().isEmpty() || isOrdered(call.arguments().getFirst());
   }
 }

@@ -32,7 +32,7 @@ public final class Results {
     long timeMs = grid.startMs();
     return switch (Types.of(expr)) {
       case SCALAR -> new Value.Scalar(timeMs, evaluator.scalar(expr, grid)[0]);
-      case STRING -> new Value.StringValue(timeMs, Relabeling.text(expr));
+      case STRING -> new Value.StringValue(timeMs, Expr.string(expr).value());
       case INSTANT_VECTOR -> vector(evaluator, expr, grid);
       case RANGE_VECTOR ->
           switch ((Range) Expr.unwrap(expr)) {
