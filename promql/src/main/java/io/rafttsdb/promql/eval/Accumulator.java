@@ -1,19 +1,14 @@
 package io.rafttsdb.promql.eval;
 
-import io.rafttsdb.promql.ast.Expr.Span;
-import io.rafttsdb.promql.eval.Budget.Kept;
+import io.rafttsdb.promql.eval.Aggregator.HistogramSums;
 import io.rafttsdb.promql.function.KahanSum;
 import io.rafttsdb.promql.function.KahanSum.Mean;
 import io.rafttsdb.promql.function.OverTime;
-import io.rafttsdb.promql.value.Annotations.HistogramAnnotations;
 import io.rafttsdb.promql.value.Column;
-import io.rafttsdb.promql.value.Histogram;
-import io.rafttsdb.promql.value.Histogram.Fit;
 import io.rafttsdb.promql.value.HistogramTable;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Folds the columns of one group into one, step by step. It takes ownership of the columns. */
@@ -241,103 +236,6 @@ interface Accumulator {
         }
       }
       return result;
-    }
-  }
-
-  /**
-   * Sums or averages the native histograms of a group. A step that mixes them with floats, or has
-   * incompatible histograms, gets no value.
-   */
-  static final class HistogramSums {
-
-    private final Evaluator evaluator;
-    private final Span span;
-    private final Supplier<String> metric; // name of the series being added
-    private final boolean mean;
-    private final int steps;
-    private final Kept kept;
-    private @Nullable Step @Nullable [] sums; // null until there is a histogram
-
-    HistogramSums(
-        Evaluator evaluator,
-        Span span,
-        Supplier<String> metric,
-        boolean mean,
-        int steps,
-        Kept kept) {
-      this.kept = kept;
-      this.evaluator = evaluator;
-      this.span = span;
-      this.metric = metric;
-      this.mean = mean;
-      this.steps = steps;
-    }
-
-    /** Memory of a Step and its reference; the table accounts for the histogram. */
-    private static final long STEP_BYTES = 40;
-
-    private static final class Step {
-      double slot = Column.absent(); // absent if the histograms are incompatible
-      int count;
-      boolean withFloats; // floats were seen before the histograms turned out to be incompatible
-    }
-
-    /**
-     * Adds a histogram; its column keeps the slot. {@code afterFloats}: the step already has
-     * floats.
-     */
-    void add(int at, double slot, boolean afterFloats) {
-      @Nullable Step[] all = sums;
-      if (all == null) {
-        kept.add(STEP_BYTES * steps);
-        all = new Step[steps];
-        sums = all;
-      }
-      HistogramTable table = evaluator.histograms;
-      Histogram histogram = table.get(slot);
-      Step step = all[at];
-      if (step == null) {
-        step = new Step();
-        step.withFloats = afterFloats;
-        step.slot = afterFloats ? Column.absent() : table.add(histogram);
-        all[at] = step;
-      } else if (!Column.isAbsent(step.slot)) {
-        Histogram sum = table.take(step.slot);
-        step.slot = Column.absent();
-        HistogramAnnotations annotations =
-            new HistogramAnnotations(evaluator.annotations, metric.get(), span);
-        if (sum.fit(histogram) != Fit.CUSTOM_AND_EXPONENTIAL) {
-          annotations.added(sum, histogram, "aggregation");
-          step.slot =
-              table.add(mean ? sum.meanWith(histogram, step.count + 1) : sum.plus(histogram));
-        } else {
-          step.withFloats = afterFloats;
-          annotations.incompatibleSchemas();
-        }
-      }
-      step.count++;
-    }
-
-    void addTo(double[] floats) {
-      @Nullable Step[] all = sums;
-      for (int i = 0; all != null && i < all.length; i++) {
-        Step step = all[i];
-        if (step == null) {
-          continue;
-        }
-        if (!Column.isAbsent(floats[i])) {
-          if (step.withFloats || !Column.isAbsent(step.slot)) {
-            evaluator.annotations.warning(
-                "encountered a mix of histograms and floats for aggregation", span);
-          }
-          floats[i] = Column.absent();
-          if (!Column.isAbsent(step.slot)) {
-            evaluator.histograms.take(step.slot); // no column owns this slot
-          }
-        } else {
-          floats[i] = step.slot;
-        }
-      }
     }
   }
 }

@@ -2,17 +2,20 @@ package io.rafttsdb.promql.eval;
 
 import static java.util.Objects.requireNonNull;
 
+import io.rafttsdb.promql.ast.AggregateOp;
 import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.ast.Expr.Aggregation;
 import io.rafttsdb.promql.ast.Expr.Span;
 import io.rafttsdb.promql.ast.Expr.StringLiteral;
 import io.rafttsdb.promql.ast.NumberText;
 import io.rafttsdb.promql.ast.Quoting;
-import io.rafttsdb.promql.eval.Accumulator.HistogramSums;
 import io.rafttsdb.promql.eval.Budget.Kept;
 import io.rafttsdb.promql.eval.Series.SeriesSink;
 import io.rafttsdb.promql.value.Annotations;
+import io.rafttsdb.promql.value.Annotations.HistogramAnnotations;
 import io.rafttsdb.promql.value.Column;
+import io.rafttsdb.promql.value.Histogram;
+import io.rafttsdb.promql.value.Histogram.Fit;
 import io.rafttsdb.promql.value.HistogramTable;
 import io.rafttsdb.promql.value.QueryException.EvaluationError;
 import io.rafttsdb.storage.model.Labels;
@@ -24,6 +27,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /** Evaluates an aggregation: series by series into the accumulator of their group. */
 final class Aggregator {
@@ -58,47 +62,17 @@ final class Aggregator {
       case QUANTILE -> {
         double[] quantiles = scalarParameter();
         annotateInvalidQuantiles(quantiles);
-        fold(quantiles, true, sink);
+        fold(quantiles, sink);
       }
-      case SUM, AVG, MIN, MAX, COUNT, GROUP, STDDEV, STDVAR -> fold(new double[0], false, sink);
+      case SUM, AVG, MIN, MAX, COUNT, GROUP, STDDEV, STDVAR -> fold(new double[0], sink);
     }
   }
 
-  private void fold(double[] quantiles, boolean keepsColumns, SeriesSink sink) {
+  private void fold(double[] quantiles, SeriesSink sink) {
     Map<Labels, Group> groups = new HashMap<>();
-    Budget budget = evaluator.budget;
-    long[] held = new long[1];
     evaluator.vector(
-        aggregation.operand(),
-        grid,
-        (labels, column) -> {
-          if (takesFloatsOnly() && evaluator.dropHistograms(column)) {
-            annotateIgnoredHistogram(aggregation.operand().span());
-          }
-          Labels key = grouping.key(labels);
-          Group group = groups.get(key);
-          if (group == null || keepsColumns) {
-            budget.hold(column.length);
-            held[0] += column.length;
-          }
-          if (group == null) {
-            Kept kept = new Kept(budget);
-            kept.add(Kept.ENTRY_BYTES + Kept.of(key) + stepBytes() * column.length);
-            group = new Group(accumulator(quantiles, kept), kept);
-            groups.put(key, group);
-          }
-          if (keepsColumns) {
-            group.kept.add(Kept.ENTRY_BYTES + (long) Double.BYTES * column.length);
-          }
-          added = labels;
-          group.isMarked |= grouping.keepsNames() && MetricNames.isMarked(labels);
-          group.accumulator.add(column);
-          if (!keepsColumns) {
-            evaluator.dropHistograms(column);
-          }
-          budget.work(column.length);
-        });
-    budget.release(held[0]);
+        aggregation.operand(), grid, (labels, column) -> add(labels, column, groups, quantiles));
+    groups.values().forEach(group -> group.kept.release());
     // Sorted by labels, so that the order does not depend on which steps are evaluated together.
     TreeMap<Labels, Group> sorted = new TreeMap<>(groups);
     groups.clear();
@@ -109,6 +83,31 @@ final class Aggregator {
       Labels labels = group.getKey();
       sink.accept(group.getValue().isMarked ? MetricNames.marked(labels) : labels, column);
     }
+  }
+
+  private void add(Labels labels, double[] column, Map<Labels, Group> groups, double[] quantiles) {
+    if (takesFloatsOnly() && evaluator.dropHistograms(column)) {
+      annotateIgnoredHistogram(aggregation.operand().span());
+    }
+    boolean keepsColumns = aggregation.op() == AggregateOp.QUANTILE;
+    Labels key = grouping.key(labels);
+    Group group = groups.get(key);
+    if (group == null) {
+      Kept kept = new Kept(evaluator.budget);
+      long bytes = Kept.ENTRY_BYTES + Kept.of(key) + stepBytes() * column.length;
+      kept.hold(keepsColumns ? 0 : column.length, bytes);
+      group = new Group(accumulator(quantiles, kept), kept);
+      groups.put(key, group);
+    }
+    added = labels;
+    group.isMarked |= grouping.keepsNames() && MetricNames.isMarked(labels);
+    group.accumulator.add(column);
+    if (keepsColumns) {
+      group.kept.hold(column.length, Kept.ENTRY_BYTES + (long) Double.BYTES * column.length);
+    } else {
+      evaluator.dropHistograms(column);
+    }
+    evaluator.budget.work(column.length);
   }
 
   private static final class Group {
@@ -143,21 +142,11 @@ final class Aggregator {
     evaluator.annotations.info(message, place);
   }
 
-  private HistogramSums histogramSums(boolean mean, Kept kept) {
-    return new HistogramSums(
-        evaluator,
-        aggregation.operand().span(),
-        () -> added.metricName(),
-        mean,
-        grid.count(),
-        kept);
-  }
-
   private Accumulator accumulator(double[] quantiles, Kept kept) {
     int steps = grid.count();
     return switch (aggregation.op()) {
-      case SUM -> new Accumulator.Sum(steps, histogramSums(false, kept));
-      case AVG -> new Accumulator.Average(steps, histogramSums(true, kept));
+      case SUM -> new Accumulator.Sum(steps, new HistogramSums(kept));
+      case AVG -> new Accumulator.Average(steps, new HistogramSums(kept));
       case MIN -> new Accumulator.Extreme(steps, false);
       case MAX -> new Accumulator.Extreme(steps, true);
       case COUNT -> new Accumulator.Count(steps, false);
@@ -248,14 +237,9 @@ final class Aggregator {
 
     void evaluate(SeriesSink sink) {
       evaluator.vector(aggregation.operand(), grid, this::add);
-      evaluator.budget.release((long) counts.size() * grid.count());
-      TreeMap<Labels, double[]> sorted = new TreeMap<>(counts);
-      counts.clear();
-      while (!sorted.isEmpty()) {
-        Map.Entry<Labels, double[]> series = sorted.pollFirstEntry();
-        evaluator.budget.drop(Kept.of(series.getKey(), series.getValue()));
-        sink.accept(series.getKey(), series.getValue());
-      }
+      List<Series> all = Series.takeAll(counts);
+      all.sort(Series.BY_LABELS);
+      Series.emitAll(evaluator.budget, all, sink);
     }
 
     private void add(Labels labels, double[] column) {
@@ -292,6 +276,89 @@ final class Aggregator {
         counts.put(key, column);
       }
       return column;
+    }
+  }
+
+  /**
+   * Sums or averages the native histograms of a group. A step that mixes them with floats, or has
+   * incompatible histograms, gets no value.
+   */
+  final class HistogramSums {
+
+    private final Span span = aggregation.operand().span();
+    private final boolean mean = aggregation.op() == AggregateOp.AVG;
+    private final Kept kept;
+    private @Nullable Step @Nullable [] sums; // null until there is a histogram
+
+    HistogramSums(Kept kept) {
+      this.kept = kept;
+    }
+
+    /** Memory of a Step and its reference; the table accounts for the histogram. */
+    private static final long STEP_BYTES = 40;
+
+    private static final class Step {
+      double slot = Column.absent(); // absent if the histograms are incompatible
+      int count;
+      boolean withFloats; // floats were seen before the histograms turned out to be incompatible
+    }
+
+    /**
+     * Adds a histogram; its column keeps the slot. {@code afterFloats}: the step already has
+     * floats.
+     */
+    void add(int at, double slot, boolean afterFloats) {
+      @Nullable Step[] all = sums;
+      if (all == null) {
+        kept.add(STEP_BYTES * grid.count());
+        all = new Step[grid.count()];
+        sums = all;
+      }
+      HistogramTable table = evaluator.histograms;
+      Histogram histogram = table.get(slot);
+      Step step = all[at];
+      if (step == null) {
+        step = new Step();
+        step.withFloats = afterFloats;
+        step.slot = afterFloats ? Column.absent() : table.add(histogram);
+        all[at] = step;
+      } else if (!Column.isAbsent(step.slot)) {
+        Histogram sum = table.take(step.slot);
+        step.slot = Column.absent();
+        HistogramAnnotations annotations =
+            new HistogramAnnotations(evaluator.annotations, added.metricName(), span);
+        if (sum.fit(histogram) != Fit.CUSTOM_AND_EXPONENTIAL) {
+          annotations.added(sum, histogram, "aggregation");
+          step.slot =
+              table.add(mean ? sum.meanWith(histogram, step.count + 1) : sum.plus(histogram));
+        } else {
+          step.withFloats = afterFloats;
+          annotations.incompatibleSchemas();
+        }
+      }
+      step.count++;
+    }
+
+    void addTo(double[] floats) {
+      @Nullable Step[] all = sums;
+      for (int i = 0; all != null && i < all.length; i++) {
+        Step step = all[i];
+        if (step == null) {
+          continue;
+        }
+        if (!Column.isAbsent(floats[i])) {
+          if (step.withFloats || !Column.isAbsent(step.slot)) {
+            evaluator.annotations.warning(
+                "encountered a mix of histograms and floats for aggregation", span);
+          }
+          floats[i] = Column.absent();
+          if (!Column.isAbsent(step.slot)) {
+            evaluator.histograms.take(step.slot); // no column owns this slot
+          }
+        } else {
+          floats[i] = step.slot;
+        }
+      }
     }
   }
 }

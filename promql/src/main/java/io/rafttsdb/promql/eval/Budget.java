@@ -149,6 +149,7 @@ public final class Budget {
 
     private final Budget budget;
     private long bytes;
+    private long values;
 
     Kept(Budget budget) {
       this.budget = budget;
@@ -167,13 +168,22 @@ public final class Budget {
       budget.keep(more);
     }
 
-    void drop(long less) {
-      bytes -= less;
-      budget.drop(less);
+    /** Adds memory whose values also count towards the query's limit, until {@link #release}. */
+    void hold(long moreValues, long moreBytes) {
+      values += moreValues;
+      budget.hold(moreValues);
+      add(moreBytes);
+    }
+
+    void release() {
+      budget.release(values);
+      values = 0;
     }
 
     void dropAll() {
-      drop(bytes);
+      release();
+      budget.drop(bytes);
+      bytes = 0;
     }
   }
 

@@ -28,29 +28,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * Evaluates histogram_quantile and histogram_fraction over native and classic histograms. Series
  * that differ only in {@code le} are the buckets of one classic histogram.
+ *
+ * @param vector index of the argument that holds the histograms
  */
-final class HistogramQuantile {
+record HistogramQuantile(Evaluator evaluator, Call call, int vector, Grid grid) {
 
   private static final String BOUND_LABEL = "le";
   private static final Pattern NUMBER =
       Pattern.compile("[-+]?([0-9]+\\.?[0-9]*|\\.[0-9]+)([eE][-+]?[0-9]+)?");
   private static final Pattern INFINITE =
       Pattern.compile("[-+]?[iI][nN][fF]([iI][nN][iI][tT][yY])?");
-
-  private final Evaluator evaluator;
-  private final Call call;
-  private final Expr operand;
-  private final Span place;
-  private final Grid grid;
-
-  /** {@code vector} is the index of the argument that holds the histograms. */
-  HistogramQuantile(Evaluator evaluator, Call call, int vector, Grid grid) {
-    this.evaluator = evaluator;
-    this.call = call;
-    this.operand = call.arguments().get(vector);
-    this.place = evaluator.place(call, vector);
-    this.grid = grid;
-  }
 
   void quantile(SeriesSink sink) {
     quantile(0, evaluator.scalar(call.arguments().getFirst(), grid), sink);
@@ -122,6 +109,10 @@ final class HistogramQuantile {
         sink);
   }
 
+  private Span place() {
+    return evaluator.place(call, vector);
+  }
+
   private void annotateNan(String effect) {
     evaluator.annotations.info(
         "input to " + call.function() + " has NaN observations, " + effect,
@@ -141,16 +132,14 @@ final class HistogramQuantile {
     Map<Labels, List<Bucket>> histograms = new LinkedHashMap<>();
     List<Series> natives = new ArrayList<>();
     Kept kept = new Kept(evaluator.budget);
-    long[] held = new long[1];
+
     evaluator.vector(
-        operand,
+        call.arguments().get(vector),
         grid,
         (labels, column) -> {
           double[] numbers = natives(column, ofNative);
           if (numbers != null) {
-            evaluator.budget.hold(column.length);
-            held[0] += column.length;
-            kept.add(Kept.of(labels, numbers));
+            kept.hold(column.length, Kept.of(labels, numbers));
             natives.add(new Series(labels, numbers));
           }
           if (Column.isEmpty(column)) {
@@ -158,21 +147,18 @@ final class HistogramQuantile {
           }
           double bound = bound(labels);
           if (!Double.isNaN(bound)) {
-            evaluator.budget.hold(column.length);
-            held[0] += column.length;
-            kept.add(Kept.of(labels, column));
+            kept.hold(column.length, Kept.of(labels, column));
             histograms
                 .computeIfAbsent(labels.without(BOUND_LABEL), _ -> new ArrayList<>())
                 .add(new Bucket(bound, column));
           }
         });
-    evaluator.budget.release(held[0]);
+    kept.release();
     SeriesMerge merge = new SeriesMerge(evaluator.budget);
     Map<Labels, double[]> classic = new LinkedHashMap<>();
     histograms.forEach((labels, buckets) -> {
       // Covered by the memory accounted for the buckets.
-      double[] column = column(buckets, ofClassic);
-      classic.put(labels, column);
+      classic.put(labels, column(buckets, ofClassic));
       buckets.clear();
     });
     histograms.clear();
@@ -211,7 +197,7 @@ final class HistogramQuantile {
         evaluator.annotations.warning(
             "vector contains a mix of classic and native histograms"
                 + evaluator.names.annotationSuffix(natives.labels),
-            place);
+            place());
         classic[i] = Column.absent();
         natives.column[i] = Column.absent();
       }
@@ -233,7 +219,7 @@ final class HistogramQuantile {
             "bucket label \"le\" is missing or has a malformed value of %s%s",
             Quoting.quote(text),
             evaluator.names.annotationSuffix(labels)),
-        place);
+        place());
     return Double.NaN;
   }
 
@@ -253,7 +239,7 @@ final class HistogramQuantile {
       RaisedBuckets raised = present.raised(grid.timeMs(i));
       if (raised != null) {
         long stepMs = isOfQuery ? grid.timeMs(i) : Annotations.ANY_STEP;
-        evaluator.annotations.forcedMonotonic(raised, place, stepMs);
+        evaluator.annotations.forcedMonotonic(raised, place(), stepMs);
       }
       evaluator.budget.work(buckets.size());
     }

@@ -47,6 +47,14 @@ final class Series {
     return collected;
   }
 
+  /** Empties the map; the series stay held against the budget. */
+  static List<Series> takeAll(Map<Labels, double[]> byLabels) {
+    List<Series> all = new ArrayList<>(byLabels.size());
+    byLabels.forEach((labels, column) -> all.add(new Series(labels, column)));
+    byLabels.clear();
+    return all;
+  }
+
   /** At which steps any of them has a value. */
   static boolean[] presence(List<Series> all, Grid grid) {
     boolean[] any = new boolean[grid.count()];
@@ -105,22 +113,16 @@ final class Series {
 
         budget.keep(Kept.of(labels, column));
         byLabels.put(labels, column);
-      } else if (!addTo(merged, column)) {
-        throw new EvaluationError(SAME_LABELS);
+        return;
       }
-    }
-
-    /** Copies the values into {@code target}; returns false if both have one at the same step. */
-    static boolean addTo(double[] target, double[] column) {
       for (int i = 0; i < column.length; i++) {
         if (!Column.isAbsent(column[i])) {
-          if (!Column.isAbsent(target[i])) {
-            return false;
+          if (!Column.isAbsent(merged[i])) {
+            throw new EvaluationError(SAME_LABELS);
           }
-          target[i] = column[i];
+          merged[i] = column[i];
         }
       }
-      return true;
     }
 
     /**
@@ -130,9 +132,7 @@ final class Series {
      */
     void flush(SeriesSink sink) {
 
-      List<Series> all = new ArrayList<>(byLabels.size());
-      byLabels.forEach((labels, column) -> all.add(new Series(labels, column)));
-      byLabels.clear();
+      List<Series> all = takeAll(byLabels);
       if (!all.isEmpty() && all.getFirst().column.length > 1) {
         all.sort(BY_LABELS);
       }

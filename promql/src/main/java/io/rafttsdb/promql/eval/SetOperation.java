@@ -24,6 +24,7 @@ final class SetOperation {
   private final Grid grid;
   private final Grouping grouping;
   private final Kept kept;
+  private final Map<Labels, boolean[]> present = new HashMap<>(); // by match group and step
 
   SetOperation(Evaluator evaluator, Binary binary, Grid grid) {
     this.evaluator = evaluator;
@@ -39,13 +40,13 @@ final class SetOperation {
       return;
     }
     boolean unless = binary.op() == BinaryOp.UNLESS;
-    Map<Labels, boolean[]> present = new HashMap<>();
+
     try {
       evaluator.vector(
           binary.right(),
           grid,
           (labels, column) -> {
-            note(present, labels, column);
+            note(labels, column);
             evaluator.dropHistograms(column);
           });
     } catch (EvaluationError e) {
@@ -66,16 +67,15 @@ final class SetOperation {
           }
           sink.accept(labels, column);
         });
-    evaluator.budget.release((long) present.size() * grid.count());
+
     kept.dropAll();
   }
 
-  private void note(Map<Labels, boolean[]> present, Labels labels, double[] column) {
+  private void note(Labels labels, double[] column) {
     Labels key = grouping.key(labels);
     boolean[] steps = present.get(key);
     if (steps == null) {
-      evaluator.budget.hold(grid.count());
-      kept.add(Kept.ENTRY_BYTES + Kept.of(key) + grid.count());
+      kept.hold(grid.count(), Kept.ENTRY_BYTES + Kept.of(key) + grid.count());
       steps = new boolean[grid.count()];
       present.put(key, steps);
     }
@@ -107,18 +107,18 @@ final class SetOperation {
     Deque<Expr> operands = new ArrayDeque<>();
     operands.add(unions.element().left());
     unions.forEach(union -> operands.add(union.right()));
-    Map<Labels, boolean[]> present = new HashMap<>();
+
     SeriesMerge merge = new SeriesMerge(evaluator.budget);
     while (operands.size() > 1) {
       List<Series> series = Series.collect(evaluator, operands.pop(), grid);
-      series.forEach(each -> dropPresent(present, each.labels, each.column));
+      series.forEach(each -> dropPresent(each.labels, each.column));
 
       Series.emitAll(
           evaluator.budget,
           series,
           (labels, column) -> {
             if (!Column.isEmpty(column)) {
-              note(present, labels, column);
+              note(labels, column);
               merge.accept(labels, column);
             }
           });
@@ -127,16 +127,16 @@ final class SetOperation {
         operands.pop(),
         grid,
         (labels, column) -> {
-          dropPresent(present, labels, column);
+          dropPresent(labels, column);
           merge.accept(labels, column);
         });
-    evaluator.budget.release((long) present.size() * grid.count());
+
     present.clear();
     kept.dropAll();
     merge.flush(sink);
   }
 
-  private void dropPresent(Map<Labels, boolean[]> present, Labels labels, double[] column) {
+  private void dropPresent(Labels labels, double[] column) {
     boolean @Nullable [] steps = present.isEmpty() ? null : present.get(grouping.key(labels));
     for (int i = 0; steps != null && i < column.length; i++) {
       if (steps[i]) {
