@@ -321,33 +321,16 @@ public final class Evaluator {
     budget.hold(scalar.length);
     BinaryOp op = binary.op();
     Operators operators = new Operators(binary, this);
-    DoubleBinaryOperator operator = operators.ofFloats();
-    // A filter keeps the vector's value, whichever side it is on.
-    boolean filter = op.isComparison() && !binary.returnBool();
     Consumer<SeriesSink> producer =
         target ->
             vector(
                 operand,
                 grid,
                 (labels, column) -> {
-                  for (int i = 0; i < column.length; i++) {
-                    double value = column[i];
-                    if (Column.isAbsent(value)) {
-                      continue;
-                    }
-                    if (HistogramTable.isHistogram(value)) {
-                      column[i] = operators.withScalar(value, scalar[i], scalarLeft);
-                      continue;
-                    }
-                    double result =
-                        scalarLeft
-                            ? operator.applyAsDouble(scalar[i], value)
-                            : operator.applyAsDouble(value, scalar[i]);
-                    column[i] = filter && !Column.isAbsent(result) ? value : result;
-                  }
+                  operators.withScalar(column, scalar, scalarLeft);
                   target.accept(labels, column);
                 });
-    if (filter || op.isTrim()) {
+    if ((op.isComparison() && !binary.returnBool()) || op.isTrim()) {
       producer.accept(sink);
     } else {
       withoutNames(operand, sink, producer);

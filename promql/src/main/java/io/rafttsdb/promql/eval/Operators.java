@@ -14,11 +14,22 @@ import io.rafttsdb.promql.value.QueryException.EvaluationError;
 import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
 import java.util.function.DoubleBinaryOperator;
 
-/** Applies a binary operator to two values: floats, or slots of native histograms. */
-record Operators(Binary binary, HistogramTable table, Annotations annotations) {
+/** Applies a binary operator to columns, whose values are floats or slots of native histograms. */
+final class Operators {
+
+  private final Binary binary;
+  private final HistogramTable table;
+  private final Annotations annotations;
+  private final DoubleBinaryOperator ofFloats; // trimming a float yields no value
 
   Operators(Binary binary, Evaluator evaluator) {
-    this(binary, evaluator.histograms, evaluator.annotations);
+    this.binary = binary;
+    table = evaluator.histograms;
+    annotations = evaluator.annotations;
+    ofFloats =
+        binary.op().isTrim()
+            ? (_, _) -> incompatible("float", "float")
+            : of(binary.op(), binary.returnBool());
   }
 
   /** A comparison yields its left value or absent; with {@code bool}, 1 or 0. */
@@ -54,29 +65,47 @@ record Operators(Binary binary, HistogramTable table, Annotations annotations) {
         : (l, r) -> comparison.holds(l, r) ? l : Column.absent();
   }
 
-  /** The operator on two floats; trimming a float yields no value. */
-  DoubleBinaryOperator ofFloats() {
-    return binary.op().isTrim()
-        ? (_, _) -> incompatible("float", "float")
-        : of(binary.op(), binary.returnBool());
+  /** Changes the column in place. A filter keeps the vector's value, whichever side it is on. */
+  void withScalar(double[] column, double[] scalar, boolean scalarLeft) {
+    boolean filter = binary.op().isComparison() && !binary.returnBool();
+    for (int i = 0; i < column.length; i++) {
+      double value = column[i];
+      if (Column.isAbsent(value)) {
+        continue;
+      }
+      if (HistogramTable.isHistogram(value)) {
+        Histogram histogram = table.take(value);
+        column[i] =
+            scalarLeft ? floatFirst(scalar[i], histogram) : floatSecond(histogram, scalar[i]);
+      } else {
+        double result =
+            scalarLeft
+                ? ofFloats.applyAsDouble(scalar[i], value)
+                : ofFloats.applyAsDouble(value, scalar[i]);
+        column[i] = filter && !Column.isAbsent(result) ? value : result;
+      }
+    }
   }
 
-  /** Releases the histogram's slot. */
-  double withScalar(double slot, double scalar, boolean scalarLeft) {
-    Histogram histogram = table.take(slot);
-    return scalarLeft ? floatFirst(scalar, histogram) : floatSecond(histogram, scalar);
-  }
-
-  /** At least one operand is a histogram; its column keeps the slot. */
-  double apply(double left, double right) {
-    if (!HistogramTable.isHistogram(left)) {
-      return floatFirst(left, table.get(right));
+  /** Returns a new column; the operands keep the slots of their histograms. */
+  double[] apply(double[] left, double[] right) {
+    double[] column = new double[left.length];
+    for (int i = 0; i < column.length; i++) {
+      if (Column.isAbsent(left[i]) || Column.isAbsent(right[i])) {
+        column[i] = Column.absent();
+      } else if (HistogramTable.isHistogram(left[i])) {
+        Histogram histogram = table.get(left[i]);
+        column[i] =
+            HistogramTable.isHistogram(right[i])
+                ? both(histogram, table.get(right[i]))
+                : floatSecond(histogram, right[i]);
+      } else if (HistogramTable.isHistogram(right[i])) {
+        column[i] = floatFirst(left[i], table.get(right[i]));
+      } else {
+        column[i] = ofFloats.applyAsDouble(left[i], right[i]);
+      }
     }
-    Histogram histogram = table.get(left);
-    if (!HistogramTable.isHistogram(right)) {
-      return floatSecond(histogram, right);
-    }
-    return both(histogram, table.get(right));
+    return column;
   }
 
   private double floatFirst(double left, Histogram right) {

@@ -8,7 +8,6 @@ import io.rafttsdb.promql.eval.Budget.Kept;
 import io.rafttsdb.promql.eval.Series.SeriesMerge;
 import io.rafttsdb.promql.eval.Series.SeriesSink;
 import io.rafttsdb.promql.value.Column;
-import io.rafttsdb.promql.value.HistogramTable;
 import io.rafttsdb.promql.value.QueryException.EvaluationError;
 import io.rafttsdb.storage.model.Labels;
 import java.util.ArrayList;
@@ -18,7 +17,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.DoubleBinaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,7 +32,7 @@ final class VectorMatch {
   private final Grouping grouping;
   private final Set<String> matchingLabels;
   private final Operators operators;
-  private final DoubleBinaryOperator ofFloats;
+
   private final boolean manyOnTheRight;
   private final Kept fillers;
   private @Nullable String problem; // the error at the earliest step
@@ -50,18 +48,15 @@ final class VectorMatch {
     this.grouping = Grouping.of(matching, evaluator.names);
     this.matchingLabels = Set.copyOf(matching.labels());
     this.operators = new Operators(binary, evaluator);
-    this.ofFloats = operators.ofFloats();
+
     this.fillers = new Kept(evaluator.budget);
     this.manyOnTheRight = matching.cardinality() == Cardinality.ONE_TO_MANY;
   }
 
-  private static final class Group {
-    final Labels key;
-    final List<Series> ones = new ArrayList<>(1);
-    final List<Series> manys = new ArrayList<>(1);
+  private record Group(Labels key, List<Series> ones, List<Series> manys) {
 
     Group(Labels key) {
-      this.key = key;
+      this(key, new ArrayList<>(1), new ArrayList<>(1));
     }
   }
 
@@ -90,14 +85,13 @@ final class VectorMatch {
     if (problem != null) {
       throw new EvaluationError(problem);
     }
-    many.forEach(series -> evaluator.dropHistograms(series.column));
-    one.forEach(series -> evaluator.dropHistograms(series.column));
-    Series.release(evaluator.budget, many);
-    Series.release(evaluator.budget, one);
     groups.clear();
     fillers.dropAll();
-    Series.drop(evaluator.budget, many);
-    Series.drop(evaluator.budget, one);
+    for (List<Series> side : List.of(many, one)) {
+      side.forEach(series -> evaluator.dropHistograms(series.column));
+      Series.release(evaluator.budget, side);
+      Series.drop(evaluator.budget, side);
+    }
     merge.flush(sink);
   }
 
@@ -109,7 +103,10 @@ final class VectorMatch {
     if (group.ones.size() < 2) {
       return;
     }
-    boolean[] matters = manyPresent(many);
+    if (manyPresent == null) {
+      manyPresent = Series.presence(many, grid);
+    }
+    boolean[] matters = manyPresent;
     @Nullable Series[] firsts = new Series[problemStep];
     Series earlier = null;
     Series later = null;
@@ -141,15 +138,6 @@ final class VectorMatch {
               later.labels,
               earlier.labels));
     }
-  }
-
-  private boolean[] manyPresent(List<Series> many) {
-    boolean[] present = manyPresent;
-    if (present == null) {
-      present = Series.presence(many, grid);
-      manyPresent = present;
-    }
-    return present;
   }
 
   /** Adds the fill values to a group, as one extra series on each side. */
@@ -187,7 +175,10 @@ final class VectorMatch {
     for (Series many : group.manys) {
       for (Series one : group.ones) {
         evaluator.budget.work(grid.count());
-        double[] column = compute(many.column, one.column);
+        double[] column =
+            manyOnTheRight
+                ? operators.apply(one.column, many.column)
+                : operators.apply(many.column, one.column);
         if (matched != null) {
           // For a comparison, two matches are an error even if it filters one of them out.
           boolean isComparison = binary.op().isComparison();
@@ -208,24 +199,6 @@ final class VectorMatch {
         }
       }
     }
-  }
-
-  private double[] compute(double[] many, double[] one) {
-    double[] column = new double[many.length];
-    for (int i = 0; i < column.length; i++) {
-      if (Column.isAbsent(many[i]) || Column.isAbsent(one[i])) {
-        column[i] = Column.absent();
-      } else if (HistogramTable.isHistogram(many[i]) || HistogramTable.isHistogram(one[i])) {
-        column[i] =
-            manyOnTheRight ? operators.apply(one[i], many[i]) : operators.apply(many[i], one[i]);
-      } else {
-        column[i] =
-            manyOnTheRight
-                ? ofFloats.applyAsDouble(one[i], many[i])
-                : ofFloats.applyAsDouble(many[i], one[i]);
-      }
-    }
-    return column;
   }
 
   private void checkOneToOne(boolean[] matched, double[] many, double[] one) {
