@@ -7,7 +7,6 @@ import io.rafttsdb.promql.eval.Evaluator;
 import io.rafttsdb.promql.eval.Grid;
 import io.rafttsdb.promql.eval.MetricNames;
 import io.rafttsdb.promql.eval.Plan;
-import io.rafttsdb.promql.eval.QueryConstants;
 import io.rafttsdb.promql.eval.QueryHelpers;
 import io.rafttsdb.promql.eval.RangeParts;
 import io.rafttsdb.promql.eval.Results;
@@ -27,7 +26,7 @@ import io.rafttsdb.storage.model.SeriesView;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 
 /**
  * The query engine. It holds only configuration, so any number of queries may run at once. Each
@@ -75,12 +74,8 @@ public final class PromQl {
       Expr expr, long timeMs, SeriesSource source, QueryLimits within, QueryMemory memory) {
     checkTime(timeMs);
     Budget budget = budget(within, memory);
-    Expr constant = QueryConstants.of(timeMs, timeMs, 0).in(expr);
-    return evaluate(
-        new Plan(constant, Grid.at(timeMs), timeMs, within.lookback().toMillis()),
-        source,
-        budget,
-        evaluator -> Results.instant(evaluator, constant, Grid.at(timeMs)));
+    Plan plan = new Plan(expr, Grid.at(timeMs), timeMs, 0, within.lookback());
+    return evaluate(plan, source, budget, Results::instant);
   }
 
   /** At {@code startMs}, {@code startMs + stepMs} and so on, up to {@code endMs}. */
@@ -117,12 +112,8 @@ public final class PromQl {
     }
     Grid grid = new Grid(startMs, stepMs, (int) count);
     Budget budget = budget(within, memory);
-    Expr constant = QueryConstants.of(startMs, endMs, stepMs).in(expr);
-    return evaluate(
-        new Plan(constant, grid, endMs, within.lookback().toMillis()),
-        source,
-        budget,
-        evaluator -> evaluator.range(constant, grid));
+    Plan plan = new Plan(expr, grid, endMs, stepMs, within.lookback());
+    return evaluate(plan, source, budget, Results::range);
   }
 
   /**
@@ -139,9 +130,8 @@ public final class PromQl {
    * For a divisible query: samples after the returned time can't affect steps up to {@code timeMs}.
    */
   public long newestSampleMs(Expr expr, long timeMs, long stepMs, QueryLimits within) {
-    Expr constant = QueryConstants.of(timeMs, timeMs, stepMs).in(expr);
-    return new Plan(constant, Grid.at(timeMs), timeMs, within.lookback().toMillis())
-        .selections().stream().mapToLong(Selection::maxMs).max().orElse(Long.MIN_VALUE);
+    Plan plan = new Plan(expr, Grid.at(timeMs), timeMs, stepMs, within.lookback());
+    return plan.selections().stream().mapToLong(Selection::maxMs).max().orElse(Long.MIN_VALUE);
   }
 
   private static void checkTime(long timeMs) {
@@ -156,13 +146,13 @@ public final class PromQl {
   }
 
   private QueryResult evaluate(
-      Plan plan, SeriesSource source, Budget budget, Function<Evaluator, Value> shape) {
+      Plan plan, SeriesSource source, Budget budget, BiFunction<Results, Expr, Value> shape) {
     Annotations annotations = new Annotations();
     long beginNanos = System.nanoTime();
     List<List<SeriesView>> series = source.select(plan.selections());
     long selectedNanos = System.nanoTime();
     Evaluator evaluator = new Evaluator(plan, series, budget, annotations, helpers, names);
-    Value value = shape.apply(evaluator);
+    Value value = shape.apply(new Results(evaluator, plan.query), plan.expr);
     QueryStats stats =
         new QueryStats(
             evaluator.samplesPerStep(),

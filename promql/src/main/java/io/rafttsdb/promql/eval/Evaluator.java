@@ -15,7 +15,6 @@ import io.rafttsdb.promql.ast.Expr.Unary;
 import io.rafttsdb.promql.ast.Expr.VectorSelector;
 import io.rafttsdb.promql.ast.Modifiers.RangeEnds;
 import io.rafttsdb.promql.eval.Budget.SampleCounts;
-import io.rafttsdb.promql.eval.Results.MatrixMaker;
 import io.rafttsdb.promql.eval.Series.SeriesMerge;
 import io.rafttsdb.promql.eval.Series.SeriesSink;
 import io.rafttsdb.promql.function.Function.OverRange;
@@ -24,8 +23,6 @@ import io.rafttsdb.promql.function.Functions.Types;
 import io.rafttsdb.promql.value.Annotations;
 import io.rafttsdb.promql.value.Column;
 import io.rafttsdb.promql.value.HistogramTable;
-import io.rafttsdb.promql.value.Value;
-import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SeriesView;
 import java.util.ArrayDeque;
 import java.util.Arrays;
@@ -125,16 +122,6 @@ public final class Evaluator {
 
   List<SeriesView> series(VectorSelector selector) {
     return series.get(plan.place(selector));
-  }
-
-  public Value.Matrix range(Expr expr, Grid grid) {
-    MatrixMaker matrix = new MatrixMaker(this, grid);
-    if (Types.isScalar(expr)) {
-      matrix.accept(Labels.EMPTY, scalar(expr, grid));
-    } else {
-      result(expr, grid, matrix);
-    }
-    return matrix.sorted();
   }
 
   void result(Expr expr, Grid grid, SeriesSink sink) {

@@ -18,6 +18,7 @@ import io.rafttsdb.promql.value.QueryException.QueryLimitExceeded;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.Selection;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.IdentityHashMap;
@@ -33,7 +34,10 @@ public final class Plan {
   /** The step of a subquery that gives none; its steps are aligned to multiples of it. */
   static final long SUBQUERY_STEP_DEFAULT_MS = 60_000;
 
-  final Grid query;
+  /** The query with its constants replaced; the plan is about the nodes of this tree. */
+  public final Expr expr;
+
+  public final Grid query;
   private final long endMs;
   final long lookbackMs;
   private final List<Selection> selections = new ArrayList<>();
@@ -41,11 +45,13 @@ public final class Plan {
   private final IdentityHashMap<Call, VectorSelector> infoSelectors = new IdentityHashMap<>();
   private final Set<Expr> invariant = Collections.newSetFromMap(new IdentityHashMap<>());
 
-  /** {@code endMs} is the query's end, which may be after its last step. */
-  public Plan(Expr expr, Grid query, long endMs, long lookbackMs) {
+  /** {@code endMs} may be after the last step; {@code stepMs} is 0 for an instant query. */
+  public Plan(Expr parsed, Grid query, long endMs, long stepMs, Duration lookback) {
+    this.expr =
+        new QueryConstants(query.startMs() / 1000.0, endMs / 1000.0, stepMs / 1000.0).in(parsed);
     this.query = query;
     this.endMs = endMs;
-    this.lookbackMs = lookbackMs;
+    this.lookbackMs = lookback.toMillis();
     visit(expr, query);
   }
 

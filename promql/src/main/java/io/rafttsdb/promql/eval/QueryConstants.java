@@ -24,15 +24,10 @@ import org.jspecify.annotations.Nullable;
  * Replaces what is constant for a whole query with numbers: duration expressions, {@code start()},
  * {@code end()}, {@code step()} and {@code range()}.
  */
-public record QueryConstants(double startSeconds, double endSeconds, double stepSeconds) {
-
-  /** {@code stepMs} is 0 for an instant query. */
-  public static QueryConstants of(long startMs, long endMs, long stepMs) {
-    return new QueryConstants(startMs / 1000.0, endMs / 1000.0, stepMs / 1000.0);
-  }
+record QueryConstants(double startSeconds, double endSeconds, double stepSeconds) {
 
   /** Returns the rewritten expression; throws {@link InvalidQuery} for an invalid duration. */
-  public Expr in(Expr expr) {
+  Expr in(Expr expr) {
     return switch (expr) {
       case NumberLiteral _, StringLiteral _ -> expr;
       case VectorSelector selector -> selector(selector);

@@ -50,37 +50,25 @@ public sealed interface Value {
     }
   }
 
-  /** A series with its points in order of time, at least one. Immutable; it owns the arrays. */
-  public static final class Points {
+  /**
+   * A series with its points in order of time, at least one. It owns the arrays, which nobody
+   * writes to.
+   *
+   * @param histograms has null where a point is a float, or is null if all are
+   */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  record Points(
+      Labels labels, long[] timesMs, double[] values, @Nullable Histogram @Nullable [] histograms) {
 
-    private final Labels labels;
-    private final long[] timesMs;
-    private final double[] values;
-    private final @Nullable Histogram @Nullable [] histograms;
-
-    /** Takes ownership of the arrays; timestamps must ascend. */
-    public Points(Labels labels, long[] timesMs, double[] values) {
-      this(labels, timesMs, values, null);
-    }
-
-    /** {@code histograms} has null where a point is a float, or is null if all are. */
-    public Points(
-        Labels labels,
-        long[] timesMs,
-        double[] values,
-        @Nullable Histogram @Nullable [] histograms) {
+    public Points {
       if (timesMs.length != values.length || values.length == 0) {
         throw new IllegalArgumentException(
             timesMs.length + " times and " + values.length + " values");
       }
-      this.labels = labels;
-      this.timesMs = timesMs;
-      this.values = values;
-      this.histograms = histograms;
     }
 
-    public Labels labels() {
-      return labels;
+    public Points(Labels labels, long[] timesMs, double[] values) {
+      this(labels, timesMs, values, null);
     }
 
     public int count() {
@@ -101,15 +89,6 @@ public sealed interface Value {
 
     public double value(int point) {
       return values[point];
-    }
-
-    /** Not to be written to. */
-    long[] timesMs() {
-      return timesMs;
-    }
-
-    double[] values() {
-      return values;
     }
 
     @Override
