@@ -19,19 +19,7 @@ import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
 /** Evaluates an instant selector: the newest sample in (t - lookback, t], if it is not stale. */
-final class InstantSelector {
-
-  private final Evaluator evaluator;
-  private final VectorSelector selector;
-  private final Lookback times;
-  private final long lookbackMs;
-
-  InstantSelector(Evaluator evaluator, VectorSelector selector, Grid grid) {
-    this.evaluator = evaluator;
-    this.selector = selector;
-    this.times = evaluator.plan.lookback(selector.modifiers(), grid);
-    this.lookbackMs = evaluator.plan.lookbackMs;
-  }
+record InstantSelector(Evaluator evaluator, VectorSelector selector, Grid grid) {
 
   void values(SeriesSink sink) {
     each(false, sink);
@@ -44,7 +32,7 @@ final class InstantSelector {
 
   private void each(boolean areTimes, SeriesSink sink) {
     Columns own = new Columns(areTimes, evaluator.budget, evaluator.histograms::add);
-    new SeriesColumns(evaluator, times.count())
+    new SeriesColumns(evaluator, grid.count())
         .each(
             evaluator.series(selector),
             view -> requireNonNull(own.make(view.samples())),
@@ -62,6 +50,8 @@ final class InstantSelector {
 
     private static final int RUN_MAX = 128;
 
+    private final Lookback times = evaluator.plan.lookback(selector.modifiers(), grid);
+    private final long lookbackMs = evaluator.plan.lookbackMs;
     private final boolean areTimes;
     private final Budget budget;
     private final @Nullable ToDoubleFunction<Histogram> slots;
@@ -88,15 +78,12 @@ final class InstantSelector {
           column[step] = Column.absent();
         } else if (areTimes) {
           column[step] = newest.timestampMs / 1000.0;
+        } else if (newest.stored == null) {
+          column[step] = HistogramTable.clean(newest.valueBits);
+        } else if (slots == null) {
+          return null;
         } else {
-          Histogram histogram = newest.histogram();
-          if (histogram != null && slots == null) {
-            return null;
-          }
-          column[step] =
-              histogram == null || slots == null
-                  ? HistogramTable.clean(newest.valueBits)
-                  : slots.applyAsDouble(histogram);
+          column[step] = slots.applyAsDouble(newest.histogram(newest.stored));
         }
       }
       budget.work(newest.read + column.length);
@@ -115,8 +102,7 @@ final class InstantSelector {
     private boolean ended;
     private int read;
 
-    private boolean isFound;
-    private long timestampMs;
+    private long timestampMs = Long.MIN_VALUE;
     private long valueBits; // for a histogram, the bits of its sum
     private @Nullable NativeHistogram stored;
     private @Nullable Histogram histogram;
@@ -138,7 +124,7 @@ final class InstantSelector {
         read(endMs);
         takeRead(endMs);
       }
-      return isFound && timestampMs > startMs && valueBits != Samples.STALE;
+      return timestampMs > startMs && valueBits != Samples.STALE;
     }
 
     private void takeRead(long endMs) {
@@ -152,7 +138,7 @@ final class InstantSelector {
     }
 
     private void found(long timeMs, long bits, @Nullable NativeHistogram ofHistogram) {
-      isFound = true;
+
       timestampMs = timeMs;
       valueBits = bits;
       stored = ofHistogram;
@@ -185,9 +171,10 @@ final class InstantSelector {
       ended = !pending;
     }
 
-    @Nullable Histogram histogram() {
-      if (histogram == null && stored != null) {
-        histogram = Histogram.of(stored);
+    /** Converts each sample once, however many steps it serves. */
+    Histogram histogram(NativeHistogram newest) {
+      if (histogram == null) {
+        histogram = Histogram.of(newest);
       }
       return histogram;
     }

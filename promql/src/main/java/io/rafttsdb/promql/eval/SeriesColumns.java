@@ -56,7 +56,7 @@ final class SeriesColumns {
       List<SeriesView> batch = series.subList(next, next + size);
       long batchBytes = VALUE_BYTES * size * steps;
       budget.keep(batchBytes);
-      @Nullable Made[] made = new SeriesBatch(batch, budget, windowMax(), makers).make(helpers);
+      @Nullable Made[] made = new SeriesBatch(batch, makers).make();
       for (int i = 0; i < size; i++) {
         SeriesView view = batch.get(i);
         Made column = made[i];
@@ -102,11 +102,10 @@ final class SeriesColumns {
    * when {@link #make} returns, so the storage can then be released; on an overloaded machine that
    * may mean waiting for a descheduled helper.
    */
-  static final class SeriesBatch {
+  private final class SeriesBatch {
 
     private final List<SeriesView> series;
-    private final Budget budget;
-    private final long windowMax;
+    private final long windowMax = windowMax();
     private final Function<Budget, ColumnMaker> makers;
     private final @Nullable Made[] made;
     private final AtomicInteger next = new AtomicInteger();
@@ -121,20 +120,14 @@ final class SeriesColumns {
     private final Phaser inside = new Phaser(1);
 
     /** Each maker gets its own budget of {@code windowMax} samples, and declines histograms. */
-    SeriesBatch(
-        List<SeriesView> series,
-        Budget budget,
-        long windowMax,
-        Function<Budget, ColumnMaker> makers) {
+    SeriesBatch(List<SeriesView> series, Function<Budget, ColumnMaker> makers) {
       this.series = series;
-      this.budget = budget;
-      this.windowMax = windowMax;
       this.makers = makers;
       this.made = new Made[series.size()];
     }
 
     /** The columns in the order of the series; null where one is left to the query's thread. */
-    @Nullable Made[] make(QueryHelpers helpers) {
+    @Nullable Made[] make() {
       helpers.start(this::help);
       try {
         makeNext();

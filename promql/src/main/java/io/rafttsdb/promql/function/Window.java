@@ -45,7 +45,9 @@ public final class Window {
   private int lastDrop = -1;
   private int compared;
 
-  private SampleCursor cursor = NO_SAMPLES;
+  @SuppressWarnings("NullAway.Init") // set by reset, which precedes every slide
+  private SampleCursor cursor;
+
   private long aheadMs;
   private boolean pending; // the cursor is on a sample that is not loaded yet
   private boolean ended;
@@ -190,38 +192,31 @@ public final class Window {
     loaded++;
   }
 
-  private void appendHistogram() {
-    Histogram histogram;
-    if (cursor instanceof HeldHistograms held) {
-      histogram = held.held();
-    } else {
-      NativeHistogram stored = cursor.histogram();
-      if (stored.isStale()) {
-        return;
-      }
-      histogram = Histogram.of(stored);
+  private void append(long timeMs, Histogram histogram) {
+    if (histograms == null) {
+      histograms = new Histogram[values.length];
     }
-    append(cursor.timestampMs(), Double.NaN);
-    keepHistogram(histogram);
-  }
-
-  /** Attaches a histogram to the sample appended last. */
-  private void keepHistogram(Histogram histogram) {
-    @Nullable Histogram[] all = histograms;
-    if (all == null) {
-      all = new Histogram[values.length];
-      histograms = all;
-    }
-    all[loaded - 1] = histogram;
+    histograms[loaded] = histogram;
     histogramCount++;
     histogramBytes += histogram.memoryBytes();
+    append(timeMs, Double.NaN);
+  }
+
+  private void appendHistogram() {
+    if (cursor instanceof HeldHistograms held) {
+      append(cursor.timestampMs(), held.held());
+      return;
+    }
+    NativeHistogram stored = cursor.histogram();
+    if (!stored.isStale()) {
+      append(cursor.timestampMs(), Histogram.of(stored));
+    }
   }
 
   private void forget(int place) {
-    @Nullable Histogram[] all = histograms;
-    Histogram histogram = all == null ? null : all[place];
-    if (all != null && histogram != null) {
-      all[place] = null;
+    Histogram histogram = histogram(place - from);
+    if (histograms != null && histogram != null) {
+      histograms[place] = null;
       histogramCount--;
       histogramBytes -= histogram.memoryBytes();
     }
@@ -274,35 +269,30 @@ public final class Window {
     return histograms == null ? null : histograms[from + sample];
   }
 
-  public Window floats() {
-    Window floats = new Window(run, size());
-    floats.startMs = startMs;
-    floats.endMs = endMs;
-    floats.evaluationMs = evaluationMs;
-    for (int i = 0; i < size(); i++) {
-      if (histogram(i) == null) {
-        floats.append(timeMs(i), value(i));
-      }
-    }
-    floats.takeLoaded();
-    return floats;
+  Window floats() {
+    return copy(0, false);
   }
 
   /** A window of the same range without the first samples. */
   Window from(int sample) {
-    Window rest = new Window(run, size() - sample);
-    rest.startMs = startMs;
-    rest.endMs = endMs;
-    rest.evaluationMs = evaluationMs;
-    for (int i = sample; i < size(); i++) {
+    return copy(sample, true);
+  }
+
+  private Window copy(int first, boolean withHistograms) {
+    Window copy = new Window(run, size() - first);
+    copy.startMs = startMs;
+    copy.endMs = endMs;
+    copy.evaluationMs = evaluationMs;
+    for (int i = first; i < size(); i++) {
       Histogram histogram = histogram(i);
-      rest.append(timeMs(i), value(i));
-      if (histogram != null) {
-        rest.keepHistogram(histogram);
+      if (histogram == null) {
+        copy.append(timeMs(i), value(i));
+      } else if (withHistograms) {
+        copy.append(timeMs(i), histogram);
       }
     }
-    rest.takeLoaded();
-    return rest;
+    copy.takeLoaded();
+    return copy;
   }
 
   public double value(int sample) {
@@ -356,29 +346,6 @@ public final class Window {
   public long evaluationMs() {
     return evaluationMs;
   }
-
-  private static final SampleCursor NO_SAMPLES =
-      new SampleCursor() {
-        @Override
-        public boolean next() {
-          return false;
-        }
-
-        @Override
-        public boolean seek(long timestampMs) {
-          return false;
-        }
-
-        @Override
-        public long timestampMs() {
-          throw new IllegalStateException("no sample");
-        }
-
-        @Override
-        public long valueBits() {
-          throw new IllegalStateException("no sample");
-        }
-      };
 
   /** A cursor over samples that a query has computed. */
   public interface HeldHistograms {
