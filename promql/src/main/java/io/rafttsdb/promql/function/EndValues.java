@@ -1,5 +1,7 @@
 package io.rafttsdb.promql.function;
 
+import static java.util.Objects.requireNonNull;
+
 import io.rafttsdb.promql.ast.Modifiers.RangeEnds;
 import io.rafttsdb.promql.function.Function.HistogramWindowFunction;
 import io.rafttsdb.promql.function.Function.WindowFunction;
@@ -35,13 +37,8 @@ public record EndValues(RangeEnds ends, long beforeMs, long afterMs) {
   private static final List<String> SMOOTHED = List.of("delta", "increase", "rate");
 
   public static void check(RangeEnds ends, String function) {
-    List<String> known =
-        switch (ends) {
-          case PLAIN -> List.of(function);
-          case ANCHORED -> ANCHORED;
-          case SMOOTHED -> SMOOTHED;
-        };
-    if (!known.contains(function)) {
+    List<String> known = ends == RangeEnds.ANCHORED ? ANCHORED : SMOOTHED;
+    if (ends != RangeEnds.PLAIN && !known.contains(function)) {
       throw new EvaluationError(
           String.format(
               Locale.ROOT,
@@ -61,10 +58,7 @@ public record EndValues(RangeEnds ends, long beforeMs, long afterMs) {
       return switch (function) {
         case "changes" -> Rates.changes(window.from(first), new double[0]);
         case "resets" -> Rates.resets(window.from(first), new double[0]);
-        default -> {
-          Double change = change(window, floats(!function.equals("delta")));
-          yield change == null ? Column.absent() : change / divisor(window, function);
-        }
+        default -> change(window, floats(!function.equals("delta"))) / divisor(window, function);
       };
     };
   }
@@ -76,18 +70,14 @@ public record EndValues(RangeEnds ends, long beforeMs, long afterMs) {
         return Column.absent();
       }
       if (function.equals("changes") || function.equals("resets")) {
-        HistogramWindowFunction counting = HistogramRanges.of(function);
-        return counting == null
-            ? Column.absent()
-            : counting.apply(window.from(first), table, annotations);
+        return requireNonNull(HistogramRanges.of(function))
+            .apply(window.from(first), table, annotations);
       }
       if (!isAlike(window, annotations)) {
         return Column.absent();
       }
       Histogram change = change(window, histograms(!function.equals("delta")));
-      return change == null
-          ? Column.absent()
-          : table.add(change.by(divisor(window, function)).with(CounterResetHint.GAUGE));
+      return table.add(change.by(divisor(window, function)).with(CounterResetHint.GAUGE));
     };
   }
 
@@ -179,18 +169,8 @@ public record EndValues(RangeEnds ends, long beforeMs, long afterMs) {
 
   /** Whether all samples are histograms that can be added. */
   private static boolean isAlike(Window window, HistogramAnnotations annotations) {
-    if (window.histogramCount() < window.size()) {
-      annotations.mixed();
-      return false;
-    }
-    for (int i = 1; i < window.size(); i++) {
-      Histogram first = HistogramRanges.histogram(window, 0);
-      if (HistogramRanges.histogram(window, i).isCustom() != first.isCustom()) {
-        annotations.incompatibleSchemas();
-        return false;
-      }
-    }
-    return true;
+    return !HistogramRanges.isMixed(window, annotations)
+        && HistogramRanges.fitAll(HistogramRanges.histogram(window, 0), window, annotations);
   }
 
   private long startMs(Window window) {
@@ -247,7 +227,7 @@ public record EndValues(RangeEnds ends, long beforeMs, long afterMs) {
   }
 
   /** The change from start to end, corrected for counter resets. */
-  private <T> @Nullable T change(Window window, Numbers<T> numbers) {
+  private <T> T change(Window window, Numbers<T> numbers) {
     T start = atStart(window, numbers);
     T end = atEnd(window, numbers);
     T change = numbers.minus.apply(end, start);

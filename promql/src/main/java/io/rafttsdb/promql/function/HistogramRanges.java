@@ -1,5 +1,7 @@
 package io.rafttsdb.promql.function;
 
+import static java.util.Objects.requireNonNull;
+
 import io.rafttsdb.promql.function.Function.HistogramWindowFunction;
 import io.rafttsdb.promql.function.Function.WindowFunction;
 import io.rafttsdb.promql.value.Annotations.HistogramAnnotations;
@@ -9,7 +11,6 @@ import io.rafttsdb.promql.value.Histogram.Fit;
 import io.rafttsdb.promql.value.HistogramTable;
 import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
 import java.util.Map;
-import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /** The range functions, for windows that contain native histograms. */
@@ -17,9 +18,9 @@ public final class HistogramRanges {
 
   private static final Map<String, HistogramWindowFunction> BY_NAME =
       Map.ofEntries(
-          Map.entry("rate", (w, t, r) -> keep(extrapolated(w, r, true, true), t)),
-          Map.entry("increase", (w, t, r) -> keep(extrapolated(w, r, true, false), t)),
-          Map.entry("delta", (w, t, r) -> keep(extrapolated(w, r, false, false), t)),
+          Map.entry("rate", (w, t, r) -> extrapolated(w, t, r, true, true)),
+          Map.entry("increase", (w, t, r) -> extrapolated(w, t, r, true, false)),
+          Map.entry("delta", (w, t, r) -> extrapolated(w, t, r, false, false)),
           Map.entry("irate", (w, t, r) -> ofLastTwo(w, t, r, true)),
           Map.entry("idelta", (w, t, r) -> ofLastTwo(w, t, r, false)),
           Map.entry("changes", (w, _, _) -> changes(w)),
@@ -53,10 +54,6 @@ public final class HistogramRanges {
     return compute.apply(window.floats(), parameters);
   }
 
-  static double keep(@Nullable Histogram histogram, HistogramTable table) {
-    return histogram == null ? Column.absent() : table.add(histogram);
-  }
-
   private static double sample(Window window, int sample, HistogramTable table) {
     Histogram histogram = window.histogram(sample);
     return histogram == null ? window.value(sample) : table.add(histogram);
@@ -69,161 +66,147 @@ public final class HistogramRanges {
 
   private static double fold(
       Window window, HistogramTable table, HistogramAnnotations annotations, Folding folding) {
-    if (window.histogramCount() < window.size()) {
-      annotations.mixed();
+    if (isMixed(window, annotations)) {
       return Column.absent();
     }
-    Histogram folded = null;
-    for (int i = 0; i < window.size(); i++) {
+    Histogram folded = histogram(window, 0);
+    for (int i = 1; i < window.size(); i++) {
       Histogram next = histogram(window, i);
-      if (folded != null && folded.fit(next) == Fit.CUSTOM_AND_EXPONENTIAL) {
-        annotations.incompatibleSchemas();
+      if (!areCompatible(folded, next, annotations)) {
         return Column.absent();
       }
-      if (folded != null) {
-        annotations.added(folded, next, "aggregation");
-      }
-      folded = folded == null ? next : folding.apply(folded, next, i + 1);
+      annotations.added(folded, next, "aggregation");
+      folded = folding.apply(folded, next, i + 1);
     }
-    return keep(folded, table);
+    return table.add(folded);
+  }
+
+  /** Whether there are floats among the histograms, which is annotated. */
+  static boolean isMixed(Window window, HistogramAnnotations annotations) {
+    boolean isMixed = window.histogramCount() < window.size();
+    if (isMixed) {
+      annotations.mixed();
+    }
+    return isMixed;
+  }
+
+  /** Whether the two can be added; if not, that is annotated. */
+  private static boolean areCompatible(
+      Histogram one, Histogram other, HistogramAnnotations annotations) {
+    boolean areCompatible = one.isCustom() == other.isCustom();
+    if (!areCompatible) {
+      annotations.incompatibleSchemas();
+    }
+    return areCompatible;
   }
 
   static Histogram histogram(Window window, int sample) {
-    Histogram histogram = window.histogram(sample);
-    if (histogram == null) {
-      throw new IllegalStateException("sample " + sample + " is no histogram");
-    }
-    return histogram;
+    return requireNonNull(window.histogram(sample));
   }
 
-  /**
-   * Counts the adjacent pairs that satisfy a predicate; a float next to a histogram always counts.
-   */
-  private static double count(
-      Window window, BiPredicate<Histogram, Histogram> histograms, DoublesPredicate floats) {
-    int count = 0;
+  /** A float next to a histogram counts as a change, and as a reset. */
+  private static double changes(Window window) {
+    int changes = 0;
     for (int i = 1; i < window.size(); i++) {
       Histogram before = window.histogram(i - 1);
-      Histogram histogram = window.histogram(i);
-      boolean counts;
-      if (before == null && histogram == null) {
-        counts = floats.test(window.value(i - 1), window.value(i));
-      } else {
-        counts = before == null || histogram == null || histograms.test(before, histogram);
+      Histogram next = window.histogram(i);
+      if (before == null && next == null) {
+        changes += Rates.isChange(window.value(i - 1), window.value(i)) ? 1 : 0;
+      } else if (before == null || next == null || !next.sameAs(before)) {
+        changes++;
       }
-      count += counts ? 1 : 0;
     }
-    return count;
-  }
-
-  @FunctionalInterface
-  private interface DoublesPredicate {
-    boolean test(double before, double value);
-  }
-
-  private static double changes(Window window) {
-    return count(
-        window,
-        (before, histogram) -> !histogram.sameAs(before),
-        (before, value) -> value != before && !(Double.isNaN(value) && Double.isNaN(before)));
+    return changes;
   }
 
   private static double resets(Window window) {
-    return count(
-        window,
-        (before, histogram) -> histogram.isResetSince(before),
-        (before, value) -> value < before);
-  }
-
-  private static double firstCount(Window window) {
-    Histogram first = window.histogram(0);
-    return first == null ? 0 : first.count();
-  }
-
-  static @Nullable Histogram extrapolated(
-      Window window, HistogramAnnotations annotations, boolean counter, boolean perSecond) {
-    if (window.size() < 2) {
-      return null;
+    int resets = 0;
+    for (int i = 1; i < window.size(); i++) {
+      Histogram before = window.histogram(i - 1);
+      Histogram next = window.histogram(i);
+      if (before == null && next == null) {
+        resets += window.value(i) < window.value(i - 1) ? 1 : 0;
+      } else if (before == null || next == null || next.isResetSince(before)) {
+        resets++;
+      }
     }
-    Histogram[] all = all(window, annotations);
-    Histogram change = all == null ? null : change(all, annotations, counter);
+    return resets;
+  }
+
+  private static double extrapolated(
+      Window window,
+      HistogramTable table,
+      HistogramAnnotations annotations,
+      boolean counter,
+      boolean perSecond) {
+    if (window.size() < 2 || isMixed(window, annotations)) {
+      return Column.absent();
+    }
+    Histogram change = counter ? increase(window, annotations) : delta(window, annotations);
     if (change == null) {
-      return null;
+      return Column.absent();
     }
     // A counter is not extrapolated back beyond zero observations.
-    double factor = Rates.stretch(window, counter, firstCount(window), change.count());
+    double factor = Rates.stretch(window, counter, histogram(window, 0).count(), change.count());
     if (perSecond) {
       factor /= (window.endMs() - window.startMs()) / 1000.0;
     }
-    return change.times(factor).with(CounterResetHint.GAUGE);
+    return table.add(change.times(factor).with(CounterResetHint.GAUGE));
   }
 
-  /** All samples, or null where there are floats among them. */
-  private static Histogram @Nullable [] all(Window window, HistogramAnnotations annotations) {
-    Histogram[] all = new Histogram[window.size()];
-    for (int i = 0; i < all.length; i++) {
-      Histogram histogram = window.histogram(i);
-      if (histogram == null) {
-        annotations.mixed();
-        return null;
-      }
-      all[i] = histogram;
-    }
-    return all;
-  }
-
-  private static @Nullable Histogram change(
-      Histogram[] all, HistogramAnnotations annotations, boolean counter) {
-    Histogram first = all[0];
-    Histogram last = all[all.length - 1];
-    if (counter) {
-      for (Histogram histogram : all) {
-        if (histogram.isGauge()) {
-          annotations.notCounter();
-          break;
-        }
-      }
-    }
-    // After a reset at the second sample, the first one's bucket layout is irrelevant.
-    if (counter && all[1].isResetSince(first)) {
-      first = all[1].zero();
-    }
-    for (int i = counter ? 1 : all.length - 1; i < all.length; i++) {
-      if (all[i].isCustom() != first.isCustom()) {
-        annotations.incompatibleSchemas();
-        return null;
-      }
-    }
-    Histogram change = difference(last, first, annotations);
-    if (change == null) {
+  private static @Nullable Histogram delta(Window window, HistogramAnnotations annotations) {
+    Histogram first = histogram(window, 0);
+    Histogram last = histogram(window, window.size() - 1);
+    if (!areCompatible(first, last, annotations)) {
       return null;
     }
-    if (!counter) {
-      if (!all[0].isGauge() || !last.isGauge()) {
-        annotations.notGauge();
-      }
-      return change;
+    if (!first.isGauge() || !last.isGauge()) {
+      annotations.notGauge();
     }
-    Histogram before = first;
-    for (int i = 1; i < all.length; i++) {
-      if (all[i].isResetSince(before)) {
+    return difference(last, first, annotations);
+  }
+
+  private static @Nullable Histogram increase(Window window, HistogramAnnotations annotations) {
+    for (int i = 0; i < window.size(); i++) {
+      if (histogram(window, i).isGauge()) {
+        annotations.notCounter();
+        break;
+      }
+    }
+    Histogram before = histogram(window, 0);
+    // After a reset at the second sample, the first one's bucket layout is irrelevant.
+    if (histogram(window, 1).isResetSince(before)) {
+      before = histogram(window, 1).zero();
+    }
+    if (!fitAll(before, window, annotations)) {
+      return null;
+    }
+    Histogram change = difference(histogram(window, window.size() - 1), before, annotations);
+    for (int i = 1; i < window.size(); i++) {
+      Histogram next = histogram(window, i);
+      if (next.isResetSince(before)) {
         if (change.fit(before) == Fit.OTHER_BOUNDS) {
           annotations.added(change, before.with(change.hint()), "addition");
         }
         change = change.plus(before);
       }
-      before = all[i];
+      before = next;
     }
     return change;
   }
 
-  /** Null if the two are incompatible. */
-  private static @Nullable Histogram difference(
-      Histogram last, Histogram before, HistogramAnnotations annotations) {
-    if (last.fit(before) == Fit.CUSTOM_AND_EXPONENTIAL) {
-      annotations.incompatibleSchemas();
-      return null;
+  /** Whether all samples after the first are compatible with a histogram. */
+  static boolean fitAll(Histogram first, Window window, HistogramAnnotations annotations) {
+    for (int i = 1; i < window.size(); i++) {
+      if (!areCompatible(first, histogram(window, i), annotations)) {
+        return false;
+      }
     }
+    return true;
+  }
+
+  private static Histogram difference(
+      Histogram last, Histogram before, HistogramAnnotations annotations) {
     if (last.fit(before) == Fit.OTHER_BOUNDS) {
       annotations.added(last, before.with(last.hint()), "subtraction");
     }
@@ -254,9 +237,10 @@ public final class HistogramRanges {
       annotations.notGauge();
     }
     boolean isReset = rate && last.isResetSince(before);
+    if (!isReset && !areCompatible(last, before, annotations)) {
+      return Column.absent();
+    }
     Histogram change = isReset ? last : difference(last, before, annotations);
-    return change == null
-        ? Column.absent()
-        : table.add((rate ? change.by(seconds) : change).with(CounterResetHint.GAUGE));
+    return table.add((rate ? change.by(seconds) : change).with(CounterResetHint.GAUGE));
   }
 }

@@ -29,13 +29,15 @@ final class Rates {
   static double changes(Window window, double[] parameters) {
     int changes = 0;
     for (int i = 1; i < window.size(); i++) {
-      double before = window.value(i - 1);
-      double value = window.value(i);
-      if (value != before && !(Double.isNaN(value) && Double.isNaN(before))) {
+      if (isChange(window.value(i - 1), window.value(i))) {
         changes++;
       }
     }
     return changes;
+  }
+
+  static boolean isChange(double before, double value) {
+    return value != before && !(Double.isNaN(value) && Double.isNaN(before));
   }
 
   static double resets(Window window, double[] parameters) {

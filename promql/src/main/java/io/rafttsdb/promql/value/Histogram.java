@@ -219,26 +219,17 @@ public record Histogram(
   /** Reduces the custom bounds to a subset, merging the buckets in between. */
   private Histogram withBounds(double[] some) {
     int[] indexes = new int[positive.size()];
-    double[] counts = new double[indexes.length];
-    int at = -1;
     for (int i = 0; i < indexes.length; i++) {
       int place = Arrays.binarySearch(some, bound(positive.index(i)));
-      int index = place < 0 ? -place - 1 : place;
-      if (at < 0 || indexes[at] != index) {
-        indexes[++at] = index;
-      }
-      counts[at] += positive.count(i);
+      indexes[i] = place < 0 ? -place - 1 : place;
     }
+    return withLayout(schema, positive.movedTo(indexes), negative, some);
+  }
+
+  private Histogram withLayout(
+      int schema, SparseCounts positive, SparseCounts negative, double[] customBounds) {
     return new Histogram(
-        schema,
-        hint,
-        zeroThreshold,
-        zeroCount,
-        count,
-        sum,
-        SparseCounts.of(Arrays.copyOf(indexes, at + 1), Arrays.copyOf(counts, at + 1)),
-        negative,
-        some);
+        schema, hint, zeroThreshold, zeroCount, count, sum, positive, negative, customBounds);
   }
 
   /** The result is a gauge if either operand is. */
@@ -263,13 +254,7 @@ public record Histogram(
     }
     return divisor != 0
         ? quotient
-        : with(
-            zeroThreshold,
-            quotient.zeroCount,
-            quotient.count,
-            quotient.sum,
-            SparseCounts.NONE,
-            SparseCounts.NONE);
+        : quotient.withLayout(schema, SparseCounts.NONE, SparseCounts.NONE, customBounds);
   }
 
   private Histogram map(DoubleUnaryOperator change) {
@@ -291,16 +276,8 @@ public record Histogram(
     if (lower >= schema) {
       return this;
     }
-    return new Histogram(
-        lower,
-        hint,
-        zeroThreshold,
-        zeroCount,
-        count,
-        sum,
-        positive.merged(schema - lower),
-        negative.merged(schema - lower),
-        customBounds);
+    int levels = schema - lower;
+    return withLayout(lower, positive.merged(levels), negative.merged(levels), customBounds);
   }
 
   /**

@@ -89,16 +89,26 @@ public final class SparseCounts {
   /** Merges each 2^{@code levels} adjacent buckets into one. */
   SparseCounts merged(int levels) {
     int[] wide = new int[size()];
+    for (int i = 0; i < wide.length; i++) {
+      wide[i] = ((indexes[i] - 1) >> levels) + 1;
+    }
+    return movedTo(wide);
+  }
+
+  /**
+   * Gives each bucket a new index, and sums those that get the same. Takes over the array, which
+   * must not descend.
+   */
+  SparseCounts movedTo(int[] moved) {
     double[] sums = new double[size()];
     int at = -1;
     for (int i = 0; i < size(); i++) {
-      int index = ((indexes[i] - 1) >> levels) + 1;
-      if (at < 0 || wide[at] != index) {
-        wide[++at] = index;
+      if (at < 0 || moved[at] != moved[i]) {
+        moved[++at] = moved[i];
       }
       sums[at] += counts[i];
     }
-    return of(Arrays.copyOf(wide, at + 1), Arrays.copyOf(sums, at + 1));
+    return of(Arrays.copyOf(moved, at + 1), Arrays.copyOf(sums, at + 1));
   }
 
   /** Whether any bucket has less than the same one of an earlier histogram. */
