@@ -240,6 +240,15 @@ public sealed interface Expr {
         this.symbol = symbol;
       }
 
+      public static @Nullable Op of(String text) {
+        for (Op op : values()) {
+          if (op.symbol.equalsIgnoreCase(text)) {
+            return op;
+          }
+        }
+        return null;
+      }
+
       public String symbol() {
         return symbol;
       }

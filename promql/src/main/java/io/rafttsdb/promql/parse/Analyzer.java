@@ -9,7 +9,6 @@ import io.rafttsdb.promql.ast.Expr.Call;
 import io.rafttsdb.promql.ast.Expr.MatrixSelector;
 import io.rafttsdb.promql.ast.Expr.NumberLiteral;
 import io.rafttsdb.promql.ast.Expr.Paren;
-import io.rafttsdb.promql.ast.Expr.Span;
 import io.rafttsdb.promql.ast.Expr.StringLiteral;
 import io.rafttsdb.promql.ast.Expr.Subquery;
 import io.rafttsdb.promql.ast.Expr.Unary;
@@ -203,8 +202,7 @@ record Analyzer(String query) {
   }
 
   private ParseError error(Expr expr, String problem) {
-    Span span = expr.span();
-    return error(span.start(), problem);
+    return error(expr.span().start(), problem);
   }
 
   private ParseError error(int offset, String problem) {

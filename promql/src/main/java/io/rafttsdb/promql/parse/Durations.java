@@ -9,7 +9,6 @@ import io.rafttsdb.promql.ast.Expr.DurationExpr.Operation;
 import io.rafttsdb.promql.ast.Expr.NumberLiteral;
 import io.rafttsdb.promql.parse.Tokens.Token;
 import io.rafttsdb.promql.parse.Tokens.Token.Kind;
-import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /** Parses the durations of ranges, steps and offsets: literals or duration expressions. */
@@ -18,14 +17,13 @@ final class Durations {
   private static final String EXPECTED = "number or duration";
 
   private final Tokens tokens;
-  private final Selectors selectors;
+
   private String context = "";
   private String expected = EXPECTED;
   private int parts; // terms in the current duration
 
-  Durations(Tokens tokens, Selectors selectors) {
+  Durations(Tokens tokens) {
     this.tokens = tokens;
-    this.selectors = selectors;
   }
 
   /** {@code ms} is 0 if the duration is an expression. */
@@ -73,7 +71,7 @@ final class Durations {
     DurationExpr left = signed(true);
     while (true) {
       BinaryOp operator = BinaryOp.of(tokens.peek().text());
-      Op op = operator == null ? null : op(operator);
+      Op op = Op.of(tokens.peek().text());
       if (operator == null || op == null || operator.precedence() < loosest) {
         return left;
       }
@@ -84,29 +82,16 @@ final class Durations {
     }
   }
 
-  private static @Nullable Op op(BinaryOp operator) {
-    return switch (operator) {
-      case ADD -> Op.ADD;
-      case SUBTRACT -> Op.SUBTRACT;
-      case MULTIPLY -> Op.MULTIPLY;
-      case DIVIDE -> Op.DIVIDE;
-      case MODULO -> Op.MODULO;
-      case POWER -> Op.POWER;
-      default -> null;
-    };
-  }
-
   /** A term with optional signs; with {@code powers}, a sign applies to a whole power. */
   private DurationExpr signed(boolean powers) {
     if (++parts > Parser.DEPTH_MAX) {
       throw Parser.tooDeep(tokens);
     }
     Token sign = tokens.peek();
-    boolean minus = sign.isOperator("-");
-    if (!minus && !sign.isOperator("+")) {
+    if (!sign.isSign()) {
       return term();
     }
-    tokens.take();
+    boolean minus = tokens.take().isOperator("-");
     DurationExpr operand = powers ? binary(BinaryOp.POWER.precedence()) : signed(false);
     return switch (operand) {
       case Literal(double seconds, boolean duration) when minus -> new Literal(-seconds, duration);
@@ -118,37 +103,26 @@ final class Durations {
 
   private DurationExpr term() {
     Token token = tokens.peek();
-    switch (token.kind()) {
-      case NUMBER, DURATION -> {
-        tokens.take();
-        NumberLiteral number = selectors.number(token);
-        return new Literal(number.value(), number.duration());
-      }
-      case LEFT_PAREN -> {
-        tokens.take();
-        DurationExpr inner = binary(BinaryOp.LOOSEST);
-        take(Kind.RIGHT_PAREN);
-        return inner instanceof Operation operation ? operation.inParentheses() : inner;
-      }
-      case WORD -> {
-        if (tokens.peekSecond().kind() == Kind.LEFT_PAREN) {
-          return call(token);
-        }
-      }
-      default -> {}
+    if (token.kind() == Kind.NUMBER || token.kind() == Kind.DURATION) {
+      NumberLiteral number = tokens.takeNumber();
+      return new Literal(number.value(), number.duration());
+    }
+    if (tokens.takeIf(Kind.LEFT_PAREN)) {
+      DurationExpr inner = binary(BinaryOp.LOOSEST);
+      take(Kind.RIGHT_PAREN);
+      return inner instanceof Operation operation ? operation.inParentheses() : inner;
+    }
+    if (token.kind() == Kind.WORD && tokens.peekSecond().kind() == Kind.LEFT_PAREN) {
+      return call(token);
     }
     throw tokens.unexpected(context, expected);
   }
 
   private DurationExpr call(Token name) {
-    Op op =
-        switch (name.text().toLowerCase(Locale.ROOT)) {
-          case "step" -> Op.STEP;
-          case "range" -> Op.RANGE;
-          case "min_of" -> Op.MIN_OF;
-          case "max_of" -> Op.MAX_OF;
-          default -> throw tokens.unexpected(context, expected);
-        };
+    Op op = Op.of(name.text());
+    if (op == null) {
+      throw tokens.unexpected(context, expected);
+    }
     tokens.take();
     take(Kind.LEFT_PAREN);
     DurationExpr left = null;

@@ -6,6 +6,7 @@ import io.rafttsdb.promql.parse.Tokens.Token;
 import io.rafttsdb.promql.parse.Tokens.Token.Kind;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.IntPredicate;
 import java.util.regex.Pattern;
 
 /** Splits a query into tokens. What a colon or word means depends on the enclosing brackets. */
@@ -45,14 +46,14 @@ final class Lexer {
     char c = text.charAt(at);
     if (inBrackets && (!afterNumber || isWordStart(c))) {
       insideBrackets(c);
-    } else if (inBraces) {
-      insideBraces(c);
-    } else if (isDigit(c) || (c == '.' && isDigit(peek(1)))) {
-      number();
     } else if (isWordStart(c)) {
-      word(true);
+      word(!inBraces);
     } else if (c == '"' || c == '\'' || c == '`') {
       string(c);
+    } else if (inBraces) {
+      insideBraces(c);
+    } else if (isAtNumber()) {
+      number();
     } else {
       punctuation(c);
     }
@@ -60,7 +61,7 @@ final class Lexer {
 
   /** Square brackets contain duration expressions. */
   private void insideBrackets(char c) {
-    if (isDigit(c) || (c == '.' && isDigit(peek(1)))) {
+    if (isAtNumber()) {
       number();
     } else if ("]:(),+-*/%^".indexOf(c) >= 0) {
       punctuation(c);
@@ -104,36 +105,20 @@ final class Lexer {
   }
 
   private void insideBraces(char c) {
-    if (isWordStart(c)) {
-      word(false);
-    } else if (c == '"' || c == '\'' || c == '`') {
-      string(c);
-    } else {
-      switch (c) {
-        case ',' -> add(Kind.COMMA, 1);
-        case '}' -> {
-          inBraces = false;
-          add(Kind.RIGHT_BRACE, 1);
-        }
-        case '{' -> throw error(at, "unexpected left brace '{'");
-        case '=' -> {
-          if (peek(1) == '~') {
-            add(Kind.REGEX, 2);
-          } else {
-            add(Kind.ASSIGN, 1);
-          }
-        }
-        case '!' -> {
-          if (peek(1) == '~') {
-            add(Kind.NOT_REGEX, 2);
-          } else if (peek(1) == '=') {
-            add(Kind.OPERATOR, 2);
-          } else {
-            throw error(at, "unexpected character after '!' inside braces: " + shown(at + 1));
-          }
-        }
-        default -> throw error(at, "unexpected character inside braces: " + shown(at));
+    if (text.startsWith("=~", at) || text.startsWith("!~", at) || text.startsWith("!=", at)) {
+      add(Kind.OPERATOR, 2);
+      return;
+    }
+    switch (c) {
+      case ',' -> add(Kind.COMMA, 1);
+      case '=' -> add(Kind.ASSIGN, 1);
+      case '}' -> {
+        inBraces = false;
+        add(Kind.RIGHT_BRACE, 1);
       }
+      case '{' -> throw error(at, "unexpected left brace '{'");
+      case '!' -> throw error(at, "unexpected character after '!' inside braces: " + shown(at + 1));
+      default -> throw error(at, "unexpected character inside braces: " + shown(at));
     }
   }
 
@@ -197,14 +182,8 @@ final class Lexer {
   }
 
   private void word(boolean colons) {
-    int end = at;
-    boolean hasColon = false;
-    while (end < text.length()
-        && (isWordPart(text.charAt(end)) || (colons && text.charAt(end) == ':'))) {
-      hasColon |= text.charAt(end) == ':';
-      end++;
-    }
-    add(hasColon ? Kind.METRIC_WORD : Kind.WORD, end - at);
+    int end = endOfRun(at, c -> isWordPart(c) || (colons && c == ':'));
+    add(text.indexOf(':', at, end) < 0 ? Kind.WORD : Kind.METRIC_WORD, end - at);
   }
 
   private void string(char quote) {
@@ -226,19 +205,22 @@ final class Lexer {
     add(Kind.STRING, end + 1 - at);
   }
 
+  private boolean isAtNumber() {
+    return isDigit(peek(0)) || (peek(0) == '.' && isDigit(peek(1)));
+  }
+
   private void number() {
     int end = numberEnd();
-    if (end == text.length() || !isWordPart(text.charAt(end))) {
+    if (!isWordPart(charAt(end))) {
       add(Kind.NUMBER, end - at);
       return;
     }
     int durationEnd = durationEnd(end);
-    if (durationEnd == text.length() || !isWordPart(text.charAt(durationEnd))) {
-      if (durationEnd > end && isUnit(text.charAt(durationEnd - 1))) {
+    if (durationEnd > end && isUnit(charAt(durationEnd - 1))) {
+      if (!isWordPart(charAt(durationEnd))) {
         add(Kind.DURATION, durationEnd - at);
         return;
       }
-    } else if (durationEnd > end && isUnit(text.charAt(durationEnd - 1))) {
       durationEnd++; // include the offending character in the message
     }
     String word = text.substring(at, durationEnd);
@@ -247,26 +229,13 @@ final class Lexer {
 
   /** Accepts digits, points and exponents in any order; the parser validates the number. */
   private int numberEnd() {
-    int end = at;
-    if (text.charAt(at) == '0' && (peek(1) == 'x' || peek(1) == 'X')) {
-      end = at + 2;
-      while (end < text.length()
-          && (Character.digit(text.charAt(end), 16) >= 0 || text.charAt(end) == '_')) {
-        end++;
-      }
-      return end;
+    if (peek(0) == '0' && (peek(1) == 'x' || peek(1) == 'X')) {
+      return endOfRun(at + 2, c -> Character.digit(c, 16) >= 0 || c == '_');
     }
-    while (end < text.length()) {
-      char c = text.charAt(end);
-      if (c == 'e' || c == 'E') {
-        boolean sign =
-            end + 1 < text.length() && (text.charAt(end + 1) == '+' || text.charAt(end + 1) == '-');
-        end += sign ? 2 : 1;
-      } else if (isDigit(c) || c == '_' || c == '.') {
-        end++;
-      } else {
-        break;
-      }
+    int end = at;
+    while (isDigit(charAt(end)) || "_.eE".indexOf(charAt(end)) >= 0) {
+      boolean isSigned = "eE".indexOf(charAt(end)) >= 0 && "+-".indexOf(charAt(end + 1)) >= 0;
+      end += isSigned ? 2 : 1;
     }
     return end;
   }
@@ -275,16 +244,18 @@ final class Lexer {
   private int durationEnd(int from) {
     int end = from;
     boolean more = true;
-    while (more && end < text.length() && isUnit(text.charAt(end))) {
-      end++;
-      if (end < text.length() && text.charAt(end) == 's') {
-        end++;
-      }
-      int digits = end;
-      while (end < text.length() && isDigit(text.charAt(end))) {
-        end++;
-      }
+    while (more && isUnit(charAt(end))) {
+      int digits = end + (charAt(end + 1) == 's' ? 2 : 1);
+      end = endOfRun(digits, Lexer::isDigit);
       more = end > digits;
+    }
+    return end;
+  }
+
+  private int endOfRun(int from, IntPredicate isPart) {
+    int end = from;
+    while (end < text.length() && isPart.test(text.charAt(end))) {
+      end++;
     }
     return end;
   }
@@ -299,9 +270,13 @@ final class Lexer {
     afterNumber = kind == Kind.NUMBER || kind == Kind.DURATION;
   }
 
-  /** The character {@code ahead} positions on, or 0 past the end. */
   private char peek(int ahead) {
-    return at + ahead < text.length() ? text.charAt(at + ahead) : 0;
+    return charAt(at + ahead);
+  }
+
+  /** 0 past the end. */
+  private char charAt(int offset) {
+    return offset < text.length() ? text.charAt(offset) : 0;
   }
 
   private String shown(int offset) {
@@ -316,15 +291,15 @@ final class Lexer {
     return new ParseError(text, offset, problem);
   }
 
-  private static boolean isDigit(char c) {
+  private static boolean isDigit(int c) {
     return c >= '0' && c <= '9';
   }
 
-  private static boolean isWordStart(char c) {
+  private static boolean isWordStart(int c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_';
   }
 
-  private static boolean isWordPart(char c) {
+  private static boolean isWordPart(int c) {
     return isWordStart(c) || isDigit(c);
   }
 }

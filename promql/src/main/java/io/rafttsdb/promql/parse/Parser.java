@@ -79,7 +79,7 @@ public final class Parser {
     }
     Expr left = unary();
     while (true) {
-      BinaryOp op = operator(tokens.peek());
+      BinaryOp op = BinaryOp.of(tokens.peek().text());
       if (op == null || op.precedence() < loosest) {
         nesting--;
         return left;
@@ -117,11 +117,6 @@ public final class Parser {
             LEVEL));
   }
 
-  private static @Nullable BinaryOp operator(Token token) {
-    boolean canBe = token.kind() == Kind.OPERATOR || token.kind() == Kind.WORD;
-    return canBe ? BinaryOp.of(token.text()) : null;
-  }
-
   private VectorMatching matching(BinaryOp op) {
     Cardinality cardinality = op.isSet() ? Cardinality.MANY_TO_MANY : Cardinality.ONE_TO_ONE;
     List<String> labels = List.of();
@@ -157,7 +152,7 @@ public final class Parser {
       return null;
     }
     tokens.take();
-    double value = selectors.signedNumber("fill modifier", "number or duration");
+    double value = tokens.signedNumber("fill modifier", "number or duration");
     tokens.take(Kind.RIGHT_PAREN, "fill modifier", "\")\"");
     return value;
   }
@@ -169,7 +164,7 @@ public final class Parser {
       Token token = tokens.peek();
       switch (token.kind()) {
         case WORD -> labels.add(token.text());
-        case STRING -> labels.add(selectors.labelName(token));
+        case STRING -> labels.add(tokens.labelName(token));
         default -> throw tokens.unexpected("grouping opts", "label");
       }
       tokens.take();
@@ -182,11 +177,10 @@ public final class Parser {
 
   private Expr unary() {
     Token sign = tokens.peek();
-    boolean minus = sign.isOperator("-");
-    if (!minus && !sign.isOperator("+")) {
-      return selectors.suffixes(primary(), this::grow, () -> height);
+    if (!sign.isSign()) {
+      return suffixes(primary());
     }
-    tokens.take();
+    boolean minus = tokens.take().isOperator("-");
     Expr operand = binary(BinaryOp.POWER.precedence());
     Span span = sign.span().to(operand.span());
     if (operand instanceof NumberLiteral number) {
@@ -197,18 +191,32 @@ public final class Parser {
     return new Unary(minus, operand, span);
   }
 
+  private Expr suffixes(Expr first) {
+    Expr expr = first;
+    while (true) {
+      boolean isRange = tokens.peek().kind() == Kind.LEFT_BRACKET;
+      Expr longer = selectors.withSuffix(expr);
+      if (longer == null) {
+        return expr;
+      }
+      if (isRange) {
+        grow(height);
+      }
+      expr = longer;
+    }
+  }
+
   private Expr primary() {
     height = LEVEL;
     Token token = tokens.peek();
+    if (token.isNumber()) {
+      return tokens.takeNumber();
+    }
     return switch (token.kind()) {
-      case NUMBER, DURATION -> {
-        tokens.take();
-        yield selectors.number(token);
-      }
       case STRING -> {
         tokens.take();
         yield new StringLiteral(
-            selectors.string(token), Literals.isUnicode(token.text()), token.span());
+            tokens.string(token), Literals.isUnicode(token.text()), token.span());
       }
       case LEFT_PAREN -> paren(token);
       case LEFT_BRACE, METRIC_WORD -> selectors.vectorSelector();
@@ -220,23 +228,18 @@ public final class Parser {
   private Expr paren(Token open) {
     tokens.take();
     Expr inner = binary(BinaryOp.LOOSEST);
-    if (tokens.peek().kind() != Kind.RIGHT_PAREN) {
+    if (!tokens.takeIf(Kind.RIGHT_PAREN)) {
       throw unexpected();
     }
-    Token close = tokens.take();
     grow(height);
-    return new Paren(inner, open.span().to(close.span()));
+    return new Paren(inner, tokens.spanFrom(open.start()));
   }
 
   private Expr word(Token word) {
     if (word.isReserved()) {
       throw unexpected();
     }
-    if (word.isWord("inf") || word.isWord("nan")) {
-      tokens.take();
-      double value = word.isWord("inf") ? Double.POSITIVE_INFINITY : Double.NaN;
-      return new NumberLiteral(value, false, word.span());
-    }
+
     Token after = tokens.peekSecond();
     AggregateOp op = AggregateOp.of(word.text());
     boolean grouped = after.isWord("by") || after.isWord("without");
@@ -256,8 +259,7 @@ public final class Parser {
       throw tokens.error(
           name.start(), "function " + Quoting.quote(name.text()) + " is not enabled");
     }
-    Span span = name.span().to(tokens.last().span());
-    return new Call(name.text(), arguments, span);
+    return new Call(name.text(), arguments, tokens.spanFrom(name.start()));
   }
 
   private ParseError unexpected() {
@@ -301,7 +303,7 @@ public final class Parser {
       modifier = grouping();
       labels = modifier == null ? List.<String>of() : groupingLabels();
     }
-    Span span = word.span().to(tokens.last().span());
+    Span span = tokens.spanFrom(word.start());
     if (op.isExperimental() && lacksExperimental()) {
       throw tokens.error(
           span.start(),

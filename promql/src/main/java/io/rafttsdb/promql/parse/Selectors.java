@@ -2,11 +2,9 @@ package io.rafttsdb.promql.parse;
 
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
-import io.rafttsdb.promql.ast.DurationText;
 import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.ast.Expr.MatrixSelector;
 import io.rafttsdb.promql.ast.Expr.Modifiable;
-import io.rafttsdb.promql.ast.Expr.NumberLiteral;
 import io.rafttsdb.promql.ast.Expr.Span;
 import io.rafttsdb.promql.ast.Expr.Subquery;
 import io.rafttsdb.promql.ast.Expr.VectorSelector;
@@ -25,11 +23,9 @@ import io.rafttsdb.storage.model.RegexLimits;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.function.IntConsumer;
-import java.util.function.IntSupplier;
-import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
-/** Reads selectors, literals, and the ranges and modifiers that follow an expression. */
+/** Reads selectors, and the ranges and modifiers that follow an expression. */
 final class Selectors {
 
   static final String LABEL_MATCHING = "label matching";
@@ -46,7 +42,7 @@ final class Selectors {
   Selectors(Tokens tokens, boolean allowsRangeEnds) {
     this.tokens = tokens;
     this.allowsRangeEnds = allowsRangeEnds;
-    this.durations = new Durations(tokens, this);
+    this.durations = new Durations(tokens);
   }
 
   Expr vectorSelector() {
@@ -64,11 +60,10 @@ final class Selectors {
         }
       }
     }
-    Span span = first.span().to(tokens.last().span());
     if (first.kind() != Kind.LEFT_BRACE) {
       checkOneName(first, matchers);
     }
-    return new VectorSelector(matchers, Modifiers.NONE, span);
+    return new VectorSelector(matchers, Modifiers.NONE, tokens.spanFrom(first.start()));
   }
 
   private void checkOneName(Token name, List<Matcher> matchers) {
@@ -91,29 +86,25 @@ final class Selectors {
       throw tokens.unexpected(LABEL_MATCHING, "identifier or \"}\"");
     }
     tokens.take();
-    if (label.kind() == Kind.STRING && !tokens.peek().isMatching()) {
+    Matcher.Type type = tokens.peek().matcherType();
+    if (label.kind() == Kind.STRING && type == null) {
       if (tokens.peek().kind() != Kind.COMMA && tokens.peek().kind() != Kind.RIGHT_BRACE) {
         throw tokens.unexpected(LABEL_MATCHING, "\",\" or \"}\"");
       }
-      return new Matcher(Matcher.Type.EQUAL, Labels.METRIC_NAME, string(label));
+      return new Matcher(Matcher.Type.EQUAL, Labels.METRIC_NAME, tokens.string(label));
     }
-    Matcher.Type type =
-        switch (tokens.peek()) {
-          case Token(Kind kind, var _, var _) when kind == Kind.ASSIGN -> Matcher.Type.EQUAL;
-          case Token(Kind kind, var _, var _) when kind == Kind.REGEX -> Matcher.Type.REGEX;
-          case Token(Kind kind, var _, var _) when kind == Kind.NOT_REGEX -> Matcher.Type.NOT_REGEX;
-          case Token token when token.isOperator("!=") -> Matcher.Type.NOT_EQUAL;
-          default -> throw tokens.unexpected(LABEL_MATCHING, "label matching operator");
-        };
+    if (type == null) {
+      throw tokens.unexpected(LABEL_MATCHING, "label matching operator");
+    }
     tokens.take();
     Token value = tokens.take(Kind.STRING, LABEL_MATCHING, "string");
-    String name = label.kind() == Kind.STRING ? labelName(label) : label.text();
-    String text = string(value);
+    String name = label.kind() == Kind.STRING ? tokens.labelName(label) : label.text();
+    String text = tokens.string(value);
     boolean isRegex = type == Matcher.Type.REGEX || type == Matcher.Type.NOT_REGEX;
     if (isRegex && LiteralRegex.values(text) == null) {
       checkRegex(text, label);
     }
-    return read(label, () -> new Matcher(type, name, text));
+    return tokens.read(label, () -> new Matcher(type, name, text));
   }
 
   /** A regular expression must be valid on its own, not only once it is anchored. */
@@ -134,60 +125,23 @@ final class Selectors {
     }
   }
 
-  String string(Token token) {
-    return read(token, () -> Literals.string(token.text()));
-  }
-
-  /** Reports an invalid value at its token. */
-  private <T> T read(Token token, Supplier<T> value) {
-    try {
-      return value.get();
-    } catch (IllegalArgumentException e) {
-      throw tokens.error(token.start(), String.valueOf(e.getMessage()));
+  /** Parses the range or modifier that follows an expression; null if there is none. */
+  @Nullable Expr withSuffix(Expr expr) {
+    if (tokens.peek().kind() == Kind.LEFT_BRACKET) {
+      return range(expr);
     }
-  }
-
-  String labelName(Token token) {
-    String name = string(token);
-    if (name.isEmpty() || !Literals.isUnicode(token.text())) {
-      throw tokens.error(token.start(), "invalid label name " + token.text());
+    if (tokens.takeWord("offset")) {
+      return withOffset(expr, durations.offset());
     }
-    return name;
-  }
-
-  NumberLiteral number(Token token) {
-    boolean isDuration = token.kind() == Kind.DURATION;
-    String text = token.text();
-    double value =
-        read(token, () -> isDuration ? DurationText.parseMs(text) / 1000.0 : Literals.number(text));
-    return new NumberLiteral(value, isDuration, token.span());
-  }
-
-  /**
-   * Parses any ranges and modifiers that follow; a range adds a level, which is reported to {@code
-   * grow}.
-   */
-  Expr suffixes(Expr first, IntConsumer grow, IntSupplier height) {
-    Expr expr = first;
-    while (true) {
-      Token token = tokens.peek();
-      if (token.kind() == Kind.LEFT_BRACKET) {
-        expr = range(expr);
-        grow.accept(height.getAsInt());
-      } else if (token.isWord("offset")) {
-        tokens.take();
-        expr = withOffset(expr, durations.offset());
-      } else if (token.kind() == Kind.AT) {
-        tokens.take();
-        expr = withAt(expr, at(expr));
-      } else if (token.isWord(RangeEnds.ANCHORED.word())) {
-        expr = withEnds(expr, RangeEnds.ANCHORED);
-      } else if (token.isWord(RangeEnds.SMOOTHED.word())) {
-        expr = withEnds(expr, RangeEnds.SMOOTHED);
-      } else {
-        return expr;
-      }
+    if (tokens.takeIf(Kind.AT)) {
+      return withAt(expr, at(expr));
     }
+    if (tokens.peek().isWord(RangeEnds.ANCHORED.word())) {
+      return withEnds(expr, RangeEnds.ANCHORED);
+    }
+    return tokens.peek().isWord(RangeEnds.SMOOTHED.word())
+        ? withEnds(expr, RangeEnds.SMOOTHED)
+        : null;
   }
 
   private Expr withEnds(Expr expr, RangeEnds ends) {
@@ -241,31 +195,13 @@ final class Selectors {
       tokens.take(Kind.RIGHT_PAREN, "@", "timestamp");
       return start ? new At.Start() : new At.End();
     }
-    double seconds = signedNumber("@", "timestamp");
+    double seconds = tokens.signedNumber("@", "timestamp");
     if (!(Math.abs(seconds) <= AT_SECONDS_MAX)) {
       throw tokens.error(
           expr.span().start(),
           "timestamp out of bounds for @ modifier: " + NumberText.plain(seconds));
     }
     return new At.Time(Math.round(seconds * 1000));
-  }
-
-  /** An optionally signed number or duration; the arguments are for the error message. */
-  double signedNumber(String context, String expected) {
-    boolean minus = tokens.peek().isOperator("-");
-    if (minus || tokens.peek().isOperator("+")) {
-      tokens.take();
-    }
-    Token number = tokens.peek();
-    double value;
-    if (number.kind() == Kind.NUMBER || number.kind() == Kind.DURATION) {
-      value = number(tokens.take()).value();
-    } else if (number.isWord("inf") || number.isWord("nan")) {
-      value = tokens.take().isWord("nan") ? Double.NaN : Double.POSITIVE_INFINITY;
-    } else {
-      throw tokens.unexpected(context, expected);
-    }
-    return minus ? -value : value;
   }
 
   private Expr withOffset(Expr expr, Duration offset) {

@@ -2,13 +2,19 @@ package io.rafttsdb.promql.parse;
 
 import io.rafttsdb.promql.ast.AggregateOp;
 import io.rafttsdb.promql.ast.BinaryOp;
+import io.rafttsdb.promql.ast.DurationText;
+import io.rafttsdb.promql.ast.Expr.NumberLiteral;
 import io.rafttsdb.promql.ast.Expr.Span;
 import io.rafttsdb.promql.ast.Quoting;
 import io.rafttsdb.promql.parse.Parser.ParseError;
 import io.rafttsdb.promql.parse.Tokens.Token.Kind;
+import io.rafttsdb.storage.model.Matcher;
 import java.util.Locale;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
-/** The tokens of a query, lexed on demand. */
+/** The tokens of a query, lexed on demand, and the values of its literals. */
 final class Tokens {
 
   private final String query;
@@ -69,6 +75,50 @@ final class Tokens {
     return true;
   }
 
+  /** Consumes a token that {@link Token#isNumber}. */
+  NumberLiteral takeNumber() {
+    Token token = take();
+    String text = token.text();
+    double value =
+        switch (token.kind()) {
+          case NUMBER -> read(token, () -> Literals.number(text));
+          case DURATION -> read(token, () -> DurationText.parseMs(text) / 1000.0);
+          default -> token.isWord("nan") ? Double.NaN : Double.POSITIVE_INFINITY;
+        };
+    return new NumberLiteral(value, token.kind() == Kind.DURATION, token.span());
+  }
+
+  /** Consumes an optionally signed number or duration; the arguments are for the error message. */
+  double signedNumber(String context, String expected) {
+    boolean minus = peek().isSign() && take().isOperator("-");
+    if (!peek().isNumber()) {
+      throw unexpected(context, expected);
+    }
+    double value = takeNumber().value();
+    return minus ? -value : value;
+  }
+
+  String string(Token token) {
+    return read(token, () -> Literals.string(token.text()));
+  }
+
+  String labelName(Token token) {
+    String name = string(token);
+    if (name.isEmpty() || !Literals.isUnicode(token.text())) {
+      throw error(token.start(), "invalid label name " + token.text());
+    }
+    return name;
+  }
+
+  /** Reports an invalid value at its token. */
+  <T> T read(Token token, Supplier<T> value) {
+    try {
+      return value.get();
+    } catch (IllegalArgumentException e) {
+      throw error(token.start(), String.valueOf(e.getMessage()));
+    }
+  }
+
   ParseError unexpected(String context, String expected) {
     return error(
         peek().start(),
@@ -86,6 +136,9 @@ final class Tokens {
 
   /** A token as written; strings include their quotes. */
   record Token(Kind kind, String text, int start) {
+
+    private static final Set<String> RESERVED =
+        Set.of("on", "ignoring", "group_left", "group_right", "bool", "atan2");
 
     enum Kind {
       END,
@@ -106,8 +159,6 @@ final class Tokens {
       COLON,
       AT,
       ASSIGN,
-      REGEX,
-      NOT_REGEX,
       OPERATOR
     }
 
@@ -125,28 +176,32 @@ final class Tokens {
 
     /** Whether it is a word that can't name a metric or function. */
     boolean isReserved() {
-      String word = text.toLowerCase(Locale.ROOT);
-      return kind == Kind.WORD
-          && switch (word) {
-            case "on", "ignoring", "group_left", "group_right", "bool", "atan2" -> true;
-            default -> false;
-          };
+      return kind == Kind.WORD && RESERVED.contains(text.toLowerCase(Locale.ROOT));
     }
 
-    /** Whether it is a label matching operator. */
-    boolean isMatching() {
-      return switch (kind) {
-        case ASSIGN, REGEX, NOT_REGEX -> true;
-        default -> isOperator("!=");
-      };
+    /** Null unless it is a label matching operator. */
+    Matcher.@Nullable Type matcherType() {
+      for (Matcher.Type type : Matcher.Type.values()) {
+        if (type.symbol().equals(text)) {
+          return type;
+        }
+      }
+      return null;
+    }
+
+    boolean isSign() {
+      return isOperator("+") || isOperator("-");
+    }
+
+    boolean isNumber() {
+      return kind == Kind.NUMBER || kind == Kind.DURATION || isWord("inf") || isWord("nan");
     }
 
     boolean canBeginExpression() {
       return switch (kind) {
         case NUMBER, DURATION, STRING, LEFT_PAREN, LEFT_BRACE, METRIC_WORD -> true;
         case WORD -> !isReserved();
-        case OPERATOR -> isOperator("+") || isOperator("-");
-        default -> false;
+        default -> isSign();
       };
     }
 
@@ -154,7 +209,7 @@ final class Tokens {
     String describe() {
       return switch (kind) {
         case END -> "end of input";
-        case OPERATOR, REGEX, NOT_REGEX -> "<op:" + text + ">";
+        case OPERATOR -> "<op:" + text + ">";
         case WORD -> describeWord();
         case METRIC_WORD -> describeName();
         case NUMBER -> "number " + shortened();
