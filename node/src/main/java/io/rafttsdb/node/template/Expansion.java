@@ -2,8 +2,8 @@ package io.rafttsdb.node.template;
 
 import io.rafttsdb.node.template.Functions.Call;
 import io.rafttsdb.node.template.GoTime.GoDuration;
-import io.rafttsdb.node.template.Node.Choice;
 import io.rafttsdb.node.template.Node.Command;
+import io.rafttsdb.node.template.Node.Control;
 import io.rafttsdb.node.template.Node.Invocation;
 import io.rafttsdb.node.template.Node.Operand;
 import io.rafttsdb.node.template.Node.Operand.Constant;
@@ -21,10 +21,13 @@ import io.rafttsdb.node.template.Values.Nil;
 import io.rafttsdb.promql.value.QueryException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Deque;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
-import java.util.SequencedMap;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 
 /** One execution of a template. */
 final class Expansion {
@@ -71,20 +74,9 @@ final class Expansion {
     CONTINUE
   }
 
-  /**
-   * @param names the predeclared variables: {@code $} and the alert's fields
-   */
-  String expand(List<Node> body, List<String> names) {
-    SequencedMap<String, Object> fields = Values.fields(alert);
-    for (String name : names) {
-      Object value =
-          fields.entrySet().stream()
-              .filter(field -> name.equalsIgnoreCase("$" + field.getKey()))
-              .map(Map.Entry::getValue)
-              .findFirst()
-              .orElse(alert);
-      variables.push(new Binding(name, value));
-    }
+  String expand(List<Node> body) {
+    variables.push(new Binding("$", alert));
+    Template.FIELDS.forEach((name, field) -> variables.push(new Binding(name, field.apply(alert))));
     walk(body, alert);
     return out.toString();
   }
@@ -113,119 +105,89 @@ final class Expansion {
   }
 
   private End walk(List<Node> nodes, Object dot) {
-    for (Node node : nodes) {
+    End end = End.ALL;
+    for (int i = 0; i < nodes.size() && end == End.ALL; i++) {
+      Node node = nodes.get(i);
       step(node.offset(), 1);
-      End end =
-          switch (node) {
-            case Node.Text(int offset, String text) -> {
-              write(offset, text);
-              yield End.ALL;
-            }
-            case Node.Output(int offset, Pipeline pipeline) -> {
-              Object value = pipeline(pipeline, dot);
-              if (pipeline.variables().isEmpty()) {
-                write(offset, print(offset, value));
-              }
-              yield End.ALL;
-            }
-            case Choice choice -> choice(choice, dot);
-            case Node.Range range -> range(range, dot);
-            case Invocation invocation -> {
-              invoke(invocation, dot);
-              yield End.ALL;
-            }
-            case Node.Break _ -> End.BREAK;
-            case Node.Continue _ -> End.CONTINUE;
-          };
-      if (end != End.ALL) {
-        return end;
+      switch (node) {
+        case Node.Text(int offset, String text) -> write(offset, text);
+        case Node.Output(int offset, Pipeline pipeline) -> {
+          Object value = pipeline(pipeline, dot);
+          if (pipeline.variables().isEmpty()) {
+            write(offset, value);
+          }
+        }
+        case Invocation invocation -> invoke(invocation, dot);
+        case Control control -> end = control(control, dot);
+        case Node.Break _ -> end = End.BREAK;
+        case Node.Continue _ -> end = End.CONTINUE;
       }
+    }
+    return end;
+  }
+
+  private void write(int offset, Object value) {
+    try {
+      out.append(value == Nil.NIL ? "<no value>" : Format.print(List.of(value)));
+    } catch (IllegalArgumentException e) {
+      throw error(offset, String.valueOf(e.getMessage()));
+    }
+  }
+
+  private End control(Control control, Object dot) {
+    descend(control.offset());
+    int outside = variables.size();
+    Object value = pipeline(control.pipeline(), dot);
+    End end =
+        switch (control.keyword()) {
+          case RANGE -> range(control, value, dot);
+          case IF -> walk(Values.isTrue(value) ? control.body() : control.otherwise(), dot);
+          case WITH ->
+              Values.isTrue(value) ? walk(control.body(), value) : walk(control.otherwise(), dot);
+        };
+    popVariables(outside);
+    depth--;
+    return end;
+  }
+
+  private End range(Control range, Object over, Object dot) {
+    Iterator<? extends Map.Entry<?, ?>> entries = entries(range, over);
+    if (!entries.hasNext()) {
+      return walk(range.otherwise(), dot);
+    }
+    List<String> names = range.pipeline().variables();
+    End end = End.ALL;
+    while (end != End.BREAK && entries.hasNext()) {
+      Map.Entry<?, ?> entry = entries.next();
+      step(range.offset(), 1);
+      int outside = variables.size();
+      for (int i = 0; i < names.size(); i++) {
+        set(
+            range.pipeline(),
+            names.get(i),
+            i == names.size() - 1 ? entry.getValue() : entry.getKey());
+      }
+      end = walk(range.body(), entry.getValue());
+      popVariables(outside);
     }
     return End.ALL;
   }
 
-  private String print(int offset, Object value) {
-    try {
-      return value == Nil.NIL ? "<no value>" : Format.print(List.of(value));
-    } catch (IllegalArgumentException e) {
-      throw error(offset, String.valueOf(e.getMessage()));
-    }
-  }
-
-  private void write(int offset, String text) {
-    try {
-      out.append(text);
-    } catch (IllegalArgumentException e) {
-      throw error(offset, String.valueOf(e.getMessage()));
-    }
-  }
-
-  private End choice(Choice choice, Object dot) {
-    descend(choice.offset());
-    int outside = variables.size();
-    Object condition = pipeline(choice.condition(), dot);
-    boolean taken = Values.isTrue(condition);
-    End end =
-        walk(taken ? choice.body() : choice.otherwise(), taken && choice.moves() ? condition : dot);
-    popVariables(outside);
-    depth--;
-    return end;
-  }
-
-  private End range(Node.Range range, Object dot) {
-    descend(range.offset());
-    int outside = variables.size();
-    Object over = pipeline(range.over(), dot);
-    End end = over instanceof Long count ? count(range, count, dot) : each(range, over, dot);
-    popVariables(outside);
-    depth--;
-    return end;
-  }
-
-  private End count(Node.Range range, long count, Object dot) {
-    if (range.over().variables().size() > 1) {
-      throw error(range.offset(), "a number gives one variable at a time, not two");
-    }
-    for (long i = 0; i < count; i++) {
-      if (iteration(range, i, i) == End.BREAK) {
-        break;
-      }
-    }
-    return count > 0 ? End.ALL : walk(range.otherwise(), dot);
-  }
-
-  private End each(Node.Range range, Object over, Object dot) {
-    List<Map.Entry<?, ?>> entries = new ArrayList<>();
-    switch (over) {
-      case Nil _ -> {}
-      case Map<?, ?> map -> entries.addAll(map.entrySet());
-      case Arguments(var values, _) -> entries.addAll(values.entrySet());
-      case List<?> list -> {
-        for (Object element : list) {
-          entries.add(Map.entry((long) entries.size(), element));
-        }
-      }
+  /** The keys and values that a range goes over; lazy, since a number may be huge. */
+  private Iterator<? extends Map.Entry<?, ?>> entries(Control range, Object over) {
+    return switch (over) {
+      case Nil _ -> Collections.emptyIterator();
+      case Long _ when range.pipeline().variables().size() > 1 ->
+          throw error(range.offset(), "a number gives one variable at a time, not two");
+      case Long count -> LongStream.range(0, count).mapToObj(i -> Map.entry(i, i)).iterator();
+      case Map<?, ?> map -> map.entrySet().iterator();
+      case Arguments(var values, _) -> values.entrySet().iterator();
+      case List<?> list ->
+          IntStream.range(0, list.size())
+              .mapToObj(i -> Map.entry((long) i, list.get(i)))
+              .iterator();
       default -> throw error(range.offset(), "range can't go over a " + Values.type(over));
-    }
-    for (Map.Entry<?, ?> entry : entries) {
-      if (iteration(range, entry.getKey(), entry.getValue()) == End.BREAK) {
-        break;
-      }
-    }
-    return entries.isEmpty() ? walk(range.otherwise(), dot) : End.ALL;
-  }
-
-  private End iteration(Node.Range range, Object key, Object value) {
-    step(range.offset(), 1);
-    int outside = variables.size();
-    Pipeline over = range.over();
-    List<String> names = over.variables();
-    for (int i = 0; i < names.size(); i++) {
-      set(over, names.get(i), i == names.size() - 1 ? value : key);
-    }
-    End end = walk(range.body(), value);
-    popVariables(outside);
-    return end;
+    };
   }
 
   private void invoke(Invocation invocation, Object dot) {
@@ -276,7 +238,7 @@ final class Expansion {
    * @param piped the value of the previous command, if any
    */
   private Object command(Command command, Object dot, List<Object> piped) {
-    Operand first = command.first();
+    Operand first = command.words().getFirst();
     List<Operand> rest = command.words().subList(1, command.words().size());
     if (first instanceof Function function) {
       return call(function, rest, dot, piped);

@@ -142,36 +142,35 @@ final class Lexer {
 
   private void token(boolean spaced) {
     int start = at;
+    Kind kind = scan();
+    int from = kind == Kind.FIELD ? start + 1 : start;
+    tokens.add(new Token(kind, template.substring(from, at), start, spaced));
+  }
+
+  /** Moves past the next token. */
+  private Kind scan() {
     char c = template.charAt(at);
     char next = at + 1 < template.length() ? template.charAt(at + 1) : ' ';
     if (c == '"' || c == '\'' || c == '`') {
       quoted(c);
-      add(c == '\'' ? Kind.CHARACTER : Kind.STRING, start, start, spaced);
-    } else if (isDigit(c) || c == '+' || c == '-' || (c == '.' && isDigit(next))) {
-      at++;
-      while (at < template.length() && isNumberPart(at)) {
-        at++;
-      }
-      add(Kind.NUMBER, start, start, spaced);
-    } else if (c == '$') {
-      at++;
-      word();
-      add(Kind.VARIABLE, start, start, spaced);
-    } else if (c == '.' && isWordPart(next)) {
-      at++;
-      word();
-      add(Kind.FIELD, start + 1, start, spaced);
-    } else if (isWordPart(c)) {
-      word();
-      add(Kind.WORD, start, start, spaced);
-    } else {
-      symbol(c, next);
-      add(Kind.SYMBOL, start, start, spaced);
+      return c == '\'' ? Kind.CHARACTER : Kind.STRING;
     }
-  }
-
-  private void add(Kind kind, int from, int start, boolean spaced) {
-    tokens.add(new Token(kind, template.substring(from, at), start, spaced));
+    if (isDigit(c) || c == '+' || c == '-' || (c == '.' && isDigit(next))) {
+      do {
+        at++;
+      } while (at < template.length() && isNumberPart(at));
+      return Kind.NUMBER;
+    }
+    if (isWordPart(c) || c == '$' || (c == '.' && isWordPart(next))) {
+      word();
+      return switch (c) {
+        case '$' -> Kind.VARIABLE;
+        case '.' -> Kind.FIELD;
+        default -> Kind.WORD;
+      };
+    }
+    symbol(c, next);
+    return Kind.SYMBOL;
   }
 
   private void quoted(char quote) {
@@ -189,9 +188,9 @@ final class Lexer {
   }
 
   private void word() {
-    while (at < template.length() && isWordPart(template.charAt(at))) {
+    do {
       at++;
-    }
+    } while (at < template.length() && isWordPart(template.charAt(at)));
     boolean ends =
         at == template.length() || isSpace(at) || ".,|:)(".indexOf(template.charAt(at)) >= 0;
     if (!ends && !template.startsWith(CLOSE, at)) {

@@ -13,16 +13,16 @@ sealed interface Node {
   /** {@code {{pipeline}}}; one that only sets a variable writes nothing. */
   record Output(int offset, Pipeline pipeline) implements Node {}
 
-  /**
-   * {@code if} or {@code with}.
-   *
-   * @param moves whether the body's dot is the condition's value, as in {@code with}
-   */
-  record Choice(
-      int offset, boolean moves, Pipeline condition, List<Node> body, List<Node> otherwise)
+  /** {@code {{keyword pipeline}} body {{else}} otherwise {{end}}}. */
+  record Control(
+      int offset, Keyword keyword, Pipeline pipeline, List<Node> body, List<Node> otherwise)
       implements Node {}
 
-  record Range(int offset, Pipeline over, List<Node> body, List<Node> otherwise) implements Node {}
+  enum Keyword {
+    IF,
+    WITH,
+    RANGE
+  }
 
   /** {@code {{template "name" pipeline}}}. */
   record Invocation(int offset, String name, @Nullable Pipeline argument) implements Node {}
@@ -40,11 +40,7 @@ sealed interface Node {
   record Pipeline(int offset, List<String> variables, boolean declares, List<Command> commands) {}
 
   /** A function with its arguments, or a value alone. */
-  record Command(int offset, List<Operand> words) {
-    Operand first() {
-      return words.getFirst();
-    }
-  }
+  record Command(List<Operand> words) {}
 
   sealed interface Operand {
 

@@ -2,9 +2,10 @@ package io.rafttsdb.node.template;
 
 import io.rafttsdb.node.template.Lexer.Kind;
 import io.rafttsdb.node.template.Lexer.Token;
-import io.rafttsdb.node.template.Node.Choice;
 import io.rafttsdb.node.template.Node.Command;
+import io.rafttsdb.node.template.Node.Control;
 import io.rafttsdb.node.template.Node.Invocation;
+import io.rafttsdb.node.template.Node.Keyword;
 import io.rafttsdb.node.template.Node.Operand;
 import io.rafttsdb.node.template.Node.Operand.Constant;
 import io.rafttsdb.node.template.Node.Operand.Dot;
@@ -19,6 +20,7 @@ import io.rafttsdb.promql.parse.Literals;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -39,15 +41,15 @@ final class Parser {
   private final String template;
   private final List<Token> tokens;
   private final Map<String, List<Node>> defined = new HashMap<>();
-  private List<String> variables;
+  private List<String> variables = new ArrayList<>(List.of("$"));
   private int at;
   private int ranges; // enclosing range actions
   private int depth;
 
-  private Parser(String template, List<String> variables) {
+  private Parser(String template) {
     this.template = template;
     this.tokens = Lexer.tokens(template);
-    this.variables = new ArrayList<>(variables);
+    variables.addAll(Template.FIELDS.keySet());
   }
 
   /**
@@ -57,11 +59,10 @@ final class Parser {
   record Parsed(List<Node> body, Map<String, List<Node>> defined) {}
 
   /**
-   * @param variables the predeclared variables
    * @throws TemplateError for the first fault
    */
-  static Parsed parse(String template, List<String> variables) {
-    Parser parser = new Parser(template, variables);
+  static Parsed parse(String template) {
+    Parser parser = new Parser(template);
     List<Node> body = parser.nodes(true);
     if (parser.peek().kind() != Kind.END) {
       throw parser.unexpected(parser.tokens.get(parser.at + 1), "no open action for it");
@@ -131,8 +132,7 @@ final class Parser {
     if (word.kind() == Kind.WORD && KEYWORDS.contains(word.text())) {
       at++;
       return switch (word.text()) {
-        case "if", "with" -> choice(word);
-        case "range" -> range(offset);
+        case "if", "with", "range" -> control(word);
         case "template" -> {
           String name = name("template");
           yield new Invocation(offset, name, argument());
@@ -208,61 +208,35 @@ final class Parser {
     close();
   }
 
-  private Choice choice(Token word) {
+  private Control control(Token word) {
+    Keyword keyword = Keyword.valueOf(word.text().toUpperCase(Locale.ROOT));
     descend(word.offset());
     int outside = variables.size();
-    Pipeline condition = pipeline(false);
+    int outerRanges = ranges;
+    Pipeline pipeline = pipeline(keyword == Keyword.RANGE);
     close();
+    ranges += keyword == Keyword.RANGE ? 1 : 0;
     List<Node> body = nodes(false);
-    List<Node> otherwise = List.of();
-    if (takeElse()) {
-      Token next = peek();
-      if (next.is(Kind.WORD, word.text())) {
-        at++;
-        otherwise = List.of(choice(next)); // consumes the shared {{end}}
-      } else {
-        close();
-        otherwise = nodes(false);
-        end(word);
-      }
-    } else {
-      end(word);
-    }
-    popVariables(outside);
+    ranges = outerRanges;
+    List<Node> otherwise = otherwise(word);
+    variables.subList(outside, variables.size()).clear();
     depth--;
-    return new Choice(word.offset(), word.text().equals("with"), condition, body, otherwise);
+    return new Control(word.offset(), keyword, pipeline, body, otherwise);
   }
 
-  private boolean takeElse() {
+  /** Consumes the {@code {{else}}} branch of an action, if it has one, and its {@code {{end}}}. */
+  private List<Node> otherwise(Token word) {
+    List<Node> nodes = List.of();
     if (peek().kind() == Kind.OPEN && tokens.get(at + 1).is(Kind.WORD, "else")) {
       at += 2;
-      return true;
-    }
-    return false;
-  }
-
-  private void popVariables(int outside) {
-    variables.subList(outside, variables.size()).clear();
-  }
-
-  private Node.Range range(int offset) {
-    descend(offset);
-    int outside = variables.size();
-    Token word = tokens.get(at - 1);
-    Pipeline over = pipeline(true);
-    close();
-    ranges++;
-    List<Node> body = nodes(false);
-    ranges--;
-    List<Node> otherwise = List.of();
-    if (takeElse()) {
+      if (!word.text().equals("range") && peek().is(Kind.WORD, word.text())) {
+        return List.of(control(take())); // consumes the shared {{end}}
+      }
       close();
-      otherwise = nodes(false);
+      nodes = nodes(false);
     }
     end(word);
-    popVariables(outside);
-    depth--;
-    return new Node.Range(offset, over, body, otherwise);
+    return nodes;
   }
 
   private Pipeline pipeline(boolean ofRange) {
@@ -329,7 +303,7 @@ final class Parser {
     if (head instanceof Function function && function.name().equals("printf")) {
       checkFormat(words);
     }
-    return new Command(first.offset(), List.copyOf(words));
+    return new Command(List.copyOf(words));
   }
 
   private void checkFormat(List<Operand> words) {

@@ -5,8 +5,10 @@ import io.rafttsdb.promql.ast.Expr.Span;
 import io.rafttsdb.promql.value.QueryException;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Function;
 
 /** A parsed template. Immutable; it can be expanded any number of times, on any thread. */
 public final class Template {
@@ -14,9 +16,17 @@ public final class Template {
   /** Maximum length in characters of a template, its output and any intermediate string. */
   public static final int LENGTH_MAX = 1 << 16;
 
-  /** What Prometheus declares before each template of an alert. */
-  private static final List<String> VARIABLES =
-      List.of("$", "$labels", "$externalLabels", "$externalURL", "$value");
+  /** What Prometheus declares before each template of an alert, beside {@code $}. */
+  static final Map<String, Function<AlertValues, Object>> FIELDS =
+      Map.of(
+          "$labels",
+          AlertValues::labels,
+          "$externalLabels",
+          AlertValues::externalLabels,
+          "$externalURL",
+          AlertValues::externalUrl,
+          "$value",
+          AlertValues::value);
 
   private final String text;
   private final Parsed parsed;
@@ -36,7 +46,7 @@ public final class Template {
       throw new TemplateError(
           text, 0, "expected at most " + LENGTH_MAX + " characters, got " + text.length());
     }
-    return new Template(text, Parser.parse(text, VARIABLES));
+    return new Template(text, Parser.parse(text));
   }
 
   /**
@@ -46,7 +56,7 @@ public final class Template {
    *     limit is exceeded
    */
   public String expand(AlertValues alert) {
-    return new Expansion(text, parsed.defined(), alert).expand(parsed.body(), VARIABLES);
+    return new Expansion(text, parsed.defined(), alert).expand(parsed.body());
   }
 
   /**
