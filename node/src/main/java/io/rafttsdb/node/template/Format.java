@@ -34,21 +34,6 @@ final class Format {
     this.arguments = arguments;
   }
 
-  /**
-   * A parsed format directive.
-   *
-   * @param width in characters; 0 if absent
-   * @param precision -1 if absent
-   */
-  record Directive(String flags, int width, int precision, char verb) {
-
-    static final Directive PLAIN = new Directive("", 0, -1, 'v');
-
-    boolean has(char flag) {
-      return flags.indexOf(flag) >= 0;
-    }
-  }
-
   /** The first unsupported directive of a format; empty if there is none. */
   static String unsupported(String format) {
     Matcher directive = DIRECTIVE.matcher(format);
@@ -70,7 +55,7 @@ final class Format {
       if (i > 0 && !(values.get(i) instanceof String) && !(values.get(i - 1) instanceof String)) {
         text.append(" ");
       }
-      Verbs.write(values.get(i), Directive.PLAIN, text);
+      Verbs.plain(values.get(i), text);
     }
     return text.toString();
   }
@@ -79,7 +64,7 @@ final class Format {
     BoundedText text = new BoundedText();
     for (int i = 0; i < values.size(); i++) {
       text.append(i > 0 ? " " : "");
-      Verbs.write(values.get(i), Directive.PLAIN, text);
+      Verbs.plain(values.get(i), text);
     }
     return text.append("\n").toString();
   }
@@ -104,7 +89,7 @@ final class Format {
         Object extra = arguments.get(i);
         text.append(i > next ? ", " : "").append(Values.type(extra));
         if (extra != Nil.NIL) {
-          Verbs.write(extra, Directive.PLAIN, text.append("="));
+          Verbs.plain(extra, text.append("="));
         }
       }
       text.append(")");
@@ -132,11 +117,11 @@ final class Format {
       text.append("%!" + verb + (next < 0 || placed ? "(BADINDEX)" : "(MISSING)"));
     } else {
       Object value = arguments.get(next++);
-      Directive directive = new Directive(flags, width, precision, verb.charAt(0));
+      Verbs verbs = new Verbs(flags, width, precision, verb.charAt(0), text);
       if (VERBS.contains(verb)) {
-        Verbs.write(value, directive, text);
+        verbs.write(value);
       } else {
-        Verbs.wrong(value, directive, text);
+        verbs.wrong(value);
       }
     }
   }

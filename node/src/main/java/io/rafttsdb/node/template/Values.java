@@ -8,6 +8,7 @@ import io.rafttsdb.node.template.Template.AlertValues.Sample;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.SequencedMap;
 import java.util.SortedMap;
@@ -206,34 +207,26 @@ final class Values {
    * invalid or overflows 64 bits.
    */
   static Object parseNumber(String text) {
-    if (WHOLE.matcher(text).matches()) {
-      try {
-        return whole(text.replace("_", ""));
-      } catch (NumberFormatException e) {
-        return Nil.NIL;
-      }
+    if (!WHOLE.matcher(text).matches()) {
+      return finite(text);
     }
-    boolean decimal = DECIMAL.matcher(text).matches() || HEXADECIMAL.matcher(text).matches();
-    return decimal ? finite(text.replace("_", "")) : Nil.NIL;
+    String digits = text.replace("_", "").toLowerCase(Locale.ROOT);
+    try {
+      // Java reads Go's other prefixes, and writes the octal one without the letter.
+      return digits.matches("[+-]?0b.*")
+          ? Long.valueOf(digits.replace("0b", ""), 2)
+          : Long.decode(digits.replace("0o", "0"));
+    } catch (NumberFormatException e) {
+      return Nil.NIL;
+    }
   }
 
   private static Object finite(String text) {
-    double value = Double.parseDouble(text);
-    return Double.isInfinite(value) ? Nil.NIL : (Object) value;
-  }
-
-  private static long whole(String text) {
-    String sign = text.startsWith("-") ? "-" : "";
-    String digits = text.startsWith("-") || text.startsWith("+") ? text.substring(1) : text;
-    if (digits.length() == 1 || digits.charAt(0) != '0') {
-      return Long.parseLong(sign + digits);
+    if (!DECIMAL.matcher(text).matches() && !HEXADECIMAL.matcher(text).matches()) {
+      return Nil.NIL;
     }
-    return switch (Character.toLowerCase(digits.charAt(1))) {
-      case 'x' -> Long.parseLong(sign + digits.substring(2), 16);
-      case 'b' -> Long.parseLong(sign + digits.substring(2), 2);
-      case 'o' -> Long.parseLong(sign + digits.substring(2), 8);
-      default -> Long.parseLong(sign + digits, 8);
-    };
+    double value = Double.parseDouble(text.replace("_", ""));
+    return Double.isInfinite(value) ? Nil.NIL : (Object) value;
   }
 
   /** Parses a string argument where a function expects a number; nil if it is not one. */
@@ -244,9 +237,7 @@ final class Values {
     if (INFINITE.matcher(text).matches()) {
       return text.startsWith("-") ? Double.NEGATIVE_INFINITY : Double.POSITIVE_INFINITY;
     }
-    boolean plain = text.indexOf('_') < 0;
-    boolean decimal = DECIMAL.matcher(text).matches() || HEXADECIMAL.matcher(text).matches();
-    return plain && decimal ? finite(text) : Nil.NIL;
+    return text.indexOf('_') < 0 ? finite(text) : Nil.NIL;
   }
 
   /** Go's nil; also the value of a missing key in {@link Arguments}. */

@@ -2,7 +2,6 @@ package io.rafttsdb.node.template;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rafttsdb.node.template.Format.Directive;
 import io.rafttsdb.node.template.GoTime.GoDuration;
 import io.rafttsdb.node.template.Template.BoundedText;
 import io.rafttsdb.node.template.Values.Arguments;
@@ -16,120 +15,135 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.SequencedMap;
 
-/** Writes one value by a verb of Go's {@code fmt}. */
-final class Verbs {
+/**
+ * Writes values to a text by one directive of Go's {@code fmt}.
+ *
+ * @param width in characters; 0 if absent
+ * @param precision -1 if absent
+ */
+record Verbs(String flags, int width, int precision, char verb, BoundedText text) {
 
   private static final int PRECISION_DEFAULT = 6;
   private static final int MANTISSA_BITS = 52;
 
-  private Verbs() {}
+  /** Writes a value as {@code %v} does. */
+  static void plain(Object value, BoundedText text) {
+    new Verbs("", 0, -1, 'v', text).write(value);
+  }
 
-  static void write(Object value, Directive directive, BoundedText text) {
-    char verb = directive.verb();
+  void write(Object value) {
+
     if (verb == 'T') {
-      pad(Values.type(value), directive, text);
+      pad(Values.type(value));
       return;
     }
     switch (value) {
-      case Nil _ when verb == 'v' -> pad("<nil>", directive, text);
-      case Boolean truth when verb == 'v' || verb == 't' -> pad(truth.toString(), directive, text);
-      case Long number when "vdboOxXcqU".indexOf(verb) >= 0 -> whole(number, directive, text);
-      case Double number when "veEfFgGxX".indexOf(verb) >= 0 -> real(number, directive, text);
-      case String string when "vsxXq".indexOf(verb) >= 0 -> string(string, directive, text);
-      case Map<?, ?> map -> map(map, directive, text);
-      case Arguments(var values, _) -> map(values, directive, text);
-      case List<?> list -> list(list, directive, text);
-      case GoTime _, GoDuration _ when "vsq".indexOf(verb) >= 0 ->
-          string(value.toString(), directive, text);
+      case Nil _ when verb == 'v' -> pad("<nil>");
+      case Boolean truth when verb == 'v' || verb == 't' -> pad(truth.toString());
+      case Long number when "vdboOxXcqU".indexOf(verb) >= 0 -> whole(number);
+      case Double number when "veEfFgGxX".indexOf(verb) >= 0 -> real(number);
+      case String string when "vsxXq".indexOf(verb) >= 0 -> string(string);
+      case Map<?, ?> map -> map(map);
+      case Arguments(var values, _) -> map(values);
+      case List<?> list -> list(list);
+      case GoTime _, GoDuration _ when "vsq".indexOf(verb) >= 0 -> string(value.toString());
       default -> {
         SequencedMap<String, Object> fields = Values.fields(value);
         if (fields.isEmpty()) {
-          wrong(value, directive, text);
+          wrong(value);
         } else {
-          struct(fields, directive, text);
+          struct(fields);
         }
       }
     }
   }
 
   /** Reports a verb that does not fit the value's type: {@code %!d(string=a)}. */
-  static void wrong(Object value, Directive directive, BoundedText text) {
-    text.append("%!" + directive.verb() + "(" + Values.type(value));
+  void wrong(Object value) {
+    text.append("%!" + verb + "(" + Values.type(value));
     if (value != Nil.NIL) {
-      Directive plain =
-          new Directive(directive.flags(), directive.width(), directive.precision(), 'v');
-      write(value, plain, text.append("="));
+      new Verbs(flags, width, precision, 'v', text.append("=")).write(value);
     }
     text.append(")");
   }
 
-  private static void map(Map<?, ?> map, Directive directive, BoundedText text) {
+  private void map(Map<?, ?> map) {
     text.append("map[");
     String separator = "";
     for (Map.Entry<?, ?> entry : map.entrySet()) {
-      write(entry.getKey(), directive, text.append(separator));
-      write(entry.getValue(), directive, text.append(":"));
+      text.append(separator);
+      write(entry.getKey());
+      text.append(":");
+      write(entry.getValue());
       separator = " ";
     }
     text.append("]");
   }
 
-  private static void list(List<?> list, Directive directive, BoundedText text) {
+  private void list(List<?> list) {
     text.append("[");
     String separator = "";
     for (Object element : list) {
-      write(element, directive, text.append(separator));
+      text.append(separator);
+      write(element);
       separator = " ";
     }
     text.append("]");
   }
 
-  private static void struct(
-      SequencedMap<String, Object> fields, Directive directive, BoundedText text) {
+  private void struct(SequencedMap<String, Object> fields) {
     text.append("{");
     String separator = "";
     for (Map.Entry<String, Object> field : fields.entrySet()) {
-      text.append(separator).append(directive.has('+') ? field.getKey() + ":" : "");
-      write(field.getValue(), directive, text);
+      text.append(separator).append(has('+') ? field.getKey() + ":" : "");
+      write(field.getValue());
       separator = " ";
     }
     text.append("}");
   }
 
-  private static void pad(String value, Directive directive, BoundedText text) {
-    int missing = Math.max(0, directive.width() - value.codePointCount(0, value.length()));
-    if (directive.has('-')) {
+  private boolean has(char flag) {
+    return flags.indexOf(flag) >= 0;
+  }
+
+  private void pad(String value) {
+    pad(value, has('0') ? '0' : ' ');
+  }
+
+  private void pad(String value, char leading) {
+    int missing = Math.max(0, width - value.codePointCount(0, value.length()));
+    if (has('-')) {
       text.append(value).append(' ', missing);
     } else {
-      text.append(directive.has('0') ? '0' : ' ', missing).append(value);
+      text.append(leading, missing).append(value);
     }
   }
 
   /** The sign goes before the zero padding. */
-  private static void number(String sign, String digits, Directive directive, BoundedText text) {
-    int missing = directive.width() - sign.length() - digits.length();
-    if (directive.has('0') && !directive.has('-') && missing > 0) {
+  private void number(String sign, String digits) {
+    int missing = width - sign.length() - digits.length();
+    if (has('0') && !has('-') && missing > 0) {
       text.append(sign).append('0', missing).append(digits);
     } else {
-      pad(sign + digits, directive, text);
+      pad(sign + digits);
     }
   }
 
-  private static String sign(boolean negative, Directive directive) {
-    boolean plus = directive.has('+') && directive.verb() != 'v';
-    return negative ? "-" : plus ? "+" : directive.has(' ') ? " " : "";
+  private String sign(boolean negative) {
+    boolean plus = has('+') && verb != 'v';
+    return negative ? "-" : plus ? "+" : has(' ') ? " " : "";
   }
 
-  private static void whole(long value, Directive directive, BoundedText text) {
-    char verb = directive.verb();
+  private void whole(long value) {
+
     if (verb == 'c' || verb == 'q') {
       String character =
           Character.isValidCodePoint((int) value) ? Character.toString((int) value) : "\ufffd";
-      pad(verb == 'c' ? character : quoted(character, '\'', directive), directive, text);
+      pad(verb == 'c' ? character : quoted(character, '\''));
       return;
     }
     if (verb == 'U') {
-      pad(String.format(Locale.ROOT, "U+%04X", value), directive, text);
+      pad(String.format(Locale.ROOT, "U+%04X", value));
       return;
     }
     int radix =
@@ -140,56 +154,45 @@ final class Verbs {
           default -> 10;
         };
     String digits = Long.toString(value, radix).replace("-", "");
-    digits = "0".repeat(Math.max(0, directive.precision() - digits.length())) + digits;
-    if (directive.precision() == 0 && value == 0) {
+    digits = "0".repeat(Math.max(0, precision - digits.length())) + digits;
+    if (precision == 0 && value == 0) {
       digits = "";
     }
-    String prefix = verb == 'O' ? "0o" : directive.has('#') ? prefix(verb) : "";
+    String prefix = verb == 'O' ? "0o" : has('#') ? prefix() : "";
     digits = verb == 'X' ? digits.toUpperCase(Locale.ROOT) : digits;
-    String sign = sign(value < 0, directive);
-    if (directive.precision() >= 0) {
-      pad(
-          sign + prefix + digits,
-          new Directive(directive.flags().replace("0", ""), directive.width(), -1, verb),
-          text);
+    String sign = sign(value < 0);
+    if (precision >= 0) {
+      pad(sign + prefix + digits, ' ');
     } else {
-      number(sign + prefix, digits, directive, text);
+      number(sign + prefix, digits);
     }
   }
 
-  private static String prefix(char verb) {
+  private String prefix() {
     return verb == 'o' ? "0" : "0" + verb;
   }
 
-  private static void real(double value, Directive directive, BoundedText text) {
+  private void real(double value) {
     if (Double.isNaN(value) || Double.isInfinite(value)) {
-      String sign = sign(value < 0, directive);
+      String sign = sign(value < 0);
       if (sign.isEmpty() && !Double.isNaN(value)) {
         sign = "+";
       }
-      Directive spaces =
-          new Directive(
-              directive.flags().replace("0", ""), directive.width(), -1, directive.verb());
-      pad(sign + (Double.isNaN(value) ? "NaN" : "Inf"), spaces, text);
+      pad(sign + (Double.isNaN(value) ? "NaN" : "Inf"), ' ');
       return;
     }
     boolean negative = Double.doubleToRawLongBits(value) < 0;
-    String digits =
-        digits(Math.abs(value), Character.toLowerCase(directive.verb()), directive.precision());
-    boolean upper = "EGX".indexOf(directive.verb()) >= 0;
-    number(
-        sign(negative, directive),
-        upper ? digits.toUpperCase(Locale.ROOT) : digits,
-        directive,
-        text);
+    String digits = digits(Math.abs(value));
+    boolean upper = "EGX".indexOf(verb) >= 0;
+    number(sign(negative), upper ? digits.toUpperCase(Locale.ROOT) : digits);
   }
 
-  private static String digits(double value, char verb, int precision) {
+  private String digits(double value) {
     int places = precision < 0 ? PRECISION_DEFAULT : precision;
-    return switch (verb) {
+    return switch (Character.toLowerCase(verb)) {
       case 'f' -> new BigDecimal(value).setScale(places, RoundingMode.HALF_EVEN).toPlainString();
       case 'e' -> scientific(new BigDecimal(value), places);
-      case 'x' -> hexadecimal(value, precision);
+      case 'x' -> hexadecimal(value);
       default ->
           precision < 0
               ? NumberText.general(value)
@@ -210,30 +213,19 @@ final class Verbs {
   }
 
   /** Go's %x of a float: a leading 1, a hexadecimal fraction and a binary exponent. */
-  private static String hexadecimal(double value, int precision) {
+  private String hexadecimal(double value) {
     if (value == 0) {
       return "0x0" + (precision > 0 ? "." + "0".repeat(precision) : "") + power('p', 0);
     }
-    int exponent = Math.getExponent(value);
-    long mantissa = Double.doubleToRawLongBits(value) & ((1L << MANTISSA_BITS) - 1);
-    if (exponent < Double.MIN_EXPONENT) { // subnormal: no implicit leading bit
-      int shift = Long.numberOfLeadingZeros(mantissa) - (Long.SIZE - 1 - MANTISSA_BITS);
-      mantissa <<= shift;
-      exponent = Double.MIN_EXPONENT - shift;
-    } else {
-      mantissa |= 1L << MANTISSA_BITS;
-    }
-    int dropped = precision < 0 ? 0 : Math.max(0, MANTISSA_BITS - 4 * precision);
-    BigDecimal rounded =
-        new BigDecimal(mantissa)
-            .divide(new BigDecimal(1L << dropped))
-            .setScale(0, RoundingMode.HALF_EVEN);
-    mantissa = rounded.longValueExact() << dropped;
-    if (mantissa >>> (MANTISSA_BITS + 1) != 0) {
-      mantissa >>>= 1;
-      exponent++;
-    }
-    String fraction = String.format(Locale.ROOT, "%013x", mantissa & ((1L << MANTISSA_BITS) - 1));
+    int exponent =
+        value < Double.MIN_NORMAL
+            ? Math.getExponent(Math.scalb(value, MANTISSA_BITS)) - MANTISSA_BITS
+            : Math.getExponent(value);
+    int bits = precision < 0 ? MANTISSA_BITS : Math.min(MANTISSA_BITS, 4 * precision);
+    double mantissa = Math.scalb(Math.rint(Math.scalb(value, bits - exponent)), -bits);
+    exponent += Math.getExponent(mantissa); // rounding may have made it 2
+    long fractionBits = Double.doubleToRawLongBits(mantissa) & ((1L << MANTISSA_BITS) - 1);
+    String fraction = String.format(Locale.ROOT, "%013x", fractionBits);
     fraction =
         precision < 0
             ? fraction.replaceAll("0+$", "")
@@ -242,43 +234,41 @@ final class Verbs {
     return "0x1" + (fraction.isEmpty() ? "" : "." + fraction) + power('p', exponent);
   }
 
-  private static void string(String value, Directive directive, BoundedText text) {
-    char verb = directive.verb();
+  private void string(String value) {
+
     if (verb == 'x' || verb == 'X') {
-      pad(bytes(value, directive), directive, text);
+      pad(bytes(value));
       return;
     }
     String cut = value;
-    if (directive.precision() >= 0
-        && directive.precision() < value.codePointCount(0, value.length())) {
-      cut = value.substring(0, value.offsetByCodePoints(0, directive.precision()));
+    if (precision >= 0 && precision < value.codePointCount(0, value.length())) {
+      cut = value.substring(0, value.offsetByCodePoints(0, precision));
     }
-    pad(verb == 'q' ? quoted(cut, '"', directive) : cut, directive, text);
+    pad(verb == 'q' ? quoted(cut, '"') : cut);
   }
 
-  private static String bytes(String value, Directive directive) {
+  private String bytes(String value) {
     byte[] bytes = value.getBytes(UTF_8);
-    int count =
-        directive.precision() < 0 ? bytes.length : Math.min(bytes.length, directive.precision());
-    boolean apart = directive.has(' ');
-    String format = directive.verb() == 'x' ? "%02x" : "%02X";
-    String prefix = directive.has('#') ? "0" + directive.verb() : "";
-    BoundedText text = new BoundedText();
+    int count = precision < 0 ? bytes.length : Math.min(bytes.length, precision);
+    boolean apart = has(' ');
+    String format = verb == 'x' ? "%02x" : "%02X";
+    String prefix = has('#') ? "0" + verb : "";
+    BoundedText digits = new BoundedText();
     for (int i = 0; i < count; i++) {
-      text.append(apart && i > 0 ? " " : "").append(apart || i == 0 ? prefix : "");
-      text.append(String.format(Locale.ROOT, format, bytes[i]));
+      digits.append(apart && i > 0 ? " " : "").append(apart || i == 0 ? prefix : "");
+      digits.append(String.format(Locale.ROOT, format, bytes[i]));
     }
-    return text.toString();
+    return digits.toString();
   }
 
-  private static String quoted(String value, char quote, Directive directive) {
+  private String quoted(String value, char quote) {
     boolean plain = value.chars().noneMatch(c -> c == '`' || c == 0x7f || (c < ' ' && c != '\t'));
-    if (directive.has('#') && quote == '"' && plain) {
+    if (has('#') && quote == '"' && plain) {
       return "`" + value + "`";
     }
-    BoundedText text = new BoundedText().append(quote, 1);
-    value.codePoints().forEach(c -> text.append(escaped(c, quote, directive.has('+'))));
-    return text.append(quote, 1).toString();
+    BoundedText quoted = new BoundedText().append(quote, 1);
+    value.codePoints().forEach(c -> quoted.append(escaped(c, quote, has('+'))));
+    return quoted.append(quote, 1).toString();
   }
 
   private static String escaped(int c, char quote, boolean ascii) {
