@@ -1,12 +1,19 @@
 package io.rafttsdb.promql.ast;
 
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
 /** PromQL's duration syntax: {@code 1h30m}, with units in descending order, each at most once. */
 public final class DurationText {
 
   /** Longest duration, 2^63 nanoseconds (about 292 years), as in Prometheus. */
   public static final long MAX_MS = Long.MAX_VALUE / 1_000_000;
 
-  private static final String[] UNITS = {"y", "w", "d", "h", "m", "s", "ms"};
+  /** Digits and what follows them; either may be empty in an invalid text. */
+  private static final Pattern PART = Pattern.compile("([0-9]*)([^0-9]*)");
+
+  private static final List<String> UNITS = List.of("y", "w", "d", "h", "m", "s", "ms");
   private static final long[] UNIT_MS = {
     365L * 24 * 3600 * 1000, 7L * 24 * 3600 * 1000, 24L * 3600 * 1000, 3600_000, 60_000, 1000, 1
   };
@@ -18,32 +25,25 @@ public final class DurationText {
     if (text.equals("0")) {
       return 0;
     }
+    if (text.isEmpty()) {
+      throw new IllegalArgumentException("empty duration string");
+    }
     long total = 0;
-    int unitsFrom = 0;
-    int at = 0;
-    while (at < text.length()) {
-      int digitsFrom = at;
-      while (at < text.length() && isDigit(text.charAt(at))) {
-        at++;
-      }
-      int unitFrom = at;
-      while (at < text.length() && !isDigit(text.charAt(at))) {
-        at++;
-      }
-      String name = text.substring(unitFrom, at);
-      int unit = unit(name, unitsFrom);
-      if (unitFrom > digitsFrom && !name.isEmpty() && unit(name, 0) < 0) {
+    int previous = -1;
+    Matcher part = PART.matcher(text);
+    while (part.find() && part.start() < text.length()) {
+      String digits = part.group(1);
+      String name = part.group(2);
+      int unit = UNITS.indexOf(name);
+      if (!digits.isEmpty() && !name.isEmpty() && unit < 0) {
         throw new IllegalArgumentException(
             "unknown unit " + Quoting.quote(name) + " in duration " + Quoting.quote(text));
       }
-      if (unit < 0 || unitFrom == digitsFrom) {
+      if (digits.isEmpty() || unit <= previous) {
         throw new IllegalArgumentException("not a valid duration string: " + Quoting.quote(text));
       }
-      total = addChecked(total, text.substring(digitsFrom, unitFrom), UNIT_MS[unit]);
-      unitsFrom = unit + 1;
-    }
-    if (text.isEmpty()) {
-      throw new IllegalArgumentException("empty duration string");
+      total = addChecked(total, digits, UNIT_MS[unit]);
+      previous = unit;
     }
     return total;
   }
@@ -60,19 +60,6 @@ public final class DurationText {
     throw new IllegalArgumentException("duration out of range");
   }
 
-  private static int unit(String name, int from) {
-    for (int unit = from; unit < UNITS.length; unit++) {
-      if (UNITS[unit].equals(name)) {
-        return unit;
-      }
-    }
-    return -1;
-  }
-
-  private static boolean isDigit(char c) {
-    return c >= '0' && c <= '9';
-  }
-
   /** Formats a non-negative duration; years and weeks are used only if they divide it evenly. */
   public static String format(long durationMs) {
     if (durationMs == 0) {
@@ -80,14 +67,14 @@ public final class DurationText {
     }
     StringBuilder text = new StringBuilder();
     long rest = durationMs;
-    for (int unit = 0; unit < UNITS.length; unit++) {
+    for (int unit = 0; unit < UNITS.size(); unit++) {
       boolean wholeOnly = unit < 2;
       if (wholeOnly && rest % UNIT_MS[unit] != 0) {
         continue;
       }
       long count = rest / UNIT_MS[unit];
       if (count > 0) {
-        text.append(count).append(UNITS[unit]);
+        text.append(count).append(UNITS.get(unit));
         rest -= count * UNIT_MS[unit];
       }
     }

@@ -21,6 +21,7 @@ import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import java.math.BigDecimal;
 import java.util.List;
+import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 
 /** Writes a tree as canonical PromQL text, which parses to the same tree. */
@@ -49,12 +50,12 @@ public final class Printer {
         out.append('[');
         duration(matrix.rangeMs(), matrix.rangeExpr());
         out.append(']');
-        modifiers(matrix.selector().modifiers());
+        modifiers(matrix.modifiers());
       }
       case Subquery subquery -> subquery(subquery);
       case Call call -> {
         out.append(call.function());
-        arguments(null, call.arguments());
+        arguments(call.arguments());
       }
       case Aggregation aggregation -> aggregation(aggregation);
       case Binary binary -> binary(binary);
@@ -81,58 +82,39 @@ public final class Printer {
   }
 
   private void selector(VectorSelector selector) {
-    Matcher name = printableName(selector.matchers());
-    boolean plain =
-        name != null && Quoting.isPlainMetricName(name.value()) && !Quoting.isWord(name.value());
-    if (name != null && plain) {
-      out.append(name.value());
-      if (selector.matchers().size() == 1) {
-        return;
-      }
-    }
-    out.append('{');
-    String separator = "";
-    if (name != null && !plain) {
-      out.append(Quoting.quote(name.value()));
-      separator = ",";
+    List<Matcher> ofName = selector.matchers().stream().filter(Printer::isOfName).toList();
+    // Only a single matcher on the name, and an equality, prints as the metric's name.
+    String name = ofName.size() == 1 ? selector.metricName() : null;
+    StringJoiner braces = new StringJoiner(",", "{", "}");
+    if (name != null && Quoting.isPlainMetricName(name) && !Quoting.isWord(name)) {
+      out.append(name);
+      braces.setEmptyValue("");
+    } else if (name != null) {
+      braces.add(Quoting.quote(name));
     }
     for (Matcher matcher : selector.matchers()) {
-      // If there is a name, it was the only matcher on __name__.
-      if (name == null || !matcher.name().equals(Labels.METRIC_NAME)) {
-        out.append(separator).append(Quoting.labelName(matcher.name()));
-        out.append(matcher.type().symbol()).append(Quoting.quote(matcher.value()));
-        separator = ",";
+      if (name == null || !isOfName(matcher)) {
+        String label = Quoting.labelName(matcher.name());
+        braces.add(label + matcher.type().symbol() + Quoting.quote(matcher.value()));
       }
     }
-    out.append('}');
+    out.append(braces);
   }
 
-  /** The matcher that prints as the metric's name: the only one on the name, and an equality. */
-  private static @Nullable Matcher printableName(List<Matcher> matchers) {
-    Matcher found = null;
-    for (Matcher matcher : matchers) {
-      if (matcher.name().equals(Labels.METRIC_NAME)) {
-        if (found != null || matcher.type() != Matcher.Type.EQUAL || matcher.value().isEmpty()) {
-          return null;
-        }
-        found = matcher;
-      }
-    }
-    return found;
+  private static boolean isOfName(Matcher matcher) {
+    return matcher.name().equals(Labels.METRIC_NAME);
   }
 
   private void modifiers(Modifiers modifiers) {
     if (modifiers.ends() != RangeEnds.PLAIN) {
       out.append(' ').append(modifiers.ends().word());
     }
-    At at = modifiers.at();
-    if (at != null) {
-      switch (at) {
-        case At.Time(long timeMs) ->
-            out.append(" @ ").append(BigDecimal.valueOf(timeMs, 3).toPlainString());
-        case At.Start() -> out.append(" @ start()");
-        case At.End() -> out.append(" @ end()");
-      }
+    switch (modifiers.at()) {
+      case null -> {}
+      case At.Time(long timeMs) ->
+          out.append(" @ ").append(BigDecimal.valueOf(timeMs, 3).toPlainString());
+      case At.Start() -> out.append(" @ start()");
+      case At.End() -> out.append(" @ end()");
     }
     if (modifiers.hasOffset()) {
       out.append(" offset ");
@@ -203,17 +185,13 @@ public final class Printer {
       labels(aggregation.grouping());
       out.append(' ');
     }
-    arguments(aggregation.parameter(), List.of(aggregation.operand()));
+    arguments(aggregation.children().reversed()); // the parameter is written first
   }
 
-  private void arguments(@Nullable Expr first, List<Expr> rest) {
+  private void arguments(List<Expr> arguments) {
     out.append('(');
-    if (first != null) {
-      expr(first);
-      out.append(", ");
-    }
     String separator = "";
-    for (Expr argument : rest) {
+    for (Expr argument : arguments) {
       out.append(separator);
       expr(argument);
       separator = ", ";

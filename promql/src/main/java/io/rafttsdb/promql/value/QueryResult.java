@@ -1,6 +1,7 @@
 package io.rafttsdb.promql.value;
 
 import io.rafttsdb.promql.value.Annotations.Annotation;
+import java.util.Arrays;
 import java.util.List;
 
 /** A query's value, annotations and statistics. */
@@ -28,11 +29,7 @@ public record QueryResult(
       long evaluationNanos) {
 
     public long samples() {
-      long sum = 0;
-      for (long each : samplesPerStep) {
-        sum += each;
-      }
-      return sum;
+      return Arrays.stream(samplesPerStep).sum();
     }
   }
 }
