@@ -42,17 +42,16 @@ final class Expansion {
   /** Maximum nesting of template calls, actions and pipelines. */
   private static final int DEPTH_MAX = 200;
 
-  private final String template;
-  private final Map<String, List<Node>> defined;
+  private final Template template;
   private final AlertValues alert;
   private final BoundedText out = new BoundedText();
   private Deque<Binding> variables = new ArrayDeque<>(); // the newest first
   private int steps;
   private int depth;
 
-  Expansion(String template, Map<String, List<Node>> defined, AlertValues alert) {
+  Expansion(Template template, AlertValues alert) {
     this.template = template;
-    this.defined = defined;
+
     this.alert = alert;
   }
 
@@ -74,15 +73,15 @@ final class Expansion {
     CONTINUE
   }
 
-  String expand(List<Node> body) {
+  String expand() {
     variables.push(new Binding("$", alert));
     Template.FIELDS.forEach((name, field) -> variables.push(new Binding(name, field.apply(alert))));
-    walk(body, alert);
+    walk(template.body, alert);
     return out.toString();
   }
 
   private TemplateError error(int offset, String problem) {
-    return new TemplateError(template, offset, problem);
+    return new TemplateError(template.text, offset, problem);
   }
 
   private void step(int offset, int count) {
@@ -191,7 +190,7 @@ final class Expansion {
   }
 
   private void invoke(Invocation invocation, Object dot) {
-    List<Node> body = defined.get(invocation.name());
+    List<Node> body = template.defined.get(invocation.name());
     if (body == null) {
       throw error(invocation.offset(), "template \"" + invocation.name() + "\" is not defined");
     }

@@ -53,21 +53,15 @@ final class Parser {
   }
 
   /**
-   * @param body the main template
-   * @param defined named templates, for {@code {{template}}}
-   */
-  record Parsed(List<Node> body, Map<String, List<Node>> defined) {}
-
-  /**
    * @throws TemplateError for the first fault
    */
-  static Parsed parse(String template) {
+  static Template parse(String template) {
     Parser parser = new Parser(template);
     List<Node> body = parser.nodes(true);
     if (parser.peek().kind() != Kind.END) {
       throw parser.unexpected(parser.tokens.get(parser.at + 1), "no open action for it");
     }
-    return new Parsed(body, Map.copyOf(parser.defined));
+    return new Template(template, body, Map.copyOf(parser.defined));
   }
 
   private Token peek() {

@@ -1,6 +1,5 @@
 package io.rafttsdb.node.template;
 
-import io.rafttsdb.node.template.Parser.Parsed;
 import io.rafttsdb.promql.ast.Expr.Span;
 import io.rafttsdb.promql.value.QueryException;
 import java.util.Collections;
@@ -28,12 +27,16 @@ public final class Template {
           "$value",
           AlertValues::value);
 
-  private final String text;
-  private final Parsed parsed;
+  final String text;
+  final List<Node> body;
 
-  private Template(String text, Parsed parsed) {
+  /** Named templates, for {@code {{template}}}. */
+  final Map<String, List<Node>> defined;
+
+  Template(String text, List<Node> body, Map<String, List<Node>> defined) {
     this.text = text;
-    this.parsed = parsed;
+    this.body = body;
+    this.defined = defined;
   }
 
   /**
@@ -46,7 +49,7 @@ public final class Template {
       throw new TemplateError(
           text, 0, "expected at most " + LENGTH_MAX + " characters, got " + text.length());
     }
-    return new Template(text, Parser.parse(text));
+    return Parser.parse(text);
   }
 
   /**
@@ -56,7 +59,7 @@ public final class Template {
    *     limit is exceeded
    */
   public String expand(AlertValues alert) {
-    return new Expansion(text, parsed.defined(), alert).expand(parsed.body());
+    return new Expansion(this, alert).expand();
   }
 
   /**

@@ -3,6 +3,8 @@ package io.rafttsdb.node.template;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.template.GoTime.GoDuration;
+import io.rafttsdb.node.template.Template.AlertValues;
+import io.rafttsdb.node.template.Template.AlertValues.Sample;
 import io.rafttsdb.node.template.Template.BoundedText;
 import io.rafttsdb.node.template.Values.Arguments;
 import io.rafttsdb.node.template.Values.Nil;
@@ -10,10 +12,11 @@ import io.rafttsdb.promql.ast.NumberText;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.math.RoundingMode;
+import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.SequencedMap;
+import java.util.function.Consumer;
 
 /**
  * Writes values to a text by one directive of Go's {@code fmt}.
@@ -43,18 +46,13 @@ record Verbs(String flags, int width, int precision, char verb, BoundedText text
       case Long number when "vdboOxXcqU".indexOf(verb) >= 0 -> whole(number);
       case Double number when "veEfFgGxX".indexOf(verb) >= 0 -> real(number);
       case String string when "vsxXq".indexOf(verb) >= 0 -> string(string);
-      case Map<?, ?> map -> map(map);
-      case Arguments(var values, _) -> map(values);
-      case List<?> list -> list(list);
+      case Map<?, ?> map -> sequence("map[", map.entrySet(), "]", this::entry);
+      case Arguments(var values, _) -> write(values);
+      case List<?> list -> sequence("[", list, "]", this::write);
       case GoTime _, GoDuration _ when "vsq".indexOf(verb) >= 0 -> string(value.toString());
-      default -> {
-        SequencedMap<String, Object> fields = Values.fields(value);
-        if (fields.isEmpty()) {
-          wrong(value);
-        } else {
-          struct(fields);
-        }
-      }
+      case Sample _, AlertValues _ ->
+          sequence("{", Values.fields(value).entrySet(), "}", this::field);
+      default -> wrong(value);
     }
   }
 
@@ -67,39 +65,26 @@ record Verbs(String flags, int width, int precision, char verb, BoundedText text
     text.append(")");
   }
 
-  private void map(Map<?, ?> map) {
-    text.append("map[");
-    String separator = "";
-    for (Map.Entry<?, ?> entry : map.entrySet()) {
-      text.append(separator);
-      write(entry.getKey());
-      text.append(":");
-      write(entry.getValue());
-      separator = " ";
-    }
-    text.append("]");
+  private void entry(Map.Entry<?, ?> entry) {
+    write(entry.getKey());
+    text.append(":");
+    write(entry.getValue());
   }
 
-  private void list(List<?> list) {
-    text.append("[");
-    String separator = "";
-    for (Object element : list) {
-      text.append(separator);
-      write(element);
-      separator = " ";
-    }
-    text.append("]");
+  private void field(Map.Entry<String, Object> field) {
+    text.append(has('+') ? field.getKey() + ":" : "");
+    write(field.getValue());
   }
 
-  private void struct(SequencedMap<String, Object> fields) {
-    text.append("{");
+  private <T> void sequence(String open, Collection<T> items, String close, Consumer<T> writer) {
+    text.append(open);
     String separator = "";
-    for (Map.Entry<String, Object> field : fields.entrySet()) {
-      text.append(separator).append(has('+') ? field.getKey() + ":" : "");
-      write(field.getValue());
+    for (T item : items) {
+      text.append(separator);
+      writer.accept(item);
       separator = " ";
     }
-    text.append("}");
+    text.append(close);
   }
 
   private boolean has(char flag) {
