@@ -149,18 +149,9 @@ record ParseTree(String query, JsonOutput json) {
     Signature signature = Functions.of(call.function()).signature();
     json.key("args").array(call.arguments(), this::write);
     json.key("func").open();
-    json.key("argTypes").array(signature.arguments(), type -> json.string(word(type)));
-    json.field("name", call.function()).field("returnType", word(signature.result()));
+    json.key("argTypes").array(signature.arguments(), type -> json.string(type.word()));
+    json.field("name", call.function()).field("returnType", signature.result().word());
     json.field("variadic", signature.optional()).close().field("type", "call");
-  }
-
-  private static String word(ValueType type) {
-    return switch (type) {
-      case SCALAR -> "scalar";
-      case STRING -> "string";
-      case INSTANT_VECTOR -> "vector";
-      case RANGE_VECTOR -> "matrix";
-    };
   }
 
   private void aggregation(Aggregation aggregation) throws IOException {

@@ -303,6 +303,15 @@ public sealed interface Expr {
     public String words() {
       return words;
     }
+
+    /** The type as Prometheus's API names it. */
+    public String word() {
+      return switch (this) {
+        case SCALAR, STRING -> words;
+        case INSTANT_VECTOR -> "vector";
+        case RANGE_VECTOR -> "matrix";
+      };
+    }
   }
 
   /**

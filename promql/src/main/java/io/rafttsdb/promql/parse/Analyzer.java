@@ -59,18 +59,9 @@ record Analyzer(String query) {
     if (type != ValueType.INSTANT_VECTOR) {
       throw error(
           subquery,
-          "subquery is only allowed on instant vector, got " + shortWord(type) + " instead");
+          "subquery is only allowed on instant vector, got " + type.word() + " instead");
     }
     return ValueType.RANGE_VECTOR;
-  }
-
-  private static String shortWord(ValueType type) {
-    return switch (type) {
-      case SCALAR -> "scalar";
-      case STRING -> "string";
-      case INSTANT_VECTOR -> "vector";
-      case RANGE_VECTOR -> "matrix";
-    };
   }
 
   private ValueType call(Call call) {
