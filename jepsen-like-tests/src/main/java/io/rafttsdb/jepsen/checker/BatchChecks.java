@@ -1,7 +1,7 @@
 package io.rafttsdb.jepsen.checker;
 
+import io.rafttsdb.jepsen.checker.Checker.Findings;
 import io.rafttsdb.jepsen.checker.Checker.Verdict;
-import io.rafttsdb.jepsen.checker.Checker.Verdict.Violation;
 import io.rafttsdb.jepsen.history.Action.ReadBatches;
 import io.rafttsdb.jepsen.history.Action.View;
 import io.rafttsdb.jepsen.history.Action.WriteBatch;
@@ -9,11 +9,10 @@ import io.rafttsdb.jepsen.history.History;
 import io.rafttsdb.jepsen.history.History.Operation;
 import io.rafttsdb.jepsen.history.History.Operation.Outcome;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.List;
+import java.util.Collection;
 import java.util.Locale;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -92,23 +91,17 @@ public final class BatchChecks {
 
   /** No batch is answered with 400, which makes senders drop it. One writer lags on purpose. */
   public static Verdict nothingIsTooLate(History history) {
-    List<Violation> violations = new ArrayList<>();
-    long[] checked = {0};
+    Findings findings = new Findings();
     history.each(
         WriteBatch.class,
         (operation, batch) -> {
-          checked[0]++;
+          findings.count(1);
           if (operation.note().startsWith(BAD_REQUEST)) {
-            violations.add(
-                new Violation(
-                    operation.endNs(), operation.node() + ": " + batch + ": " + operation.note()));
+            findings.addOnNode(operation, batch + ": " + operation.note());
           }
         });
-    return new Verdict(
-        "no sample is refused that a sender has kept for less than a block's range",
-        checked[0],
-        0,
-        violations);
+    return findings.verdict(
+        "no sample is refused that a sender has kept for less than a block's range");
   }
 
   /** Compares one read with what its writer sent. */
@@ -121,23 +114,18 @@ public final class BatchChecks {
   private static Verdict check(
       History history, String promise, Predicate<View> views, Comparison comparison) {
     Map<Integer, BatchesOfWriter> writers = BatchesOfWriter.of(history);
-    List<Violation> violations = new ArrayList<>();
-    long[] checked = {0};
-    history.each(
+    Findings findings = new Findings();
+    history.eachOk(
         ReadBatches.class,
         (operation, read) -> {
-          if (!operation.isOk() || !views.test(read.view())) {
-            return;
+          if (views.test(read.view())) {
+            findings.count(1);
+            BatchesOfWriter writer = writers.getOrDefault(read.writer(), new BatchesOfWriter());
+            comparison.compare(
+                writer, operation, read, text -> findings.addOnNode(operation, text));
           }
-          checked[0]++;
-          comparison.compare(
-              writers.getOrDefault(read.writer(), new BatchesOfWriter()),
-              operation,
-              read,
-              text ->
-                  violations.add(new Violation(operation.endNs(), operation.node() + ": " + text)));
         });
-    return new Verdict(promise, checked[0], 0, violations);
+    return findings.verdict(promise);
   }
 
   /**
@@ -151,25 +139,13 @@ public final class BatchChecks {
     @Override
     public Verdict check(History history) {
       long[] newest = {Long.MIN_VALUE};
-      history.each(
-          WriteBatch.class,
-          (operation, batch) -> {
-            if (operation.isOk()) {
-              newest[0] = Math.max(newest[0], batch.timeMs());
-            }
-          });
+      history.eachOk(
+          WriteBatch.class, (_, batch) -> newest[0] = Math.max(newest[0], batch.timeMs()));
       long keptFromMs = newest[0] - retention.toMillis();
       long goneBeforeMs = keptFromMs - lateMax.toMillis();
-      Map<Integer, BatchesOfWriter> writers = BatchesOfWriter.of(history);
-      List<Violation> violations = new ArrayList<>();
       long[] judged = {0, 0};
-      history.each(
-          ReadBatches.class,
-          (operation, read) -> {
-            BatchesOfWriter writer = writers.get(read.writer());
-            if (!operation.isOk() || !read.view().isSettled() || writer == null) {
-              return;
-            }
+      Comparison byAge =
+          (writer, operation, read, found) -> {
             for (BatchesOfWriter.Sent each : writer.in(read)) {
               if (!each.operation().isOk()) {
                 continue;
@@ -185,17 +161,16 @@ public final class BatchChecks {
                 wrong = there > 0 ? " is too old, and is there" : "";
               }
               if (!wrong.isEmpty()) {
-                String age =
-                    String.format(Locale.ROOT, " (%.1f s)", (newest[0] - batch.timeMs()) / 1e3);
-                violations.add(
-                    new Violation(
-                        operation.endNs(), operation.node() + ": " + batch + wrong + age));
+                double age = (newest[0] - batch.timeMs()) / 1e3;
+                found.accept(batch + wrong + String.format(Locale.ROOT, " (%.1f s)", age));
               }
             }
-          });
+          };
+      String promise = "samples stay for the retention, and go after it";
+      Verdict verdict = BatchChecks.check(history, promise, View::isSettled, byAge);
       // The run proves nothing unless it had both samples to keep and samples to expire.
       long checked = judged[0] > 0 && judged[1] > 0 ? judged[0] + judged[1] : 0;
-      return new Verdict("samples stay for the retention, and go after it", checked, 0, violations);
+      return new Verdict(promise, checked, 0, verdict.violations());
     }
   }
 
@@ -205,8 +180,7 @@ public final class BatchChecks {
     /** A request and its outcome. */
     record Sent(WriteBatch batch, Operation operation) {}
 
-    private final List<Sent> sent = new ArrayList<>();
-    private final List<Long> times = new ArrayList<>();
+    private final NavigableMap<Long, Sent> sent = new TreeMap<>();
 
     /** Groups the batches of a history by writer. */
     static Map<Integer, BatchesOfWriter> of(History history) {
@@ -221,22 +195,15 @@ public final class BatchChecks {
     }
 
     private void add(Sent next) {
-      if (!times.isEmpty() && times.getLast() >= next.batch().timeMs()) {
+      if (!sent.isEmpty() && sent.lastKey() >= next.batch().timeMs()) {
         throw new IllegalArgumentException("a writer went back in time: " + next);
       }
-      sent.add(next);
-      times.add(next.batch().timeMs());
+      sent.put(next.batch().timeMs(), next);
     }
 
     /** The batches within the time range of a read. */
-    List<Sent> in(ReadBatches read) {
-      return sent.subList(place(read.fromMs()), place(read.toMs() + 1));
-    }
-
-    /** The number of batches before a time. */
-    private int place(long timeMs) {
-      int found = Collections.binarySearch(times, timeMs);
-      return found < 0 ? -found - 1 : found;
+    Collection<Sent> in(ReadBatches read) {
+      return sent.subMap(read.fromMs(), true, read.toMs(), true).values();
     }
 
     /** Reports each batch acknowledged before the read began that it lacks wholly or in part. */

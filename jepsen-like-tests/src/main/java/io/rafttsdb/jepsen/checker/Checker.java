@@ -1,8 +1,11 @@
 package io.rafttsdb.jepsen.checker;
 
 import io.rafttsdb.jepsen.history.History;
+import io.rafttsdb.jepsen.history.History.Operation;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 
 /** Checks a history for one guarantee. Deterministic. */
 @FunctionalInterface
@@ -34,5 +37,35 @@ public interface Checker {
      * @param atNs when it was observed, on the recorder's clock
      */
     public record Violation(long atNs, String text) {}
+  }
+
+  /** Collects what becomes a verdict. */
+  final class Findings {
+
+    private final List<Verdict.Violation> violations = new ArrayList<>();
+    private long checked;
+
+    void count(long items) {
+      checked += items;
+    }
+
+    void add(long atNs, String text) {
+      violations.add(new Verdict.Violation(atNs, text));
+    }
+
+    /** Adds a violation that was observed when the operation ended. */
+    @SuppressWarnings("AnnotateFormatMethod") // the annotation is not on the class path
+    void add(Operation operation, String format, Object... arguments) {
+      add(operation.endNs(), String.format(Locale.ROOT, format, arguments));
+    }
+
+    /** The same, after the name of the node that was asked. */
+    void addOnNode(Operation operation, String text) {
+      add(operation.endNs(), operation.node() + ": " + text);
+    }
+
+    Verdict verdict(String promise) {
+      return new Verdict(promise, checked, 0, violations);
+    }
   }
 }

@@ -1,5 +1,6 @@
 package io.rafttsdb.jepsen.checker;
 
+import io.rafttsdb.jepsen.checker.Checker.Findings;
 import io.rafttsdb.jepsen.checker.Checker.Verdict;
 import io.rafttsdb.jepsen.checker.Checker.Verdict.Violation;
 import io.rafttsdb.jepsen.history.Action;
@@ -15,7 +16,6 @@ import io.rafttsdb.jepsen.history.History.Operation.Outcome;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -33,13 +33,7 @@ public final class KeyChecks {
   public static Verdict firstValueStays(History history) {
     Map<Integer, List<Operation>> places = new TreeMap<>();
     history.each(WriteOnce.class, (operation, write) -> add(places, write.key(), operation));
-    history.each(
-        ReadOnce.class,
-        (operation, read) -> {
-          if (operation.isOk()) {
-            add(places, read.key(), operation);
-          }
-        });
+    history.eachOk(ReadOnce.class, (operation, read) -> add(places, read.key(), operation));
     List<Violation> violations = new ArrayList<>();
     long undecided = 0;
     for (Map.Entry<Integer, List<Operation>> place : places.entrySet()) {
@@ -94,8 +88,7 @@ public final class KeyChecks {
   public static Verdict sessionOrder(History history) {
     Map<Session, Known> known = new HashMap<>();
     Map<Integer, Long> newestSent = new HashMap<>();
-    List<Violation> violations = new ArrayList<>();
-    long reads = 0;
+    Findings findings = new Findings();
     history.each(
         WriteCounter.class,
         (operation, write) -> newestSent.merge(write.key(), write.value(), Math::max));
@@ -106,49 +99,41 @@ public final class KeyChecks {
       if (operation.action() instanceof WriteCounter(int key, long value)) {
         known.put(new Session(operation.client(), key), new Known(value, operation));
       } else if (operation.action() instanceof ReadCounter(int key, long value)) {
-        reads++;
+        findings.count(1);
         Known last = known.get(new Session(operation.client(), key));
         if (last != null && value < last.value()) {
-          String text =
-              String.format(
-                  Locale.ROOT,
-                  "%s read %d of counter %d on %s, after %s on %s",
-                  operation.client(),
-                  value,
-                  key,
-                  operation.node(),
-                  last.since().action(),
-                  last.since().node());
-          violations.add(new Violation(operation.endNs(), text));
+          findings.add(
+              operation,
+              "%s read %d of counter %d on %s, after %s on %s",
+              operation.client(),
+              value,
+              key,
+              operation.node(),
+              last.since().action(),
+              last.since().node());
         } else if (value > newestSent.getOrDefault(key, 0L)) {
-          violations.add(
-              new Violation(
-                  operation.endNs(), "counter " + key + " has " + value + ", which nobody wrote"));
+          findings.add(operation, "counter %d has %d, which nobody wrote", key, value);
         } else {
           known.put(new Session(operation.client(), key), new Known(value, operation));
         }
       }
     }
-    return new Verdict(
-        "a client with a token sees its own writes, and never goes back in time",
-        reads,
-        0,
-        violations);
+    return findings.verdict(
+        "a client with a token sees its own writes, and never goes back in time");
   }
 
   /** A deleted series does not come back, and no other series disappears. */
   public static Verdict deletesLast(History history) {
     Map<Integer, Operation> deletes = new HashMap<>();
     history.each(Delete.class, (operation, delete) -> deletes.put(delete.key(), operation));
-    List<Violation> violations = new ArrayList<>();
-    long[] reads = {0};
-    history.each(
+    Findings findings = new Findings();
+    history.eachOk(
         ReadDeleted.class,
         (operation, read) -> {
-          if (!operation.isOk() || !read.view().isComplete()) {
+          if (!read.view().isComplete()) {
             return;
           }
-          reads[0]++;
+          findings.count(1);
           for (int key : read.keys()) {
             Operation delete = deletes.get(key);
             boolean isThere = read.present().contains(key);
@@ -156,17 +141,13 @@ public final class KeyChecks {
                 && delete != null
                 && delete.isOk()
                 && delete.endNs() < operation.startNs()) {
-              violations.add(violation(operation, key, "is there, although it was deleted"));
+              findings.addOnNode(operation, "series " + key + " is there, although it was deleted");
             } else if (!isThere && (delete == null || delete.startNs() > operation.endNs())) {
-              violations.add(violation(operation, key, "is gone, and nobody had deleted it"));
+              findings.addOnNode(
+                  operation, "series " + key + " is gone, and nobody had deleted it");
             }
           }
         });
-    return new Verdict(
-        "what was deleted stays deleted, and nothing else is", reads[0], 0, violations);
-  }
-
-  private static Violation violation(Operation operation, int key, String what) {
-    return new Violation(operation.endNs(), operation.node() + ": series " + key + " " + what);
+    return findings.verdict("what was deleted stays deleted, and nothing else is");
   }
 }

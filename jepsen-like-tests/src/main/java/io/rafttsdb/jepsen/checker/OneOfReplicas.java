@@ -1,11 +1,9 @@
 package io.rafttsdb.jepsen.checker;
 
 import io.rafttsdb.jepsen.checker.Checker.Verdict;
-import io.rafttsdb.jepsen.checker.Checker.Verdict.Violation;
 import io.rafttsdb.jepsen.history.Action.ReadReplicas;
 import io.rafttsdb.jepsen.history.Action.WriteReplica;
 import io.rafttsdb.jepsen.history.History;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -36,7 +34,7 @@ public final class OneOfReplicas implements Checker {
 
   @Override
   public Verdict check(History history) {
-    List<Violation> violations = new ArrayList<>();
+    Findings findings = new Findings();
     Map<Integer, Map<Long, Long>> acknowledgedNs = new HashMap<>();
     history.each(
         WriteReplica.class,
@@ -46,12 +44,9 @@ public final class OneOfReplicas implements Checker {
           if (operation.isOk()) {
             write.timesMs().forEach(each -> own.putIfAbsent(each, operation.endNs()));
           } else if (operation.note().startsWith(BatchChecks.BAD_REQUEST)) {
-            violations.add(
-                new Violation(
-                    operation.endNs(), operation.node() + ": " + write + ": " + operation.note()));
+            findings.addOnNode(operation, write + ": " + operation.note());
           }
         });
-    long[] checked = {0};
     history.each(
         ReadReplicas.class,
         (operation, read) -> {
@@ -64,13 +59,12 @@ public final class OneOfReplicas implements Checker {
                 written.add(timeMs);
               }
             });
-            checked[0] += written.size();
+            findings.count(written.size());
             addHoles(replica, written, new TreeSet<>(read.timesMs()), found);
           });
-          found.forEach(each ->
-              violations.add(new Violation(operation.endNs(), operation.node() + ": " + each)));
+          found.forEach(each -> findings.addOnNode(operation, each));
         });
-    return new Verdict(PROMISE, checked[0], 0, violations);
+    return findings.verdict(PROMISE);
   }
 
   private static void addDoubled(List<Long> timesMs, Set<String> found) {

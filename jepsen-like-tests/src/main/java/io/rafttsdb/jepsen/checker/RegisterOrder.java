@@ -1,7 +1,6 @@
 package io.rafttsdb.jepsen.checker;
 
 import io.rafttsdb.jepsen.checker.Checker.Verdict;
-import io.rafttsdb.jepsen.checker.Checker.Verdict.Violation;
 import io.rafttsdb.jepsen.history.Action.ReadRegister;
 import io.rafttsdb.jepsen.history.Action.WriteRegister;
 import io.rafttsdb.jepsen.history.History;
@@ -10,7 +9,6 @@ import io.rafttsdb.jepsen.history.History.Operation.Outcome;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -40,21 +38,18 @@ public final class RegisterOrder implements Checker {
     history.each(
         WriteRegister.class,
         (operation, write) -> state(keys, write.key(), write.timeMs()).writes.add(operation));
-    long[] reads = {0};
-    history.each(
+    Findings findings = new Findings();
+    history.eachOk(
         ReadRegister.class,
         (operation, read) -> {
-          if (operation.isOk()) {
-            state(keys, read.key(), read.timeMs()).reads.add(operation);
-            reads[0]++;
-          }
+          state(keys, read.key(), read.timeMs()).reads.add(operation);
+          findings.count(1);
         });
-    List<Violation> violations = new ArrayList<>();
     keys.forEach((key, states) -> {
-      refusals(key, states, violations);
-      order(key, states, violations);
+      refusals(key, states, findings);
+      order(key, states, findings);
     });
-    return new Verdict(PROMISE, reads[0], 0, violations);
+    return findings.verdict(PROMISE);
   }
 
   private static State state(Map<Integer, NavigableMap<Long, State>> keys, int key, long timeMs) {
@@ -63,43 +58,38 @@ public final class RegisterOrder implements Checker {
   }
 
   /** A write may be refused as out of order only if a newer sample had already been sent. */
-  private static void refusals(
-      int key, NavigableMap<Long, State> states, List<Violation> violations) {
+  private static void refusals(int key, NavigableMap<Long, State> states, Findings findings) {
     long newerSentNs = Long.MAX_VALUE;
     for (Map.Entry<Long, State> entry : states.descendingMap().entrySet()) {
       for (Operation write : entry.getValue().writes) {
         boolean isRefused =
             write.outcome() == Outcome.FAIL && write.note().contains("out of order");
         if (isRefused && newerSentNs > write.endNs()) {
-          String text =
-              String.format(
-                  Locale.ROOT,
-                  "register %d refused the sample of %d, and nobody had sent a newer one: %s",
-                  key,
-                  entry.getKey(),
-                  write.note());
-          violations.add(new Violation(write.endNs(), text));
+          findings.add(
+              write,
+              "register %d refused the sample of %d, and nobody had sent a newer one: %s",
+              key,
+              entry.getKey(),
+              write.note());
         }
         newerSentNs = Math.min(newerSentNs, write.startNs());
       }
     }
   }
 
-  private static void order(int key, NavigableMap<Long, State> states, List<Violation> violations) {
+  private static void order(int key, NavigableMap<Long, State> states, Findings findings) {
     long earliestNs = 0;
     for (Map.Entry<Long, State> entry : states.entrySet()) {
-      for (Operation each : inOrder(key, entry.getKey(), entry.getValue(), violations)) {
+      for (Operation each : inOrder(key, entry.getKey(), entry.getValue(), findings)) {
         earliestNs = Math.max(earliestNs, each.startNs());
         if (each.isOk() && earliestNs > each.endNs()) {
-          String text =
-              String.format(
-                  Locale.ROOT,
-                  "register %d: %s on %s ended %.3f s before what has to come first began",
-                  key,
-                  each.action(),
-                  each.node(),
-                  (earliestNs - each.endNs()) / 1e9);
-          violations.add(new Violation(each.endNs(), text));
+          findings.add(
+              each,
+              "register %d: %s on %s ended %.3f s before what has to come first began",
+              key,
+              each.action(),
+              each.node(),
+              (earliestNs - each.endNs()) / 1e9);
         }
       }
     }
@@ -108,18 +98,15 @@ public final class RegisterOrder implements Checker {
   /**
    * The write that produced a state, then its reads. Empty if the state need never have existed.
    */
-  private static List<Operation> inOrder(
-      int key, long timeMs, State state, List<Violation> violations) {
+  private static List<Operation> inOrder(int key, long timeMs, State state, Findings findings) {
     List<Operation> order = new ArrayList<>();
     boolean wasWritten = state.writes.stream().anyMatch(write -> write.outcome() != Outcome.FAIL);
     if (timeMs != 0 && !wasWritten && !state.reads.isEmpty()) {
-      String text =
-          String.format(
-              Locale.ROOT,
-              "register %d was read with the sample of %d, which was refused or never sent",
-              key,
-              timeMs);
-      violations.add(new Violation(state.reads.getFirst().endNs(), text));
+      findings.add(
+          state.reads.getFirst(),
+          "register %d was read with the sample of %d, which was refused or never sent",
+          key,
+          timeMs);
     } else if (!state.reads.isEmpty() || state.writes.stream().anyMatch(Operation::isOk)) {
       order.addAll(state.writes);
       state.reads.stream().sorted(Comparator.comparingLong(Operation::startNs)).forEach(order::add);

@@ -20,6 +20,17 @@ public record History(List<Operation> operations) {
     }
   }
 
+  /** The same for the operations that succeeded. */
+  public <A extends Action> void eachOk(Class<A> kind, BiConsumer<Operation, A> taker) {
+    each(
+        kind,
+        (operation, action) -> {
+          if (operation.isOk()) {
+            taker.accept(operation, action);
+          }
+        });
+  }
+
   /** The number of operations with the given outcome. */
   public long count(Outcome outcome) {
     return operations.stream().filter(each -> each.outcome() == outcome).count();
