@@ -7,9 +7,9 @@ import io.rafttsdb.jepsen.history.History.NodeState;
 import io.rafttsdb.jepsen.history.History.Operation;
 import io.rafttsdb.jepsen.history.History.Operation.Outcome;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
-import java.util.stream.LongStream;
+import java.util.NavigableSet;
+import java.util.TreeSet;
 
 /**
  * The result of a run after checking.
@@ -40,7 +40,8 @@ public record RunResult(
       List<Verdict> verdicts,
       History history,
       List<NodeState> states) {
-    Outage outage = new Outage(history);
+    NavigableSet<Long> acknowledgedNs = new TreeSet<>();
+    history.eachOk(WriteBatch.class, (operation, _) -> acknowledgedNs.add(operation.endNs()));
     int oneOf = history.operations().size() / SHOWN_MAX + 1;
     List<Operation> shown = new ArrayList<>();
     for (int i = 0; i < history.operations().size(); i++) {
@@ -53,7 +54,7 @@ public record RunResult(
         name,
         seed,
         nodes,
-        rounds.stream().map(round -> round.withOutage(outage.longestNs(round))).toList(),
+        rounds.stream().map(round -> round.withOutage(acknowledgedNs)).toList(),
         verdicts,
         Totals.of(history),
         states,
@@ -113,7 +114,15 @@ public record RunResult(
       return !group.equals(END);
     }
 
-    Round withOutage(long longestNs) {
+    /** Finds the longest gap between acknowledgements from the start until recovery. */
+    Round withOutage(NavigableSet<Long> acknowledgedNs) {
+      long lastNs = startNs;
+      long longestNs = 0;
+      for (long ns : acknowledgedNs.subSet(startNs, recoveredNs)) {
+        longestNs = Math.max(longestNs, ns - lastNs);
+        lastNs = ns;
+      }
+      longestNs = Math.max(longestNs, recoveredNs - lastNs);
       return new Round(fault, group, startNs, healedNs, recoveredNs, longestNs, failure);
     }
   }
@@ -123,9 +132,7 @@ public record RunResult(
 
     static Totals of(History history) {
       long[] samples = {0};
-      history.each(
-          WriteBatch.class,
-          (operation, batch) -> samples[0] += operation.isOk() ? batch.series() : 0);
+      history.eachOk(WriteBatch.class, (_, batch) -> samples[0] += batch.series());
       return new Totals(
           history.count(Outcome.OK),
           history.count(Outcome.FAIL),
@@ -150,40 +157,6 @@ public record RunResult(
 
     public long operations() {
       return ok + fail + info;
-    }
-  }
-
-  /** Finds the periods in which no client had a write acknowledged. */
-  static final class Outage {
-
-    private final long[] acknowledgedNs;
-
-    Outage(History history) {
-      LongStream.Builder ends = LongStream.builder();
-      history.each(
-          WriteBatch.class,
-          (operation, batch) -> {
-            if (operation.isOk()) {
-              ends.add(operation.endNs());
-            }
-          });
-      this.acknowledgedNs = ends.build().sorted().toArray();
-    }
-
-    /** The longest gap between acknowledgements from the start of a fault until recovery. */
-    long longestNs(Round round) {
-      long last = round.startNs();
-      long longest = 0;
-      for (int i = place(round.startNs()); i < place(round.recoveredNs()); i++) {
-        longest = Math.max(longest, acknowledgedNs[i] - last);
-        last = acknowledgedNs[i];
-      }
-      return Math.max(longest, round.recoveredNs() - last);
-    }
-
-    private int place(long ns) {
-      int found = Arrays.binarySearch(acknowledgedNs, ns);
-      return found < 0 ? -found - 1 : found;
     }
   }
 }
