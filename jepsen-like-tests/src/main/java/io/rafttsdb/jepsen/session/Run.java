@@ -12,9 +12,6 @@ import io.rafttsdb.jepsen.checker.KeyChecks;
 import io.rafttsdb.jepsen.checker.NodeChecks;
 import io.rafttsdb.jepsen.checker.OneOfReplicas;
 import io.rafttsdb.jepsen.checker.RegisterOrder;
-import io.rafttsdb.jepsen.environment.Machine;
-import io.rafttsdb.jepsen.environment.Network;
-import io.rafttsdb.jepsen.environment.Program;
 import io.rafttsdb.jepsen.environment.Site;
 import io.rafttsdb.jepsen.history.History;
 import io.rafttsdb.jepsen.history.History.NodeState;
@@ -27,19 +24,18 @@ import io.rafttsdb.jepsen.report.RunResult.Round;
 import io.rafttsdb.jepsen.workload.BackupClient;
 import io.rafttsdb.jepsen.workload.Workloads;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
-import org.jspecify.annotations.Nullable;
 
 /** One cluster under load: a sequence of faults, then the checks. */
-final class Run {
+record Run(String name, long seed, int nodes, Path directory, Site site) {
 
   private static final long CALM_MS = 1_000;
+  private static final int NUMBER_OF_RESTORED = 90;
 
   /** Small limits, so that cuts, merges, snapshots and purges happen all the time. */
   static final List<String> SETTINGS =
@@ -65,47 +61,34 @@ final class Run {
           NodeChecks::nodesAgree,
           NodeChecks::withinLimits);
 
-  private final String name;
-  private final long seed;
-  private final int nodes;
-  private final Path directory;
-  private final PrintStream out;
-
-  Run(String name, long seed, int nodes, Path directory, PrintStream out) {
-    this.name = name;
-    this.seed = seed;
-    this.nodes = nodes;
-    this.directory = directory;
-    this.out = out;
-  }
-
   /**
    * Injects faults until the schedule or the time runs out.
    *
    * @param time no round starts after this, counted from when the cluster is ready
    */
-  RunResult execute(
-      Machine machine, @Nullable Network network, Program program, Schedule schedule, Duration time)
-      throws Exception {
+  RunResult execute(Schedule schedule, Duration time) throws Exception {
     Files.createDirectories(directory);
     Files.writeString(directory.resolve("schedule.txt"), schedule.toString());
-    try (Stage stage = new Stage(machine, network, program, directory, nodes, SETTINGS).start()) {
-      try (Workloads load = stage.load(new SplittableRandom(seed).nextLong())) {
-        List<Round> rounds = rounds(schedule, stage, time);
-        load.stop();
-        if (rounds.stream().allMatch(Round::isPassed)) {
-          rounds.add(end(stage, new LastChecks(stage, load, SETTINGS, directory)));
-        }
-        return result(rounds, stage.recorder().history(), stage.watch().states());
+    try (Stage stage = Stage.start(this, SETTINGS);
+        Workloads load = stage.load(new SplittableRandom(seed).nextLong())) {
+      List<Round> rounds = rounds(schedule, stage, time);
+      load.stop();
+      if (rounds.stream().allMatch(Round::isPassed)) {
+        rounds.add(end(stage, load));
       }
+      History history = stage.recorder().history();
+      List<NodeState> states = stage.watch().states();
+      List<Verdict> verdicts = new ArrayList<>();
+      CHECKERS.forEach(checker -> verdicts.add(checker.check(history)));
+      verdicts.add(NodeChecks.oneLeaderPerTerm(states));
+      return RunResult.of(name, seed, nodes, rounds, verdicts, history, states);
     }
   }
 
-  private RunResult result(List<Round> rounds, History history, List<NodeState> states) {
-    List<Verdict> verdicts = new ArrayList<>();
-    CHECKERS.forEach(checker -> verdicts.add(checker.check(history)));
-    verdicts.add(NodeChecks.oneLeaderPerTerm(states));
-    return RunResult.of(name, seed, nodes, rounds, verdicts, history, states);
+  /** The result of a run without a schedule of faults. */
+  RunResult result(Stage stage, List<Verdict> verdicts) {
+    History history = stage.recorder().history();
+    return RunResult.of(name, seed, nodes, List.of(), verdicts, history, stage.watch().states());
   }
 
   private List<Round> rounds(Schedule schedule, Stage stage, Duration time) {
@@ -126,11 +109,11 @@ final class Run {
     return rounds;
   }
 
-  private Round end(Stage stage, LastChecks checks) {
+  private Round end(Stage stage, Workloads load) {
     long startNs = stage.recorder().nowNs();
     String failure = "";
     try {
-      checks.run();
+      lastChecks(stage, load);
     } catch (Exception | AssertionError e) {
       failure = e.toString();
     }
@@ -160,7 +143,7 @@ final class Run {
   }
 
   private void print(int number, Round round) {
-    out.printf(
+    System.out.printf(
         "%-8s %3d  %-24s %5.1f s, all well %5.1f s later%s%n",
         name,
         number,
@@ -170,66 +153,53 @@ final class Run {
         round.isPassed() ? "" : "  FAILED: " + round.failure());
   }
 
-  /** The final checks of a cluster, after faults and writes have stopped. */
-  record LastChecks(Stage stage, Workloads load, List<String> settings, Path directory) {
-
-    private static final int NUMBER_OF_RESTORED = 90;
-
-    /** Reads everything, kills all nodes, compares their logs, restarts them and reads again. */
-    void run() throws Exception {
-      List<NodeProcess> nodes = stage.cluster().nodes();
-      look(nodes);
-      load.observations().blocks(nodes);
-      load.observations().hygiene(nodes);
-      stage.cluster().killAll();
-      load.observations().logs(nodes);
-      nodes.forEach(NodeProcess::start);
-      stage.awaitRecovery();
-      look(nodes);
-      if (load.lastBackup().isPresent()) {
-        restore(stage.scene().site(), load.lastBackup().get());
-      }
+  /** Reads everything, kills all nodes, compares their logs, restarts them and reads again. */
+  private void lastChecks(Stage stage, Workloads load) throws Exception {
+    look(load);
+    load.observations().blocks();
+    load.observations().hygiene();
+    stage.cluster().killAll();
+    load.observations().logs();
+    stage.startNodes();
+    look(load);
+    if (load.lastBackup().isPresent()) {
+      restore(load, load.lastBackup().get());
     }
+  }
 
-    private void look(List<NodeProcess> nodes) throws IOException, InterruptedException {
-      load.lastReads().read(nodes);
-      load.observations().queries(nodes);
-      load.observations().states(nodes);
-    }
+  private static void look(Workloads load) throws IOException, InterruptedException {
+    load.lastReads().read();
+    load.observations().queries();
+    load.observations().states();
+  }
 
-    /** Restores a backup into a new single-node cluster and reads it back. */
-    private void restore(Site site, BackupClient.Backup backup) throws Exception {
-      Ground elsewhere =
-          new Ground() {
-            @Override
-            public Member member(int number) {
-              return site.member(NUMBER_OF_RESTORED);
-            }
-
-            @Override
-            public List<String> command(Member member, Path config) {
-              return site.command(member, config);
-            }
-          };
-      try (Cluster restored = new Cluster(directory.resolve("restored"), 1, elsewhere, settings)) {
-        NodeProcess node = restored.start().node(1);
-        List<String> command =
-            site.tool(
-                "restore",
-                "--from",
-                backup.directory().toString(),
-                "--url",
-                node.http().toString());
-        try (ServerProcess restore =
-            new ServerProcess("restore", command, directory.resolve("restore.log"))) {
-          restore.start();
-          int code = restore.awaitExit();
-          if (code != 0) {
-            throw new AssertionError("restore ended with code " + code + "\n" + restore.describe());
+  /** Restores a backup into a new single-node cluster and reads it back. */
+  private void restore(Workloads load, BackupClient.Backup backup) throws Exception {
+    Ground elsewhere =
+        new Ground() {
+          @Override
+          public Member member(int number) {
+            return site.member(NUMBER_OF_RESTORED);
           }
+
+          @Override
+          public List<String> command(Member member, Path config) {
+            return site.command(member, config);
+          }
+        };
+    try (Cluster restored = new Cluster(directory.resolve("restored"), 1, elsewhere, SETTINGS)) {
+      NodeProcess node = restored.start().node(1);
+      String from = backup.directory().toString();
+      List<String> command = site.tool("restore", "--from", from, "--url", node.http().toString());
+      try (ServerProcess restore =
+          new ServerProcess("restore", command, directory.resolve("restore.log"))) {
+        restore.start();
+        int code = restore.awaitExit();
+        if (code != 0) {
+          throw new AssertionError("restore ended with code " + code + "\n" + restore.describe());
         }
-        load.lastReads().readBackup(node, backup);
       }
+      load.lastReads().readBackup(node, backup);
     }
   }
 }

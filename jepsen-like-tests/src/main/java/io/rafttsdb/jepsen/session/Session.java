@@ -6,6 +6,7 @@ import io.rafttsdb.jepsen.environment.Machine.Means;
 import io.rafttsdb.jepsen.environment.Network;
 import io.rafttsdb.jepsen.environment.Program;
 import io.rafttsdb.jepsen.environment.Shell;
+import io.rafttsdb.jepsen.environment.Site;
 import io.rafttsdb.jepsen.nemesis.Fault;
 import io.rafttsdb.jepsen.nemesis.Faults;
 import io.rafttsdb.jepsen.nemesis.Schedule;
@@ -121,29 +122,15 @@ final class Session implements Callable<Integer> {
           schedule == null
               ? Schedule.draw(possible(machine, size), mode.faults, own)
               : Schedule.parse(Files.readString(schedule));
-      run(
-          name,
-          own,
-          size,
-          directory ->
-              new Run(name, own, size, directory, print)
-                  .execute(machine, network, started, planned, time));
+      run(name, own, size, new Site(machine, network, started), run -> run.execute(planned, time));
     } while (runs.size() < repeat || (mode != Mode.QUICK && System.nanoTime() - endNs < 0));
     if (faults.isEmpty()) {
-      long own = seeds.nextLong();
-      run(
-          "expiry",
-          own,
-          Expiry.NODES,
-          directory -> new Expiry(machine, network, started, directory).execute(own));
+      Site site = new Site(machine, network, started);
+      run("expiry", seeds.nextLong(), Expiry.NODES, site, Expiry::execute);
     }
     if (machine.has(Means.LYING_DISK) && machine.has(Means.DISKS)) {
-      long own = seeds.nextLong();
-      run(
-          "lying-disks",
-          own,
-          LyingDisks.NODES,
-          directory -> new LyingDisks(machine, network, started, directory).execute(own));
+      Site site = new Site(machine, network, started.with(Machine.lyingDisk().orElseThrow()));
+      run("lying-disks", seeds.nextLong(), LyingDisks.NODES, site, LyingDisks::execute);
     } else {
       skipped.put("lying-disks", "needs root and libeatmydata");
     }
@@ -154,20 +141,20 @@ final class Session implements Callable<Integer> {
     return failed == 0 ? 0 : 1;
   }
 
-  /** A run in a directory of its own. */
+  /** What happens in a run. */
   @FunctionalInterface
   private interface Work {
-    RunResult in(Path directory) throws Exception;
+    RunResult execute(Run run) throws Exception;
   }
 
   /**
    * Executes a run and rewrites the reports of all runs so far. An aborted run counts as failed.
    */
-  private void run(String name, long own, int size, Work work) throws IOException {
+  private void run(String name, long own, int size, Site site, Work work) throws IOException {
     print.printf("%s: %d nodes, seed %d%n", name, size, own);
     RunResult result;
     try {
-      result = work.in(out.toAbsolutePath().resolve(name));
+      result = work.execute(new Run(name, own, size, out.toAbsolutePath().resolve(name), site));
     } catch (Exception | AssertionError e) {
       e.printStackTrace(print);
       result = RunResult.brokenOff(name, own, size, e.toString());

@@ -2,9 +2,6 @@ package io.rafttsdb.jepsen.session;
 
 import io.rafttsdb.jepsen.Cluster;
 import io.rafttsdb.jepsen.NodeProcess;
-import io.rafttsdb.jepsen.environment.Machine;
-import io.rafttsdb.jepsen.environment.Network;
-import io.rafttsdb.jepsen.environment.Program;
 import io.rafttsdb.jepsen.environment.Site;
 import io.rafttsdb.jepsen.history.Recorder;
 import io.rafttsdb.jepsen.nemesis.NodeWatch;
@@ -16,61 +13,34 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
 
 /** A cluster in its own directory, with its status poller and history recorder. */
-final class Stage implements AutoCloseable {
+record Stage(Path directory, Site site, Cluster cluster, Recorder recorder, NodeWatch watch)
+    implements AutoCloseable {
 
   private static final Duration RECOVERY_MAX = Duration.ofMinutes(5);
 
-  private final Path directory;
-  private final Site site;
-  private final Cluster cluster;
-  private final Recorder recorder;
-  private final NodeWatch watch;
-
-  /**
-   * Prepares the cluster but starts nothing.
-   *
-   * @param network null if the machine has no network namespaces
-   */
-  Stage(
-      Machine machine,
-      @Nullable Network network,
-      Program program,
-      Path directory,
-      int nodes,
-      List<String> settings)
-      throws IOException {
-    this.directory = Files.createDirectories(directory);
-    this.site = new Site(machine, network, program);
-    this.cluster = new Cluster(directory, nodes, site, settings);
-    this.recorder = new Recorder(directory.resolve("history.txt"));
-    this.watch = new NodeWatch(cluster, recorder);
+  /** Starts the nodes of a run for the first time, and waits until they serve. */
+  static Stage start(Run run, List<String> settings) throws IOException {
+    Path directory = Files.createDirectories(run.directory());
+    Cluster cluster = new Cluster(directory, run.nodes(), run.site(), settings);
+    Recorder recorder = new Recorder(directory.resolve("history.txt"));
+    Stage stage =
+        new Stage(directory, run.site(), cluster, recorder, new NodeWatch(cluster, recorder));
+    run.site().addDisks(cluster);
+    stage.startNodes();
+    return stage;
   }
 
-  /** Starts all nodes for the first time, and waits until they serve. */
-  Stage start() throws IOException {
-    site.addDisks(cluster);
+  /** Starts all nodes, and waits until they serve. */
+  void startNodes() {
     cluster.nodes().forEach(NodeProcess::start);
     awaitRecovery();
-    return this;
   }
 
   Scene scene() {
     return new Scene(site, cluster, watch);
-  }
-
-  Cluster cluster() {
-    return cluster;
-  }
-
-  Recorder recorder() {
-    return recorder;
-  }
-
-  NodeWatch watch() {
-    return watch;
   }
 
   /** Starts all clients. */
@@ -86,16 +56,12 @@ final class Stage implements AutoCloseable {
         "every node is ready and one leads, or a process has ended",
         RECOVERY_MAX,
         () -> scene.ended().isPresent() || (watch.leader().isPresent() && allReady(sinceNs)));
-    scene
-        .ended()
-        .ifPresent(node -> {
-          throw new AssertionError(
-              node.name()
-                  + " ended by itself with code "
-                  + node.awaitExit()
-                  + "\n"
-                  + node.describe());
-        });
+    Optional<NodeProcess> ended = scene.ended();
+    if (ended.isPresent()) {
+      NodeProcess node = ended.get();
+      throw new AssertionError(
+          node.name() + " ended by itself with code " + node.awaitExit() + "\n" + node.describe());
+    }
   }
 
   private boolean allReady(long sinceNs) {

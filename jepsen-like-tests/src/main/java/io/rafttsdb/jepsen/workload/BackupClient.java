@@ -1,32 +1,23 @@
 package io.rafttsdb.jepsen.workload;
 
-import io.rafttsdb.jepsen.NodeProcess;
-import io.rafttsdb.jepsen.history.Recorder;
 import java.io.IOException;
-import java.net.http.HttpClient;
-import java.nio.file.FileVisitResult;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.SimpleFileVisitor;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 
 /** Requests backups during faults and keeps a copy of the last successful one. */
 public final class BackupClient implements Worker {
 
   private static final Duration DEADLINE = Duration.ofSeconds(30);
 
-  private final List<NodeProcess> nodes;
-  private final HttpClient http;
+  private final Client client;
   private final Path directory;
-  private final Recorder recorder;
   private final Set<Integer> deletable;
-  private final RandomGenerator random;
   private volatile Optional<Backup> last = Optional.empty();
   private int count;
 
@@ -40,19 +31,10 @@ public final class BackupClient implements Worker {
    */
   public record Backup(Path directory, long startNs, long endNs, Set<Integer> deletable) {}
 
-  BackupClient(
-      List<NodeProcess> nodes,
-      HttpClient http,
-      Path directory,
-      Recorder recorder,
-      Set<Integer> deletable,
-      RandomGenerator random) {
-    this.nodes = nodes;
-    this.http = http;
+  BackupClient(Client client, Path directory, Set<Integer> deletable) {
+    this.client = client;
     this.directory = directory;
-    this.recorder = recorder;
     this.deletable = deletable;
-    this.random = random;
   }
 
   /** The newest backup that was copied completely. */
@@ -62,44 +44,35 @@ public final class BackupClient implements Worker {
 
   @Override
   public void step() throws InterruptedException {
-    NodeProcess node = nodes.get(random.nextInt(nodes.size()));
+    NodeClient node = client.anyNode();
     Set<Integer> written = Set.copyOf(deletable);
-    long startNs = recorder.nowNs();
+    long startNs = client.recorder().nowNs();
     try {
-      NodeHttp.Answer answer =
-          NodeHttp.of(node, http).post("/api/v1/admin/tsdb/snapshot", DEADLINE);
-      long endNs = recorder.nowNs();
+      NodeClient.Answer answer = node.post("/api/v1/admin/tsdb/snapshot", DEADLINE);
+      long endNs = client.recorder().nowNs();
       if (!answer.isOk()) {
         return;
       }
       String name = answer.json().getString("data.name");
       Path copy = directory.resolve("backup" + ++count);
-      copy(node.data().resolve("backups").resolve(name), copy);
+      copy(node.process().data().resolve("backups").resolve(name), copy);
       last = Optional.of(new Backup(copy, startNs, endNs, written));
-    } catch (IOException e) {
+    } catch (IOException | UncheckedIOException e) {
       assert !e.toString().isEmpty()
           : "a node that is away gives no backup, and loses those it had";
     }
   }
 
   private static void copy(Path from, Path to) throws IOException {
-    Files.walkFileTree(
-        from,
-        new SimpleFileVisitor<>() {
-          @Override
-          public FileVisitResult preVisitDirectory(Path each, BasicFileAttributes attributes)
-              throws IOException {
-            Files.createDirectories(to.resolve(from.relativize(each)));
-            return FileVisitResult.CONTINUE;
-          }
-
-          @Override
-          public FileVisitResult visitFile(Path each, BasicFileAttributes attributes)
-              throws IOException {
-            Files.copy(
-                each, to.resolve(from.relativize(each)), StandardCopyOption.REPLACE_EXISTING);
-            return FileVisitResult.CONTINUE;
-          }
-        });
+    try (Stream<Path> tree = Files.walk(from)) {
+      for (Path each : tree.toList()) {
+        Path target = to.resolve(from.relativize(each));
+        if (Files.isDirectory(each)) {
+          Files.createDirectories(target);
+        } else {
+          Files.copy(each, target, StandardCopyOption.REPLACE_EXISTING);
+        }
+      }
+    }
   }
 }

@@ -1,6 +1,5 @@
 package io.rafttsdb.jepsen.workload;
 
-import io.rafttsdb.client.Consistency;
 import io.rafttsdb.client.Matcher;
 import io.rafttsdb.client.ReadQuery;
 import io.rafttsdb.client.RemoteWriteRequest;
@@ -9,23 +8,22 @@ import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.jepsen.history.Action;
 import io.rafttsdb.jepsen.history.Action.Batches;
 import io.rafttsdb.jepsen.history.Action.View;
+import java.io.IOException;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.random.RandomGenerator;
 
 /**
  * The series of one writer in the batch workload. Every request covers all of them, so all its
  * samples share one fate, even if a later request overtakes it. A sample's value is a function of
  * its series and timestamp.
  */
-public record BatchSeries(int writer) {
+record BatchSeries(int writer) {
 
-  private static final String METRIC = "jepsen_batch";
+  private static final Metric METRIC = new Metric("jepsen_batch");
 
   /** Series per writer. Each count is used by a third of the writers. */
   private static final List<Integer> COUNTS = List.of(1, 30, 300);
@@ -42,18 +40,17 @@ public record BatchSeries(int writer) {
     return RemoteWriteRequest.of(all);
   }
 
-  /** Selects all of the writer's series. */
-  public ReadQuery query(long fromMs, long toMs) {
-    return new ReadQuery(
-        fromMs,
-        toMs,
-        List.of(
-            Matcher.equal(TimeSeries.METRIC_NAME, METRIC),
-            Matcher.equal("writer", Integer.toString(writer))));
+  /** Reads all of the writer's series. */
+  Action read(NodeClient node, long fromMs, long toMs, View view, Duration deadline)
+      throws IOException, InterruptedException {
+    Matcher ofWriter = Matcher.equal("writer", Integer.toString(writer));
+    ReadQuery query = new ReadQuery(fromMs, toMs, List.of(METRIC.matcher(), ofWriter));
+    Batches seen = seen(node.read(query, view, deadline).series());
+    return new Action.ReadBatches(writer, fromMs, toMs, view, seen);
   }
 
   /** Sums up what a read found. */
-  public Batches seen(List<TimeSeries> found) {
+  private Batches seen(List<TimeSeries> found) {
     SortedMap<Long, Integer> counts = new TreeMap<>();
     List<String> wrong = new ArrayList<>();
     for (TimeSeries each : found) {
@@ -85,7 +82,7 @@ public record BatchSeries(int writer) {
   private Map<String, String> labels(int series) {
     return Map.of(
         TimeSeries.METRIC_NAME,
-        METRIC,
+        METRIC.name(),
         "series",
         Integer.toString(series),
         "writer",
@@ -108,47 +105,30 @@ public record BatchSeries(int writer) {
     private static final List<Duration> DEADLINES =
         List.of(Duration.ofMillis(300), Duration.ofSeconds(2), Duration.ofSeconds(15));
 
+    private final Client client;
     private final List<BatchSeries> writers;
-    private final List<NamedCall> nodes;
-    private final ClientRecorder recorder;
-    private final InstantSource clock;
-    private final RandomGenerator random;
+    private final List<? extends WriteCall> calls;
     private long lastMs;
 
-    /** A way to write, with the name of the node that it asks. */
-    record NamedCall(String node, WriteCall call) {}
-
-    BatchWriter(
-        List<BatchSeries> writers,
-        List<NamedCall> nodes,
-        ClientRecorder recorder,
-        InstantSource clock,
-        RandomGenerator random) {
+    BatchWriter(Client client, List<BatchSeries> writers, List<? extends WriteCall> calls) {
+      this.client = client;
       this.writers = writers;
-      this.nodes = nodes;
-      this.recorder = recorder;
-      this.clock = clock;
-      this.random = random;
+      this.calls = calls;
     }
 
     @Override
     public void step() throws InterruptedException {
-      lastMs = Math.max(lastMs + 1, clock.millis());
-      BatchSeries series = writers.get(random.nextInt(writers.size()));
-      NamedCall node = nodes.get(random.nextInt(nodes.size()));
-      Duration deadline = DEADLINES.get(random.nextInt(DEADLINES.size()));
-      long startNs = recorder.nowNs();
-      WriteCall.Written written = node.call().write(series.request(lastMs), deadline);
-      recorder.write(
-          node.node(),
-          new Action.WriteBatch(series.writer(), lastMs, series.count()),
-          startNs,
-          written);
+      lastMs = Math.max(lastMs + 1, client.clock().millis());
+      BatchSeries series = client.anyOf(writers);
+      WriteCall call = client.anyOf(calls);
+      Duration deadline = client.anyOf(DEADLINES);
+      Action batch = new Action.WriteBatch(series.writer(), lastMs, series.count());
+      client.write(call, batch, () -> call.write(series.request(lastMs), deadline));
     }
   }
 
   /** Reads the last seconds of a writer's batches from a random node, linearizably or stale. */
-  static final class BatchReader implements Worker {
+  record BatchReader(Client client) implements Worker {
 
     private static final Duration DEADLINE = Duration.ofSeconds(5);
     private static final long WINDOW_MS = 3_000;
@@ -156,48 +136,18 @@ public record BatchSeries(int writer) {
     /** Timestamps come from the writers, so skewed node clocks do not matter. */
     private static final long MARGIN_MS = 60_000;
 
-    private final int writers;
-    private final List<NodeReader> nodes;
-    private final ClientRecorder recorder;
-    private final InstantSource clock;
-    private final RandomGenerator random;
-
-    BatchReader(
-        int writers,
-        List<NodeReader> nodes,
-        ClientRecorder recorder,
-        InstantSource clock,
-        RandomGenerator random) {
-      this.writers = writers;
-      this.nodes = nodes;
-      this.recorder = recorder;
-      this.clock = clock;
-      this.random = random;
-    }
-
     @Override
     public void step() throws InterruptedException {
-      BatchSeries series = new BatchSeries(random.nextInt(writers));
-      NodeReader node = nodes.get(random.nextInt(nodes.size()));
-      View view = random.nextInt(4) == 0 ? View.OWN : View.LINEARIZABLE;
-      long nowMs = clock.millis();
+      BatchSeries series = new BatchSeries(client.random().nextInt(Workloads.WRITERS));
+      NodeClient node = client.anyNode();
+      View view = client.random().nextInt(4) == 0 ? View.OWN : View.LINEARIZABLE;
+      long nowMs = client.clock().millis();
       long fromMs = nowMs - WINDOW_MS;
       long toMs = nowMs + MARGIN_MS;
-      Consistency consistency =
-          view == View.LINEARIZABLE ? Consistency.LINEARIZABLE : Consistency.STALE;
-      recorder.read(
-          node.node(),
+      client.read(
+          node,
           new Action.ReadBatches(series.writer(), fromMs, toMs, view, Batches.NONE),
-          () -> {
-            Batches seen =
-                series.seen(node.read(series.query(fromMs, toMs), consistency, DEADLINE).series());
-            return new Action.ReadBatches(series.writer(), fromMs, toMs, view, seen);
-          });
-    }
-
-    @Override
-    public void close() {
-      nodes.forEach(NodeReader::close);
+          () -> series.read(node, fromMs, toMs, view, DEADLINE));
     }
   }
 }

@@ -1,24 +1,24 @@
 package io.rafttsdb.jepsen.workload;
 
 import com.typesafe.config.Config;
-import io.rafttsdb.client.Consistency;
 import io.rafttsdb.client.Sample;
 import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.jepsen.NodeProcess;
 import io.rafttsdb.jepsen.RaftLogFile;
 import io.rafttsdb.jepsen.RaftLogFiles;
 import io.rafttsdb.jepsen.history.Action;
+import io.rafttsdb.jepsen.history.Action.Measured;
+import io.rafttsdb.jepsen.history.Action.View;
 import io.rafttsdb.jepsen.history.History.Operation;
 import io.rafttsdb.jepsen.history.History.Operation.Outcome;
 import io.rafttsdb.jepsen.history.Recorder;
 import java.io.IOException;
-import java.net.http.HttpClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
-import java.util.HashMap;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
@@ -29,7 +29,6 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.ToDoubleFunction;
-import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
@@ -48,29 +47,28 @@ public final class Observations {
   private static final String ULID_LETTERS = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
   private static final int ENTRIES_TOGETHER = 100;
 
-  private final Recorder recorder;
-  private final HttpClient http;
-  private final RandomGenerator random;
+  private final Client client;
 
-  Observations(Recorder recorder, HttpClient http, RandomGenerator random) {
-    this.recorder = recorder;
-    this.http = http;
-    this.random = random;
+  Observations(Client client) {
+    this.client = client;
+  }
+
+  private void add(String node, Action action) {
+    long nowNs = client.recorder().nowNs();
+    client.recorder().add(new Operation(client.name(), action, Outcome.OK, nowNs, nowNs, node, ""));
   }
 
   private void add(String node, String subject, String value) {
-    long nowNs = recorder.nowNs();
-    Action observed = new Action.Observed(subject, value);
-    recorder.add(new Operation("observer", observed, Outcome.OK, nowNs, nowNs, node, ""));
+    add(node, new Action.Observed(subject, value));
   }
 
   /** Has all nodes hash their state at the same log index. */
-  public void states(List<NodeProcess> nodes) throws IOException, InterruptedException {
+  public void states() throws IOException, InterruptedException {
     String name = "01" + letters(24);
-    for (NodeProcess node : nodes) { // only the leader accepts it
-      NodeHttp.of(node, http).post("/api/v1/cluster/freeze?name=" + name, DEADLINE);
+    for (NodeClient node : client.nodes()) { // only the leader accepts it
+      node.post("/api/v1/cluster/freeze?name=" + name, DEADLINE);
     }
-    for (NodeProcess node : nodes) {
+    for (NodeClient node : client.nodes()) {
       try {
         Awaitility.await().atMost(DEADLINE).until(() -> hash(node, name).isPresent());
       } catch (ConditionTimeoutException e) {
@@ -80,10 +78,9 @@ public final class Observations {
     }
   }
 
-  private Optional<String> hash(NodeProcess node, String name)
+  private Optional<String> hash(NodeClient node, String name)
       throws IOException, InterruptedException {
-    return NodeHttp.of(node, http)
-        .get("/api/v1/cluster/check", "", DEADLINE)
+    return node.get("/api/v1/cluster/check", "", DEADLINE)
         .body()
         .lines()
         .filter(line -> line.contains(name))
@@ -93,21 +90,23 @@ public final class Observations {
   private String letters(int count) {
     StringBuilder text = new StringBuilder();
     for (int i = 0; i < count; i++) {
-      text.append(ULID_LETTERS.charAt(random.nextInt(ULID_LETTERS.length())));
+      text.append(ULID_LETTERS.charAt(client.random().nextInt(ULID_LETTERS.length())));
     }
     return text.toString();
   }
 
   /** Records the resource usage of the node processes. */
-  public void hygiene(List<NodeProcess> nodes) throws IOException {
-    new Usage(recorder).measure(nodes);
+  public void hygiene() throws IOException {
+    for (NodeClient node : client.nodes()) {
+      Usage.measure(node.process(), client.recorder()).forEach(each -> add(node.name(), each));
+    }
   }
 
   /**
    * Waits until no block is being cut, built, merged or dropped, and all nodes list the same
    * blocks.
    */
-  public void awaitSettledBlocks(List<NodeProcess> nodes) {
+  public void awaitSettledBlocks() {
     Awaitility.await("all nodes have the same blocks")
         .atMost(SETTLED_MAX)
         .pollInterval(Duration.ofMillis(250))
@@ -115,20 +114,20 @@ public final class Observations {
         .ignoreExceptionsInstanceOf(IOException.class)
         .until(() -> {
           Set<String> answers = new HashSet<>();
-          for (NodeProcess node : nodes) {
-            answers.add(NodeHttp.of(node, http).get(BLOCKS, "", DEADLINE).body());
+          for (NodeClient node : client.nodes()) {
+            answers.add(node.get(BLOCKS, "", DEADLINE).body());
           }
           return answers.size() == 1 && answers.iterator().next().contains(NOTHING_UNDER_WAY);
         });
   }
 
   /** Hashes the on-disk files of each block that a majority has certified. */
-  public void blocks(List<NodeProcess> nodes) throws IOException, InterruptedException {
-    for (NodeProcess node : nodes) {
-      Config listed = NodeHttp.of(node, http).get(BLOCKS, "", DEADLINE).json();
+  public void blocks() throws IOException, InterruptedException {
+    for (NodeClient node : client.nodes()) {
+      Config listed = node.get(BLOCKS, "", DEADLINE).json();
       for (Config block : listed.getConfigList("blocks")) {
         String ulid = block.getString("ulid");
-        Path directory = node.data().resolve("shard-0/blocks").resolve(ulid);
+        Path directory = node.process().data().resolve("shard-0/blocks").resolve(ulid);
         if (block.getBoolean("here") && block.hasPath("checksum") && Files.exists(directory)) {
           add(node.name(), "block " + ulid, hash(directory));
         }
@@ -149,32 +148,28 @@ public final class Observations {
   }
 
   /** Hashes the committed entries in the logs of stopped nodes, in fixed-size groups. */
-  public void logs(List<NodeProcess> nodes) throws IOException {
-    for (NodeProcess node : nodes) {
-      RaftLogFiles files = new RaftLogFiles(node.data());
+  public void logs() throws IOException {
+    for (NodeClient node : client.nodes()) {
+      RaftLogFiles files = new RaftLogFiles(node.process().data());
       long committed = files.commitMark();
-      Map<Long, MessageDigest> digests = new HashMap<>();
-      Map<Long, Integer> counts = new HashMap<>();
+      Map<Long, List<byte[]>> groups = new TreeMap<>();
       for (Path segment : files.segments()) {
         RaftLogFile log = RaftLogFile.read(segment);
         for (RaftLogFile.LogRecord each : log.records()) {
           if (each.index() <= committed) {
-            long group = each.index() / ENTRIES_TOGETHER;
-            digests.computeIfAbsent(group, g -> sha256()).update(log.bytes(each));
-            counts.merge(group, 1, Integer::sum);
+            long first = each.index() / ENTRIES_TOGETHER * ENTRIES_TOGETHER;
+            groups.computeIfAbsent(first, _ -> new ArrayList<>()).add(log.bytes(each));
           }
         }
       }
-      new TreeMap<>(digests)
-          .forEach((group, digest) -> {
-            if (counts.getOrDefault(group, 0) == ENTRIES_TOGETHER) {
-              String from = Long.toString(group * ENTRIES_TOGETHER);
-              add(
-                  node.name(),
-                  ENTRIES_TOGETHER + " log entries from " + from,
-                  HexFormat.of().formatHex(digest.digest()));
-            }
-          });
+      groups.forEach((first, entries) -> {
+        if (entries.size() == ENTRIES_TOGETHER) {
+          MessageDigest digest = sha256();
+          entries.forEach(digest::update);
+          String hash = HexFormat.of().formatHex(digest.digest());
+          add(node.name(), ENTRIES_TOGETHER + " log entries from " + first, hash);
+        }
+      });
     }
   }
 
@@ -187,11 +182,10 @@ public final class Observations {
   }
 
   /** Evaluates PromQL on each node, and with a model over the raw samples of the first node. */
-  public void queries(List<NodeProcess> nodes) throws IOException, InterruptedException {
-    List<TimeSeries> samples;
-    try (NodeReader reader = new NodeReader("model", nodes.getFirst().http())) {
-      samples = reader.read(CounterClient.query(), Consistency.LINEARIZABLE, DEADLINE).series();
-    }
+  public void queries() throws IOException, InterruptedException {
+    NodeClient first = client.nodes().getFirst();
+    List<TimeSeries> samples =
+        first.read(CounterClient.METRIC.query(), View.LINEARIZABLE, DEADLINE).series();
     long endMs =
         samples.stream()
             .flatMap(series -> series.samples().stream())
@@ -200,17 +194,13 @@ public final class Observations {
             .orElse(0);
     for (QueryModel model : QueryModel.ALL) {
       add("model", model.query(), text(model.evaluate(samples)));
-      for (NodeProcess node : nodes) {
-        NodeHttp.Answer answer =
-            NodeHttp.of(node, http)
-                .get(
-                    String.format(
-                        Locale.ROOT,
-                        "/api/v1/query?time=%d&query=%s",
-                        endMs / 1000 + 1,
-                        NodeHttp.encoded(model.query())),
-                    "",
-                    DEADLINE);
+      String path =
+          "/api/v1/query?time="
+              + (endMs / 1000 + 1)
+              + "&query="
+              + NodeClient.encoded(model.query());
+      for (NodeClient node : client.nodes()) {
+        NodeClient.Answer answer = node.get(path, "", DEADLINE);
         if (!answer.isOk()) {
           throw new IOException(node.name() + ": " + answer.status() + " " + answer.body());
         }
@@ -264,7 +254,7 @@ public final class Observations {
   }
 
   /** Measures the resource usage of node processes through {@code /proc}. */
-  record Usage(Recorder recorder) {
+  private static final class Usage {
 
     private static final int DESCRIPTORS_MAX = 600;
     private static final int LINES_PER_MINUTE_MAX = 600;
@@ -277,22 +267,21 @@ public final class Observations {
 
     private static final double NS_PER_MINUTE = 60e9;
 
-    void measure(List<NodeProcess> nodes) throws IOException {
-      for (NodeProcess node : nodes) {
-        Path process = Path.of("/proc", Long.toString(node.pid()));
-        add(node, "deleted files still in use", awaitFewestDeleted(process), 0);
-        add(node, "open files and connections", descriptors(process).size(), DESCRIPTORS_MAX);
-        add(node, "MiB of memory", anonymousMib(process), MEMORY_MAX_MIB);
-        double minutes = recorder.nowNs() / NS_PER_MINUTE;
-        long lines = (long) (node.output().lines().count() / Math.max(1, minutes));
-        add(node, "lines logged a minute", lines, LINES_PER_MINUTE_MAX);
-      }
+    private Usage() {}
+
+    static List<Measured> measure(NodeProcess node, Recorder recorder) throws IOException {
+      Path process = Path.of("/proc", Long.toString(node.pid()));
+      return List.of(
+          new Measured("deleted files still in use", awaitFewestDeleted(process), 0),
+          new Measured("open files and connections", descriptors(process).size(), DESCRIPTORS_MAX),
+          new Measured("MiB of memory", anonymousMib(process), MEMORY_MAX_MIB),
+          new Measured(
+              "lines logged a minute", linesPerMinute(node, recorder), LINES_PER_MINUTE_MAX));
     }
 
-    private void add(NodeProcess node, String subject, long value, long max) {
-      long nowNs = recorder.nowNs();
-      Action measured = new Action.Measured(subject, value, max);
-      recorder.add(new Operation("observer", measured, Outcome.OK, nowNs, nowNs, node.name(), ""));
+    private static long linesPerMinute(NodeProcess node, Recorder recorder) {
+      double minutes = recorder.nowNs() / NS_PER_MINUTE;
+      return (long) (node.output().lines().count() / Math.max(1, minutes));
     }
 
     private static long awaitFewestDeleted(Path process) throws IOException {

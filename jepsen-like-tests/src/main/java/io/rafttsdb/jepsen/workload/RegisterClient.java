@@ -1,112 +1,54 @@
 package io.rafttsdb.jepsen.workload;
 
-import io.rafttsdb.client.Consistency;
-import io.rafttsdb.client.Matcher;
-import io.rafttsdb.client.ReadQuery;
 import io.rafttsdb.client.RemoteWriteRequest;
 import io.rafttsdb.client.Sample;
-import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.jepsen.history.Action;
+import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.random.RandomGenerator;
 
-/** Writes and reads the current register on random nodes. */
-final class RegisterClient implements Worker {
+/**
+ * Writes and reads the current register on random nodes. A register is a series that several
+ * clients write to and read the newest sample of.
+ */
+record RegisterClient(Client client, Registers registers) implements Worker {
 
+  static final Metric METRIC = new Metric("jepsen_register");
   private static final Duration DEADLINE = Duration.ofSeconds(5);
-
-  /** A node, to write to and to read from. */
-  record Node(WriteCall write, NodeReader read) {}
-
-  private final Registers registers;
-  private final List<Node> nodes;
-  private final ClientRecorder recorder;
-  private final RandomGenerator random;
-
-  RegisterClient(
-      Registers registers, List<Node> nodes, ClientRecorder recorder, RandomGenerator random) {
-    this.registers = registers;
-    this.nodes = nodes;
-    this.recorder = recorder;
-    this.random = random;
-  }
 
   @Override
   public void step() throws InterruptedException {
-    Node node = nodes.get(random.nextInt(nodes.size()));
-    if (random.nextInt(3) == 0) {
-      write(node);
+    NodeClient node = client.anyNode();
+    if (client.random().nextInt(3) == 0) {
+      write(node, registers.next(), registers.nextTimeMs());
     } else {
-      read(node);
+      int key = registers.current();
+      client.read(node, new Action.ReadRegister(key, 0), () -> read(node, key));
     }
   }
 
-  private void write(Node node) throws InterruptedException {
-    Register register = registers.next();
-    long timeMs = registers.nextTimeMs();
-    long startNs = recorder.nowNs();
-    WriteCall.Written written = node.write().write(register.request(timeMs), DEADLINE);
-    recorder.write(
-        node.read().node(), new Action.WriteRegister(register.key(), timeMs), startNs, written);
+  private void write(NodeClient node, int key, long timeMs) throws InterruptedException {
+    RemoteWriteRequest request =
+        METRIC.request(key, List.of(Sample.of(timeMs, valueAt(key, timeMs))));
+    client.write(node, new Action.WriteRegister(key, timeMs), () -> node.write(request, DEADLINE));
   }
 
-  private void read(Node node) throws InterruptedException {
-    Register register = registers.current();
-    recorder.read(
-        node.read().node(),
-        new Action.ReadRegister(register.key(), 0),
-        () -> {
-          long foundMs =
-              register.newestMs(
-                  node.read().read(register.query(), Consistency.LINEARIZABLE, DEADLINE).series());
-          return new Action.ReadRegister(register.key(), foundMs);
-        });
+  private static Action read(NodeClient node, int key) throws IOException, InterruptedException {
+    List<Sample> found = METRIC.read(node, key, DEADLINE);
+    if (found.isEmpty()) {
+      return new Action.ReadRegister(key, 0);
+    }
+    Sample newest = found.getLast();
+    if (newest.value() != valueAt(key, newest.timestampMs())) {
+      throw new IllegalStateException("register " + key + " has a value nobody wrote: " + newest);
+    }
+    return new Action.ReadRegister(key, newest.timestampMs());
   }
 
-  @Override
-  public void close() {
-    nodes.forEach(node -> node.read().close());
-  }
-
-  /** A series that several clients write to and read the newest sample of. */
-  record Register(int key) {
-
-    private static final String METRIC = "jepsen_register";
-
-    RemoteWriteRequest request(long timeMs) {
-      Map<String, String> labels =
-          Map.of(TimeSeries.METRIC_NAME, METRIC, "key", Integer.toString(key));
-      return RemoteWriteRequest.of(List.of(TimeSeries.of(labels, timeMs, valueAt(timeMs))));
-    }
-
-    ReadQuery query() {
-      return new ReadQuery(
-          0,
-          Long.MAX_VALUE / 2,
-          List.of(
-              Matcher.equal(TimeSeries.METRIC_NAME, METRIC),
-              Matcher.equal("key", Integer.toString(key))));
-    }
-
-    /** The timestamp of the newest sample, or 0 if there is none. */
-    long newestMs(List<TimeSeries> found) {
-      if (found.isEmpty() || found.getFirst().samples().isEmpty()) {
-        return 0;
-      }
-      Sample newest = found.getFirst().samples().getLast();
-      if (newest.value() != valueAt(newest.timestampMs())) {
-        throw new IllegalStateException("register " + key + " has a value nobody wrote: " + newest);
-      }
-      return newest.timestampMs();
-    }
-
-    private double valueAt(long timeMs) {
-      return timeMs * 31.0 + key;
-    }
+  private static double valueAt(int key, long timeMs) {
+    return timeMs * 31.0 + key;
   }
 
   /**
@@ -125,13 +67,13 @@ final class RegisterClient implements Worker {
       this.clock = clock;
     }
 
-    Register current() {
-      return new Register((int) (writes.get() / WRITES_PER_KEY));
+    int current() {
+      return (int) (writes.get() / WRITES_PER_KEY);
     }
 
-    /** The register of the next write. */
-    Register next() {
-      return new Register((int) (writes.getAndIncrement() / WRITES_PER_KEY));
+    /** The key of the next write. */
+    int next() {
+      return (int) (writes.getAndIncrement() / WRITES_PER_KEY);
     }
 
     /** A unique, strictly increasing timestamp. */

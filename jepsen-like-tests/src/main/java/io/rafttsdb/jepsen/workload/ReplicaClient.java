@@ -1,20 +1,18 @@
 package io.rafttsdb.jepsen.workload;
 
-import io.rafttsdb.client.Consistency;
-import io.rafttsdb.client.Matcher;
-import io.rafttsdb.client.ReadQuery;
 import io.rafttsdb.client.RemoteWriteRequest;
 import io.rafttsdb.client.Sample;
 import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.jepsen.history.Action;
+import io.rafttsdb.jepsen.history.Action.View;
 import io.rafttsdb.jepsen.history.History.Operation.Outcome;
+import io.rafttsdb.jepsen.workload.WriteCall.Written;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.random.RandomGenerator;
 
 /**
  * One replica of an HA pair. Like Prometheus, it scrapes at a fixed interval, sends in order and
@@ -24,6 +22,12 @@ final class ReplicaClient implements Worker {
 
   static final int REPLICAS = 2;
 
+  private static final Metric METRIC = new Metric("jepsen_replicas");
+
+  /** Of the stored series. A sample's value is its time. */
+  private static final Map<String, String> LABELS =
+      Map.of(TimeSeries.METRIC_NAME, METRIC.name(), "cluster", "jepsen");
+
   private static final Duration DEADLINE = Duration.ofSeconds(5);
 
   /** Each replica dies once per period of this length. */
@@ -32,10 +36,7 @@ final class ReplicaClient implements Worker {
   private static final long DEAD_MS = 8_000;
 
   private final int number;
-  private final List<NodeHttp> nodes;
-  private final ClientRecorder recorder;
-  private final InstantSource clock;
-  private final RandomGenerator random;
+  private final Client client;
   private final List<Long> unsent = new ArrayList<>();
 
   /** Timestamp of the next sample, or 0 right after a start. */
@@ -44,22 +45,14 @@ final class ReplicaClient implements Worker {
   /**
    * @param number the replica's number, counting from 0
    */
-  ReplicaClient(
-      int number,
-      List<NodeHttp> nodes,
-      ClientRecorder recorder,
-      InstantSource clock,
-      RandomGenerator random) {
+  ReplicaClient(Client client, int number) {
+    this.client = client;
     this.number = number;
-    this.nodes = nodes;
-    this.recorder = recorder;
-    this.clock = clock;
-    this.random = random;
   }
 
   @Override
   public void step() throws InterruptedException {
-    long nowMs = clock.millis();
+    long nowMs = client.clock().millis();
     if (isDead(nowMs)) {
       unsent.clear();
       dueMs = 0;
@@ -69,12 +62,9 @@ final class ReplicaClient implements Worker {
     if (unsent.isEmpty()) {
       return;
     }
-    NodeHttp node = nodes.get(random.nextInt(nodes.size()));
-    List<Long> timesMs = List.copyOf(unsent);
-    long startNs = recorder.nowNs();
-    WriteCall.Written written =
-        node.write().write(ReplicaSeries.request("replica" + number, timesMs), DEADLINE);
-    recorder.write(node.name(), new Action.WriteReplica(number, timesMs), startNs, written);
+    NodeClient node = client.anyNode();
+    Action action = new Action.WriteReplica(number, List.copyOf(unsent));
+    Written written = client.write(node, action, () -> node.write(request(), DEADLINE));
     if (written.outcome() == Outcome.OK || written.isRefused()) {
       unsent.clear();
     }
@@ -96,42 +86,29 @@ final class ReplicaClient implements Worker {
     }
   }
 
-  /** The series that two replicas write. A sample's value is its time. */
-  static final class ReplicaSeries {
+  private RemoteWriteRequest request() {
+    Map<String, String> labels = new HashMap<>(LABELS);
+    labels.put("__replica__", "replica" + number);
+    List<Sample> samples = unsent.stream().map(each -> Sample.of(each, each)).toList();
+    return RemoteWriteRequest.of(List.of(new TimeSeries(labels, samples)));
+  }
 
-    private static final String METRIC = "jepsen_replicas";
-    private static final String CLUSTER = "jepsen";
-
-    private ReplicaSeries() {}
-
-    static RemoteWriteRequest request(String replica, List<Long> timesMs) {
-      Map<String, String> labels =
-          Map.of(TimeSeries.METRIC_NAME, METRIC, "cluster", CLUSTER, "__replica__", replica);
-      List<Sample> samples = timesMs.stream().map(each -> Sample.of(each, each)).toList();
-      return RemoteWriteRequest.of(List.of(new TimeSeries(labels, samples)));
-    }
-
-    /** Reads the series from a node's local state. */
-    static Action read(NodeReader node, Duration deadline)
-        throws IOException, InterruptedException {
-      ReadQuery query =
-          new ReadQuery(
-              0, Long.MAX_VALUE / 2, List.of(Matcher.equal(TimeSeries.METRIC_NAME, METRIC)));
-      List<Long> timesMs = new ArrayList<>();
-      List<String> wrong = new ArrayList<>();
-      for (TimeSeries series : node.read(query, Consistency.STALE, deadline).series()) {
-        if (!series.labels().equals(Map.of(TimeSeries.METRIC_NAME, METRIC, "cluster", CLUSTER))) {
-          wrong.add("nobody writes the series " + series.labels());
-        }
-        for (Sample sample : series.samples()) {
-          if (sample.value() == sample.timestampMs()) {
-            timesMs.add(sample.timestampMs());
-          } else {
-            wrong.add("another value at " + sample);
-          }
+  /** Reads the series from a node's local state. */
+  static Action read(NodeClient node, Duration deadline) throws IOException, InterruptedException {
+    List<Long> timesMs = new ArrayList<>();
+    List<String> wrong = new ArrayList<>();
+    for (TimeSeries series : node.read(METRIC.query(), View.SETTLED, deadline).series()) {
+      if (!series.labels().equals(LABELS)) {
+        wrong.add("nobody writes the series " + series.labels());
+      }
+      for (Sample sample : series.samples()) {
+        if (sample.value() == sample.timestampMs()) {
+          timesMs.add(sample.timestampMs());
+        } else {
+          wrong.add("another value at " + sample);
         }
       }
-      return new Action.ReadReplicas(timesMs, wrong);
     }
+    return new Action.ReadReplicas(timesMs, wrong);
   }
 }

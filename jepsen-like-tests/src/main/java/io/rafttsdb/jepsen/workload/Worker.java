@@ -1,11 +1,8 @@
 package io.rafttsdb.jepsen.workload;
 
 /** A client with at most one operation under way. */
-public interface Worker extends AutoCloseable {
+interface Worker {
 
   /** Does the next operation and records it. */
   void step() throws InterruptedException;
-
-  @Override
-  default void close() {}
 }

@@ -2,7 +2,6 @@ package io.rafttsdb.jepsen.workload;
 
 import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.jepsen.Cluster;
-import io.rafttsdb.jepsen.NodeProcess;
 import io.rafttsdb.jepsen.history.Recorder;
 import io.rafttsdb.jepsen.workload.BatchSeries.BatchReader;
 import io.rafttsdb.jepsen.workload.BatchSeries.BatchWriter;
@@ -44,21 +43,25 @@ public final class Workloads implements AutoCloseable {
 
   private static final int READERS = 3;
   private static final int REGISTER_CLIENTS = 5;
-  private static final int COUNTER_CLIENTS = 3;
+
   private static final int DUEL_CLIENTS = 3;
   private static final Duration DUEL_PAUSE = Duration.ofMillis(300);
   private static final Duration BACKUP_PAUSE = Duration.ofSeconds(15);
   private static final Duration WRITE_PAUSE = Duration.ofMillis(40);
   private static final Duration READ_PAUSE = Duration.ofMillis(120);
 
-  private final Cluster cluster;
   private final Recorder recorder;
-  private final Load load = new Load();
+  private final InstantSource clock;
+  private final SplittableRandom random;
+  private final CountDownLatch stopped = new CountDownLatch(1);
+  private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+  private final List<Future<?>> running = new ArrayList<>();
   private final HttpClient http =
       HttpClient.newBuilder()
           .version(HttpClient.Version.HTTP_1_1)
           .connectTimeout(Duration.ofSeconds(1))
           .build();
+  private final List<NodeClient> nodes;
   private final RaftTsdbClient library;
   private final Set<Integer> deletable = ConcurrentHashMap.newKeySet();
   private final BackupClient backups;
@@ -71,79 +74,67 @@ public final class Workloads implements AutoCloseable {
    */
   public Workloads(
       Cluster cluster, Recorder recorder, InstantSource clock, Path directory, long seed) {
-    this.cluster = cluster;
     this.recorder = recorder;
+    this.clock = clock;
+    this.random = new SplittableRandom(seed);
+    this.nodes =
+        cluster.nodes().stream().map(node -> new NodeClient(node.name(), node, http)).toList();
     this.library = cluster.client();
-    SplittableRandom random = new SplittableRandom(seed);
     for (int i = 0; i < WRITE_CLIENTS; i++) {
-      List<BatchWriter.NamedCall> calls =
-          i == 0
-              ? List.of(new BatchWriter.NamedCall("", WriteCall.of(library)))
-              : cluster.nodes().stream()
-                  .map(node -> new BatchWriter.NamedCall(node.name(), once(node)))
-                  .toList();
-      List<BatchSeries> writers =
-          IntStream.range(i * WRITERS_PER_CLIENT, (i + 1) * WRITERS_PER_CLIENT)
-              .mapToObj(BatchSeries::new)
-              .toList();
-      InstantSource own = i < WRITE_CLIENTS - 1 ? clock : () -> clock.instant().minus(BEHIND);
-      load.start(
-          new BatchWriter(
-              writers, calls, new ClientRecorder("writer " + i, recorder), own, random.split()),
-          WRITE_PAUSE);
+      start(batchWriter(i), WRITE_PAUSE);
     }
     for (int i = 0; i < READERS; i++) {
-      load.start(
-          new BatchReader(
-              WRITERS,
-              readers(),
-              new ClientRecorder("reader " + i, recorder),
-              clock,
-              random.split()),
-          READ_PAUSE);
+      start(new BatchReader(client("reader " + i)), READ_PAUSE);
     }
     Registers registers = new Registers(clock);
     for (int i = 0; i < REGISTER_CLIENTS; i++) {
-      load.start(register("register client " + i, registers, random.split()), READ_PAUSE);
+      start(new RegisterClient(client("register client " + i), registers), READ_PAUSE);
     }
-    for (int i = 0; i < COUNTER_CLIENTS; i++) {
-      ClientRecorder client = new ClientRecorder("counter client " + i, recorder);
-      load.start(
-          new CounterClient(i, COUNTER_CLIENTS, https(), client, clock, random.split()),
-          READ_PAUSE);
+    for (int i = 0; i < CounterClient.COUNTERS; i++) {
+      start(new CounterClient(client("counter client " + i), i), READ_PAUSE);
     }
     for (int i = 1; i <= DUEL_CLIENTS; i++) {
-      ClientRecorder client = new ClientRecorder("rival " + i, recorder);
-      load.start(new DuelClient(i, pairs(), client, clock, random.split()), DUEL_PAUSE);
+      start(new DuelClient(client("rival " + i), i), DUEL_PAUSE);
     }
-    load.start(
-        new DeleteClient(
-            pairs(), deletable, new ClientRecorder("deleter", recorder), clock, random.split()),
-        DUEL_PAUSE);
-    backups =
-        new BackupClient(cluster.nodes(), http, directory, recorder, deletable, random.split());
-    load.start(backups, BACKUP_PAUSE);
-    observations = new Observations(recorder, http, random.split());
+    start(new DeleteClient(client("deleter"), deletable), DUEL_PAUSE);
+    backups = new BackupClient(client("backups"), directory, deletable);
+    start(backups, BACKUP_PAUSE);
+    observations = new Observations(client("observer"));
     for (int i = 0; i < ReplicaClient.REPLICAS; i++) {
-      ClientRecorder client = new ClientRecorder("replica " + i, recorder);
-      load.start(new ReplicaClient(i, https(), client, clock, random.split()), READ_PAUSE);
+      start(new ReplicaClient(client("replica " + i), i), READ_PAUSE);
     }
   }
 
-  private List<NodeHttp> https() {
-    return cluster.nodes().stream().map(node -> NodeHttp.of(node, http)).toList();
+  private Client client(String name) {
+    return new Client(name, nodes, recorder, clock, random.split());
   }
 
-  private List<DuelClient.Node> pairs() {
-    return cluster.nodes().stream()
-        .map(node ->
-            new DuelClient.Node(NodeHttp.of(node, http), new NodeReader(node.name(), node.http())))
-        .toList();
+  private Worker batchWriter(int number) {
+    List<BatchSeries> writers =
+        IntStream.range(number * WRITERS_PER_CLIENT, (number + 1) * WRITERS_PER_CLIENT)
+            .mapToObj(BatchSeries::new)
+            .toList();
+    InstantSource own = number < WRITE_CLIENTS - 1 ? clock : () -> clock.instant().minus(BEHIND);
+    return new BatchWriter(
+        new Client("writer " + number, nodes, recorder, own, random.split()),
+        writers,
+        number == 0 ? List.of(new WriteCall.Library(library)) : nodes);
+  }
+
+  /** Runs a client, with a pause after each operation, until it is stopped. */
+  private void start(Worker worker, Duration pause) {
+    running.add(
+        threads.submit(() -> {
+          do {
+            worker.step();
+          } while (!stopped.await(pause.toMillis(), TimeUnit.MILLISECONDS));
+          return null;
+        }));
   }
 
   /** Reads of everything, for when the load has stopped. */
   public LastReads lastReads() {
-    return new LastReads(recorder, deletable);
+    return new LastReads(nodes, recorder, deletable);
   }
 
   public Observations observations() {
@@ -154,70 +145,24 @@ public final class Workloads implements AutoCloseable {
     return backups.last();
   }
 
-  private RegisterClient register(String name, Registers registers, SplittableRandom random) {
-    List<RegisterClient.Node> nodes = new ArrayList<>();
-    for (NodeProcess node : cluster.nodes()) {
-      nodes.add(new RegisterClient.Node(once(node), new NodeReader(node.name(), node.http())));
-    }
-    return new RegisterClient(registers, nodes, new ClientRecorder(name, recorder), random);
-  }
-
-  private WriteCall once(NodeProcess node) {
-    return WriteCall.once(http, node.http());
-  }
-
-  private List<NodeReader> readers() {
-    return cluster.nodes().stream().map(node -> new NodeReader(node.name(), node.http())).toList();
-  }
-
-  /** Lets every client finish its current operation. */
+  /** Lets every client finish its current operation. Throws if a client has failed. */
   public void stop() throws InterruptedException {
-    load.stop();
+    stopped.countDown();
+    for (Future<?> client : running) {
+      try {
+        client.get();
+      } catch (ExecutionException e) {
+        throw new IllegalStateException("a client failed", e.getCause());
+      }
+    }
   }
 
   @Override
   public void close() {
-    load.close();
+    stopped.countDown();
+    threads.shutdownNow();
+    nodes.forEach(NodeClient::close);
     library.close();
     http.shutdownNow();
-  }
-
-  /** Runs clients until they are stopped. */
-  static final class Load implements AutoCloseable {
-
-    private final CountDownLatch stopped = new CountDownLatch(1);
-    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
-    private final List<Future<?>> clients = new ArrayList<>();
-
-    /** Starts a client that pauses after each operation. */
-    void start(Worker worker, Duration pause) {
-      clients.add(
-          threads.submit(() -> {
-            try (worker) {
-              do {
-                worker.step();
-              } while (!stopped.await(pause.toMillis(), TimeUnit.MILLISECONDS));
-            }
-            return null;
-          }));
-    }
-
-    /** Lets every client finish its current operation. Throws if a client has failed. */
-    void stop() throws InterruptedException {
-      stopped.countDown();
-      for (Future<?> client : clients) {
-        try {
-          client.get();
-        } catch (ExecutionException e) {
-          throw new IllegalStateException("a client failed", e.getCause());
-        }
-      }
-    }
-
-    @Override
-    public void close() {
-      stopped.countDown();
-      threads.shutdownNow();
-    }
   }
 }
