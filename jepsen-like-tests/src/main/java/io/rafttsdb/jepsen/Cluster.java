@@ -123,21 +123,17 @@ public final class Cluster implements AutoCloseable {
 
   /** Waits until a running node is the leader and is ready. */
   public NodeProcess awaitLeader() {
-    List<NodeProcess> found = new ArrayList<>();
     try {
-      Awaitility.await()
+      return Awaitility.await()
           .atMost(LEADER_MAX)
           .pollInterval(Duration.ofMillis(50))
-          .until(() -> {
-            Optional<NodeProcess> leader =
-                nodes.stream().filter(n -> n.isRunning() && n.isLeader()).findFirst();
-            leader.ifPresent(found::add);
-            return leader.isPresent();
-          });
+          .until(
+              () -> nodes.stream().filter(n -> n.isRunning() && n.isLeader()).findFirst(),
+              Optional::isPresent)
+          .orElseThrow();
     } catch (ConditionTimeoutException e) {
       throw new AssertionError("no leader within " + LEADER_MAX + "\n" + describe(), e);
     }
-    return found.getLast();
   }
 
   /** Sends SIGKILL to all nodes in quick succession and waits for them to exit. */

@@ -23,12 +23,10 @@ public record RaftLogFiles(Path data) {
 
   /** Index of the first entry that the log still has. */
   public long firstIndex() throws IOException {
-    return files().stream()
-        .map(file -> SEGMENT.matcher(file.getFileName().toString()))
-        .filter(Matcher::matches)
-        .mapToLong(name -> Long.parseLong(name.group(1)))
-        .min()
-        .orElseThrow(() -> new IOException("no log segment in " + data));
+    return firstIndex(
+        segments().stream()
+            .findFirst()
+            .orElseThrow(() -> new IOException("no log segment in " + data)));
   }
 
   /** Index of the last entry that a stopped node has. */

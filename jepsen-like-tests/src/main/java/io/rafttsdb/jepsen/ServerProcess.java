@@ -104,16 +104,10 @@ public class ServerProcess implements AutoCloseable {
 
   /** Waits until the process ends by itself. Returns its exit code. */
   public int awaitExit() {
-    Process current = started();
-    try {
-      if (!current.waitFor(EXIT_MAX.toMillis(), TimeUnit.MILLISECONDS)) {
-        throw new AssertionError("still running after " + EXIT_MAX + ": " + describe());
-      }
-      return current.exitValue();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted", e);
+    if (!endsWithin(EXIT_MAX)) {
+      throw new AssertionError("still running after " + EXIT_MAX + ": " + describe());
     }
+    return started().exitValue();
   }
 
   /** Waits until the output, including that of earlier starts, contains the text. */

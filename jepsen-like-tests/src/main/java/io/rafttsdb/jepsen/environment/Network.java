@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -13,7 +12,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 
 /**
  * A virtual network: each node has its own network namespace, the clients use that of this process,
@@ -58,13 +56,13 @@ public final class Network {
 
   /** Creates the bridge and attaches the clients. */
   public Network() {
-    ip("link set lo up");
-    ip("link add " + BRIDGE + " type bridge stp_state 0 forward_delay 0");
-    ip("link set " + BRIDGE + " up");
-    ip("link add clients0 type veth peer name clients1");
-    ip("link set clients0 master " + BRIDGE + " up");
-    ip("addr add " + SUBNET + CLIENTS_HOST + "/24 dev clients1");
-    ip("link set clients1 up");
+    run("ip link set lo up");
+    run("ip link add " + BRIDGE + " type bridge stp_state 0 forward_delay 0");
+    run("ip link set " + BRIDGE + " up");
+    run("ip link add clients0 type veth peer name clients1");
+    run("ip link set clients0 master " + BRIDGE + " up");
+    run("ip addr add " + SUBNET + CLIENTS_HOST + "/24 dev clients1");
+    run("ip link set clients1 up");
     ports.put(Link.CLIENTS, "clients0");
     Shell.run(TABLE, List.of("nft", "-f", "-"));
   }
@@ -79,12 +77,12 @@ public final class Network {
 
   private void add(String node, int number) {
     String port = "port" + number;
-    ip("netns add " + node);
-    ip("link add " + port + " type veth peer name eth0 netns " + node);
-    ip("link set " + port + " master " + BRIDGE + " up");
-    ip("-n " + node + " addr add " + SUBNET + number + "/24 dev eth0");
-    ip("-n " + node + " link set eth0 up");
-    ip("-n " + node + " link set lo up");
+    run("ip netns add " + node);
+    run("ip link add " + port + " type veth peer name eth0 netns " + node);
+    run("ip link set " + port + " master " + BRIDGE + " up");
+    run("ip -n " + node + " addr add " + SUBNET + number + "/24 dev eth0");
+    run("ip -n " + node + " link set eth0 up");
+    run("ip -n " + node + " link set lo up");
     ports.put(node, port);
   }
 
@@ -96,19 +94,23 @@ public final class Network {
     return List.of("nsenter", "--net=/run/netns/" + node);
   }
 
+  /** Runs a command, whose words are separated by spaces, in a node's namespace. */
+  public static void runAt(String node, String command) {
+    run(String.join(" ", at(node)) + " " + command);
+  }
+
   /** Replaces the set of links that fail in the given way. */
   public void set(Harm harm, Collection<Link> links) {
-    StringBuilder script = new StringBuilder("flush set bridge faults " + harm.set() + "\n");
+    String script = "flush set bridge faults " + harm.set() + "\n";
     if (!links.isEmpty()) {
-      script.append("add element bridge faults ").append(harm.set()).append(" { ");
-      script.append(
+      List<String> pairs =
           links.stream()
-              .map(link ->
-                  String.format(Locale.ROOT, "\"%s\" . \"%s\"", port(link.from()), port(link.to())))
-              .collect(Collectors.joining(", ")));
-      script.append(" }\n");
+              .map(link -> "\"" + port(link.from()) + "\" . \"" + port(link.to()) + "\"")
+              .toList();
+      script +=
+          "add element bridge faults " + harm.set() + " { " + String.join(", ", pairs) + " }\n";
     }
-    Shell.run(script.toString(), List.of("nft", "-f", "-"));
+    Shell.run(script, List.of("nft", "-f", "-"));
   }
 
   /** The number of frames dropped so far by this kind of failure. */
@@ -134,17 +136,11 @@ public final class Network {
 
   /** Delays, reorders and sometimes duplicates the frames that a node sends. */
   public Detour detour(String node, Path directory, long seed) throws IOException {
-    return new Detour(port(node), BRIDGE, directory, seed);
+    return new Detour(port(node), directory, seed);
   }
 
-  static void ip(String arguments) {
-    Shell.run("", command("ip", arguments));
-  }
-
-  static List<String> command(String program, String arguments) {
-    List<String> command = new ArrayList<>(List.of(program));
-    command.addAll(List.of(arguments.split(" ")));
-    return command;
+  private static void run(String command) {
+    Shell.run(command.split(" "));
   }
 
   /** A directed link between two nodes, or between a node and the clients. */
@@ -171,7 +167,7 @@ public final class Network {
      *
      * @param port the bridge port on which the node's frames arrive
      */
-    Detour(String port, String bridge, Path directory, long seed) throws IOException {
+    Detour(String port, Path directory, long seed) throws IOException {
       this.port = port;
       Path compiled = Shell.compile("detour.c", Files.createDirectories(directory), DEVICE);
       Path log = directory.resolve("detour.log");
@@ -182,15 +178,15 @@ public final class Network {
       try {
         program.awaitOutput("device", SEEN_MAX);
         // Frames to the node still go through its own port.
-        ip("link set " + DEVICE + " master " + bridge);
-        ip(
-            "link set "
+        run("ip link set " + DEVICE + " master " + BRIDGE);
+        run(
+            "ip link set "
                 + DEVICE
                 + " type bridge_slave learning off flood off mcast_flood off bcast_flood off");
-        ip("link set " + DEVICE + " up");
-        tc("qdisc add dev " + port + " clsact");
-        tc(
-            "filter add dev "
+        run("ip link set " + DEVICE + " up");
+        run("tc qdisc add dev " + port + " clsact");
+        run(
+            "tc filter add dev "
                 + port
                 + " ingress protocol all u32 match u32 0 0 action mirred egress redirect dev "
                 + DEVICE);
@@ -201,14 +197,10 @@ public final class Network {
       }
     }
 
-    private static void tc(String arguments) {
-      Shell.run("", command("tc", arguments));
-    }
-
     /** Restores the direct path. Frames in flight are lost. */
     @Override
     public void close() {
-      Shell.attempt("", command("tc", "qdisc del dev " + port + " clsact"));
+      Shell.attempt("", List.of("tc", "qdisc", "del", "dev", port, "clsact"));
       program.close();
     }
   }

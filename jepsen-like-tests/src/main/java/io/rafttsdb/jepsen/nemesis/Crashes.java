@@ -1,6 +1,7 @@
 package io.rafttsdb.jepsen.nemesis;
 
 import io.rafttsdb.jepsen.NodeProcess;
+import io.rafttsdb.jepsen.environment.CpuLimit;
 import io.rafttsdb.jepsen.environment.Disks;
 import io.rafttsdb.jepsen.environment.Machine.Means;
 import io.rafttsdb.jepsen.nemesis.Fault.Group;
@@ -8,8 +9,13 @@ import io.rafttsdb.jepsen.nemesis.Fault.Remedy;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** Process faults: kills, pauses and power losses. */
+/** Process faults: kills, pauses, power losses and starvation. */
 final class Crashes {
+
+  static final Fault STARVATION =
+      new Fault("leader-without-cpu", Group.LOAD, Means.LIMITS, 1, Crashes::starveLeader);
+
+  private static final int CPU_LEFT_PERCENT = 5;
 
   /** Chooses the affected nodes. */
   @FunctionalInterface
@@ -85,6 +91,10 @@ final class Crashes {
       node.kill();
     }
     return node::start;
+  }
+
+  private static Remedy starveLeader(Scene scene, RandomGenerator random) {
+    return CpuLimit.of(scene.leader().pid(), CPU_LEFT_PERCENT)::close;
   }
 
   /** Cuts the power: whatever was not fsynced is lost. */

@@ -13,7 +13,7 @@ public final class Faults {
               DiskFaults.all(),
               Damages.all(),
               Clocks.all(),
-              Starvation.all(),
+              List.of(Crashes.STARVATION),
               Members.all())
           .flatMap(List::stream)
           .toList();

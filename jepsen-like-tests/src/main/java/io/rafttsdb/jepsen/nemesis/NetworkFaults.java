@@ -3,14 +3,12 @@ package io.rafttsdb.jepsen.nemesis;
 import io.rafttsdb.jepsen.NodeProcess;
 import io.rafttsdb.jepsen.environment.Machine.Means;
 import io.rafttsdb.jepsen.environment.Network;
-import io.rafttsdb.jepsen.environment.Network.Detour;
 import io.rafttsdb.jepsen.environment.Network.Harm;
 import io.rafttsdb.jepsen.environment.Network.Link;
-import io.rafttsdb.jepsen.environment.Shell;
 import io.rafttsdb.jepsen.nemesis.Fault.Group;
 import io.rafttsdb.jepsen.nemesis.Fault.Remedy;
+import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
@@ -158,22 +156,19 @@ final class NetworkFaults {
 
   /** Throttles the leader to 512 kbit/s, which is less than the load needs. */
   private static Remedy narrow(Scene scene, RandomGenerator random) {
-    List<String> device = List.of("dev", "eth0", "root");
+
     NodeProcess leader = scene.leader();
-    at(leader, "tc", "qdisc", "add", device, "tbf rate 512kbit burst 8kb latency 400ms");
-    return () -> at(leader, "tc", "qdisc", "del", device, "");
+    Network.runAt(
+        leader.name(), "tc qdisc add dev eth0 root tbf rate 512kbit burst 8kb latency 400ms");
+    return () -> Network.runAt(leader.name(), "tc qdisc del dev eth0 root");
   }
 
   /** Delays, reorders and sometimes duplicates what the leader sends. */
   private static Remedy detour(Scene scene, RandomGenerator random) throws Exception {
     NodeProcess leader = scene.leader();
-    Detour detour =
-        scene
-            .site()
-            .network()
-            .detour(
-                leader.name(), leader.data().resolveSibling("detour"), random.nextLong(1L << 31));
-    return detour::close;
+    Path directory = leader.data().resolveSibling("detour");
+    return scene.site().network().detour(leader.name(), directory, random.nextLong(1L << 31))
+        ::close;
   }
 
   /** Repeatedly resets all TCP connections of the leader. */
@@ -184,24 +179,8 @@ final class NetworkFaults {
         400,
         isOn -> {
           if (isOn) {
-            at(leader, "ss", "-K", "-t", List.of(), "state established");
+            Network.runAt(leader.name(), "ss -K -t state established");
           }
         });
-  }
-
-  private static void at(
-      NodeProcess node,
-      String program,
-      String first,
-      String second,
-      List<String> more,
-      String last) {
-    List<String> command = new ArrayList<>(Network.at(node.name()));
-    command.addAll(List.of(program, first, second));
-    command.addAll(more);
-    if (!last.isEmpty()) {
-      command.addAll(List.of(last.split(" ", -1)));
-    }
-    Shell.run("", command);
   }
 }

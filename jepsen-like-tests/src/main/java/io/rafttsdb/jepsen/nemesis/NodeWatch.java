@@ -13,12 +13,13 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -36,28 +37,23 @@ public final class NodeWatch implements AutoCloseable {
   private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
   private final CountDownLatch stopped = new CountDownLatch(1);
   private final Map<String, NodeState> latest = new ConcurrentHashMap<>();
-  private final List<NodeState> states = new ArrayList<>();
-  private final List<Future<?>> watchers = new ArrayList<>();
+  private final Queue<NodeState> states = new ConcurrentLinkedQueue<>();
 
   public NodeWatch(Cluster cluster, Recorder recorder) {
     this.recorder = recorder;
-    cluster.nodes().forEach(this::add);
+    cluster.nodes().forEach(this::poll);
   }
 
-  /** Starts polling another node. */
-  public void add(NodeProcess node) {
-    Future<?> watcher =
+  private void poll(NodeProcess node) {
+    Future<?> _ =
         threads.submit(() -> {
           while (!stopped.await(PERIOD.toMillis(), TimeUnit.MILLISECONDS)) {
             NodeState state = ask(node);
             latest.put(node.name(), state);
-            synchronized (states) {
-              states.add(state);
-            }
+            states.add(state);
           }
           return null;
         });
-    watchers.add(watcher);
   }
 
   private NodeState ask(NodeProcess node) throws InterruptedException {
@@ -99,15 +95,12 @@ public final class NodeWatch implements AutoCloseable {
 
   /** All answers so far. */
   public List<NodeState> states() {
-    synchronized (states) {
-      return List.copyOf(states);
-    }
+    return List.copyOf(states);
   }
 
   @Override
   public void close() {
     stopped.countDown();
-    watchers.forEach(watcher -> watcher.cancel(true));
     threads.shutdownNow();
     http.shutdownNow();
   }
