@@ -84,9 +84,8 @@ public class BlockBenchmark {
     WindowOfChunks window = new WindowOfChunks(SERIES, RANGE_MS);
     DevopsSeries.Values values = new DevopsSeries.Values(0, SERIES);
     for (int step = 0; step < STEPS; step++) {
-      values.step();
       for (int i = 0; i < SERIES; i++) {
-        window.append(i, START_MS + step * Workload.STEP_MS, values.get(i));
+        window.append(i, START_MS + step * Workload.STEP_MS, values.next(i));
       }
     }
     Ulid ulid = new Ulid(1, 0);

@@ -43,17 +43,18 @@ final class BlocksBenchmark {
   private static final long RANGE_MS = Settings.BLOCK_RANGE_DEFAULT_MS;
   private static final int STEPS_PER_RANGE = (int) (RANGE_MS / Workload.STEP_MS);
 
-  private final Options options;
+  private static final long MS_PER_HOUR = 3_600_000;
+
+  private final Workload workload;
   private final Path blocks;
   private final Compactor compactor;
-  private final long endMs;
+  private final long endMs = InstantSource.system().millis() / RANGE_MS * RANGE_MS;
   private long ulids;
 
-  private BlocksBenchmark(Options options, InstantSource clock) throws IOException {
-    this.options = options;
-    this.blocks = options.data().resolve("blocks");
+  private BlocksBenchmark(Workload workload, Path data) throws IOException {
+    this.workload = workload;
+    this.blocks = data.resolve("blocks");
     this.compactor = new Compactor(new LocalDisk(), blocks, Pace.UNBOUNDED);
-    this.endMs = clock.millis() / RANGE_MS * RANGE_MS;
     new LocalDisk().delete(blocks);
     Files.createDirectories(blocks);
   }
@@ -64,13 +65,25 @@ final class BlocksBenchmark {
    * @param arguments {@code --series N}, {@code --hours N}, {@code --data DIR}
    */
   public static void main(String[] arguments) throws Exception {
-    Options options = Options.parse(arguments);
-    new BlocksBenchmark(options, InstantSource.system()).run();
+    Arguments given = Arguments.parse(arguments, "--series", "--hours", "--data");
+    int series = given.number("--series", 10_000);
+    int hours = given.number("--hours", 12);
+    if (series < 1 || series % Workload.SAMPLES_PER_REQUEST != 0 || hours < 2 || hours % 2 != 0) {
+      throw new IllegalArgumentException(
+          "%d series for %d hours, expected a multiple of %d for an even number of hours"
+              .formatted(series, hours, Workload.SAMPLES_PER_REQUEST));
+    }
+    System.out.printf(Locale.ROOT, "%,d series, %d hours%n", series, hours);
+    Workload workload =
+        new Workload("blocks", series, (int) (hours * MS_PER_HOUR / Workload.STEP_MS));
+    Path data = given.path("--data", "data");
+    BlocksBenchmark benchmark = new BlocksBenchmark(workload, data);
+    benchmark.run();
+    benchmark.runPrometheus(data);
   }
 
   private void run() throws IOException, InterruptedException {
-    long startMs = endMs - options.steps() * Workload.STEP_MS;
-    System.out.printf(Locale.ROOT, "%,d series, %d hours%n", options.series(), options.hours());
+    long startMs = workload.startMs(Instant.ofEpochMilli(endMs));
     List<BlockMeta> metas = writeBlocks(startMs);
     BlockFigures written = BlockFigures.of(paths(metas));
     readBlocks("read", metas);
@@ -80,7 +93,37 @@ final class BlocksBenchmark {
     mergeOverlap(startMs);
     System.out.println(written.line("raft-tsdb, blocks of 2 h"));
     System.out.println(compacted.line("raft-tsdb, compacted"));
-    new PrometheusBlocks(options, endMs).run();
+  }
+
+  /**
+   * Remote-writes the samples to Prometheus, if it is installed, and measures the blocks of its
+   * snapshot.
+   */
+  private void runPrometheus(Path data) throws IOException, InterruptedException {
+    Contender prometheus = new Contender.Prometheus();
+    if (!prometheus.takesPart()) {
+      return;
+    }
+    try (RunningContender running = RunningContender.start(prometheus, data)) {
+      IngestRun.write(workload, running.url(), InstantSource.fixed(Instant.ofEpochMilli(endMs)));
+      URI snapshot = running.url().resolve("/api/v1/admin/tsdb/snapshot");
+      HttpRequest request = HttpRequest.newBuilder(snapshot).POST(BodyPublishers.noBody()).build();
+      HttpResponse<String> response =
+          HttpClient.newHttpClient().send(request, BodyHandlers.ofString());
+      if (response.statusCode() != 200) {
+        throw new IOException("snapshot: " + response.statusCode() + " " + response.body());
+      }
+      try (Stream<Path> files = Files.walk(running.data().resolve("data/snapshots"), 2)) {
+        List<Path> found =
+            files.filter(file -> Ulid.isUlid(String.valueOf(file.getFileName()))).toList();
+        System.out.println(BlockFigures.of(found).line("prometheus, its snapshot"));
+      }
+    }
+  }
+
+  private BlockMeta build(WindowOfChunks window, long fromMs)
+      throws IOException, InterruptedException {
+    return compactor.build(nextUlid(), window, fromMs, fromMs + RANGE_MS, List.of()).orElseThrow();
   }
 
   private Ulid nextUlid() {
@@ -95,8 +138,8 @@ final class BlocksBenchmark {
   /** The values of all series, in order. Prometheus is sent the same values. */
   private List<DevopsSeries.Values> values() {
     List<DevopsSeries.Values> groups = new ArrayList<>();
-    for (int first = 0; first < options.series(); first += Options.SAMPLES_PER_REQUEST) {
-      groups.add(new DevopsSeries.Values(first, Options.SAMPLES_PER_REQUEST));
+    for (int first = 0; first < workload.series(); first += Workload.SAMPLES_PER_REQUEST) {
+      groups.add(new DevopsSeries.Values(first, Workload.SAMPLES_PER_REQUEST));
     }
     return groups;
   }
@@ -105,16 +148,15 @@ final class BlocksBenchmark {
       WindowOfChunks window, List<DevopsSeries.Values> groups, long timestampMs) {
     int number = 0;
     for (DevopsSeries.Values group : groups) {
-      group.step();
       for (int i = 0; i < group.count(); i++) {
-        window.append(number++, timestampMs, group.get(i));
+        window.append(number++, timestampMs, group.next(i));
       }
     }
   }
 
   private List<BlockMeta> writeBlocks(long startMs) throws IOException, InterruptedException {
     Timing timing = new Timing("write");
-    WindowOfChunks window = new WindowOfChunks(options.series(), RANGE_MS);
+    WindowOfChunks window = new WindowOfChunks(workload.series(), RANGE_MS);
     List<DevopsSeries.Values> groups = values();
     List<BlockMeta> metas = new ArrayList<>();
     for (long fromMs = startMs; fromMs < endMs; fromMs += RANGE_MS) {
@@ -123,9 +165,8 @@ final class BlocksBenchmark {
         append(window, groups, fromMs + step * Workload.STEP_MS);
       }
       timing.start();
-      BlockMeta meta =
-          compactor.build(nextUlid(), window, fromMs, fromMs + RANGE_MS, List.of()).orElseThrow();
-      timing.stop(window.samples(), BlockFigures.of(paths(List.of(meta))).bytes());
+      BlockMeta meta = build(window, fromMs);
+      timing.stop(meta.stats().samples(), BlockFigures.of(paths(List.of(meta))).bytes());
       metas.add(meta);
     }
     timing.print();
@@ -191,16 +232,12 @@ final class BlocksBenchmark {
   /** The hard case: two blocks of which every chunk overlaps one of the other. */
   private void mergeOverlap(long startMs) throws IOException, InterruptedException {
     List<DevopsSeries.Values> groups = values();
-    WindowOfChunks even = new WindowOfChunks(options.series(), RANGE_MS);
-    WindowOfChunks odd = new WindowOfChunks(options.series(), RANGE_MS);
+    WindowOfChunks even = new WindowOfChunks(workload.series(), RANGE_MS);
+    WindowOfChunks odd = new WindowOfChunks(workload.series(), RANGE_MS);
     for (int step = 0; step < STEPS_PER_RANGE; step++) {
       append(step % 2 == 0 ? even : odd, groups, startMs + step * Workload.STEP_MS);
     }
-    List<BlockMeta> metas = new ArrayList<>();
-    for (WindowOfChunks half : List.of(even, odd)) {
-      metas.add(
-          compactor.build(nextUlid(), half, startMs, startMs + RANGE_MS, List.of()).orElseThrow());
-    }
+    List<BlockMeta> metas = List.of(build(even, startMs), build(odd, startMs));
     Timing timing = new Timing("compact, all overlapping");
     compact(timing, metas);
     timing.print();
@@ -273,8 +310,7 @@ final class BlocksBenchmark {
       long indexBytes = 0;
       for (Path directory : directories) {
         try (Block block = Block.open(directory)) {
-          BlockMeta meta = block.meta();
-          samples += meta.stats().samples();
+          samples += block.meta().stats().samples();
         }
         indexBytes += Files.size(directory.resolve("index"));
         try (Stream<Path> segments = Files.list(directory.resolve("chunks"))) {
@@ -300,125 +336,6 @@ final class BlocksBenchmark {
           (double) chunkBytes / samples,
           (double) indexBytes / samples,
           (double) bytes() / samples);
-    }
-  }
-
-  /** Remote-writes the samples to Prometheus and measures the blocks of its snapshot. */
-  static final class PrometheusBlocks {
-
-    private static final int CONNECTIONS = 2;
-
-    private final Options options;
-    private final long endMs;
-
-    PrometheusBlocks(Options options, long endMs) {
-      this.options = options;
-      this.endMs = endMs;
-    }
-
-    /** Prints the block sizes, or a notice if Prometheus is not installed. */
-    void run() throws IOException, InterruptedException {
-      Contender prometheus =
-          new Contender.Prometheus(Contender.program("prometheus", "PROMETHEUS_HOME"));
-      Optional<String> missing = prometheus.missing();
-      if (missing.isPresent()) {
-        System.out.println("skipped: prometheus: " + missing.get());
-        return;
-      }
-      try (RunningContender running = RunningContender.start(prometheus, options.data())) {
-        Workload workload =
-            new Workload(
-                "blocks",
-                options.series(),
-                options.steps(),
-                Options.SAMPLES_PER_REQUEST,
-                CONNECTIONS);
-        IngestRun.write(workload, running.url(), InstantSource.fixed(Instant.ofEpochMilli(endMs)));
-        snapshot(running.url().resolve("/api/v1/admin/tsdb/snapshot"));
-        BlockFigures figures = BlockFigures.of(blocksBelow(running.data()));
-        System.out.println(figures.line("prometheus, its snapshot"));
-      }
-    }
-
-    private static void snapshot(URI url) throws IOException, InterruptedException {
-      HttpResponse<String> response =
-          HttpClient.newHttpClient()
-              .send(
-                  HttpRequest.newBuilder(url).POST(BodyPublishers.noBody()).build(),
-                  BodyHandlers.ofString());
-      if (response.statusCode() != 200) {
-        throw new IOException("snapshot: " + response.statusCode() + " " + response.body());
-      }
-    }
-
-    /** The block directories of the only snapshot. */
-    private static List<Path> blocksBelow(Path data) throws IOException {
-      try (Stream<Path> files = Files.walk(data.resolve("data/snapshots"), 2)) {
-        return files
-            .filter(file -> Ulid.isUlid(String.valueOf(file.getFileName())))
-            .sorted()
-            .toList();
-      }
-    }
-  }
-
-  /**
-   * The command-line options.
-   *
-   * @param series a multiple of the samples per request
-   * @param hours hours of data, at one sample every 15 s; must be even
-   * @param data a directory on the disk to measure; emptied first
-   */
-  record Options(int series, int hours, Path data) {
-
-    static final int SAMPLES_PER_REQUEST = 2_000;
-
-    private static final long MS_PER_HOUR = 3_600_000;
-    private static final int SERIES_DEFAULT = 10_000;
-    private static final int HOURS_DEFAULT = 12;
-
-    Options {
-      if (series < 1 || series % SAMPLES_PER_REQUEST != 0 || hours < 2 || hours % 2 != 0) {
-        throw new IllegalArgumentException(
-            series
-                + " series for "
-                + hours
-                + " hours, expected a multiple of "
-                + SAMPLES_PER_REQUEST
-                + " for an even number of hours");
-      }
-    }
-
-    /** Samples per series. */
-    int steps() {
-      return (int) (hours * MS_PER_HOUR / Workload.STEP_MS);
-    }
-
-    /**
-     * The options of a command line.
-     *
-     * @throws IllegalArgumentException on an unknown option or value
-     */
-    static Options parse(String[] arguments) {
-      int series = SERIES_DEFAULT;
-      int hours = HOURS_DEFAULT;
-      Path data =
-          Path.of(System.getProperty("raft-tsdb.home", ".")).resolve("benchmarks/target/data");
-      for (int i = 0; i < arguments.length; i += 2) {
-        if (i + 1 == arguments.length) {
-          throw new IllegalArgumentException(arguments[i] + " needs a value");
-        }
-        String value = arguments[i + 1];
-        switch (arguments[i]) {
-          case "--series" -> series = Integer.parseInt(value);
-          case "--hours" -> hours = Integer.parseInt(value);
-          case "--data" -> data = Path.of(value);
-          default ->
-              throw new IllegalArgumentException(
-                  "unknown option " + arguments[i] + ", expected --series, --hours or --data");
-        }
-      }
-      return new Options(series, hours, data);
     }
   }
 }

@@ -45,7 +45,7 @@ public class ChunkBenchmark {
   @Setup
   public void fill() {
     for (int step = 1; step <= SAMPLES; step++) {
-      series.append(series.next(0, DevopsSeries.SERIES_PER_HOST, step));
+      series.write(step, DevopsSeries.SERIES_PER_HOST);
     }
   }
 

@@ -3,17 +3,12 @@ package io.rafttsdb.bench;
 import java.io.File;
 import java.io.IOException;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /** A system under test: how to start it, when it is ready, and where it keeps its log. */
 sealed interface Contender {
@@ -23,14 +18,23 @@ sealed interface Contender {
   /** The number of copies it keeps. In production each would have its own disk. */
   int copies();
 
-  /** Why it can't take part, or empty. */
-  Optional<String> missing();
+  Program program();
 
   /** The command lines of its foreground processes, which are started together. */
   List<List<String>> commands(Path data, int port) throws IOException;
 
-  /** The URLs that must each receive every write, or an empty list while it is not ready. */
-  List<URI> ready(HttpClient http, int port) throws IOException, InterruptedException;
+  /** Answers 200 once a server is ready. */
+  default String readyPath() {
+    return "/-/ready";
+  }
+
+  /**
+   * Those of the ready servers that must each receive every write; empty if it is too early to
+   * tell.
+   */
+  default List<URI> receivers(List<URI> servers) throws IOException {
+    return servers;
+  }
 
   /** Whether a file in the data directory is part of the write-ahead or Raft log. */
   boolean isLog(Path file);
@@ -39,28 +43,29 @@ sealed interface Contender {
    * Our own system, as {@code ./raft-tsdb demo} starts it. Requests go to the leader. A single node
    * is restarted directly, without the demo process.
    */
-  record RaftTsdb(Path launcher, int copies) implements Contender {
+  record RaftTsdb(int copies) implements Contender {
+
+    static final Path LAUNCHER = Arguments.HOME.resolve("raft-tsdb");
+
     @Override
     public String name() {
       return "raft-tsdb x" + copies;
     }
 
     @Override
-    public Optional<String> missing() {
-      return Files.isExecutable(launcher)
-          ? Optional.empty()
-          : Optional.of("no launcher " + launcher);
+    public Program program() {
+      return new Program(List.of(LAUNCHER), "no launcher " + LAUNCHER);
     }
 
     @Override
     public List<List<String>> commands(Path data, int port) {
       Path only = data.resolve("node1").resolve("node.conf");
       if (copies == 1 && Files.exists(only)) {
-        return List.of(List.of(launcher.toString(), "server", "--config", only.toString()));
+        return List.of(List.of(LAUNCHER.toString(), "server", "--config", only.toString()));
       }
       return List.of(
           List.of(
-              launcher.toString(),
+              LAUNCHER.toString(),
               "demo",
               "--nodes",
               Integer.toString(copies),
@@ -72,22 +77,14 @@ sealed interface Contender {
     }
 
     @Override
-    public List<URI> ready(HttpClient http, int port) throws IOException, InterruptedException {
-      List<URI> nodes =
-          IntStream.range(port, port + copies)
-              .mapToObj(each -> URI.create("http://127.0.0.1:" + each))
-              .toList();
-      URI leader = null;
-      for (URI node : nodes) {
-        if (get(http, node.resolve("/-/ready")).statusCode() != 200) {
-          return List.of();
-        }
-        String status = get(http, node.resolve("/api/v1/cluster/status")).body();
+    public List<URI> receivers(List<URI> servers) throws IOException {
+      for (URI node : servers) {
+        String status = HttpConnection.get(node, "/api/v1/cluster/status");
         if (status.replace(" ", "").contains("\"role\":\"leader\"")) {
-          leader = node;
+          return List.of(node);
         }
       }
-      return leader == null ? List.of() : List.of(leader.resolve("/api/v1/write"));
+      return List.of();
     }
 
     @Override
@@ -97,7 +94,7 @@ sealed interface Contender {
   }
 
   /** One Prometheus as a remote write receiver. */
-  record Prometheus(@Nullable Path program) implements Contender {
+  record Prometheus() implements Contender {
     @Override
     public String name() {
       return "prometheus";
@@ -109,8 +106,8 @@ sealed interface Contender {
     }
 
     @Override
-    public Optional<String> missing() {
-      return reason(program, "prometheus", "PROMETHEUS_HOME");
+    public Program program() {
+      return Program.named("prometheus", "PROMETHEUS_HOME");
     }
 
     @Override
@@ -119,19 +116,12 @@ sealed interface Contender {
       Path config = Files.writeString(data.resolve("prometheus.yml"), "global: {}\n");
       return List.of(
           List.of(
-              String.valueOf(program),
+              program().path().orElseThrow().toString(),
               "--config.file=" + config,
               "--web.enable-remote-write-receiver",
               "--web.enable-admin-api",
               "--storage.tsdb.path=" + data.resolve("data"),
               "--web.listen-address=127.0.0.1:" + port));
-    }
-
-    @Override
-    public List<URI> ready(HttpClient http, int port) throws IOException, InterruptedException {
-      URI node = URI.create("http://127.0.0.1:" + port);
-      boolean ready = get(http, node.resolve("/-/ready")).statusCode() == 200;
-      return ready ? List.of(node.resolve("/api/v1/write")) : List.of();
     }
 
     @Override
@@ -145,15 +135,15 @@ sealed interface Contender {
    * VictoriaMetrics, which has no log. To keep several copies, the sender writes everything to that
    * many independent servers.
    */
-  record VictoriaMetrics(@Nullable Path program, int copies) implements Contender {
+  record VictoriaMetrics(int copies) implements Contender {
     @Override
     public String name() {
       return copies == 1 ? "victoria-metrics" : "victoria-metrics x" + copies;
     }
 
     @Override
-    public Optional<String> missing() {
-      return reason(program, "victoria-metrics", "VICTORIAMETRICS_HOME");
+    public Program program() {
+      return Program.named("victoria-metrics", "VICTORIAMETRICS_HOME");
     }
 
     @Override
@@ -161,7 +151,7 @@ sealed interface Contender {
       return IntStream.range(0, copies)
           .mapToObj(copy ->
               List.of(
-                  String.valueOf(program),
+                  program().path().orElseThrow().toString(),
                   "-storageDataPath=" + data.resolve("copy" + copy),
                   "-httpListenAddr=127.0.0.1:" + (port + copy),
                   "-http.connTimeout=0", // else it closes connections after two minutes
@@ -170,16 +160,8 @@ sealed interface Contender {
     }
 
     @Override
-    public List<URI> ready(HttpClient http, int port) throws IOException, InterruptedException {
-      List<URI> all = new ArrayList<>();
-      for (int copy = 0; copy < copies; copy++) {
-        URI server = URI.create("http://127.0.0.1:" + (port + copy));
-        if (get(http, server.resolve("/health")).statusCode() != 200) {
-          return List.of();
-        }
-        all.add(server.resolve("/api/v1/write"));
-      }
-      return all;
+    public String readyPath() {
+      return "/health";
     }
 
     @Override
@@ -188,38 +170,39 @@ sealed interface Contender {
     }
   }
 
-  /**
-   * Looks for a program in the directory that {@code homeVariable} names, in its {@code bin}, then
-   * on the PATH.
-   */
-  static @Nullable Path program(String name, String homeVariable) {
-    List<Path> places = new ArrayList<>();
-    String home = System.getenv(homeVariable);
-    if (home != null) {
-      places.add(Path.of(home));
-      places.add(Path.of(home, "bin"));
+  /** Whether it is installed. If not, prints why it is skipped. */
+  default boolean takesPart() {
+    boolean isInstalled = program().path().isPresent();
+    if (!isInstalled) {
+      System.out.println("skipped: " + name() + ": " + program().ifMissing());
     }
-    String path = System.getenv("PATH");
-    if (path != null) {
-      for (String place : path.split(File.pathSeparator, -1)) {
-        places.add(Path.of(place));
+    return isInstalled;
+  }
+
+  /** The files that may be a system's program, in order, and what to say if none is. */
+  record Program(List<Path> candidates, String ifMissing) {
+
+    /**
+     * Looks in the directory that {@code homeVariable} names, in its {@code bin}, then on the PATH.
+     */
+    static Program named(String name, String homeVariable) {
+      List<Path> candidates = new ArrayList<>();
+      String home = System.getenv(homeVariable);
+      if (home != null) {
+        candidates.add(Path.of(home, name));
+        candidates.add(Path.of(home, "bin", name));
       }
+      String path = System.getenv("PATH");
+      if (path != null) {
+        for (String place : path.split(File.pathSeparator, -1)) {
+          candidates.add(Path.of(place, name));
+        }
+      }
+      return new Program(candidates, "no " + name + " in " + homeVariable + " or on the PATH");
     }
-    return places.stream()
-        .map(place -> place.resolve(name))
-        .filter(Files::isExecutable)
-        .findFirst()
-        .orElse(null);
-  }
 
-  private static Optional<String> reason(@Nullable Path program, String name, String variable) {
-    return program == null
-        ? Optional.of("no " + name + " in " + variable + " or on the PATH")
-        : Optional.empty();
-  }
-
-  private static HttpResponse<String> get(HttpClient http, URI url)
-      throws IOException, InterruptedException {
-    return http.send(HttpRequest.newBuilder(url).build(), BodyHandlers.ofString());
+    Optional<Path> path() {
+      return candidates.stream().filter(Files::isExecutable).findFirst();
+    }
   }
 }

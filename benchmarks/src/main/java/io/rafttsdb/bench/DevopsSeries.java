@@ -93,7 +93,7 @@ final class DevopsSeries {
     return labels;
   }
 
-  static boolean isCounter(int series) {
+  private static boolean isCounter(int series) {
     return OF_HOST.get(series % SERIES_PER_HOST).counter();
   }
 
@@ -147,33 +147,35 @@ final class DevopsSeries {
     private final double[] values;
     private final SplittableRandom random;
 
-    Values(int firstSeries, int seriesCount) {
+    private Values(int firstSeries, int seriesCount, long seed) {
       this.firstSeries = firstSeries;
       this.values = new double[seriesCount];
-      this.random = new SplittableRandom(firstSeries);
+      this.random = new SplittableRandom(seed);
+    }
+
+    Values(int firstSeries, int seriesCount) {
+      this(firstSeries, seriesCount, firstSeries);
       for (int i = 0; i < seriesCount; i++) {
         values[i] = isCounter(firstSeries + i) ? random.nextInt(1_000_000) : 50;
       }
+    }
+
+    /** The first series, all starting at 0. */
+    static Values fromZero(int seriesCount) {
+      return new Values(0, seriesCount, 1);
     }
 
     int count() {
       return values.length;
     }
 
-    /** Advances all series by one step. */
-    void step() {
-      for (int i = 0; i < values.length; i++) {
-        if (isCounter(firstSeries + i)) {
-          values[i] += random.nextInt(1000);
-        } else if (random.nextInt(10) != 0) { // one gauge in ten keeps its value
-          double walked = values[i] + random.nextInt(-200, 201) / 100.0;
-          values[i] = Math.clamp(walked, 0, 100);
-        }
+    /** Advances the series at an offset from the first by one step, and returns its value. */
+    double next(int offset) {
+      if (isCounter(firstSeries + offset)) {
+        values[offset] += random.nextInt(1000);
+      } else if (random.nextInt(10) != 0) { // one gauge in ten keeps its value
+        values[offset] = Math.clamp(values[offset] + random.nextInt(-200, 201) / 100.0, 0, 100);
       }
-    }
-
-    /** The current value of the series at an offset from the first. */
-    double get(int offset) {
       return values[offset];
     }
   }

@@ -1,6 +1,7 @@
 package io.rafttsdb.bench;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,12 +20,7 @@ final class HaPairBenchmark {
   /** The CPU time of the second half of a run, and the log bytes of all of it. */
   private record Costs(double cpuSeconds, double logBytes) {}
 
-  private final IngestOptions options;
-  private final InstantSource clock = InstantSource.system();
-
-  private HaPairBenchmark(IngestOptions options) {
-    this.options = options;
-  }
+  private HaPairBenchmark() {}
 
   /**
    * Runs the benchmark.
@@ -33,12 +29,11 @@ final class HaPairBenchmark {
    */
   public static void main(String[] arguments) throws Exception {
     IngestOptions options = IngestOptions.parse(arguments, "ha-pair.json", 3);
-    HaPairBenchmark benchmark = new HaPairBenchmark(options);
     Contender nodes = options.contenders().getFirst();
     Workload workload = options.workloads().getFirst();
     for (int round = 1; round <= options.rounds(); round++) {
-      Costs one = benchmark.run(nodes, workload, List.of("a"));
-      Costs two = benchmark.run(nodes, workload, List.of("a", "b"));
+      Costs one = run(nodes, options.data(), workload, List.of("a"));
+      Costs two = run(nodes, options.data(), workload, List.of("a", "b"));
       System.out.printf(
           Locale.ROOT,
           "round %d, %s, %s: two replicas take %.3f x the log and %.2f x the CPU time of one"
@@ -53,22 +48,20 @@ final class HaPairBenchmark {
     }
   }
 
-  private Costs run(Contender nodes, Workload workload, List<String> replicas)
+  private static Costs run(Contender nodes, Path data, Workload workload, List<String> replicas)
       throws IOException, InterruptedException {
-    try (RunningContender running = RunningContender.start(nodes, options.data());
+    try (RunningContender running = RunningContender.start(nodes, data);
         HttpConnection connection = new HttpConnection(running.url())) {
       List<List<SnappyTemplate>> senders = new ArrayList<>();
       for (String replica : replicas) {
         Map<String, String> external = Map.of("cluster", "c", "__replica__", replica);
         List<SnappyTemplate> requests = new ArrayList<>();
-        for (int i = 0; i < workload.requestsPerStep(); i++) {
-          int first = i * workload.samplesPerRequest();
-          requests.add(SnappyTemplate.of(first, workload.samplesPerRequest(), external));
+        for (int first = 0; first < workload.series(); first += Workload.SAMPLES_PER_REQUEST) {
+          requests.add(SnappyTemplate.of(first, Workload.SAMPLES_PER_REQUEST, external));
         }
         senders.add(requests);
       }
-      long startMs =
-          workload.endMs(clock.instant()) - workload.samplesPerSeries() * Workload.STEP_MS;
+      long startMs = workload.startMs(InstantSource.system().instant());
       LogVolume log = LogVolume.watch(running.data(), nodes);
       double cpu = 0;
       for (int step = 0; step < workload.samplesPerSeries(); step++) {
@@ -81,23 +74,12 @@ final class HaPairBenchmark {
             for (int i = 0; i < request.seriesCount(); i++) {
               request.set(i, timestampMs, step * 3 + i);
             }
-            post(connection, request.body());
+            connection.send(request.body());
+            int _ = connection.awaitStored(request.body());
           }
         }
       }
       return new Costs(running.tree().cpuSeconds() - cpu, log.bytes());
-    }
-  }
-
-  private static void post(HttpConnection connection, byte[] body)
-      throws IOException, InterruptedException {
-    int status = connection.post(body);
-    while (status == 503) {
-      Thread.sleep(20);
-      status = connection.post(body);
-    }
-    if (status / 100 != 2) {
-      throw new IOException("HTTP status " + status + ", expected 2xx");
     }
   }
 }

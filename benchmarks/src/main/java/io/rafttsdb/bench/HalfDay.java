@@ -1,6 +1,7 @@
 package io.rafttsdb.bench;
 
 import io.rafttsdb.promql.PromQl.SeriesSource;
+import io.rafttsdb.promql.value.QueryResult;
 import io.rafttsdb.storage.ChunksHead;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.block.BlockDirectory;
@@ -8,10 +9,7 @@ import io.rafttsdb.storage.compact.Compactor;
 import io.rafttsdb.storage.compact.PacedDisk.Pace;
 import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.head.ImmutableHead;
-import io.rafttsdb.storage.model.SampleBatch;
-import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;
-import io.rafttsdb.storage.model.SeriesView;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.part.PartBuilder;
@@ -19,8 +17,9 @@ import io.rafttsdb.storage.part.PartStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Function;
 
 /** A shard with 12.5 hours of devops series, in 2-hour blocks and the Head. */
 final class HalfDay implements AutoCloseable {
@@ -41,7 +40,7 @@ final class HalfDay implements AutoCloseable {
   private final PartStore store;
   private final PartBuilder builder;
   private final Shard tsdb;
-  private long index;
+  private final BenchSeries feed;
 
   HalfDay(int series) throws IOException, InterruptedException {
     LocalDisk disk = new LocalDisk();
@@ -57,55 +56,27 @@ final class HalfDay implements AutoCloseable {
     builder = new PartBuilder(store, new Compactor(disk, blocks, Pace.UNBOUNDED), _ -> {});
     tsdb = Shard.empty(new ChunksHead(directory.resolve("chunks_head"), Runnable::run), store);
     tsdb.configure(new Settings(RANGE_MS, 0));
+    feed = new BenchSeries(tsdb, new DevopsSeries.Values(0, series), START_MS);
     fill(series);
   }
 
-  /** A source for one query. The caller closes it. */
-  Source source() {
-    return new Source(tsdb);
-  }
-
-  /** Keeps the selected series open until it is closed. */
-  static final class Source implements SeriesSource, AutoCloseable {
-    private final Shard tsdb;
-    private @Nullable SelectedSeries selected;
-
-    private Source(Shard tsdb) {
-      this.tsdb = tsdb;
-    }
-
-    @Override
-    public List<List<SeriesView>> select(List<Selection> selections) {
-      SelectedSeries captured = tsdb.select(selections, SERIES_MAX);
-      selected = captured;
-      return captured.series();
-    }
-
-    @Override
-    public void close() {
-      if (selected != null) {
-        selected.close();
-      }
+  /** Evaluates a query, and keeps the series that it selects open until it is done. */
+  QueryResult evaluate(Function<SeriesSource, QueryResult> query) {
+    List<SelectedSeries> open = new ArrayList<>();
+    try {
+      return query.apply(selections -> {
+        open.add(tsdb.select(selections, SERIES_MAX));
+        return open.getLast().series();
+      });
+    } finally {
+      open.forEach(SelectedSeries::close);
     }
   }
 
   private void fill(int series) throws IOException, InterruptedException {
-    SampleBatch.Builder batch = new SampleBatch.Builder();
-    DevopsSeries.Values values = new DevopsSeries.Values(0, series);
-    long[] refs = new long[series];
     for (int step = 0; step < STEPS; step++) {
+      feed.write(step, series);
       long timestampMs = START_MS + step * Workload.STEP_MS;
-      values.step();
-      for (int i = 0; i < series; i++) {
-        SampleBatch.Builder row =
-            step == 0 ? batch.series(BenchSeries.labels(i)) : batch.series(refs[i]);
-        row.sample(timestampMs, Double.doubleToRawLongBits(values.get(i)));
-      }
-      tsdb.append(batch.build());
-      tsdb.publish(++index);
-      for (int i = 0; step == 0 && i < series; i++) {
-        refs[i] = tsdb.refOf(BenchSeries.labels(i));
-      }
       long cutMs = (timestampMs - RANGE_MS / 2) / RANGE_MS * RANGE_MS;
       if (cutMs > Math.max(START_MS, tsdb.cutUpToMs())) {
         cut(cutMs);
@@ -117,12 +88,12 @@ final class HalfDay implements AutoCloseable {
   private void cut(long upToMs) throws IOException, InterruptedException {
     Ulid ulid = new Ulid(upToMs, 0);
     tsdb.cut(upToMs, ulid);
-    tsdb.publish(++index);
+    feed.publish();
     for (ImmutableHead head : tsdb.immutableHeads()) {
       tsdb.built(ulid, builder.build(head));
     }
     tsdb.forget(ulid);
-    tsdb.publish(++index);
+    feed.publish();
   }
 
   @Override

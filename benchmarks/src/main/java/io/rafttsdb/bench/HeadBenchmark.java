@@ -1,5 +1,7 @@
 package io.rafttsdb.bench;
 
+import static io.rafttsdb.bench.Workload.SAMPLES_PER_REQUEST;
+
 import io.rafttsdb.storage.ChunksHead;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.TsdbSnapshot;
@@ -19,7 +21,6 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
-import java.util.SplittableRandom;
 import javax.management.JMException;
 import javax.management.ObjectName;
 
@@ -36,31 +37,28 @@ final class HeadBenchmark {
   private static final double NANOS_PER_MS = 1e6;
   private static final double NANOS_PER_SECOND = 1e9;
 
-  private final Options options;
-  private final Shard tsdb;
-  private final long[] refs;
-  private final double[] values;
-  private final SplittableRandom random = new SplittableRandom(1);
-  private final SampleBatch.Builder batch = new SampleBatch.Builder();
-  private long index;
-  private long flushedCount;
-  private long flushedNanos;
+  /** Five hours, the most that a Head holds. */
+  private static final int SAMPLES_MAX = 1_200;
 
-  private HeadBenchmark(Options options) throws IOException {
-    this.options = options;
-    Files.createDirectories(options.data());
+  private final int series;
+  private final Path data;
+  private final Shard tsdb;
+  private final BenchSeries feed;
+
+  private HeadBenchmark(int series, Path data) throws IOException {
+    this.series = series;
+    this.data = Files.createDirectories(data);
     new LocalDisk().delete(snapshot());
     this.tsdb = Shard.empty(chunks());
-    this.refs = new long[options.series()];
-    this.values = new double[options.series()];
+    this.feed = new BenchSeries(tsdb, DevopsSeries.Values.fromZero(series), START_MS);
   }
 
   private Path snapshot() {
-    return options.data().resolve("snapshot");
+    return data.resolve("snapshot");
   }
 
   private ChunksHead chunks() {
-    return new ChunksHead(options.data().resolve("chunks_head"), Runnable::run);
+    return new ChunksHead(data.resolve("chunks_head"), Runnable::run);
   }
 
   /**
@@ -70,66 +68,42 @@ final class HeadBenchmark {
    *     DIR}
    */
   public static void main(String[] arguments) throws Exception {
-    new HeadBenchmark(Options.parse(arguments)).run();
+    Arguments given = Arguments.parse(arguments, "--series", "--samples", "--classes", "--data");
+    int series = given.number("--series", 1_000_000);
+    int samples = given.number("--samples", SAMPLES_MAX);
+    int classes = given.number("--classes", 0);
+    if (series < 1 || series % SAMPLES_PER_REQUEST != 0 || samples < 1 || samples > SAMPLES_MAX) {
+      throw new IllegalArgumentException(
+          "%d series of %d samples, expected a multiple of %d with at most %d"
+              .formatted(series, samples, SAMPLES_PER_REQUEST, SAMPLES_MAX));
+    }
+    System.out.printf(Locale.ROOT, "%,d series of %d samples%n", series, samples);
+    HeadBenchmark benchmark = new HeadBenchmark(series, given.path("--data", "data"));
+    benchmark.fill(samples);
+    printClasses(classes);
+    benchmark.standstills();
+    benchmark.snapshots();
   }
 
-  private void run() throws IOException, JMException {
-    System.out.printf(
-        Locale.ROOT, "%,d series of %d samples%n", options.series(), options.samples());
+  private void fill(int samples) throws IOException {
     Memory before = Memory.now();
-    fill();
+    tsdb.configure(new Settings(RANGE_MS, 2 * RANGE_MS));
+    long flushed = 0;
+    long flushNanos = 0;
+    for (int step = 0; step < samples; step++) {
+      feed.write(step, SAMPLES_PER_REQUEST);
+      long start = System.nanoTime();
+      flushed += tsdb.flushChunks();
+      flushNanos += System.nanoTime() - start;
+    }
     System.out.printf(
         Locale.ROOT,
         "%,d full chunks brought to disk in %.1f s%n",
-        flushedCount,
-        flushedNanos / NANOS_PER_SECOND);
-    System.out.println(Memory.now().line(before, options.series()));
+        flushed,
+        flushNanos / NANOS_PER_SECOND);
+    System.out.println(Memory.now().line(before, series));
     System.out.printf(
-        Locale.ROOT, "%.0f bytes as accounted%n", (double) tsdb.memoryBytes() / options.series());
-    classes();
-    standstills();
-    snapshots();
-  }
-
-  private void fill() throws IOException {
-    tsdb.configure(new Settings(RANGE_MS, 2 * RANGE_MS));
-    for (int step = 0; step < options.samples(); step++) {
-      for (int i = 0; i < options.series(); i++) {
-        if (DevopsSeries.isCounter(i)) {
-          values[i] += random.nextInt(1000);
-        } else if (random.nextInt(10) != 0) {
-          values[i] = Math.clamp(values[i] + random.nextInt(-200, 201) / 100.0, 0, 100);
-        }
-        if (step == 0) {
-          batch.series(BenchSeries.labels(i));
-        } else {
-          batch.series(refs[i]);
-        }
-        batch.sample(START_MS + step * Workload.STEP_MS, Double.doubleToRawLongBits(values[i]));
-        if (batch.rowCount() == Options.SERIES_PER_REQUEST) {
-          append();
-        }
-      }
-      flushChunks();
-      for (int i = 0; step == 0 && i < options.series(); i++) {
-        refs[i] = tsdb.refOf(BenchSeries.labels(i));
-      }
-    }
-  }
-
-  private void flushChunks() throws IOException {
-    long start = System.nanoTime();
-    flushedCount += tsdb.flushChunks();
-    flushedNanos += System.nanoTime() - start;
-  }
-
-  private void append() {
-    tsdb.append(batch.build());
-    publish();
-  }
-
-  private void publish() {
-    tsdb.publish(++index);
+        Locale.ROOT, "%.0f bytes as accounted%n", (double) tsdb.memoryBytes() / series);
   }
 
   /** Memory in use after a full garbage collection. */
@@ -155,8 +129,8 @@ final class HeadBenchmark {
     }
   }
 
-  private void classes() throws JMException {
-    if (options.classes() > 0) {
+  private static void printClasses(int lines) throws JMException {
+    if (lines > 0) {
       Object histogram =
           ManagementFactory.getPlatformMBeanServer()
               .invoke(
@@ -164,7 +138,7 @@ final class HeadBenchmark {
                   "gcClassHistogram",
                   new Object[] {new String[0]},
                   new String[] {String[].class.getName()});
-      histogram.toString().lines().limit(options.classes()).forEach(System.out::println);
+      histogram.toString().lines().limit(lines).forEach(System.out::println);
     }
   }
 
@@ -198,7 +172,7 @@ final class HeadBenchmark {
           });
     }
     timed("delete of all series", () -> tsdb.delete(List.of(), START_MS, START_MS + 10_000));
-    publish();
+    feed.publish();
   }
 
   private void snapshots() throws IOException {
@@ -229,82 +203,23 @@ final class HeadBenchmark {
   }
 
   private void cuts() throws IOException {
-    for (int i = 0; i < options.series(); i++) {
-      batch.series(refs[i]).sample(START_MS + 1, 1);
-      if (batch.rowCount() == Options.SERIES_PER_REQUEST) {
-        append();
+    SampleBatch.Builder batch = new SampleBatch.Builder();
+    for (int i = 0; i < series; i++) {
+      batch.series(feed.ref(i)).sample(START_MS + 1, 1);
+      if (batch.rowCount() == SAMPLES_PER_REQUEST) {
+        feed.append(batch.build());
       }
     }
-    batch.series(refs[0]).sample(BORDER_MS + RANGE_MS, 1);
-    append();
+    batch.series(feed.ref(0)).sample(BORDER_MS + RANGE_MS, 1);
+    feed.append(batch.build());
     timed("cut", () -> tsdb.cut(BORDER_MS, PART));
-    publish();
+    feed.publish();
     tsdb.built(PART, new BlockFacts(new Digest(1, 2, 3, 4), 1, 1, 1, 1));
-    publish();
+    feed.publish();
     ImmutableHeadRange late =
         new ImmutableHeadRange(
             new Ulid(2, 2), ImmutableHeadRange.Kind.OUT_OF_ORDER, START_MS, BORDER_MS);
     timed("cut of what came out of order", () -> tsdb.cutOutOfOrder(List.of(late)));
-    publish();
-  }
-
-  /**
-   * The command-line options.
-   *
-   * @param series a multiple of the series per request
-   * @param samples per series, one every 15 s; a Head holds at most five hours
-   * @param classes how many lines of the class histogram to print
-   * @param data a directory on the disk to measure; emptied first
-   */
-  record Options(int series, int samples, int classes, Path data) {
-
-    static final int SERIES_PER_REQUEST = 2_000;
-
-    private static final int SERIES_DEFAULT = 1_000_000;
-    private static final int SAMPLES_MAX = 1_200;
-
-    Options {
-      if (series < 1 || series % SERIES_PER_REQUEST != 0 || samples < 1 || samples > SAMPLES_MAX) {
-        throw new IllegalArgumentException(
-            series
-                + " series of "
-                + samples
-                + " samples, expected a multiple of "
-                + SERIES_PER_REQUEST
-                + " with at most "
-                + SAMPLES_MAX);
-      }
-    }
-
-    /**
-     * The options of a command line.
-     *
-     * @throws IllegalArgumentException on an unknown option or value
-     */
-    static Options parse(String[] arguments) {
-      int series = SERIES_DEFAULT;
-      int samples = SAMPLES_MAX;
-      int classes = 0;
-      Path data =
-          Path.of(System.getProperty("raft-tsdb.home", ".")).resolve("benchmarks/target/data");
-      for (int i = 0; i < arguments.length; i += 2) {
-        if (i + 1 == arguments.length) {
-          throw new IllegalArgumentException(arguments[i] + " needs a value");
-        }
-        String value = arguments[i + 1];
-        switch (arguments[i]) {
-          case "--series" -> series = Integer.parseInt(value);
-          case "--samples" -> samples = Integer.parseInt(value);
-          case "--classes" -> classes = Integer.parseInt(value);
-          case "--data" -> data = Path.of(value);
-          default ->
-              throw new IllegalArgumentException(
-                  "unknown option "
-                      + arguments[i]
-                      + ", expected --series, --samples, --classes or --data");
-        }
-      }
-      return new Options(series, samples, classes, data);
-    }
+    feed.publish();
   }
 }

@@ -1,6 +1,7 @@
 package io.rafttsdb.bench;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
@@ -11,11 +12,14 @@ import java.io.OutputStream;
 import java.net.Socket;
 import java.net.URI;
 import java.util.Locale;
+import java.util.concurrent.TimeUnit;
 
 /** A blocking keep-alive HTTP connection for remote writes and queries. Not thread-safe. */
 final class HttpConnection implements AutoCloseable {
 
   private static final int LINE_MAX = 8192;
+  private static final long RETRY_PAUSE_MS = 20;
+  private static final int RETRIES_MAX = 3000;
 
   private final Socket socket;
   private final OutputStream out;
@@ -39,22 +43,37 @@ final class HttpConnection implements AutoCloseable {
             + "X-Prometheus-Remote-Write-Version: 0.1.0\r\nContent-Length: ";
   }
 
-  /** Posts a body and returns the status of the answer. */
-  int post(byte[] body) throws IOException {
-    send(body);
-    return status();
-  }
-
-  /** Posts a body without waiting. Call {@link #status} before sending the next one. */
+  /** Posts a body without waiting. Call {@link #awaitStored} before sending the next one. */
   void send(byte[] body) throws IOException {
     out.write((head + body.length + "\r\n\r\n").getBytes(ISO_8859_1));
     out.write(body);
     out.flush();
   }
 
-  /** Waits for the answer to what was sent. */
-  int status() throws IOException {
-    return answer(OutputStream.nullOutputStream());
+  /**
+   * Waits for the answer to the body that was sent, and sends it again after a 503. Returns how
+   * often it did.
+   */
+  int awaitStored(byte[] body) throws IOException, InterruptedException {
+    for (int retries = 0; retries < RETRIES_MAX; retries++) {
+      int status = answer(OutputStream.nullOutputStream());
+      if (status / 100 == 2) {
+        return retries;
+      }
+      if (status != 503) {
+        throw new IOException("HTTP status " + status + ", expected 2xx or 503");
+      }
+      TimeUnit.MILLISECONDS.sleep(RETRY_PAUSE_MS);
+      send(body);
+    }
+    throw new IOException("503 for " + RETRIES_MAX + " attempts");
+  }
+
+  /** Like {@link #get(String)}, as text and on a connection of its own. */
+  static String get(URI server, String target) throws IOException {
+    try (HttpConnection connection = new HttpConnection(server)) {
+      return new String(connection.get(target), UTF_8);
+    }
   }
 
   /**

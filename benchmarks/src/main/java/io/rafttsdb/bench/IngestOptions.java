@@ -1,9 +1,11 @@
 package io.rafttsdb.bench;
 
+import io.rafttsdb.node.text.JsonObject;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * The command-line options of the benchmarks that start whole systems.
@@ -17,6 +19,15 @@ record IngestOptions(
 
   private static final int ROUNDS_DEFAULT = 3;
 
+  /** The first three are the default. */
+  private static final List<Contender> KNOWN =
+      List.of(
+          new Contender.RaftTsdb(3),
+          new Contender.Prometheus(),
+          new Contender.VictoriaMetrics(1),
+          new Contender.RaftTsdb(1),
+          new Contender.VictoriaMetrics(3));
+
   static IngestOptions parse(String[] arguments) {
     return parse(arguments, "ingest.json", ROUNDS_DEFAULT);
   }
@@ -26,53 +37,30 @@ record IngestOptions(
    * @throws IllegalArgumentException on an unknown option or value
    */
   static IngestOptions parse(String[] arguments, String outName, int roundsDefault) {
-    Path top = Path.of(System.getProperty("raft-tsdb.home", "."));
-    Path victoriaMetrics = Contender.program("victoria-metrics", "VICTORIAMETRICS_HOME");
-    List<Contender> known =
-        List.of(
-            new Contender.RaftTsdb(top.resolve("raft-tsdb"), 3),
-            new Contender.Prometheus(Contender.program("prometheus", "PROMETHEUS_HOME")),
-            new Contender.VictoriaMetrics(victoriaMetrics, 1),
-            new Contender.RaftTsdb(top.resolve("raft-tsdb"), 1),
-            new Contender.VictoriaMetrics(victoriaMetrics, 3));
-    int rounds = roundsDefault;
-    List<Workload> workloads = Workload.ALL;
-    List<Contender> contenders = known.subList(0, 3);
-    Path data = top.resolve("benchmarks/target/data");
-    Path out = top.resolve("benchmarks/target").resolve(outName);
-    for (int i = 0; i < arguments.length; i += 2) {
-      if (i + 1 == arguments.length) {
-        throw new IllegalArgumentException(arguments[i] + " needs a value");
-      }
-      String value = arguments[i + 1];
-      switch (arguments[i]) {
-        case "--rounds" -> rounds = Integer.parseInt(value);
-        case "--workload" -> workloads = List.of(workload(value));
-        case "--systems" -> contenders = contenders(known, value);
-        case "--data" -> data = Path.of(value);
-        case "--out" -> out = Path.of(value);
-        default ->
-            throw new IllegalArgumentException(
-                "unknown option "
-                    + arguments[i]
-                    + ", expected --rounds, --workload, --systems, --data or --out");
-      }
-    }
-    return new IngestOptions(rounds, workloads, contenders, data, out);
+    Arguments given =
+        Arguments.parse(arguments, "--rounds", "--workload", "--systems", "--data", "--out");
+    return new IngestOptions(
+        given.number("--rounds", roundsDefault),
+        given.text("--workload").map(name -> List.of(workload(name))).orElse(Workload.ALL),
+        given.text("--systems").map(IngestOptions::contenders).orElse(KNOWN.subList(0, 3)),
+        given.path("--data", "data"),
+        given.path("--out", outName));
   }
 
   /** The contenders that are installed. Prints why the others are skipped. */
   List<Contender> present() {
-    List<Contender> present = new ArrayList<>();
-    for (Contender contender : contenders) {
-      Optional<String> missing = contender.missing();
-      missing.ifPresent(
-          reason -> System.out.println("skipped: " + contender.name() + ": " + reason));
-      if (missing.isEmpty()) {
-        present.add(contender);
-      }
-    }
-    return present;
+    return contenders.stream().filter(Contender::takesPart).toList();
+  }
+
+  /** Writes the JSON file. */
+  void writeOut(String name, List<JsonObject> figures) throws IOException {
+    JsonObject report =
+        new JsonObject()
+            .with("processors", Runtime.getRuntime().availableProcessors())
+            .with(name, figures);
+    Files.createDirectories(out.toAbsolutePath().getParent());
+    Files.write(out, report.toBytes());
+    System.out.println("written to " + out);
   }
 
   /** One of the named workloads, or {@code SERIESxSAMPLES}. */
@@ -87,23 +75,23 @@ record IngestOptions(
       throw new IllegalArgumentException(
           "workload " + value + ", expected wide, long or SERIESxSAMPLES such as 20000x60");
     }
-    return new Workload(value, Integer.parseInt(parts[0]), Integer.parseInt(parts[1]), 2_000, 2);
+    return new Workload(value, Integer.parseInt(parts[0]), Integer.parseInt(parts[1]));
   }
 
-  private static List<Contender> contenders(List<Contender> known, String value) {
-    List<Contender> chosen = new ArrayList<>();
-    for (String name : value.split(",", -1)) {
-      chosen.add(
-          known.stream()
-              .filter(contender -> contender.name().replace(" ", "-").equals(name))
-              .findFirst()
-              .orElseThrow(() ->
-                  new IllegalArgumentException(
-                      "system "
-                          + name
-                          + ", expected raft-tsdb-x3, raft-tsdb-x1, prometheus,"
-                          + " victoria-metrics or victoria-metrics-x3")));
+  private static List<Contender> contenders(String names) {
+    return Arrays.stream(names.split(",", -1)).map(IngestOptions::contender).toList();
+  }
+
+  private static Contender contender(String name) {
+    for (Contender contender : KNOWN) {
+      if (contender.name().replace(" ", "-").equals(name)) {
+        return contender;
+      }
     }
-    return chosen;
+    throw new IllegalArgumentException(
+        "system "
+            + name
+            + ", expected raft-tsdb-x3, raft-tsdb-x1, prometheus,"
+            + " victoria-metrics or victoria-metrics-x3");
   }
 }

@@ -4,34 +4,33 @@ import java.io.IOException;
 import java.net.URI;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletionService;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorCompletionService;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.LongStream;
 
 /** Writes one workload to one or more URLs, at the highest rate they accept. */
 final class IngestRun {
 
-  private static final long RETRY_PAUSE_MS = 20;
-  private static final int RETRIES_MAX = 3000;
+  private static final int CONNECTIONS = 2;
 
   /**
    * The measurements of a run.
    *
    * @param warmSeconds the part of the run after the warm-up
-   * @param latencies time until each request was stored, in nanoseconds, sorted
+   * @param latencies time until each request was stored, in nanoseconds
    * @param retries the number of 503 responses
    */
-  record Result(double seconds, double warmSeconds, long[] latencies, int retries) {
+  @SuppressWarnings("ArrayRecordComponent") // taken apart, never compared
+  record Result(double seconds, double warmSeconds, long[] latencies, int retries) {}
 
-    double percentileMs(double share) {
-      return latencies[(int) Math.min(latencies.length - 1, share * latencies.length)] / 1e6;
-    }
+  static double percentileMs(long[] nanos, double share) {
+    long[] sorted = LongStream.of(nanos).sorted().toArray();
+    return sorted[(int) Math.min(sorted.length - 1, share * sorted.length)] / 1e6;
   }
 
   /** A callback that may throw. */
@@ -52,15 +51,15 @@ final class IngestRun {
     this.workload = workload;
     this.whenWarm = whenWarm;
     this.latencies = new long[workload.requests()];
-    this.startMs = workload.endMs(clock.instant()) - workload.samplesPerSeries() * Workload.STEP_MS;
+    this.startMs = workload.startMs(clock.instant());
     for (int g = 0; g < workload.requestsPerStep(); g++) {
-      groups.add(new SeriesGroup(g * workload.samplesPerRequest(), workload.samplesPerRequest()));
+      groups.add(new SeriesGroup(g * Workload.SAMPLES_PER_REQUEST));
     }
   }
 
   /** Writes data that ends now. */
-  static Result write(Workload workload, URI url, InstantSource clock) throws InterruptedException {
-    return write(workload, List.of(url), clock, () -> {});
+  static void write(Workload workload, URI url, InstantSource clock) throws InterruptedException {
+    Result _ = write(workload, List.of(url), clock, () -> {});
   }
 
   /**
@@ -72,17 +71,17 @@ final class IngestRun {
       throws InterruptedException {
     IngestRun run = new IngestRun(workload, clock, whenWarm);
     long start = System.nanoTime();
-    try (ExecutorService threads = Executors.newFixedThreadPool(workload.connections())) {
+    try (ExecutorService threads = Executors.newFixedThreadPool(CONNECTIONS)) {
       // Collect in completion order: if one connection fails, the others block on its series.
       CompletionService<Void> connections = new ExecutorCompletionService<>(threads);
-      for (int c = 0; c < workload.connections(); c++) {
+      for (int c = 0; c < CONNECTIONS; c++) {
         var _ =
             connections.submit(() -> {
               run.send(urls);
               return null;
             });
       }
-      for (int c = 0; c < workload.connections(); c++) {
+      for (int c = 0; c < CONNECTIONS; c++) {
         try {
           connections.take().get();
         } catch (ExecutionException e) {
@@ -92,7 +91,6 @@ final class IngestRun {
       }
     }
     long end = System.nanoTime();
-    Arrays.sort(run.latencies);
     return new Result(
         (end - start) / 1e9, (end - run.warmNanos) / 1e9, run.latencies, run.retries.get());
   }
@@ -132,24 +130,8 @@ final class IngestRun {
       copy.send(body);
     }
     for (HttpConnection copy : copies) {
-      awaitStored(copy, body);
+      retries.addAndGet(copy.awaitStored(body));
     }
-  }
-
-  private void awaitStored(HttpConnection connection, byte[] body)
-      throws IOException, InterruptedException {
-    for (int attempt = 0; attempt < RETRIES_MAX; attempt++) {
-      int status = attempt == 0 ? connection.status() : connection.post(body);
-      if (status / 100 == 2) {
-        return;
-      }
-      if (status != 503) {
-        throw new IOException("HTTP status " + status + ", expected 2xx or 503");
-      }
-      retries.incrementAndGet();
-      TimeUnit.MILLISECONDS.sleep(RETRY_PAUSE_MS);
-    }
-    throw new IOException("503 for " + RETRIES_MAX + " attempts");
   }
 
   /**
@@ -162,9 +144,9 @@ final class IngestRun {
     private final DevopsSeries.Values values;
     private int nextStep;
 
-    SeriesGroup(int firstSeries, int seriesCount) {
-      this.template = SnappyTemplate.of(firstSeries, seriesCount);
-      this.values = new DevopsSeries.Values(firstSeries, seriesCount);
+    SeriesGroup(int firstSeries) {
+      this.template = SnappyTemplate.of(firstSeries, Workload.SAMPLES_PER_REQUEST);
+      this.values = new DevopsSeries.Values(firstSeries, Workload.SAMPLES_PER_REQUEST);
     }
 
     /** Waits until all earlier steps have been {@link #sent}, then builds the body for this one. */
@@ -172,9 +154,9 @@ final class IngestRun {
       while (nextStep != step) {
         wait();
       }
-      values.step();
+
       for (int i = 0; i < values.count(); i++) {
-        template.set(i, timestampMs, values.get(i));
+        template.set(i, timestampMs, values.next(i));
       }
       return template.body();
     }

@@ -7,7 +7,8 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
@@ -19,9 +20,9 @@ final class LogVolume {
   private final Path data;
   private final Contender contender;
   private final Map<Object, Long> sizes = new HashMap<>(); // by inode: a renamed file is the same
-  private final CountDownLatch stop = new CountDownLatch(1);
-  private final Thread thread =
-      Thread.ofPlatform().name("log-volume").daemon().unstarted(this::watch);
+  private final ScheduledExecutorService thread =
+      Executors.newSingleThreadScheduledExecutor(
+          Thread.ofPlatform().name("log-volume").daemon().factory());
 
   private LogVolume(Path data, Contender contender) {
     this.data = data;
@@ -30,26 +31,17 @@ final class LogVolume {
 
   static LogVolume watch(Path data, Contender contender) {
     LogVolume volume = new LogVolume(data, contender);
-    volume.thread.start();
+    var _ =
+        volume.thread.scheduleWithFixedDelay(
+            volume::look, PERIOD_MS, PERIOD_MS, TimeUnit.MILLISECONDS);
     return volume;
   }
 
   /** Ends the watch. Returns the bytes of all copies. */
-  long bytes() throws InterruptedException {
-    stop.countDown();
-    thread.join();
+  long bytes() {
+    thread.close();
     look();
     return sizes.values().stream().mapToLong(Long::longValue).sum();
-  }
-
-  private void watch() {
-    try {
-      while (!stop.await(PERIOD_MS, TimeUnit.MILLISECONDS)) {
-        look();
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
   }
 
   private void look() {
@@ -64,7 +56,7 @@ final class LogVolume {
         Object inode = Files.getAttribute(file, "unix:ino");
         sizes.merge(inode, Files.size(file), Math::max);
       } catch (IOException e) {
-        continue; // deleted or renamed just now: it has been counted, or will be
+        // deleted or renamed just now: it has been counted, or will be
       }
     }
   }

@@ -69,8 +69,7 @@ public class LongQueryBenchmark {
   @Benchmark
   public QueryResult range() {
     long startMs = HalfDay.END_MS - asked.rangeMs();
-    try (HalfDay.Source source = data.source()) {
-      return engine.range(expr, startMs, HalfDay.END_MS, asked.stepMs(), source);
-    }
+    return data.evaluate(
+        source -> engine.range(expr, startMs, HalfDay.END_MS, asked.stepMs(), source));
   }
 }

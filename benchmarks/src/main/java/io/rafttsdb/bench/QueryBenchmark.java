@@ -45,7 +45,7 @@ public class QueryBenchmark {
   @Setup
   public void fill() {
     for (int step = 1; step <= STEPS; step++) {
-      series.append(series.next(0, SERIES, step));
+      series.write(step, SERIES);
     }
   }
 

@@ -2,7 +2,6 @@ package io.rafttsdb.bench;
 
 import io.rafttsdb.bench.ThreadCpu.Kind;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -36,11 +35,10 @@ final class RestBenchmark {
   private RestBenchmark() {}
 
   public static void main(String[] arguments) throws IOException, InterruptedException {
-    Path launcher = Path.of(System.getProperty("raft-tsdb.home", "."), "raft-tsdb");
     String port = Integer.toString(RunningContender.freePort());
     long startNanos = System.nanoTime();
     Process demo =
-        new ProcessBuilder(launcher.toString(), "demo", "--port", port)
+        new ProcessBuilder(Contender.RaftTsdb.LAUNCHER.toString(), "demo", "--port", port)
             .redirectOutput(ProcessBuilder.Redirect.DISCARD)
             .redirectError(ProcessBuilder.Redirect.INHERIT)
             .start();

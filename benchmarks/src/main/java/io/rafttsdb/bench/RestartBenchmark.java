@@ -1,12 +1,12 @@
 package io.rafttsdb.bench;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -17,12 +17,7 @@ final class RestartBenchmark {
 
   private static final double MIB = 1 << 20;
 
-  private final IngestOptions options;
-  private final InstantSource clock = InstantSource.system();
-
-  private RestartBenchmark(IngestOptions options) {
-    this.options = options;
-  }
+  private RestartBenchmark() {}
 
   /**
    * Runs the benchmark.
@@ -31,32 +26,25 @@ final class RestartBenchmark {
    *     rounds, before a workload is written and after
    */
   public static void main(String[] arguments) throws Exception {
-    new RestartBenchmark(IngestOptions.parse(arguments)).run();
-  }
-
-  private void run() throws IOException, InterruptedException {
+    IngestOptions options = IngestOptions.parse(arguments);
     List<Contender> contenders = options.present();
     for (Workload workload : options.workloads()) {
       for (Contender contender : contenders) {
-        run(contender, workload);
+        try (RunningContender running = RunningContender.start(contender, options.data())) {
+          restart(running, options.rounds(), "empty", 0);
+          IngestRun.write(workload, running.url(), InstantSource.system());
+          restart(running, options.rounds(), workload.name(), workload.samples());
+        }
       }
     }
   }
 
-  private void run(Contender contender, Workload workload)
+  private static void restart(RunningContender running, int rounds, String name, long samples)
       throws IOException, InterruptedException {
-    try (RunningContender running = RunningContender.start(contender, options.data())) {
-      restart(running, contender, "empty", 0);
-      IngestRun.Result _ = IngestRun.write(workload, running.url(), clock);
-      restart(running, contender, workload.name(), workload.samples());
-    }
-  }
-
-  private void restart(RunningContender running, Contender contender, String name, long samples)
-      throws IOException, InterruptedException {
-    for (int round = 1; round <= options.rounds(); round++) {
-      double dataMib = sizeMib(running.data(), List.of());
-      double logMib = sizeMib(running.data(), List.of(contender));
+    Contender contender = running.contender();
+    for (int round = 1; round <= rounds; round++) {
+      double dataMib = sizeMib(running.data(), _ -> true);
+      double logMib = sizeMib(running.data(), contender::isLog);
       double seconds = running.restartAfterKill();
       System.out.printf(
           Locale.ROOT,
@@ -72,23 +60,13 @@ final class RestartBenchmark {
     }
   }
 
-  /** Size of the files in a directory, of the logs alone where contenders are named. */
-  private static double sizeMib(Path directory, List<Contender> logsOf) throws IOException {
+  private static double sizeMib(Path directory, Predicate<Path> counted) throws IOException {
+    long bytes = 0;
     try (Stream<Path> files = Files.walk(directory)) {
-      return files
-              .filter(Files::isRegularFile)
-              .filter(file -> logsOf.isEmpty() || logsOf.getFirst().isLog(file))
-              .mapToLong(RestartBenchmark::size)
-              .sum()
-          / MIB;
+      for (Path file : files.filter(Files::isRegularFile).filter(counted).toList()) {
+        bytes += file.toFile().length(); // 0 if it has just been deleted
+      }
     }
-  }
-
-  private static long size(Path file) {
-    try {
-      return Files.size(file);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    return bytes / MIB;
   }
 }

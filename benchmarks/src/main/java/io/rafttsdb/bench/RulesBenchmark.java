@@ -1,6 +1,7 @@
 package io.rafttsdb.bench;
 
 import io.rafttsdb.bench.Contender.RaftTsdb;
+import io.rafttsdb.bench.RunningContender.Scrape;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLEncoder;
@@ -18,6 +19,7 @@ import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * {@code benchmarks/run rules}: the cost of a thousand recording rules, compared with running the
@@ -56,8 +58,8 @@ final class RulesBenchmark {
     Contender contender =
         options.present().stream().filter(RaftTsdb.class::isInstance).findFirst().orElseThrow();
     try (RunningContender running = RunningContender.start(contender, options.data())) {
-      IngestRun.Result _ =
-          IngestRun.write(options.workloads().getFirst(), running.url(), InstantSource.system());
+
+      IngestRun.write(options.workloads().getFirst(), running.url(), InstantSource.system());
       new RulesBenchmark(running).run();
     }
   }
@@ -78,44 +80,36 @@ final class RulesBenchmark {
       send("POST", "/config/v1/rules/bench", yaml.toString());
     }
     TimeUnit.NANOSECONDS.sleep(WARM_UP.toNanos());
-    long[] slots = counts("prometheus_rule_group_iterations_total");
-    long[] entries = counts("raft_tsdb_raft_commit_index");
+    List<Scrape> before = scrapes();
     double ofRules = cores(() -> TimeUnit.NANOSECONDS.sleep(MEASURED.toNanos()));
-    long[] slotsAfter = counts("prometheus_rule_group_iterations_total");
-    long[] entriesAfter = counts("raft_tsdb_raft_commit_index");
+    List<Scrape> after = scrapes();
     send("DELETE", "/config/v1/rules/bench", "");
     ask(WARM_UP);
     double ofQueries = cores(() -> ask(MEASURED));
     // Measured last, because the JIT stays busy for a while after the writes.
     double atRest = cores(() -> TimeUnit.NANOSECONDS.sleep(MEASURED.toNanos()));
-    StringBuilder spread = new StringBuilder();
-    long evaluated = 0;
+    List<Long> slots = new ArrayList<>();
     for (int node = 0; node < nodes.size(); node++) {
-      spread.append(node == 0 ? "" : ", ").append(slotsAfter[node] - slots[node]);
-      evaluated += slotsAfter[node] - slots[node];
+      slots.add(slots(after.get(node)) - slots(before.get(node)));
     }
+
     System.out.printf(
         Locale.ROOT,
         "%d rules in %d groups: %d slots (%s by node) and %d log entries in %d s%n"
             + "cores at rest %.3f, with rules %.3f, with the same as queries %.3f%n",
         GROUPS * RULES,
         GROUPS,
-        evaluated,
-        spread,
-        entriesAfter[0] - entries[0],
+        slots.stream().mapToLong(Long::longValue).sum(),
+        slots.stream().map(String::valueOf).collect(Collectors.joining(", ")),
+        (long) after.getFirst().since(before.getFirst(), "raft_tsdb_raft_commit_index"),
         MEASURED.toSeconds(),
         atRest,
         ofRules,
         ofQueries);
   }
 
-  @FunctionalInterface
-  private interface Work {
-    void run() throws IOException, InterruptedException;
-  }
-
   /** The average number of cores that all nodes together use during the work. */
-  private double cores(Work work) throws IOException, InterruptedException {
+  private double cores(IngestRun.Action work) throws IOException, InterruptedException {
     double before = running.tree().cpuSeconds();
     long begin = System.nanoTime();
     work.run();
@@ -134,16 +128,17 @@ final class RulesBenchmark {
     }
   }
 
-  private long[] counts(String metric) throws IOException, InterruptedException {
-    Pattern line = Pattern.compile("^" + metric + "(?:\\{.*})? ([0-9.e+]+)$", Pattern.MULTILINE);
-    long[] counts = new long[nodes.size()];
-    for (int node = 0; node < counts.length; node++) {
-      Matcher each = line.matcher(get(nodes.get(node).resolve("/metrics")));
-      while (each.find()) {
-        counts[node] += (long) Double.parseDouble(each.group(1));
-      }
+  /** A node without groups lacks the metric. */
+  private static long slots(Scrape node) {
+    return node.sum("prometheus_rule_group_iterations_total").orElse(0.0).longValue();
+  }
+
+  private List<Scrape> scrapes() throws IOException {
+    List<Scrape> scrapes = new ArrayList<>();
+    for (URI node : nodes) {
+      scrapes.add(Scrape.of(node));
     }
-    return counts;
+    return scrapes;
   }
 
   private String get(URI address) throws IOException, InterruptedException {

@@ -4,13 +4,16 @@ import io.rafttsdb.storage.file.LocalDisk;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.net.URI;
-import java.net.http.HttpClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 
 /** The processes of a system under test, started in an empty directory. Closing stops them. */
 final class RunningContender implements AutoCloseable {
@@ -22,16 +25,13 @@ final class RunningContender implements AutoCloseable {
   private final Contender contender;
   private final Path home;
   private final int port;
-  private List<Process> processes;
-  private List<URI> urls;
+  private final List<Process> processes = new ArrayList<>();
+  private List<URI> urls = List.of();
 
-  private RunningContender(
-      Contender contender, Path home, int port, List<Process> processes, List<URI> urls) {
+  private RunningContender(Contender contender, Path home, int port) {
     this.contender = contender;
     this.home = home;
     this.port = port;
-    this.processes = processes;
-    this.urls = urls;
   }
 
   /**
@@ -44,27 +44,26 @@ final class RunningContender implements AutoCloseable {
     Path home = parent.resolve(contender.name().replace(' ', '-'));
     new LocalDisk().delete(home);
     Files.createDirectories(home);
-    int port = freePort();
-    List<Process> processes = begin(contender, home, port);
+    RunningContender running = new RunningContender(contender, home, freePort());
     try {
-      List<URI> urls = awaitReady(contender, processes, port);
-      return new RunningContender(contender, home, port, processes, urls);
-    } catch (InterruptedException | RuntimeException e) {
-      stop(processes);
+      running.launch();
+      return running;
+    } catch (IOException | InterruptedException | RuntimeException e) {
+      running.close();
       throw e;
     }
   }
 
-  private static List<Process> begin(Contender contender, Path home, int port) throws IOException {
-    List<Process> processes = new ArrayList<>();
-    for (List<String> command : contender.commands(home.resolve("data"), port)) {
+  private void launch() throws IOException, InterruptedException {
+    processes.clear();
+    for (List<String> command : contender.commands(data(), port)) {
       processes.add(
           new ProcessBuilder(command)
               .redirectErrorStream(true)
               .redirectOutput(ProcessBuilder.Redirect.appendTo(home.resolve("log").toFile()))
               .start());
     }
-    return processes;
+    awaitReady();
   }
 
   /**
@@ -78,9 +77,12 @@ final class RunningContender implements AutoCloseable {
       each.onExit().join();
     }
     long start = System.nanoTime();
-    processes = begin(contender, home, port);
-    urls = awaitReady(contender, processes, port);
+    launch();
     return (System.nanoTime() - start) / 1e9;
+  }
+
+  Contender contender() {
+    return contender;
   }
 
   /** The remote write URL of the first server, which also answers queries. */
@@ -102,9 +104,7 @@ final class RunningContender implements AutoCloseable {
     return new ProcessTree(processes.stream().map(Process::toHandle).toList());
   }
 
-  private static List<URI> awaitReady(Contender contender, List<Process> processes, int port)
-      throws InterruptedException {
-    HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+  private void awaitReady() throws InterruptedException {
     long start = System.nanoTime();
     while (System.nanoTime() - start < READY_MAX.toNanos()) {
       for (Process process : processes) {
@@ -113,18 +113,29 @@ final class RunningContender implements AutoCloseable {
               contender.name() + " ended with code " + process.exitValue() + "; see its log");
         }
       }
-      try {
-        List<URI> urls = contender.ready(http, port);
-        if (!urls.isEmpty()) {
-          return urls;
-        }
-      } catch (IOException e) {
-        continue; // it does not listen yet
-      } finally {
-        TimeUnit.MILLISECONDS.sleep(POLL_MS);
+      urls = receivers().stream().map(server -> server.resolve("/api/v1/write")).toList();
+      TimeUnit.MILLISECONDS.sleep(POLL_MS);
+      if (!urls.isEmpty()) {
+        return;
       }
     }
     throw new IllegalStateException(contender.name() + " is not ready after " + READY_MAX);
+  }
+
+  /** Empty while the system is not ready. */
+  private List<URI> receivers() {
+    List<URI> servers =
+        IntStream.range(port, port + contender.copies())
+            .mapToObj(each -> URI.create("http://127.0.0.1:" + each))
+            .toList();
+    try {
+      for (URI server : servers) {
+        String _ = HttpConnection.get(server, contender.readyPath());
+      }
+      return contender.receivers(servers);
+    } catch (IOException e) {
+      return List.of(); // it does not listen yet, or answers 503
+    }
   }
 
   /** A free base port for which the other ports of a three-node cluster are free too. */
@@ -145,7 +156,8 @@ final class RunningContender implements AutoCloseable {
     throw new IOException("no free ports from 20000 to 30000");
   }
 
-  private static void stop(List<Process> processes) {
+  @Override
+  public void close() {
     List<ProcessHandle> below = processes.stream().flatMap(Process::descendants).toList();
     processes.forEach(Process::destroy);
     for (Process process : processes) {
@@ -155,8 +167,27 @@ final class RunningContender implements AutoCloseable {
     below.forEach(ProcessHandle::destroyForcibly);
   }
 
-  @Override
-  public void close() {
-    stop(processes);
+  /** The metrics of a node at one time. */
+  record Scrape(String text) {
+
+    static Scrape of(URI node) throws IOException {
+      return new Scrape(HttpConnection.get(node, "/metrics"));
+    }
+
+    /** The sum over the series of a metric; empty if there are none. */
+    Optional<Double> sum(String metric) {
+      Matcher lines =
+          Pattern.compile("^" + metric + "(?:\\{.*})? (\\S+)$", Pattern.MULTILINE).matcher(text);
+      return lines.results().map(line -> Double.valueOf(line.group(1))).reduce(Double::sum);
+    }
+
+    double value(String metric) {
+      return sum(metric)
+          .orElseThrow(() -> new IllegalStateException("the node has no metric " + metric));
+    }
+
+    double since(Scrape start, String metric) {
+      return value(metric) - start.value(metric);
+    }
   }
 }

@@ -15,8 +15,10 @@ import java.util.regex.Pattern;
 /**
  * The CPU time of each thread of a system's JVMs. Reading it from /proc disturbs nothing, but
  * thread names are truncated there, so {@code jcmd} is asked for them once the measurement is over.
+ *
+ * @param seconds by the operating system's thread id
  */
-final class ThreadCpu {
+record ThreadCpu(ProcessTree tree, Map<String, Double> seconds) {
 
   private static final long JCMD_SECONDS_MAX = 20;
 
@@ -43,16 +45,6 @@ final class ThreadCpu {
     Kind(String name, String threads) {
       this(name, Pattern.compile(threads));
     }
-  }
-
-  private final ProcessTree tree;
-
-  /** By the operating system's thread id. */
-  private final Map<String, Double> seconds;
-
-  private ThreadCpu(ProcessTree tree, Map<String, Double> seconds) {
-    this.tree = tree;
-    this.seconds = seconds;
   }
 
   static ThreadCpu of(ProcessTree tree) throws IOException {

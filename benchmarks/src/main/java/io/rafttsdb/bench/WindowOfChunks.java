@@ -12,10 +12,10 @@ import io.rafttsdb.storage.chunk.XorWriter;
 import io.rafttsdb.storage.model.Labels;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.TreeSet;
-import java.util.stream.IntStream;
 
 /**
  * One block range of the devops series in memory, chunked as in the Head. Stands in for the
@@ -25,8 +25,7 @@ final class WindowOfChunks implements BlockReader {
 
   private final long rangeMs;
   private final OneSeries[] series;
-  private final int[] byLabels;
-  private long samples;
+  private final List<OneSeries> byLabels;
 
   WindowOfChunks(int seriesCount, long rangeMs) {
     this.rangeMs = rangeMs;
@@ -34,23 +33,12 @@ final class WindowOfChunks implements BlockReader {
     for (int i = 0; i < seriesCount; i++) {
       series[i] = new OneSeries(BenchSeries.labels(i));
     }
-    this.byLabels =
-        IntStream.range(0, seriesCount)
-            .boxed()
-            .sorted((a, b) -> series[a].labels.compareTo(series[b].labels))
-            .mapToInt(Integer::intValue)
-            .toArray();
+    this.byLabels = Arrays.stream(series).sorted(Comparator.comparing(one -> one.labels)).toList();
   }
 
   /** Appends a sample to a series. Timestamps must ascend. */
   void append(int number, long timestampMs, double value) {
     series[number].append(timestampMs, Double.doubleToRawLongBits(value));
-    samples++;
-  }
-
-  /** The number of samples since the last {@link #clear}. */
-  long samples() {
-    return samples;
   }
 
   /** Forgets all samples. */
@@ -58,7 +46,6 @@ final class WindowOfChunks implements BlockReader {
     for (OneSeries one : series) {
       one.clear();
     }
-    samples = 0;
   }
 
   @Override
@@ -76,7 +63,7 @@ final class WindowOfChunks implements BlockReader {
 
   @Override
   public Iterator<ChunkSeries> series() {
-    return Arrays.stream(byLabels).mapToObj(number -> series[number].toChunkSeries()).iterator();
+    return byLabels.stream().map(OneSeries::toChunkSeries).iterator();
   }
 
   private final class OneSeries {

@@ -6,29 +6,27 @@ import java.util.List;
 /**
  * The data to write: one sample per series every 15 s of sample time, sent as fast as possible.
  *
- * @param series number of series, a multiple of samplesPerRequest
+ * @param series number of series, a multiple of {@link #SAMPLES_PER_REQUEST}
  * @param samplesPerSeries steps of data time
  */
-record Workload(
-    String name, int series, int samplesPerSeries, int samplesPerRequest, int connections) {
+record Workload(String name, int series, int samplesPerSeries) {
 
   static final long STEP_MS = 15_000;
+  static final int SAMPLES_PER_REQUEST = 2_000;
 
   /** Many series for half an hour, and few for half a day. */
   static final List<Workload> ALL =
-      List.of(
-          new Workload("wide", 100_000, 120, 2_000, 2),
-          new Workload("long", 10_000, 3_000, 2_000, 2));
+      List.of(new Workload("wide", 100_000, 120), new Workload("long", 10_000, 3_000));
 
   Workload {
-    if (series % samplesPerRequest != 0) {
+    if (series % SAMPLES_PER_REQUEST != 0) {
       throw new IllegalArgumentException(
-          series + " series, expected a multiple of " + samplesPerRequest + " samples a request");
+          series + " series, expected a multiple of " + SAMPLES_PER_REQUEST + " samples a request");
     }
   }
 
   int requestsPerStep() {
-    return series / samplesPerRequest;
+    return series / SAMPLES_PER_REQUEST;
   }
 
   int requests() {
@@ -49,8 +47,12 @@ record Workload(
     return now.toEpochMilli() / STEP_MS * STEP_MS;
   }
 
+  long startMs(Instant now) {
+    return endMs(now) - samplesPerSeries * STEP_MS;
+  }
+
   /** The number of samples after the warm-up. */
   long warmSamples() {
-    return (long) (requests() - warmUpRequests()) * samplesPerRequest;
+    return (long) (requests() - warmUpRequests()) * SAMPLES_PER_REQUEST;
   }
 }
