@@ -182,7 +182,7 @@ public final class ClusterAdmin {
   private HttpResponse<byte[]> answered(
       Function<URI, HttpRequest.Builder> request, Duration deadline)
       throws IOException, InterruptedException {
-    return good(ClusterUnavailable.answerOf(calls.call(request, deadline), deadline));
+    return good(calls.call(request, deadline).responseWithin(deadline));
   }
 
   private byte[] ask(URI node, HttpRequest.Builder request, Duration deadline)

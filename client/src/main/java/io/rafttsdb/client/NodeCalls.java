@@ -7,7 +7,6 @@ import java.math.BigDecimal;
 import java.net.ConnectException;
 import java.net.URI;
 import java.net.http.HttpConnectTimeoutException;
-import java.net.http.HttpHeaders;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandler;
@@ -19,13 +18,13 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.DoubleSupplier;
 import java.util.function.Function;
-import java.util.function.Supplier;
-import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,24 +39,23 @@ final class NodeCalls {
   private static final Duration RETRY_AFTER_MAX = Duration.ofSeconds(30);
   private static final int ERROR_TEXT_MAX = 500;
 
+  /** Set by a node that forwarded a write: the leader's HTTP address. */
+  private static final String LEADER_HEADER = "X-Raft-Tsdb-Leader";
+
   private final ClientOptions options;
   private final NodeTransport transport;
-  private final Supplier<RandomGenerator> random;
-  private final NodeRotation.FirstNode firstNode;
+
+  /** The node that answered the last call, or the leader if that response named one. */
+  private final AtomicInteger firstNode = new AtomicInteger();
+
   private final AttemptMeters meters;
 
   /**
    * @param kind the value of the {@code call} label in metrics
    */
-  NodeCalls(
-      ClientOptions options,
-      NodeTransport transport,
-      Supplier<RandomGenerator> random,
-      String kind) {
+  NodeCalls(ClientOptions options, NodeTransport transport, String kind) {
     this.options = options;
     this.transport = transport;
-    this.random = random;
-    this.firstNode = new NodeRotation.FirstNode(options.nodes());
     this.meters = new AttemptMeters(kind);
   }
 
@@ -68,7 +66,16 @@ final class NodeCalls {
    * @param doubt whether an earlier, failed attempt may have taken effect
    * @param lastError the last failure; empty if the first attempt was answered
    */
-  record Ended<B>(@Nullable HttpResponse<B> response, boolean doubt, String lastError) {}
+  record Ended<B>(@Nullable HttpResponse<B> response, boolean doubt, String lastError) {
+
+    HttpResponse<B> responseWithin(Duration deadline) throws ClusterUnavailable {
+      if (response == null) {
+        throw new ClusterUnavailable(
+            "no node answered within " + deadline + "; the last error: " + lastError);
+      }
+      return response;
+    }
+  }
 
   /**
    * Why another attempt is needed.
@@ -97,7 +104,7 @@ final class NodeCalls {
       Duration deadline)
       throws InterruptedException {
     long start = System.nanoTime();
-    NodeRotation rotation = new NodeRotation(options, firstNode.get(), start, random.get());
+    NodeRotation rotation = new NodeRotation(start);
     boolean doubt = false;
     String lastError = "";
     while (true) {
@@ -120,7 +127,8 @@ final class NodeCalls {
         if (response.statusCode() < 500 && response.statusCode() != 429) {
           meters.count(Result.ANSWERED, System.nanoTime() - sent);
           transport.answered(node);
-          firstNode.answered(node, response.headers());
+          firstNode.set(
+              response.headers().firstValue(LEADER_HEADER).flatMap(this::nodeAt).orElse(node));
           return new Ended<>(response, doubt, lastError);
         }
         failure = unavailable(response, error.apply(response.body()));
@@ -135,6 +143,16 @@ final class NodeCalls {
         lastError = address + ": " + failure.text(); // the deadline may cut later attempts short
       }
     }
+  }
+
+  /** Empty for an unknown address, to which the nodes then go on forwarding. */
+  private Optional<Integer> nodeAt(String address) {
+    for (int node = 0; node < options.nodes().size(); node++) {
+      if (options.nodes().get(node).getRawAuthority().equalsIgnoreCase(address)) {
+        return Optional.of(node);
+      }
+    }
+    return Optional.empty();
   }
 
   private static Failure unavailable(HttpResponse<?> response, byte[] body) {
@@ -256,27 +274,14 @@ final class NodeCalls {
   }
 
   /** Which node a call tries next, and when. Each node has its own exponential backoff. */
-  static final class NodeRotation {
+  private final class NodeRotation {
 
-    private final int first;
-    private final long[] restsUntilNanos;
-    private final int[] failures;
-    private final long backoffMinNanos;
-    private final long backoffMaxNanos;
-    private final RandomGenerator random;
+    private final int first = firstNode.get();
+    private final long[] restsUntilNanos = new long[options.nodes().size()];
+    private final int[] failures = new int[options.nodes().size()];
 
-    /**
-     * @param first the node that is asked first; the others follow in order
-     * @param nowNanos the time at which the call begins
-     */
-    NodeRotation(ClientOptions options, int first, long nowNanos, RandomGenerator random) {
-      this.first = first;
-      this.restsUntilNanos = new long[options.nodes().size()];
-      this.failures = new int[options.nodes().size()];
-      this.backoffMinNanos = options.backoffMin().toNanos();
-      this.backoffMaxNanos = options.backoffMax().toNanos();
-      this.random = random;
-      Arrays.fill(restsUntilNanos, nowNanos);
+    NodeRotation(long startNanos) {
+      Arrays.fill(restsUntilNanos, startNanos);
     }
 
     /** The node whose backoff ends first. */
@@ -303,8 +308,11 @@ final class NodeCalls {
      */
     void failed(int node, long nowNanos, Duration atLeast) {
       int doublings = Math.min(failures[node]++, Long.SIZE - 2);
-      long pause = Math.min(backoffMaxNanos, saturatedShift(backoffMinNanos, doublings));
-      long jittered = pause / 2 + random.nextLong(pause / 2 + 1);
+      long pause =
+          Math.min(
+              options.backoffMax().toNanos(),
+              saturatedShift(options.backoffMin().toNanos(), doublings));
+      long jittered = pause / 2 + ThreadLocalRandom.current().nextLong(pause / 2 + 1);
       restsUntilNanos[node] = nowNanos + Math.max(jittered, atLeast.toNanos());
     }
 
@@ -312,40 +320,6 @@ final class NodeCalls {
       return Long.numberOfLeadingZeros(value) <= doublings + 1
           ? Long.MAX_VALUE
           : value << doublings;
-    }
-
-    /**
-     * Which node a call asks first: the one that answered the last call, or the leader if that
-     * response named one. For any number of threads.
-     */
-    static final class FirstNode {
-
-      /** Set by a node that forwarded a write: the leader's HTTP address. */
-      static final String LEADER_HEADER = "X-Raft-Tsdb-Leader";
-
-      private final List<String> authorities;
-      private final AtomicInteger node = new AtomicInteger();
-
-      FirstNode(List<URI> nodes) {
-        this.authorities =
-            nodes.stream().map(node -> node.getRawAuthority().toLowerCase(Locale.ROOT)).toList();
-      }
-
-      int get() {
-        return node.get();
-      }
-
-      void answered(int by, HttpHeaders headers) {
-        int leader =
-            headers
-                .firstValue(LEADER_HEADER)
-                .map(address -> authorities.indexOf(address.toLowerCase(Locale.ROOT)))
-                .orElse(by);
-        int next = leader < 0 ? by : leader; // unknown address: let the nodes forward
-        if (node.get() != next) {
-          node.set(next);
-        }
-      }
     }
   }
 }

@@ -13,13 +13,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
-import java.util.function.Supplier;
-import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -47,14 +43,10 @@ public final class RaftTsdbClient implements AutoCloseable {
 
   /** A client that connects when it is first used. */
   public RaftTsdbClient(ClientOptions options) {
-    this(options, ThreadLocalRandom::current);
-  }
-
-  RaftTsdbClient(ClientOptions options, Supplier<RandomGenerator> random) {
     this.transport = new NodeTransport(options);
-    this.writes = new NodeCalls(options, transport, random, "write");
-    this.reads = new NodeCalls(options, transport, random, "read");
-    this.admin = new ClusterAdmin(transport, new NodeCalls(options, transport, random, "admin"));
+    this.writes = new NodeCalls(options, transport, "write");
+    this.reads = new NodeCalls(options, transport, "read");
+    this.admin = new ClusterAdmin(transport, new NodeCalls(options, transport, "admin"));
   }
 
   /**
@@ -137,12 +129,8 @@ public final class RaftTsdbClient implements AutoCloseable {
   /** The values that a label has, sorted. */
   public List<String> labelValues(String name, Lookup lookup, ReadOptions options)
       throws IOException, InterruptedException {
-    String path =
-        String.format(
-            Locale.ROOT,
-            "/api/v1/label/%s/values?%s",
-            URLEncoder.encode(name, UTF_8).replace("+", "%20"),
-            lookup.parameters().add(options));
+    String encoded = URLEncoder.encode(name, UTF_8).replace("+", "%20");
+    String path = "/api/v1/label/" + encoded + "/values?" + lookup.parameters().add(options);
     HttpResponse<byte[]> response =
         read(node -> HttpRequest.newBuilder(node.resolve(path)), options);
     return Json.parse(response.body()).get("data").list(Json::text);
@@ -244,7 +232,7 @@ public final class RaftTsdbClient implements AutoCloseable {
 
   private <B> HttpResponse<B> answered(NodeCalls.Ended<B> ended, ReadOptions options)
       throws ClusterUnavailable {
-    HttpResponse<B> response = ClusterUnavailable.answerOf(ended, options.deadline());
+    HttpResponse<B> response = ended.responseWithin(options.deadline());
     recordToken(response);
     return response;
   }
