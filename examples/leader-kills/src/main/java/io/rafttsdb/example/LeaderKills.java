@@ -60,16 +60,12 @@ public final class LeaderKills {
 
   private boolean run() throws IOException, InterruptedException {
     say(
-        String.format(
-            Locale.ROOT,
-            "%,d readings of %,d meters, %d s apart",
-            readings.count(),
-            readings.seriesCount(),
-            INTERVAL_MS / 1000));
+        "%,d readings of %,d meters, %d s apart",
+        readings.count(), readings.seriesCount(), INTERVAL_MS / 1000);
     try (LocalCluster cluster =
         new LocalCluster(options.launcher(), options.data(), options.port())) {
       cluster.awaitReady();
-      say("three nodes are ready; their files are in " + options.data());
+      say("three nodes are ready; their files are in %s", options.data());
       boolean isRight = write(cluster);
       for (LocalNode node : cluster.nodes()) {
         isRight &= isRightOn(node);
@@ -100,25 +96,19 @@ public final class LeaderKills {
       }
       long unsettled = outcomes.unsettled(readings.count());
       say(
-          String.format(
-              Locale.ROOT,
-              "written in %,d s: %,d acknowledged, %,d unknown, %,d refused, %,d without one"
-                  + " outcome",
-              Duration.ofNanos(System.nanoTime() - start).toSeconds(),
-              writer.acknowledged(),
-              writer.unknown(),
-              writer.refused(),
-              unsettled));
+          "written in %,d s: %,d acknowledged, %,d unknown, %,d refused, %,d without one"
+              + " outcome",
+          Duration.ofNanos(System.nanoTime() - start).toSeconds(),
+          writer.acknowledged(),
+          writer.unknown(),
+          writer.refused(),
+          unsettled);
       if (writer.refused() > 0) {
-        say("the first refusal: " + outcomes.refusal());
+        say("the first refusal: %s", outcomes.refusal());
       }
       say(
-          String.format(
-              Locale.ROOT,
-              "leaders killed: %d; at most %,d readings were pending, and %d MiB of heap in use",
-              faults.kills(),
-              progress.pendingMax(),
-              progress.heapMax()));
+          "leaders killed: %d; at most %,d readings were pending, and %d MiB of heap in use",
+          faults.kills(), progress.pendingMax(), progress.heapMax());
       return faults.kills() > 0
           && unsettled == 0
           && writer.refused() == 0
@@ -151,13 +141,14 @@ public final class LeaderKills {
       long start = System.nanoTime();
       FullRead.Result result = new FullRead(readings, outcomes).read(client);
       long seconds = Duration.ofNanos(System.nanoTime() - start).toSeconds();
-      say(node.name() + ", read in " + seconds + " s: " + result);
+      say("%s, read in %d s: %s", node.name(), seconds, result);
       return result.isRight();
     }
   }
 
-  private static void say(String text) {
-    System.out.println(text);
+  @SuppressWarnings("AnnotateFormatMethod") // the annotation is not on the class path
+  private static void say(String format, Object... arguments) {
+    System.out.println(String.format(Locale.ROOT, format, arguments));
   }
 
   /**

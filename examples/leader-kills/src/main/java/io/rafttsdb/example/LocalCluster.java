@@ -22,6 +22,7 @@ final class LocalCluster implements AutoCloseable {
   private static final Duration READY_MAX = Duration.ofMinutes(5);
   private static final Duration POLL = Duration.ofMillis(100);
 
+  private final Path launcher;
   private final RaftTsdbClient client;
   private final List<LocalNode> nodes = new ArrayList<>();
   private final Thread atExit = new Thread(this::killAll, "kill-nodes");
@@ -37,6 +38,7 @@ final class LocalCluster implements AutoCloseable {
     if (Files.exists(directory)) {
       throw new IOException(directory + " is there already; expected a new directory");
     }
+    this.launcher = launcher;
     this.client =
         new RaftTsdbClient(
             ClientOptions.of(
@@ -44,15 +46,8 @@ final class LocalCluster implements AutoCloseable {
     Runtime.getRuntime().addShutdownHook(atExit);
     for (int number = 1; number <= NODES; number++) {
       Path home = Files.createDirectories(directory.resolve("node" + number));
-      Path configuration =
-          Files.write(home.resolve("node.conf"), configuration(home, number, port));
-      nodes.add(
-          new LocalNode(
-              "node" + number,
-              uri(port, number),
-              List.of(launcher.toString(), "server", "--config", configuration.toString()),
-              home.resolve("node.log"),
-              client));
+      Files.write(home.resolve("node.conf"), configuration(home, number, port));
+      nodes.add(new LocalNode(home, uri(port, number)));
     }
     for (LocalNode node : nodes) {
       node.start();
@@ -151,27 +146,21 @@ final class LocalCluster implements AutoCloseable {
   }
 
   /** A node of the cluster: a process on this machine. */
-  static final class LocalNode {
+  final class LocalNode {
 
     private static final Duration ANSWER_MAX = Duration.ofSeconds(2);
 
-    private final String name;
+    private final Path home;
     private final URI address;
-    private final List<String> command;
-    private final Path log;
-    private final RaftTsdbClient client;
     private @Nullable Process process;
 
-    LocalNode(String name, URI address, List<String> command, Path log, RaftTsdbClient client) {
-      this.name = name;
+    LocalNode(Path home, URI address) {
+      this.home = home;
       this.address = address;
-      this.command = List.copyOf(command);
-      this.log = log;
-      this.client = client;
     }
 
     String name() {
-      return name;
+      return String.valueOf(home.getFileName());
     }
 
     URI address() {
@@ -179,14 +168,15 @@ final class LocalCluster implements AutoCloseable {
     }
 
     Path log() {
-      return log;
+      return home.resolve("node.log");
     }
 
     synchronized void start() throws IOException {
+      String configuration = home.resolve("node.conf").toString();
       process =
-          new ProcessBuilder(command)
+          new ProcessBuilder(launcher.toString(), "server", "--config", configuration)
               .redirectErrorStream(true)
-              .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
+              .redirectOutput(ProcessBuilder.Redirect.appendTo(log().toFile()))
               .start();
     }
 
