@@ -15,7 +15,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Rejects peer requests that are addressed to another node, before any handler sees them, and adds
- * this node's name to every reply. Requests from users name no node and always pass.
+ * this node's name to every reply. An address outlives its node: within seconds a pod's address can
+ * belong to another cluster, which would execute and acknowledge forwarded writes. A proxy may
+ * answer too, and Prometheus drops a batch on its 403. TLS is no substitute: few have a CA per
+ * cluster, and one CA often signs for several.
+ *
+ * <p>Older members send neither header, so both are optional before cluster version 2. From then on
+ * a request that names no node counts as a user's, and routes meant only for nodes refuse it. Users
+ * see {@link #FROM} too; it reveals no more than a read token.
  */
 public final class PeerFilter {
 

@@ -78,7 +78,8 @@ public record PeerName(String cluster, String member, String incarnation) {
   }
 
   /**
-   * The address of another node, and the node that is expected to answer there.
+   * The address of another node, and the node that is expected to answer there. {@link
+   * PeerTransport} accepts nothing else, so that no new call can forget the name.
    *
    * @param address host:port of its HTTP server
    */

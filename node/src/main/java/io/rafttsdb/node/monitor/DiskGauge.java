@@ -138,7 +138,21 @@ public final class DiskGauge implements DiskRoom {
     return state.urgentBytes();
   }
 
-  /** Why the leader refuses samples, who should lead instead, and whether this node stops. */
+  /**
+   * Why the leader refuses samples, who should lead instead, and whether this node stops.
+   *
+   * <p>After one failed write the log is unusable until a restart, and a follower can't refuse the
+   * majority's entries, so a full follower should stop first. But replicas fill together, and if
+   * all stopped, none would serve reads or accept a shorter retention. So it stops only if other
+   * voters, enough for a majority, have just reported that they run and have room. It announces
+   * that it is full before it asks, so of several that stop at once, the last counts none of the
+   * others. The leader can't decide this: it may be full itself, or there may be none. Full nodes
+   * that stay keep their remaining space for the log; merges, blocks, snapshots and head chunks
+   * wait until they fit.
+   *
+   * <p>The leader refuses samples by the disk reports of the last ten seconds. Silence does not
+   * mean full, but a node that Raft can't reach either can't make up for a full one.
+   */
   public record DiskPlan(String refusal, List<String> handOverTo, boolean stops) {
 
     public static final DiskPlan NOTHING = new DiskPlan("", List.of(), false);

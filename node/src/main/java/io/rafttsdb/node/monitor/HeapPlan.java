@@ -16,7 +16,12 @@ import java.util.function.Supplier;
 /**
  * How the Java heap is divided: two Heads, since a follower that receives a snapshot holds its old
  * one too; a part for writes, the log and the JVM; and the rest for reads.
- * docs/adr/0025-memory-of-reads.md has the reasons.
+ *
+ * <p>All reads share one {@link MemoryPool}, because limits per query don't keep a node alive: one
+ * query of 3,000 series and 10,900 steps took 1 GiB, running out of memory ends the process, and
+ * the dashboard then asks the next node. Memory is reserved as a query runs, not estimated before:
+ * {@code sum(m)} needs one column, {@code m} one per series, and a safe estimate would refuse most
+ * queries that fit. A query too large on its own gets 422, since no other node would do better.
  */
 public record HeapPlan(long heapBytes, long headBytesMax) {
 
