@@ -11,7 +11,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} does not answer"
-          description: A cluster of three bears the loss of one node, not of two.
+          description: A cluster of three tolerates the loss of one node, not of two. Check its log and exit code, and restart it soon.
       - alert: RaftTsdbNodeNotReady
         expr: raft_tsdb_ready == 0
         for: 5m
@@ -25,20 +25,20 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "No node leads shard {{ $labels.shard }}"
-          description: Without a majority there are no writes and no linearizable reads.
+          description: There are no writes and no linearizable reads. Start a majority of the nodes, and check the Raft port.
       - alert: RaftTsdbElections
         expr: max by (job, shard) (changes(raft_tsdb_raft_term[15m])) > 3
         labels: { severity: warning }
         annotations:
           summary: "The leader of shard {{ $labels.shard }} changes again and again"
-          description: Nodes lose sight of each other by the network, by overload or by long garbage collections.
+          description: Check the network, the load, the disks and jvm_gc_collection_seconds.
       - alert: RaftTsdbFollowerLags
         expr: max by (job, shard) (raft_tsdb_raft_commit_index) - on (job, shard) group_right () raft_tsdb_raft_applied_index > 10000
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is {{ $value }} entries behind in shard {{ $labels.shard }}"
-          description: It can't keep up, or is cut off from the leader.
+          description: It can't keep up, or is cut off from the leader. Check its CPU, disk and network.
       - alert: RaftTsdbWritesTurnedAway
         expr: sum by (instance) (rate(raft_tsdb_write_requests_total{status="503"}[5m])) > 0
         for: 5m
@@ -58,14 +58,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}"
-          description: "Then no other node and no client believes it. docs/security.md says how to renew it."
+          description: "Nodes and clients will then reject it. docs/security.md says how to renew it."
       - alert: RaftTsdbHeadFillsUp
         expr: sum by (job, instance) (raft_tsdb_head_bytes) > on (job, instance) 0.7 * raft_tsdb_head_bytes_max
         for: 5m
         labels: { severity: critical }
         annotations:
           summary: "The Head of {{ $labels.instance }} takes {{ $value | humanize1024 }}B"
-          description: Less of a backlog is taken now, and no new series from 0.85 of storage.head-bytes-max on. raft-tsdb status says what fills it; have it make fewer series, or give every node more heap.
+          description: Less backlog is accepted now, and new series are refused from 85% of storage.head-bytes-max. raft-tsdb status says what fills it. Send fewer series, or give every node more heap.
       - alert: RaftTsdbConnectionsRefused
         expr: increase(raft_tsdb_http_connections_refused_total[5m]) > 0
         for: 5m
@@ -79,14 +79,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "A forced write takes {{ $labels.instance }} {{ $value | humanizeDuration }}"
-          description: Every write waits for that on a majority of the nodes.
+          description: Every write waits for an fsync on a majority of the nodes. Use a faster or dedicated disk.
       - alert: RaftTsdbDiskFillsUp
         expr: node_filesystem_avail_bytes{job="raft-tsdb"} / node_filesystem_size_bytes{job="raft-tsdb"} < 0.15
         for: 5m
         labels: { severity: critical }
         annotations:
           summary: "{{ $value | humanizePercentage }} of the disk of {{ $labels.instance }} is left"
-          description: With less than its reserve a node does not lead; with half of that it stops.
+          description: Add space. Below its reserve a node does not lead, and below half of it the node may stop.
       - alert: RaftTsdbDiskLow
         expr: raft_tsdb_disk_low == 1
         for: 1m
@@ -173,7 +173,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: No majority of the replicas has the same state
-          description: Blocks are neither entered nor dropped until they agree. A person has to find out which nodes are right.
+          description: No block is added or dropped until they agree. Back up each node, check memory and disks, and replace the faulty nodes.
       - alert: RaftTsdbStateUnchecked
         expr: increase(raft_tsdb_state_checks_agreed_total[2h]) == 0 and on (instance) raft_tsdb_ready == 1 and increase(raft_tsdb_samples_stored_total[2h]) > 0
         labels: { severity: warning }
@@ -186,4 +186,4 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} met an entry that it can't decode"
-          description: A defect; please report it.
+          description: This is a bug; please report it.
