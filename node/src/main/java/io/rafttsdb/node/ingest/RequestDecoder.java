@@ -488,7 +488,10 @@ final class RequestDecoder {
 
   /**
    * Whether to add a zero sample at the start time. Most samples carry one, so it is skipped if the
-   * series already has samples from that time on: apply would ignore it anyway.
+   * series already has samples from that time on: apply would ignore it anyway. So only a series'
+   * first samples cost anything, 9 bytes each. The last word is apply's: two requests in flight may
+   * begin the same series, and a series may disappear before apply. The zero is never moved closer
+   * to the first value, which would invent a time.
    */
   private boolean needsStartSample(long startMs, long timestampMs, Terms terms) {
     if (startMs <= 0 || startMs >= timestampMs || !terms.takesStarts) {
