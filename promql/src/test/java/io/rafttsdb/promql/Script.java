@@ -36,8 +36,31 @@ import org.jspecify.annotations.Nullable;
 import org.opentest4j.MultipleFailuresError;
 
 /**
- * Runs a test script: data, queries on it and what they must answer. docs/promql.md describes the
- * language.
+ * Runs a test script: data, queries on it and what they must answer.
+ *
+ * <pre>
+ * # Values at 0, 1m, 2m, ...
+ * load 1m
+ *   lamp{room="hall"} 1 2 4+2x3 _ stale NaN 7x2
+ * eval instant at 3m sum(lamp)
+ *   {} 6
+ * eval range from 0 to 2m step 1m lamp != 1
+ *   lamp{room="hall"} _ 2 4
+ * # Forget all series, and from here on enable exactly these features.
+ * clear
+ * enable FEATURE,FEATURE
+ * </pre>
+ *
+ * <p>Values are written as for {@code promtool test rules}, where {@code stale} is a stale marker:
+ * {@code 4+2x3} is 4 6 8 10, {@code 7x2} is 7 7 7, {@code _x5} five gaps. A native histogram is
+ * {@code {{schema:0 count:3 sum:5 buckets:[1 2]}}}, also with {@code offset z_bucket z_bucket_w
+ * n_buckets n_offset custom_values counter_reset_hint}, and is stored as integers if all counts
+ * are; {@code {{...}}+{{...}}x3} adds the second three times.
+ *
+ * <p>A result has a series a line, with labels in any order; a scalar or string stands alone.
+ * Numbers are compared to nine digits. Among its lines may be {@code expect ordered}, and {@code
+ * expect fail}, {@code expect warn} or {@code expect info} with the exact message. Any other
+ * warning or info fails the test.
  */
 final class Script {
 

@@ -15,7 +15,8 @@ import java.util.Set;
 
 /**
  * Drops the metric name where an operation changes a metric's meaning: at once or, with delayed
- * name removal, by marking it and dropping it at the end of the query.
+ * name removal, by marking it and dropping it at the end of the query. Series that may become equal
+ * go through {@code Series.SeriesMerge}, which joins them, or fails if they share a step.
  */
 public final class MetricNames {
 

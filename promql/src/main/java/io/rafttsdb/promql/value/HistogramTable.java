@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
  * The native histograms that a query holds. A column's slot is a {@code double}; for a histogram it
  * holds a bit pattern that no float in a query has, which includes an index into this table. So
  * floats pay next to nothing for histogram support. Each slot belongs to exactly one column, and is
- * released when that column is consumed. Not thread-safe.
+ * released when that column is consumed. Code that only moves values need not know; code that
+ * computes checks {@link #isHistogram} and releases with {@link #take}. Not thread-safe.
  *
  * <p>The pattern is a signalling NaN: accidental arithmetic on a slot gives another NaN, never
  * another slot. Samples with such bits become plain NaNs when they are read ({@link #clean}).
