@@ -28,8 +28,14 @@ record Stage(Path directory, Site site, Cluster cluster, Recorder recorder, Node
     Recorder recorder = new Recorder(directory.resolve("history.txt"));
     Stage stage =
         new Stage(directory, run.site(), cluster, recorder, new NodeWatch(cluster, recorder));
-    run.site().addDisks(cluster);
-    stage.startNodes();
+    try {
+      run.site().addDisks(cluster);
+      stage.startNodes();
+    } catch (IOException | RuntimeException | Error e) {
+      try (stage) { // else its nodes and mounts would disturb the runs that follow
+        throw e;
+      }
+    }
     return stage;
   }
 
