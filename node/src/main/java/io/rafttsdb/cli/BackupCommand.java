@@ -43,7 +43,6 @@ import picocli.CommandLine.Option;
           + " everything is verified. The nodes need --web.enable-admin-api."
     },
     footer = "  raft-tsdb backup --to /backup --keep 14 --url http://b1:9090")
-@SuppressWarnings("NullAway.Init") // picocli sets the fields
 final class BackupCommand implements Callable<Integer> {
 
   private static final String SNAPSHOT = "/api/v1/admin/tsdb/snapshot";
@@ -336,7 +335,6 @@ final class BackupCommand implements Callable<Integer> {
             + " --web.enable-admin-api. See also restore."
       },
       footer = "  raft-tsdb snapshot --url http://b1:9090")
-  @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class Snapshot implements Callable<Integer> {
 
     @Option(
@@ -366,7 +364,6 @@ final class BackupCommand implements Callable<Integer> {
             + " interrupted, run it again to resume."
       },
       footer = "  raft-tsdb restore --from /backup/20261125T081500Z-0f3a77c1d2e4b596")
-  @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class Restore implements Callable<Integer> {
 
     private static final String RESTORE = "/api/v1/admin/tsdb/restore";

@@ -36,7 +36,6 @@ import picocli.CommandLine.Option;
       "  raft-tsdb bench --writers 0 --readers 8 --query 'sum(up)'"
     },
     exitCodeList = {"0:every request succeeded", "2:wrong options", "5:some requests failed"})
-@SuppressWarnings("NullAway.Init") // picocli sets the fields
 final class BenchCommand implements Callable<Integer> {
 
   private static final Duration PRINTING_LIMIT = Duration.ofSeconds(5);

@@ -33,7 +33,6 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /** The options of commands that talk to a cluster (URL, credentials), and their HTTP requests. */
-@SuppressWarnings("NullAway.Init") // picocli sets the fields
 final class ClusterOptions {
 
   static final String MEMBERS = "/api/v1/cluster/members";

@@ -23,7 +23,6 @@ import picocli.CommandLine.Spec;
       "  raft-tsdb demo --data ./demo-data    keeps its data for the next start",
       "  raft-tsdb demo --ha-pair             shows the failover of an HA pair"
     })
-@SuppressWarnings("NullAway.Init") // picocli sets the fields
 final class DemoCommand implements Callable<Integer> {
 
   private static final int NODES_DEFAULT = 3;

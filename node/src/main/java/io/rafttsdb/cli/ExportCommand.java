@@ -46,7 +46,6 @@ import picocli.CommandLine.Parameters;
       "  raft-tsdb export --format csv --out rooms.csv room_celsius",
       "  raft-tsdb export --format blocks --out blocks --start 2026-01-01T00:00:00Z"
     })
-@SuppressWarnings("NullAway.Init") // picocli sets the fields
 final class ExportCommand implements Callable<Integer> {
 
   /** Samples between two progress updates. */

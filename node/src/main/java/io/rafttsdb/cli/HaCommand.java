@@ -34,7 +34,6 @@ import picocli.CommandLine.Parameters;
       "  raft-tsdb ha prefer b --cluster eu --for 0s    ends the preference"
     },
     subcommands = HaCommand.Prefer.class)
-@SuppressWarnings("NullAway.Init") // picocli sets the fields
 final class HaCommand implements Callable<Integer> {
 
   private static final String UNKNOWN = "?";

@@ -59,7 +59,6 @@ import picocli.CommandLine.Parameters;
       "2:wrong options",
       "5:not everything was imported; the output says why"
     })
-@SuppressWarnings("NullAway.Init") // picocli sets the fields
 final class ImportCommand implements Callable<Integer> {
 
   private static final String STDIN = "-";

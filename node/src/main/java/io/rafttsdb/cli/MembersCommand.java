@@ -26,7 +26,6 @@ import picocli.CommandLine.Parameters;
  * {@code raft-tsdb members}. The nested classes are the other commands that administer a cluster.
  */
 @Command(name = "members", description = "Lists the members of the cluster and their state.")
-@SuppressWarnings("NullAway.Init") // picocli sets the fields
 final class MembersCommand implements Callable<Integer> {
 
   private static final String ROW = "%-16s %-8s %-6s %-22s %-22s %12s %8s %10s%n";

@@ -33,7 +33,6 @@ import picocli.CommandLine.Parameters;
       "  raft-tsdb query --last 1h 'sum(rate(node_network_receive_bytes_total[5m]))'",
       "  raft-tsdb query --csv --start 2026-01-01T00:00:00Z --last 2d --step 1h up"
     })
-@SuppressWarnings("NullAway.Init") // picocli sets the fields
 final class QueryCommand implements Callable<Integer> {
 
   private static final int STEPS_DEFAULT = 60;

@@ -60,7 +60,6 @@ import picocli.CommandLine.Spec;
       TrainCommand.class,
       RaftTsdb.CompletionCommand.class
     })
-@SuppressWarnings("NullAway.Init") // picocli sets the fields
 public final class RaftTsdb implements Runnable {
 
   private static final String NAME = "raft-tsdb";

@@ -94,7 +94,6 @@ final class RecoveryCommands {
         "2:wrong options or configuration",
         "3:the log is damaged and --accept-loss was not given, or truncating can't repair it"
       })
-  @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class Repair implements Callable<Integer> {
 
     @Mixin private OfflineOptions options;
@@ -164,7 +163,6 @@ final class RecoveryCommands {
         "3:a directory is in use or not empty, or data is missing and --accept-loss was"
             + " not given"
       })
-  @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class Recover implements Callable<Integer> {
 
     @Option(

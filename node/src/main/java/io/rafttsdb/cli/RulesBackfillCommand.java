@@ -41,7 +41,6 @@ import picocli.CommandLine.Parameters;
       "0:everything was imported",
       "5:not everything was imported; the output says why"
     })
-@SuppressWarnings("NullAway.Init") // picocli sets the fields
 final class RulesBackfillCommand implements Callable<Integer> {
 
   /** Steps per range query. */

@@ -65,7 +65,6 @@ import picocli.CommandLine.Spec;
       RulesCommand.Delete.class,
       RulesBackfillCommand.class
     })
-@SuppressWarnings("NullAway.Init") // picocli sets the fields
 final class RulesCommand implements Runnable {
 
   static final String PATH = "/config/v1/rules";

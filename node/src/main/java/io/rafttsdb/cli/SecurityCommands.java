@@ -62,7 +62,6 @@ final class SecurityCommands {
         "  raft-tsdb certificates node1=b1.example.org,10.0.0.1 node2=b2.example.org",
         "  raft-tsdb certificates --out certs node4=b4.example.org"
       })
-  @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class Certificates implements Callable<Integer> {
 
     @Parameters(
@@ -114,7 +113,6 @@ final class SecurityCommands {
         "  raft-tsdb user prometheus --may read,write --users /etc/raft-tsdb/users",
         "  raft-tsdb user team-x --may read,write --label tenant=x"
       })
-  @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class AddUser implements Callable<Integer> {
 
     @Parameters(paramLabel = "NAME", description = "The user's name.")

@@ -60,7 +60,6 @@ import picocli.CommandLine.Option;
       "4:stopped by a failure while running",
       "6:stopped before the disk was full"
     })
-@SuppressWarnings("NullAway.Init") // picocli sets the fields
 final class ServerCommand implements Callable<Integer> {
 
   private static final Logger log = LoggerFactory.getLogger(ServerCommand.class);

@@ -48,7 +48,6 @@ import picocli.CommandLine.Spec;
           + " and stores the JVM's ahead-of-time cache next to the program's jar."
     },
     footer = "  raft-tsdb train                      once after an installation or an update")
-@SuppressWarnings("NullAway.Init") // picocli sets the fields
 final class TrainCommand implements Callable<Integer> {
 
   /** On a busy machine, training stops after this long with what it has so far. */

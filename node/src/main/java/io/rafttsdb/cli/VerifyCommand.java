@@ -39,7 +39,6 @@ import picocli.CommandLine.Option;
       "2:wrong options",
       "5:states differ, a block is damaged, or a node did not answer"
     })
-@SuppressWarnings("NullAway.Init") // picocli sets the fields
 final class VerifyCommand implements Callable<Integer> {
 
   private static final Duration PAUSE = Duration.ofMillis(200);

@@ -52,7 +52,6 @@ import picocli.CommandLine.Parameters;
       "2:wrong options",
       "5:some were not written or their outcome is unknown; the output says which"
     })
-@SuppressWarnings("NullAway.Init") // picocli sets the fields
 final class WriteCommand implements Callable<Integer> {
 
   private static final int PROBLEMS_MAX = 10;
