@@ -154,7 +154,6 @@ final class IngestRun {
       while (nextStep != step) {
         wait();
       }
-
       for (int i = 0; i < values.count(); i++) {
         template.set(i, timestampMs, values.next(i));
       }

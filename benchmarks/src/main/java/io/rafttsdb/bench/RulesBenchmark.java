@@ -92,7 +92,6 @@ final class RulesBenchmark {
     for (int node = 0; node < nodes.size(); node++) {
       slots.add(slots(after.get(node)) - slots(before.get(node)));
     }
-
     System.out.printf(
         Locale.ROOT,
         "%d rules in %d groups: %d slots (%s by node) and %d log entries in %d s%n"

@@ -82,7 +82,6 @@ final class ConsistencyCheck {
   private final ShardDirectory storage;
   private final UlidSource names;
   private final StateReplacement replacement;
-
   private final long intervalNanos;
 
   private @Nullable StateHash open; // being compared

@@ -64,7 +64,6 @@ public final class ShardReplica implements AutoCloseable {
 
   private final RaftNode node;
   private final PreparedShard prepared;
-
   private final FaultHandler fatal;
   private final ShardDirectory storage;
   private final RaftGroupClient raft;
@@ -91,7 +90,6 @@ public final class ShardReplica implements AutoCloseable {
     ReplicaConfig config = prepared.config;
     this.node = node;
     this.prepared = prepared;
-
     this.fatal = prepared.fatal;
     this.storage = prepared.storage;
     this.raft = new RaftGroupClient(server, prepared);

@@ -43,7 +43,6 @@ public final class Workloads implements AutoCloseable {
 
   private static final int READERS = 3;
   private static final int REGISTER_CLIENTS = 5;
-
   private static final int DUEL_CLIENTS = 3;
   private static final Duration DUEL_PAUSE = Duration.ofMillis(300);
   private static final Duration BACKUP_PAUSE = Duration.ofSeconds(15);

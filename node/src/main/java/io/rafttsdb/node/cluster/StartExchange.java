@@ -216,8 +216,8 @@ public final class StartExchange implements AutoCloseable {
   /**
    * Detects that a node's disk was rolled back to an older copy, such as a backup or a VM snapshot.
    * Such a node has forgotten its votes and the entries it acknowledged: together with a member
-   * that never had those entries, it could form a majority that loses them. A test lost 200 of
-   * 200 acknowledged samples that way.
+   * that never had those entries, it could form a majority that loses them. A test lost 200 of 200
+   * acknowledged samples that way.
    *
    * <p>Each start has a random id and a counter that grows while the node runs. The other members
    * persist the position that a node last reported and send it back. A node whose own history lacks

@@ -6,9 +6,9 @@ import java.util.regex.Pattern;
 
 /**
  * Identifies a node in peer requests. An address is not enough, since another node may have taken
- * it over. An unknown part is empty and matches any value. Requests carry {@code
- * X-Raft-Tsdb-To: CLUSTER_ID NAME INCARNATION} ({@code -} if unknown), and any other node answers
- * 503. Answers without the matching {@code X-Raft-Tsdb-From} are ignored.
+ * it over. An unknown part is empty and matches any value. Requests carry {@code X-Raft-Tsdb-To:
+ * CLUSTER_ID NAME INCARNATION} ({@code -} if unknown), and any other node answers 503. Answers
+ * without the matching {@code X-Raft-Tsdb-From} are ignored.
  *
  * @param cluster the cluster's UUID
  * @param member the name that the operator gave the node

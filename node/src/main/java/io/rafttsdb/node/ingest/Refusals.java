@@ -41,7 +41,6 @@ public final class Refusals {
   private final List<String> messages = new ArrayList<>(0);
   private long count;
   private boolean hasNewSeries;
-
   private final ExemplarsAndMetadata attachments = new ExemplarsAndMetadata();
 
   // Duplicates: those left out of the batch, and those found at apply, here or on another node.

@@ -51,7 +51,6 @@ final class Expansion {
 
   Expansion(Template template, AlertValues alert) {
     this.template = template;
-
     this.alert = alert;
   }
 

@@ -137,8 +137,8 @@ public final class Budget {
 
   /**
    * The memory that one operator retains: counted on allocation, released at the end or when the
-   * data is passed on. Sizes assume a 64-bit JVM with compressed references, rounded up. A
-   * function that keeps more than one column must count it here; QueryMemoryTest checks that.
+   * data is passed on. Sizes assume a 64-bit JVM with compressed references, rounded up. A function
+   * that keeps more than one column must count it here; QueryMemoryTest checks that.
    */
   static final class Kept {
 

@@ -233,7 +233,6 @@ record Calls(Evaluator evaluator, Call call, Grid grid) {
     }
     List<Series> series = Series.collect(evaluator, operand, grid);
     series.sort(evaluator.budget.counting(order));
-
     Series.emitAll(evaluator.budget, series, consumer);
   }
 

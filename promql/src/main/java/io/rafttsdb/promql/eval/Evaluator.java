@@ -151,7 +151,6 @@ public final class Evaluator {
   private void vectorOfLevel(Expr expr, Grid grid, SeriesSink sink) {
     List<Series> prepared = ready.remove(expr);
     if (prepared != null) {
-
       Series.emitAll(budget, prepared, sink);
       return;
     }

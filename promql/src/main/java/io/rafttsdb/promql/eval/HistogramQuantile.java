@@ -132,7 +132,6 @@ record HistogramQuantile(Evaluator evaluator, Call call, int vector, Grid grid) 
     Map<Labels, List<Bucket>> histograms = new LinkedHashMap<>();
     List<Series> natives = new ArrayList<>();
     Kept kept = new Kept(evaluator.budget);
-
     evaluator.vector(
         call.arguments().get(vector),
         grid,

@@ -138,7 +138,6 @@ record InstantSelector(Evaluator evaluator, VectorSelector selector, Grid grid) 
     }
 
     private void found(long timeMs, long bits, @Nullable NativeHistogram ofHistogram) {
-
       timestampMs = timeMs;
       valueBits = bits;
       stored = ofHistogram;

@@ -110,7 +110,6 @@ final class Series {
       double[] merged = byLabels.get(labels);
       if (merged == null) {
         budget.hold(column.length);
-
         budget.keep(Kept.of(labels, column));
         byLabels.put(labels, column);
         return;

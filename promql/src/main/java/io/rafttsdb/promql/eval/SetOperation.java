@@ -40,7 +40,6 @@ final class SetOperation {
       return;
     }
     boolean unless = binary.op() == BinaryOp.UNLESS;
-
     try {
       evaluator.vector(
           binary.right(),
@@ -67,7 +66,6 @@ final class SetOperation {
           }
           sink.accept(labels, column);
         });
-
     kept.dropAll();
   }
 
@@ -107,7 +105,6 @@ final class SetOperation {
     Deque<Expr> operands = new ArrayDeque<>();
     operands.add(unions.element().left());
     unions.forEach(union -> operands.add(union.right()));
-
     SeriesMerge merge = new SeriesMerge(evaluator.budget);
     while (operands.size() > 1) {
       List<Series> series = Series.collect(evaluator, operands.pop(), grid);
@@ -130,7 +127,6 @@ final class SetOperation {
           dropPresent(labels, column);
           merge.accept(labels, column);
         });
-
     present.clear();
     kept.dropAll();
     merge.flush(sink);

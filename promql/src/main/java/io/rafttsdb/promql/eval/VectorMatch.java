@@ -32,7 +32,6 @@ final class VectorMatch {
   private final Grouping grouping;
   private final Set<String> matchingLabels;
   private final Operators operators;
-
   private final boolean manyOnTheRight;
   private final Kept fillers;
   private @Nullable String problem; // the error at the earliest step
@@ -48,7 +47,6 @@ final class VectorMatch {
     this.grouping = Grouping.of(matching, evaluator.names);
     this.matchingLabels = Set.copyOf(matching.labels());
     this.operators = new Operators(binary, evaluator);
-
     this.fillers = new Kept(evaluator.budget);
     this.manyOnTheRight = matching.cardinality() == Cardinality.ONE_TO_MANY;
   }

@@ -58,8 +58,7 @@ record Analyzer(String query) {
     ValueType type = check(subquery.operand());
     if (type != ValueType.INSTANT_VECTOR) {
       throw error(
-          subquery,
-          "subquery is only allowed on instant vector, got " + type.word() + " instead");
+          subquery, "subquery is only allowed on instant vector, got " + type.word() + " instead");
     }
     return ValueType.RANGE_VECTOR;
   }

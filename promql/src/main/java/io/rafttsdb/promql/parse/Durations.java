@@ -17,7 +17,6 @@ final class Durations {
   private static final String EXPECTED = "number or duration";
 
   private final Tokens tokens;
-
   private String context = "";
   private String expected = EXPECTED;
   private int parts; // terms in the current duration

@@ -239,7 +239,6 @@ public final class Parser {
     if (word.isReserved()) {
       throw unexpected();
     }
-
     Token after = tokens.peekSecond();
     AggregateOp op = AggregateOp.of(word.text());
     boolean grouped = after.isWord("by") || after.isWord("without");

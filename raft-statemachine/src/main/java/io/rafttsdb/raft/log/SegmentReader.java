@@ -74,7 +74,6 @@ final class SegmentReader implements AutoCloseable {
     if (!segment.isOpen() && lastIndex >= segment.endIndex()) {
       return end(null);
     }
-
     int first = in.read();
     if (first <= 0) {
       return end(first < 0 ? null : flawAfterZero());

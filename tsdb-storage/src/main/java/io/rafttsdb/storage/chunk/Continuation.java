@@ -107,7 +107,6 @@ public record Continuation(
   }
 
   private static boolean anyBucketFell(NativeHistogram newest, NativeHistogram next) {
-
     BucketLayout was = newest.layout();
     BucketLayout is = next.layout();
     boolean areFloats = newest.kind() == SampleKind.FLOAT_HISTOGRAM;

@@ -19,10 +19,8 @@ import org.jspecify.annotations.Nullable;
 public final class HistogramReader extends BitReader implements SequentialCursor {
 
   private final SampleKind kind;
-
   private final int count;
   private final CounterState state;
-
   BucketLayout layout = BucketLayout.EMPTY;
   HistogramFields fields;
   private int read;
@@ -40,7 +38,6 @@ public final class HistogramReader extends BitReader implements SequentialCursor
     this.kind = kind;
     this.count = count;
     this.state = CounterState.of(bytes[HistogramWriter.FLAGS]);
-
     this.fields = HistogramFields.of(kind, layout);
   }
 

@@ -331,7 +331,6 @@ final class BatchAppender {
         known++;
         continue;
       }
-
       if (series == null) {
         withoutSeries++;
         continue;

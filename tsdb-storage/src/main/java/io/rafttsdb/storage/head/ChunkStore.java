@@ -51,7 +51,6 @@ public final class ChunkStore implements Closeable {
 
   private final @Nullable HeadChunkFiles files;
   private final Closeable afterClose;
-
   private final FreedMemory freed = new FreedMemory();
 
   /** A series, and a chunk whose closed predecessors are still in memory. */
@@ -151,7 +150,6 @@ public final class ChunkStore implements Closeable {
           namedCount + " chunks in files beside it, as it names them",
           Long.toString(named.foundCount));
     }
-
     deleteUnneeded(files, Long.MIN_VALUE);
   }
 

@@ -46,7 +46,6 @@ public final class Head implements Closeable {
   private static final int GC_SERIES_MIN = 512;
 
   final HeadContents contents;
-
   private volatile HeadState published;
 
   public Head() {
@@ -66,7 +65,6 @@ public final class Head implements Closeable {
   /** A Head over contents that are in their state after the given entry. */
   Head(HeadContents contents, long entryIndex) {
     this.contents = contents;
-
     this.published = contents.state(entryIndex);
   }
 

@@ -72,7 +72,6 @@ public final class HeadSeriesView implements SeriesView {
   HeadSeriesView and(HeadSeriesView later) {
     List<CapturedChunk> chunks = new ArrayList<>(inOrder);
     chunks.addAll(later.inOrder);
-
     List<OutOfOrderSamples> others = new ArrayList<>(outOfOrder);
     others.addAll(later.outOfOrder);
     return new HeadSeriesView(

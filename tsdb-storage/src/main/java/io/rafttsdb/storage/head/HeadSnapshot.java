@@ -217,7 +217,6 @@ public final class HeadSnapshot implements AutoCloseable {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-
     long maxMs = open.minMs;
     SampleCursor samples = open.encoding().samples(bytes, openCounts[i]);
     while (samples.next()) {

@@ -49,7 +49,6 @@ public final class ImageReader {
   private final FileScanner input;
   private final ChunkInput chunks;
   private final HeadContents head;
-
   private long nextRef;
   private long cutUpToMs;
   private final HeadDeletes.Rows headDeletes = new HeadDeletes.Rows();
@@ -187,7 +186,6 @@ public final class ImageReader {
       } catch (IllegalArgumentException e) {
         throw input.corrupt("settings before", String.valueOf(e.getMessage()));
       }
-
     } else if (presence != ImageFormat.SETTINGS_ABSENT
         || (blockRangeMs | windowMs | retentionMs | retentionBytes | rangeFactor) != 0) {
       throw input.corrupt("settings, or zeros", "presence " + presence + " and others");

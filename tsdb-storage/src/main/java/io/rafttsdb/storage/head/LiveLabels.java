@@ -100,7 +100,6 @@ record LiveLabels(
     if (!counts.read(table, notes)) {
       return false;
     }
-
     for (int i = 0; i < counts.count(); i++) {
       HeadSeriesView series = counts.view(i, selection, state, ChunkLease.MEMORY);
       if (series != null) {
@@ -125,7 +124,6 @@ record LiveLabels(
     if (!counts.read(table, notes)) {
       return false;
     }
-
     boolean[] live = new boolean[distinct.count()];
     for (int i = 0; i < live.length; i++) {
       live[i] = counts.view(i, selection, state, ChunkLease.MEMORY) != null;

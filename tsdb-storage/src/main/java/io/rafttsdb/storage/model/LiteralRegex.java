@@ -77,7 +77,8 @@ public final class LiteralRegex {
     int end = readLiteral(expression, 0, literal);
     // Flags and an empty quotation match nothing, so a repetition after them is of the literal.
     boolean mayRepeat =
-        Stream.of("*", "+", "?", "{", "(?", "\\Q").anyMatch(next -> expression.startsWith(next, end));
+        Stream.of("*", "+", "?", "{", "(?", "\\Q")
+            .anyMatch(next -> expression.startsWith(next, end));
     if (mayRepeat && !literal.isEmpty()) {
       literal.setLength(literal.offsetByCodePoints(literal.length(), -1));
     }

@@ -43,7 +43,6 @@ final class RegexAlternatives {
     for (int i = 0; i < alternatives.size(); i++) {
       String alternative = alternatives.get(i);
       Set<String> values = LiteralRegex.values(alternative);
-
       if (values != null) {
         literals.addAll(values);
       } else if (texts.get(i).isEmpty()) {

@@ -193,7 +193,6 @@ public final class ShardRecovery implements Closeable {
       throws IOException {
     progress.accept("writing the snapshot " + term + "_" + index);
     SnapshotDirectory snapshots = SnapshotDirectory.open(to.resolve("snapshots"), id, DISK);
-
     try (ShardSnapshot snapshot = ShardSnapshot.of(shard, store, term, index, members)) {
       SnapshotManifest _ = snapshot.writeTo(snapshots);
     }

@@ -38,7 +38,6 @@ public final class SnapshotTaker {
 
   private final Shard shard;
   private final SnapshotDirectory snapshots;
-
   private final PartStore store;
   private final DiskRoom room;
   private final Schedule schedule;
@@ -87,7 +86,6 @@ public final class SnapshotTaker {
       LongSupplier nanoTime) {
     this.shard = shard;
     this.snapshots = snapshots;
-
     this.store = store;
     this.room = room;
     this.executor = executor;

@@ -33,7 +33,9 @@ final class LiteralRegexTest {
       assertThat(matched).as(expression).allMatch(value -> value.startsWith(prefix));
       Set<String> literals = LiteralRegex.values(expression);
       if (literals != null) {
-        assertThat(VALUES.stream().filter(literals::contains).toList()).as(expression).isEqualTo(matched);
+        assertThat(VALUES.stream().filter(literals::contains).toList())
+            .as(expression)
+            .isEqualTo(matched);
       }
     }
     assertThat(valid).isGreaterThan(1000);
