@@ -26,6 +26,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Restores a {@link Head} from an image (docs/format/head-image.md). Appends continue exactly as
  * they would have in the original: open chunks are decoded to recover their writers' state.
+ *
+ * <p>It checks magic, version, lengths, limits, the order of refs and timestamps, that no label set
+ * occurs twice, and the checksum. It reads all chunk files in full, with their checksums, and
+ * matches each chunk's series, times, encoding, count, length and checksum.
  */
 public final class ImageReader {
 
