@@ -16,8 +16,8 @@ import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
 
 /**
- * How Ratis is configured; docs/replication.md says why and adds up the memory. The cache of the
- * log is shared evenly by the groups of a process.
+ * How Ratis is configured; the limits on segments, cache and appends bound the memory, which
+ * docs/replication.md adds up. The cache of the log is shared evenly by the groups of a process.
  */
 final class RatisProperties {
 
@@ -30,7 +30,7 @@ final class RatisProperties {
   /** Longest entry that may be submitted. */
   static final int PAYLOAD_BYTES_MAX = ENTRY_BYTES_MAX - RECORD_OVERHEAD_BYTES_MAX;
 
-  private static final int WRITE_BUFFER_BYTES = 5 << 20;
+  private static final int WRITE_BUFFER_BYTES = 5 << 20; // must hold a record
   private static final int PREALLOCATED_BYTES_MAX = 4 << 20;
   private static final int CACHED_SEGMENTS = 1;
   private static final int CACHE_BYTES_MAX = 64 << 20;
@@ -67,7 +67,7 @@ final class RatisProperties {
     addSnapshots(properties);
     addReadsAndWrites(properties);
     properties.set(RaftConfigKeys.Rpc.TYPE_KEY, ReadIndexRpc.class.getName());
-    GrpcConfigKeys.Server.setHost(properties, config.listenHost());
+    GrpcConfigKeys.Server.setHost(properties, config.listenHost()); // the default is all addresses
     GrpcConfigKeys.Server.setPort(properties, config.listenPort());
     GrpcConfigKeys.Server.setLeaderOutstandingAppendsMax(properties, OUTSTANDING_APPENDS_MAX);
     GrpcConfigKeys.setMessageSizeMax(properties, SizeInBytes.valueOf(4L * ENTRY_BYTES_MAX));
@@ -102,14 +102,16 @@ final class RatisProperties {
     Log.setWriteBufferSize(properties, SizeInBytes.valueOf(WRITE_BUFFER_BYTES));
     Log.setSegmentCacheNumMax(properties, CACHED_SEGMENTS);
     Log.setSegmentCacheSizeMax(properties, SizeInBytes.valueOf(CACHE_BYTES_MAX / shards));
+    // Halves entries and fsyncs; a restarted node learns the commit index from the leader.
     Log.setLogMetadataEnabled(properties, false);
     // With it, an append could be mistaken for another that starts at the same index.
     Log.setAppendEntriesComposeEnabled(properties, false);
-    Log.setCorruptionPolicy(properties, Log.CorruptionPolicy.EXCEPTION);
-    Log.setPurgeUptoSnapshotIndex(properties, true);
+    Log.setCorruptionPolicy(properties, Log.CorruptionPolicy.EXCEPTION); // LogCheck decides first
+    Log.setPurgeUptoSnapshotIndex(properties, true); // a dead follower must not pin the log
     Log.setPurgeGap(properties, limits.purgeGap());
     Log.Appender.setBufferByteLimit(properties, SizeInBytes.valueOf(ENTRY_BYTES_MAX));
     Log.Appender.setBufferElementLimit(properties, APPEND_ENTRIES_MAX);
+    // Snapshots come over HTTP, and are checked first.
     Log.Appender.setInstallSnapshotEnabled(properties, false);
     Log.Appender.setRetryPolicy(properties, absentRetries(limits));
   }
@@ -118,7 +120,8 @@ final class RatisProperties {
    * The leader's retry policy for a silent member: pairs of a mean pause and a count. After the
    * last pair Ratis stops pausing, so that count is unlimited. A pause may be half of its mean, and
    * must still reach the next heartbeat, a quarter of the election timeout after the last one,
-   * because Ratis's appender spins until then.
+   * because Ratis's appender spins until then. The default backs off to 5 s, and after 84 minutes
+   * takes a whole core.
    */
   private static String absentRetries(ReplicaLimits limits) {
     return "1ms,1," + limits.electionMin().toMillis() / 2 + "ms," + Integer.MAX_VALUE;

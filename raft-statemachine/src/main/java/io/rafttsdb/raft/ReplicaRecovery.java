@@ -25,6 +25,9 @@ import org.apache.ratis.server.protocol.TermIndex;
  * Builds the directory of a single-member group from a surviving directory of a lost group, with no
  * process running on either. Every entry in the log is treated as committed: it may have been, and
  * no other member is left to ask.
+ *
+ * <p>The state after the last readable entry becomes a snapshot with the same index and term, so
+ * that terms keep growing. Parts whose blocks are left out are dropped from the manifest.
  */
 public final class ReplicaRecovery {
 

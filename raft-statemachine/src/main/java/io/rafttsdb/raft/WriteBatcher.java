@@ -24,10 +24,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Batches write requests into log entries, in arrival order and without a timer. A request is sent
- * at once while few entries are in flight; otherwise it waits until one completes or the queue
- * fills an entry. A request too large for an entry is refused, and the caller splits it.
+ * at once while fewer than {@link #IMMEDIATE_MAX} entries are in flight; otherwise it waits until
+ * one completes or the queue fills an entry (1 MiB), up to {@link #IN_FLIGHT_MAX} entries. A
+ * request too large for an entry is refused, and the caller splits it.
  *
- * <p>A dedicated thread submits the entries. Results are delivered on the apply thread.
+ * <p>The caller's thread encodes a request. A dedicated thread submits the entries, and drops
+ * requests past their deadline. Results are delivered on the apply thread.
  */
 final class WriteBatcher implements AutoCloseable {
 

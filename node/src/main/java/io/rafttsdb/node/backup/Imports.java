@@ -42,6 +42,9 @@ import org.slf4j.LoggerFactory;
  * Imports foreign blocks, one at a time: splits a block among the shards, rewrites the parts, has a
  * majority of the voters fetch them, and commits each part through its shard's log. An interrupted
  * import may be retried.
+ *
+ * <p>Rewriting costs a write of every byte, but otherwise there would be two kinds of blocks, and
+ * tombstones that the log does not know.
  */
 final class Imports {
 

@@ -22,6 +22,16 @@ import org.slf4j.LoggerFactory;
  * Checks the whole log before Ratis opens it, since Ratis rejects a torn tail like any corruption.
  * Damage that may affect an acknowledged entry prevents the start; a tail that was never
  * acknowledged is truncated.
+ *
+ * <ul>
+ *   <li>Zeros to the end of the open segment are preallocated space. A bad record there above the
+ *       {@link CommitMark} truncates the log.
+ *   <li>The start is refused for a bad record at or below the mark or in a closed segment, a log
+ *       that ends below the mark or begins after the snapshot, a missing segment, no term and vote,
+ *       or no valid mark.
+ *   <li>But a damaged closed segment that the snapshot covers is deleted with all earlier ones, as
+ *       are the segments before a gap that it covers.
+ * </ul>
  */
 public final class LogCheck {
   private static final Logger LOG = LoggerFactory.getLogger(LogCheck.class);

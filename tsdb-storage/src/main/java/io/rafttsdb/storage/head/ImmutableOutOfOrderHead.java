@@ -15,6 +15,11 @@ import org.jspecify.annotations.Nullable;
  * non-overlapping ones on demand. Label sets are unique, because all series were live at the cut.
  * Immutable.
  *
+ * <p>Prometheus cuts these samples with every Head cut. Here the out-of-order window passes first,
+ * which saves blocks and merges but costs memory. The cut touches every series with such samples;
+ * above 131,072 of them, running queries restart. Blocks are chunked differently from the Head, so
+ * a lookup in a time range where a series has no samples may find it before the cut but not after.
+ *
  * @param refs ascending; {@code members} and {@code samples} are in the same order
  * @param later what was deleted after the cut
  */

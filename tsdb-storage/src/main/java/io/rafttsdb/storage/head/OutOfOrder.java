@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  * chunks encoded from full buffers. Chunks may overlap but never cross a block range boundary.
  * Follows Prometheus (tsdb/ooo_head.go), with copy-on-write instead of locks: immutable, so a
  * reader keeps the version it captured.
+ *
+ * <p>An insert copies the buffer, and the {@link Isolation} ring keeps the old object for queries:
+ * up to 64 MiB of them, and 80 MiB more with 50-bucket histograms.
  */
 final class OutOfOrder {
 

@@ -73,6 +73,12 @@ public record Settings(
    * How far a sample may lag behind the newest sample of any series or sender, in any order: the
    * backlog of a disconnected sender. Capped at one and a half block ranges, so that short ranges
    * keep the Head small.
+   *
+   * <p>An out-of-order window would accept a backlog too, but apply can't see below the last cut:
+   * repeats would be stored twice and deleted samples would return. In the Head a backlog costs no
+   * more than live samples. In return the Head spans up to five hours instead of three, so ended
+   * series stay two hours longer. Apply still accepts cuts half a range behind, for large Heads and
+   * leaders before cluster version 2.
    */
   public long lateMaxMs() {
     return Math.max(blockRangeMs / 2, Math.min(blockRangeMs + blockRangeMs / 2, BACKLOG_MS));

@@ -37,6 +37,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Downloads stay in {@code incoming/} until the snapshot is published, so that a pull resumes
  * after a failure or a crash. One pull runs at a time; others wait.
+ *
+ * <p>The snapshot is published last: after a crash before that, the next start can use the blocks.
+ * The transfer of the image restarts when the leader has a newer one.
  */
 public final class SnapshotPull {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotPull.class);

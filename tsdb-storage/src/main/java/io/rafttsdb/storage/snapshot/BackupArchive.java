@@ -24,6 +24,9 @@ import java.util.regex.Pattern;
  * Several nodes may write to it, and coordinate only through its content. The node that copies a
  * backup holds the <em>turn</em>: the directory {@code CLUSTER.N.turn.tmp} with the highest N,
  * which is created atomically, receives the blocks, and is finally renamed to the backup's name.
+ *
+ * <p>The log can't coordinate this: a leader knows nothing of directories that nodes don't share,
+ * or of another machine that fetches backups.
  */
 public record BackupArchive(Path root, LongConsumer beforeRead, Disk disk) {
 
