@@ -20,28 +20,30 @@ import org.jspecify.annotations.Nullable;
  * <p>A row may also have exemplars, with or without samples. Metric metadata belongs to the batch,
  * not to a row.
  *
- * <p>Immutable; owns its columns, which nobody may modify. {@link Builder} adds rows one at a time.
- *
- * @param histograms null for float samples; the array itself is null if all samples are floats
- * @param starts one bit per sample, set for starts
- * @param exemplars by ascending row, and in arrival order within a row
- * @param senders null for rows that name no replica; the array itself is null if no row names one
+ * <p>Immutable; owns its arrays.
  */
-@SuppressWarnings("ArrayRecordComponent") // equality is by content, below
-public record SampleBatch(
-    long[] refs,
-    @Nullable Labels[] definitions,
-    int[] sampleEnds,
-    long[] timestampsMs,
-    long[] valueBits,
-    @Nullable NativeHistogram @Nullable [] histograms,
-    BitSet starts,
-    List<RowExemplar> exemplars,
-    List<MetricMetadata> metadata,
-    @Nullable Sender @Nullable [] senders) {
+public final class SampleBatch {
 
   /** The ref of a row that names its series by labels. Refs handed out start at 1. */
   public static final long NO_REF = 0;
+
+  private final long[] refs;
+  private final @Nullable Labels[] definitions;
+  private final int[] sampleEnds;
+  private final long[] timestampsMs;
+  private final long[] valueBits;
+
+  /** Null for float samples; the array itself is null if all samples are floats. */
+  private final @Nullable NativeHistogram @Nullable [] histograms;
+
+  /** One bit per sample, set for starts; never modified. */
+  private final BitSet starts;
+
+  private final List<RowExemplar> exemplars;
+  private final List<MetricMetadata> metadata;
+
+  /** Null for rows that name no replica; the array itself is null if no row names one. */
+  private final @Nullable Sender @Nullable [] senders;
 
   public record RowExemplar(int row, Exemplar exemplar) {}
 
@@ -53,9 +55,28 @@ public record SampleBatch(
    */
   public record Sender(Replica replica, boolean standsIn) {}
 
-  public SampleBatch {
-    exemplars = List.copyOf(exemplars);
-    metadata = List.copyOf(metadata);
+  /** Takes ownership of finished columns. Use {@link Builder} to add rows one at a time. */
+  public SampleBatch(
+      long[] refs,
+      @Nullable Labels[] definitions,
+      int[] sampleEnds,
+      long[] timestampsMs,
+      long[] valueBits,
+      @Nullable NativeHistogram @Nullable [] histograms,
+      BitSet starts,
+      List<RowExemplar> exemplars,
+      List<MetricMetadata> metadata,
+      @Nullable Sender @Nullable [] senders) {
+    this.refs = refs;
+    this.definitions = definitions;
+    this.sampleEnds = sampleEnds;
+    this.timestampsMs = timestampsMs;
+    this.valueBits = valueBits;
+    this.histograms = histograms;
+    this.starts = starts;
+    this.exemplars = List.copyOf(exemplars);
+    this.metadata = List.copyOf(metadata);
+    this.senders = senders;
   }
 
   public boolean isEmpty() {
@@ -145,6 +166,15 @@ public record SampleBatch(
 
   public @Nullable NativeHistogram histogram(int sample) {
     return histograms == null ? null : histograms[sample];
+  }
+
+  /** The exemplars by ascending row, and in arrival order within a row. */
+  public List<RowExemplar> exemplars() {
+    return exemplars;
+  }
+
+  public List<MetricMetadata> metadata() {
+    return metadata;
   }
 
   public boolean hasAttachments() {
