@@ -19,12 +19,13 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.DoubleSupplier;
 import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,6 +45,7 @@ final class NodeCalls {
 
   private final ClientOptions options;
   private final NodeTransport transport;
+  private final Supplier<RandomGenerator> random;
 
   /** The node that answered the last call, or the leader if that response named one. */
   private final AtomicInteger firstNode = new AtomicInteger();
@@ -53,9 +55,14 @@ final class NodeCalls {
   /**
    * @param kind the value of the {@code call} label in metrics
    */
-  NodeCalls(ClientOptions options, NodeTransport transport, String kind) {
+  NodeCalls(
+      ClientOptions options,
+      NodeTransport transport,
+      Supplier<RandomGenerator> random,
+      String kind) {
     this.options = options;
     this.transport = transport;
+    this.random = random;
     this.meters = new AttemptMeters(kind);
   }
 
@@ -312,7 +319,7 @@ final class NodeCalls {
           Math.min(
               options.backoffMax().toNanos(),
               saturatedShift(options.backoffMin().toNanos(), doublings));
-      long jittered = pause / 2 + ThreadLocalRandom.current().nextLong(pause / 2 + 1);
+      long jittered = pause / 2 + random.get().nextLong(pause / 2 + 1);
       restsUntilNanos[node] = nowNanos + Math.max(jittered, atLeast.toNanos());
     }
 

@@ -14,8 +14,11 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -43,10 +46,11 @@ public final class RaftTsdbClient implements AutoCloseable {
 
   /** A client that connects when it is first used. */
   public RaftTsdbClient(ClientOptions options) {
+    Supplier<RandomGenerator> random = ThreadLocalRandom::current;
     this.transport = new NodeTransport(options);
-    this.writes = new NodeCalls(options, transport, "write");
-    this.reads = new NodeCalls(options, transport, "read");
-    this.admin = new ClusterAdmin(transport, new NodeCalls(options, transport, "admin"));
+    this.writes = new NodeCalls(options, transport, random, "write");
+    this.reads = new NodeCalls(options, transport, random, "read");
+    this.admin = new ClusterAdmin(transport, new NodeCalls(options, transport, random, "admin"));
   }
 
   /**

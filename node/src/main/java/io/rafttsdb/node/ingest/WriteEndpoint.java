@@ -201,8 +201,13 @@ public final class WriteEndpoint {
         String name = pair.length == 2 ? pair[1].trim() : "";
         if (!name.equals(VERSION_1) && !name.equals(VERSION_2)) {
           throw BadRequest.unsupported(
-              "got %s content type; unknown remote write protobuf message %s, supported: %s, %s"
-                  .formatted(type, name, VERSION_1, VERSION_2));
+              String.format(
+                  Locale.ROOT,
+                  "got %s content type; unknown remote write protobuf message %s, supported: %s, %s",
+                  type,
+                  name,
+                  VERSION_1,
+                  VERSION_2));
         }
         return name.equals(VERSION_2);
       }
