@@ -64,7 +64,11 @@ public final class VersionDuty {
       settled = true;
       return false;
     }
-    return LeaderDuties.propose(quorum, new LogCommand.ClusterVersion(next));
+    boolean isRaised = LeaderDuties.propose(quorum, new LogCommand.ClusterVersion(next));
+    if (isRaised) {
+      askedNanos -= ASK_PAUSE.toNanos(); // the members may know the next one too
+    }
+    return isRaised;
   }
 
   private boolean isSilentForLong(long nowNanos) {

@@ -118,6 +118,15 @@ class VersionDutyTest {
   }
 
   @Test
+  void anUpgradeOverSeveralVersionsDoesNotPauseBetweenThem() throws InterruptedException {
+    configure();
+    for (int version = 1; version <= ClusterVersions.KNOWN; version++) {
+      assertThat(duty.step()).as("to version %s", version).isTrue();
+    }
+    assertThat(tsdb.clusterVersion()).isEqualTo(ClusterVersions.KNOWN);
+  }
+
+  @Test
   void onlyTheLeaderRaisesIt() throws InterruptedException {
     group.leads = false;
     assertThat(duty.step()).isFalse();
