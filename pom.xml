@@ -38,6 +38,8 @@
     <test.jit>-XX:TieredStopAtLevel=1</test.jit>
     <!-- A test run with -Dtest=X in a module without X is no failure. -->
     <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
+    <!-- The same on every file system; it happens to begin the long cluster tests early. -->
+    <surefire.runOrder>alphabetical</surefire.runOrder>
 
     <!-- Why these libraries, where the choice is not plain:
          aircompressor  in tests alone: the Snappy of ours is compared with it
@@ -399,6 +401,8 @@
           <executable>java</executable>
           <skip>${format.skip}</skip>
           <arguments>
+            <argument>-XX:TieredStopAtLevel=1</argument>
+            <argument>-XX:+UseSerialGC</argument>
             <argument>--sun-misc-unsafe-memory-access=allow</argument>
             <argument>--enable-native-access=ALL-UNNAMED</argument>
             <argument>-Dmaven.home=${maven.home}</argument>

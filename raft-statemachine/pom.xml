@@ -13,7 +13,7 @@
 
   <properties>
     <!-- Clusters in one process wait most of the time, for elections and for each other. -->
-    <test.forks>6</test.forks>
+    <test.forks>8</test.forks>
   </properties>
 
   <dependencies>

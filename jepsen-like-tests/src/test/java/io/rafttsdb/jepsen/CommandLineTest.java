@@ -41,6 +41,7 @@ class CommandLineTest {
             List.of(
                 "env",
                 "--default-signal=INT",
+                "RAFT_TSDB_JAVA_OPTS=-XX:TieredStopAtLevel=1", // it ends before optimizing pays
                 launcher(),
                 "demo",
                 "--nodes",

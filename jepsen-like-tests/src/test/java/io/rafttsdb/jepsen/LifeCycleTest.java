@@ -27,8 +27,15 @@ class LifeCycleTest {
   @RegisterExtension final Workshop workshop = new Workshop();
 
   @Test
-  void noWriteIsTakenBeforeEveryMemberHasAnsweredOnce() throws Exception {
+  void oneClusterGoesThroughAllOfIt() throws Exception {
     Cluster cluster = workshop.cluster(3);
+    noWriteIsTakenBeforeEveryMemberHasAnsweredOnce(cluster);
+    aCleanEndLosesNothingAndTheSameDataIsThereAfterwards(cluster);
+    aWipedNodeComesBackAsAStrangerAndDoesNotVote(cluster);
+  }
+
+  private static void noWriteIsTakenBeforeEveryMemberHasAnsweredOnce(Cluster cluster)
+      throws Exception {
     cluster.node(1).start();
     cluster.node(2).start();
     cluster.node(1).awaitNotReady("node3");
@@ -42,9 +49,27 @@ class LifeCycleTest {
     }
   }
 
-  @Test
-  void aWipedNodeComesBackAsAStrangerAndDoesNotVote() throws Exception {
-    Cluster cluster = workshop.cluster(3).start();
+  private static void aCleanEndLosesNothingAndTheSameDataIsThereAfterwards(Cluster cluster)
+      throws Exception {
+    Ledger ledger;
+    try (WriteLoad load = WriteLoad.start(cluster, 2, 20, SEED)) {
+      load.awaitAcknowledged(100);
+      ledger = load.stop();
+    }
+    List<TimeSeries> before = Stored.read(cluster.node(1), ".+", Consistency.LINEARIZABLE).series();
+    for (NodeProcess node : cluster.nodes()) {
+      assertThat(node.terminate()).as("exit code of %s", node.describe()).isZero();
+    }
+
+    cluster.start();
+    Stored.assertHolds(cluster.nodes(), ledger, Ledger.METRIC);
+    for (NodeProcess node : cluster.nodes()) {
+      assertThat(Stored.read(node, ".+", Consistency.STALE).series()).isEqualTo(before);
+    }
+  }
+
+  private static void aWipedNodeComesBackAsAStrangerAndDoesNotVote(Cluster cluster)
+      throws Exception {
     RemoteWriteRequest request = oneSample();
     try (RaftTsdbClient client = cluster.client()) {
       assertThat(client.write(request, LONG)).isEqualTo(new WriteOutcome.Acknowledged());
@@ -65,26 +90,6 @@ class LifeCycleTest {
       assertThat(client.write(oneSample(), LONG)).isEqualTo(new WriteOutcome.Acknowledged());
       wiped.awaitNotReady("");
       assertThat(wiped.isRunning()).isTrue();
-    }
-  }
-
-  @Test
-  void aCleanEndLosesNothingAndTheSameDataIsThereAfterwards() throws Exception {
-    Cluster cluster = workshop.cluster(3).start();
-    Ledger ledger;
-    try (WriteLoad load = WriteLoad.start(cluster, 2, 20, SEED)) {
-      load.awaitAcknowledged(100);
-      ledger = load.stop();
-    }
-    List<TimeSeries> before = Stored.read(cluster.node(1), ".+", Consistency.LINEARIZABLE).series();
-    for (NodeProcess node : cluster.nodes()) {
-      assertThat(node.terminate()).as("exit code of %s", node.describe()).isZero();
-    }
-
-    cluster.start();
-    Stored.assertHolds(cluster.nodes(), ledger);
-    for (NodeProcess node : cluster.nodes()) {
-      assertThat(Stored.read(node, ".+", Consistency.STALE).series()).isEqualTo(before);
     }
   }
 

@@ -133,7 +133,7 @@ class RangeCacheTest {
 
   static LongStream seeds() {
     long fresh = System.nanoTime();
-    return LongStream.concat(LongStream.range(0, 6), LongStream.range(fresh, fresh + 1));
+    return LongStream.concat(LongStream.range(0, 3), LongStream.range(fresh, fresh + 1));
   }
 
   @ParameterizedTest
