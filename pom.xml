@@ -33,6 +33,8 @@
     <format.skip>false</format.skip>
     <!-- Set by jacoco:prepare-agent in the profile coverage. -->
     <argLine></argLine>
+    <!-- javac is done before the optimizing compiler pays. -->
+    <javac.jit>-XX:TieredStopAtLevel=1</javac.jit>
     <test.forks>2</test.forks>
     <!-- Most tests are over before the optimizing compiler pays. For others: -Dtest.jit=-XX:+TieredCompilation -->
     <test.jit>-XX:TieredStopAtLevel=1</test.jit>
@@ -323,8 +325,7 @@
           <compilerArgs>
             <arg>-Xlint:all,-processing,-requires-automatic,-path</arg>
             <arg>-Werror</arg>
-            <!-- javac is done before the optimizing compiler pays. -->
-            <arg>-J-XX:TieredStopAtLevel=1</arg>
+            <arg>-J${javac.jit}</arg>
             <arg>-J-XX:+UseSerialGC</arg>
             <arg>-XDcompilePolicy=simple</arg>
             <arg>--should-stop=ifError=FLOW</arg>

@@ -14,6 +14,10 @@
   <properties>
     <!-- Clusters in one process wait most of the time, for elections and for each other. -->
     <test.forks>4</test.forks>
+    <!-- So the clusters that wait for rules begin first. -->
+    <surefire.runOrder>reversealphabetical</surefire.runOrder>
+    <!-- No other module is built meanwhile, so the optimizing compiler has a core. -->
+    <javac.jit>-XX:+TieredCompilation</javac.jit>
   </properties>
 
   <dependencies>

@@ -118,10 +118,10 @@ class ShardsTest {
   private void startAll() throws IOException, DirectoryRefused {
     List<ServerSocket> sockets = new ArrayList<>();
     for (int i = 0; i < NODES; i++) {
-      sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
+      sockets.add(new ServerSocket(0, 1, InetAddress.getByName(TestCluster.HOST)));
     }
     for (int i = 0; i < NODES; i++) {
-      String raft = "127.0.0.1:" + sockets.get(i).getLocalPort();
+      String raft = TestCluster.HOST + ":" + sockets.get(i).getLocalPort();
       members.add(new Member("node" + (i + 1), "abc" + i, raft, "127.0.0.1:" + (i + 1)));
     }
     for (ServerSocket socket : sockets) {
