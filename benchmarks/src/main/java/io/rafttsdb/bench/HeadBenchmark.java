@@ -205,7 +205,7 @@ final class HeadBenchmark {
   private void cuts() throws IOException {
     SampleBatch.Builder batch = new SampleBatch.Builder();
     for (int i = 0; i < series; i++) {
-      batch.series(feed.ref(i)).sample(START_MS + 1, 1);
+      batch.series(feed.ref(i)).sample(BORDER_MS - 1, 1);
       if (batch.rowCount() == SAMPLES_PER_REQUEST) {
         feed.append(batch.build());
       }
