@@ -297,7 +297,9 @@
       </plugins>
     </pluginManagement>
     <plugins>
-      <!-- Finds an installed JDK 25 by itself, whatever JDK Maven runs on; no settings file is needed. -->
+      <!-- Finds an installed JDK 25 by itself, whatever JDK Maven runs on; no settings file is needed.
+           .mvn/maven.config builds two modules at a time, and this goal is not marked as thread-safe. What its runs share is a
+           cache of the JDKs, which the run of this pom fills before any other begins; .mvn/jvm.config silences the warning. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-toolchains-plugin</artifactId>
