@@ -43,6 +43,12 @@ final class ReplicaClient implements Worker {
   private long dueMs;
 
   /**
+   * Two until a request is acknowledged. Of a series with one sample the cluster assumes a scrape
+   * interval of ha_failover_timeout, and would wait longer for a dead owner than the checker does.
+   */
+  private int samplesMin = 2;
+
+  /**
    * @param number the replica's number, counting from 0
    */
   ReplicaClient(Client client, int number) {
@@ -59,7 +65,7 @@ final class ReplicaClient implements Worker {
       return;
     }
     scrape(nowMs);
-    if (unsent.isEmpty()) {
+    if (unsent.size() < samplesMin) {
       return;
     }
     NodeClient node = client.anyNode();
@@ -67,6 +73,7 @@ final class ReplicaClient implements Worker {
     Written written = client.write(node, action, () -> node.write(request(), DEADLINE));
     if (written.outcome() == Outcome.OK || written.isRefused()) {
       unsent.clear();
+      samplesMin = 1;
     }
   }
 
