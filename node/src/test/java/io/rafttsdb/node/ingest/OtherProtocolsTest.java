@@ -105,6 +105,9 @@ final class OtherProtocolsTest {
 
   @Test
   void whatTheNodeAddsIsNoRefusalOfTheSender() throws Exception {
+    // Yesterday is too old only for a shard that has newer samples.
+    byte[] present = OtlpBodies.counters("otlp.present", 100, nowMs, 1);
+    assertThat(nodes.post(0, OTLP, present, PROTOBUF).statusCode()).isEqualTo(200);
     long yesterdayMs = nowMs - 86_400_000;
     HttpResponse<String> answer =
         nodes.post(0, OTLP, OtlpBodies.counters("otlp.old", 1, yesterdayMs, 1), PROTOBUF);
