@@ -3,7 +3,6 @@ package io.rafttsdb.storage.model;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Extracts the literal text of a regular expression, so that no pattern has to be compiled. */
@@ -75,11 +74,8 @@ public final class LiteralRegex {
     }
     StringBuilder literal = new StringBuilder();
     int end = readLiteral(expression, 0, literal);
-    // Flags and an empty quotation match nothing, so a repetition after them is of the literal.
-    boolean mayRepeat =
-        Stream.of("*", "+", "?", "{", "(?", "\\Q")
-            .anyMatch(next -> expression.startsWith(next, end));
-    if (mayRepeat && !literal.isEmpty()) {
+    boolean repeats = end < expression.length() && "*+?{".indexOf(expression.charAt(end)) >= 0;
+    if (repeats && !literal.isEmpty()) {
       literal.setLength(literal.offsetByCodePoints(literal.length(), -1));
     }
     return literal.toString();
