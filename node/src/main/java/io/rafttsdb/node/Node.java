@@ -252,7 +252,7 @@ public final class Node implements AutoCloseable {
     PeerFilter filter =
         new PeerFilter(
             () -> bootstrap.identity().peerName(), this::areMembersNamed, bootstrap::missed);
-    return HttpServer.start(
+    return new HttpServer(
         config.httpBind().resolve(),
         router,
         httpLimits(config),

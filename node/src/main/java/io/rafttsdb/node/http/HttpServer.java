@@ -84,27 +84,10 @@ public final class HttpServer implements AutoCloseable {
   private final Channel listening;
 
   /**
-   * Starts a server without TLS or access checks. Port 0 picks a free port; see {@link #address}.
+   * Starts a server, with TLS and access checks unless {@code security} is null. Port 0 picks a
+   * free port; see {@link #address}.
    */
-  public static HttpServer start(
-      InetSocketAddress address, Router router, HttpLimits limits, Listener listener)
-      throws IOException {
-    return start(address, router, limits, listener, null, NodeHooks.of(null, limits));
-  }
-
-  /** Starts a server, with TLS and access checks unless {@code security} is null. */
-  public static HttpServer start(
-      InetSocketAddress address,
-      Router router,
-      HttpLimits limits,
-      Listener listener,
-      @Nullable ServerSecurity security,
-      NodeHooks node)
-      throws IOException {
-    return new HttpServer(address, router, limits, listener, security, node);
-  }
-
-  private HttpServer(
+  public HttpServer(
       InetSocketAddress address,
       Router router,
       HttpLimits limits,
@@ -229,19 +212,11 @@ public final class HttpServer implements AutoCloseable {
    *     then closed, so that the next one may reach another node
    */
   public record NodeHooks(
-      @Nullable PeerFilter filter, ConnectionLimiter limiter, BooleanSupplier isElsewhereBetter) {
-
-    public static NodeHooks of(@Nullable PeerFilter filter, HttpLimits limits) {
-      return new NodeHooks(
-          filter, new ConnectionLimiter(limits.connections(), () -> Long.MAX_VALUE), () -> false);
-    }
-  }
+      @Nullable PeerFilter filter, ConnectionLimiter limiter, BooleanSupplier isElsewhereBetter) {}
 
   /** Notified of each reply, for metrics. Called on any thread; must not block. */
   @FunctionalInterface
   public interface Listener {
-
-    Listener NONE = exchange -> {};
 
     void answered(Exchange exchange);
 

@@ -19,11 +19,10 @@ import io.rafttsdb.node.config.NodeConfig.BackupPolicy;
 import io.rafttsdb.node.config.NodeConfig.MemberAddress;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
-import io.rafttsdb.node.http.HttpServer;
-import io.rafttsdb.node.http.HttpServer.HttpLimits;
 import io.rafttsdb.node.http.PeerName;
 import io.rafttsdb.node.http.PeerName.PeerAddress;
 import io.rafttsdb.node.http.PeerTransport;
+import io.rafttsdb.node.http.PlainServer;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.storage.model.Settings.SettingsChange;
 import io.rafttsdb.storage.shard.BlockPolicy;
@@ -400,8 +399,6 @@ final class PeerClientTest {
   }
 
   private void listen(Address address, Router.Builder router) throws IOException {
-    open.add(
-        HttpServer.start(
-            address.resolve(), router.build(), HttpLimits.DEFAULT, HttpServer.Listener.NONE));
+    open.add(PlainServer.start(address.resolve(), router.build()));
   }
 }

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.node.http.HttpServer;
-import io.rafttsdb.node.http.HttpServer.HttpLimits;
 import io.rafttsdb.node.http.PeerName.PeerAddress;
 import io.rafttsdb.node.http.PeerTransport;
+import io.rafttsdb.node.http.PlainServer;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.http.ServerSecurity;
 import io.rafttsdb.raft.Member;
@@ -24,8 +24,6 @@ import io.rafttsdb.storage.snapshot.SnapshotManifest.SnapshotBlock;
 import io.rafttsdb.storage.snapshot.SnapshotManifest.SnapshotFile;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
@@ -120,14 +118,7 @@ class ShardPeersTest {
     files = Optional.of(new ServedFiles(snapshots, store, System::nanoTime));
     Router.Builder router = Router.builder();
     new SnapshotEndpoints(this::ofShard).register(router);
-    server =
-        HttpServer.start(
-            new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-            router.build(),
-            HttpLimits.DEFAULT,
-            HttpServer.Listener.NONE,
-            security(),
-            HttpServer.NodeHooks.of(null, HttpLimits.DEFAULT));
+    server = PlainServer.start(router.build(), security(), null);
     peer = new Member("node1", "a", "127.0.0.1:1", "127.0.0.1:" + server.address().getPort());
   }
 

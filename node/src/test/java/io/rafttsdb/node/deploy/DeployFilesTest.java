@@ -20,13 +20,11 @@ import io.rafttsdb.node.config.NodeConfig;
 import io.rafttsdb.node.config.NodeConfig.MemberAddress;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpServer;
-import io.rafttsdb.node.http.HttpServer.HttpLimits;
+import io.rafttsdb.node.http.PlainServer;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.monitor.SelfMonitor;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -390,8 +388,7 @@ final class DeployFilesTest {
   }
 
   private static HttpServer serve(Router router) throws Exception {
-    InetSocketAddress any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-    return HttpServer.start(any, router, HttpLimits.DEFAULT, HttpServer.Listener.NONE);
+    return PlainServer.start(router);
   }
 
   /** Runs deploy/docker/ready against a server. */

@@ -66,7 +66,7 @@ class HttpServerTest {
             .get("/stream", this::stream)
             .build();
     started =
-        HttpServer.start(
+        new HttpServer(
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
             router,
             limits,
@@ -686,8 +686,7 @@ class HttpServerTest {
       assertThat(client.send(get("/hello")).reply().status()).isEqualTo(200);
       InetSocketAddress taken = server().address();
       Router router = Router.builder().build();
-      assertThatThrownBy(
-              () -> HttpServer.start(taken, router, HttpLimits.DEFAULT, HttpServer.Listener.NONE))
+      assertThatThrownBy(() -> PlainServer.start(taken, router))
           .isInstanceOf(IOException.class)
           .hasMessageContaining("can't listen on")
           .hasMessageContaining(String.valueOf(taken.getPort()));

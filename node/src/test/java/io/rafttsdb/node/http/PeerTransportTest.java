@@ -3,12 +3,10 @@ package io.rafttsdb.node.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rafttsdb.node.http.HttpServer.HttpLimits;
 import io.rafttsdb.node.http.PeerName.PeerAddress;
 import io.rafttsdb.node.http.PeerTransport.WrongNode;
 import java.io.IOException;
 import java.net.HttpURLConnection;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.ProxySelector;
@@ -59,13 +57,7 @@ final class PeerTransportTest {
                   return HttpReply.text(400, "refused for ever");
                 })
             .build();
-    return HttpServer.start(
-        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-        router,
-        HttpLimits.DEFAULT,
-        HttpServer.Listener.NONE,
-        null,
-        HttpServer.NodeHooks.of(gate, HttpLimits.DEFAULT));
+    return PlainServer.start(router, null, gate);
   }
 
   @AfterEach

@@ -4,13 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpServer;
-import io.rafttsdb.node.http.HttpServer.HttpLimits;
+import io.rafttsdb.node.http.PlainServer;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.query.Reads.Consistency;
 import io.rafttsdb.promql.value.QueryException.QueryCanceled;
 import io.rafttsdb.storage.Shard;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -59,9 +57,7 @@ final class LongReadsTest {
             .get("/-/healthy", _ -> HttpReply.text(200, "healthy"))
             .post("/write", _ -> HttpReply.noContent())
             .build();
-    InetSocketAddress any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-    try (HttpServer server =
-            HttpServer.start(any, router, HttpLimits.DEFAULT, HttpServer.Listener.NONE);
+    try (HttpServer server = PlainServer.start(router);
         HttpClient client = HttpClient.newHttpClient()) {
       try {
         URI node = URI.create("http://localhost:" + server.address().getPort());

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.cluster.ReplicaSlot;
 import io.rafttsdb.node.http.HttpServer;
-import io.rafttsdb.node.http.HttpServer.HttpLimits;
+import io.rafttsdb.node.http.PlainServer;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.monitor.MemoryPool;
 import io.rafttsdb.node.monitor.NodeMetrics;
@@ -16,8 +16,6 @@ import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.net.http.HttpClient;
@@ -103,11 +101,7 @@ final class ReadServer implements AutoCloseable {
   private static HttpServer start(ReadEndpoints endpoints) throws IOException {
     Router.Builder router = Router.builder();
     endpoints.register(router);
-    return HttpServer.start(
-        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-        router.build(),
-        HttpLimits.DEFAULT,
-        exchange -> {});
+    return PlainServer.start(router.build());
   }
 
   /** Stores samples of a series in one entry, a value each 15 seconds up to {@link #NOW_MS}. */

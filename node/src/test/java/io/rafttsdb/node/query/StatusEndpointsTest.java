@@ -3,7 +3,7 @@ package io.rafttsdb.node.query;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.node.http.HttpServer;
-import io.rafttsdb.node.http.HttpServer.HttpLimits;
+import io.rafttsdb.node.http.PlainServer;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.query.ServerStatusEndpoints.FeaturesEndpoint;
 import io.rafttsdb.promql.parse.Feature;
@@ -13,8 +13,6 @@ import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -55,12 +53,7 @@ class StatusEndpointsTest {
   void featuresAreOnAsConfigured() throws Exception {
     Router.Builder router = Router.builder();
     new FeaturesEndpoint(Set.of(Feature.FILL_MODIFIERS), true).register(router);
-    try (HttpServer server =
-            HttpServer.start(
-                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                router.build(),
-                HttpLimits.DEFAULT,
-                exchange -> {});
+    try (HttpServer server = PlainServer.start(router.build());
         HttpClient client = HttpClient.newHttpClient()) {
       URI uri = URI.create("http://localhost:" + server.address().getPort() + "/api/v1/features");
       String body =

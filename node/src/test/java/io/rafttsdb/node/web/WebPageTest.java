@@ -3,10 +3,8 @@ package io.rafttsdb.node.web;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.node.http.HttpServer;
-import io.rafttsdb.node.http.HttpServer.HttpLimits;
+import io.rafttsdb.node.http.PlainServer;
 import io.rafttsdb.node.http.Router;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -26,9 +24,7 @@ final class WebPageTest {
   void thePageHasAllItsFilesAndNeedsNobodyElse() throws Exception {
     Router.Builder router = Router.builder();
     WebPage.register(router);
-    InetSocketAddress any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-    try (HttpServer server =
-            HttpServer.start(any, router.build(), HttpLimits.DEFAULT, HttpServer.Listener.NONE);
+    try (HttpServer server = PlainServer.start(router.build());
         HttpClient client = HttpClient.newHttpClient()) {
       URI page = URI.create("http://127.0.0.1:" + server.address().getPort() + "/");
       HttpResponse<String> answer = get(client, page);
