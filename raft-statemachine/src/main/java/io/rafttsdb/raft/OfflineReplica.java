@@ -84,9 +84,6 @@ record OfflineReplica(
             logDirectory, startOf(snapshots).getIndex(), end, RatisProperties.ENTRY_BYTES_MAX)) {
       for (LogEntryProto entry = entries.next(); entry != null; entry = entries.next()) {
         long index = entry.getIndex();
-        if (index <= tsdb.publishedIndex()) {
-          continue; // segments may overlap in a log that no start has checked
-        }
         if (entry.hasStateMachineLogEntry()) {
           byte[] bytes = entry.getStateMachineLogEntry().getLogData().toByteArray();
           AppliedEntry _ = applier.apply(tsdb, index, CommandCodec.decode(bytes));

@@ -18,12 +18,12 @@ import org.jspecify.annotations.Nullable;
 public final class CommittedEntries implements AutoCloseable {
   private final Deque<SegmentFile> segments = new ArrayDeque<>();
   private final Map<SegmentFile, SegmentReader> opened = new HashMap<>();
-  private final long snapshotIndex;
   private final long lastIndex;
   private final int entryBytesMax;
+  private long nextIndex;
 
   private CommittedEntries(long snapshotIndex, long lastIndex, int entryBytesMax) {
-    this.snapshotIndex = snapshotIndex;
+    this.nextIndex = snapshotIndex + 1;
     this.lastIndex = lastIndex;
     this.entryBytesMax = entryBytesMax;
   }
@@ -68,7 +68,10 @@ public final class CommittedEntries implements AutoCloseable {
     return lastIndex;
   }
 
-  /** The next entry, valid only until the next call; null at the end. */
+  /**
+   * The next entry, valid only until the next call; null at the end. No index is skipped or
+   * repeated, even if the disk now gives other bytes than it did for the check.
+   */
   public @Nullable LogEntryProto next() throws IOException {
     while (!segments.isEmpty()) {
       SegmentFile file = segments.getFirst();
@@ -79,7 +82,11 @@ public final class CommittedEntries implements AutoCloseable {
         segments.removeFirst();
       } else if (entry.getIndex() > lastIndex) {
         return null;
-      } else if (entry.getIndex() > snapshotIndex) {
+      } else if (entry.getIndex() > nextIndex) {
+        throw new IOException(
+            "expected entry " + nextIndex + ", found " + entry.getIndex() + " in " + file.path());
+      } else if (entry.getIndex() == nextIndex) {
+        nextIndex++;
         return entry;
       }
     }

@@ -2,6 +2,7 @@ package io.rafttsdb.raft.log;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 import java.io.ByteArrayOutputStream;
@@ -82,6 +83,30 @@ final class CommittedEntriesTest {
       assertThat(rest(all)).containsExactly(0L, 1L, 2L, 3L, 4L, 5L, 6L, 7L, 8L, 9L, 10L, 11L);
       Files.move(log.resolve("log_5-9"), log.resolve("log_5-7"));
       assertThat(rest(some)).containsExactly(0L, 1L, 2L, 3L, 4L, 5L, 6L, 7L);
+    }
+  }
+
+  /** A failing disk gives other bytes than it gave when the log was checked. */
+  @Test
+  void nothingAfterAnUnreadableEntryIsGiven() throws Exception {
+    write(log.resolve("log_0-4"), 0, 2);
+    write(log.resolve("log_inprogress_5"), 5, 7);
+    try (CommittedEntries entries =
+        CommittedEntries.open(log, 1, new CommitMark(1, 7), ENTRY_BYTES_MAX)) {
+      assertThat(entries.next()).extracting(LogEntryProto::getIndex).isEqualTo(2L);
+      assertThatThrownBy(entries::next)
+          .isInstanceOf(IOException.class)
+          .hasMessageContainingAll("expected entry 3", "found 5", "log_inprogress_5");
+    }
+  }
+
+  @Test
+  void anEntryThatTwoSegmentsHaveIsGivenOnce() throws Exception {
+    write(log.resolve("log_0-4"), 0, 4);
+    write(log.resolve("log_inprogress_3"), 3, 6);
+    try (CommittedEntries entries =
+        CommittedEntries.open(log, 1, new CommitMark(1, 6), ENTRY_BYTES_MAX)) {
+      assertThat(rest(entries)).containsExactly(2L, 3L, 4L, 5L, 6L);
     }
   }
 }
