@@ -5,6 +5,7 @@ import io.rafttsdb.storage.file.Disk.DiskFile;
 import io.rafttsdb.storage.file.LocalDisk;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -104,6 +105,7 @@ final class SimulatedDisk implements Disk {
   private Path contents;
   private Node tree = Node.directory();
   private final List<Change> changes = new ArrayList<>();
+  private final Set<Path> undeletable = new HashSet<>();
   private int generation;
   private int contentCount;
   private int stepsLeft = Integer.MAX_VALUE;
@@ -127,6 +129,10 @@ final class SimulatedDisk implements Disk {
   /** Lets it take so many steps more; each one after that fails. */
   void stopAfter(int steps) {
     stepsLeft = steps;
+  }
+
+  void refuseToDelete(Path path) {
+    undeletable.add(path);
   }
 
   boolean isStopped() {
@@ -258,6 +264,9 @@ final class SimulatedDisk implements Disk {
 
   @Override
   public void delete(Path path) throws IOException {
+    if (undeletable.contains(path)) {
+      throw new AccessDeniedException(path.toString());
+    }
     step();
     if (!Files.exists(path)) {
       return;

@@ -7,6 +7,7 @@ import io.rafttsdb.raft.SimulatedDisk.Loss;
 import io.rafttsdb.storage.file.Disk.DiskFile;
 import io.rafttsdb.storage.model.CorruptFile.FormatTooNew;
 import io.rafttsdb.storage.snapshot.SnapshotDirectory;
+import io.rafttsdb.storage.snapshot.SnapshotDirectory.SoundSnapshots;
 import io.rafttsdb.storage.snapshot.SnapshotManifest;
 import io.rafttsdb.storage.snapshot.SnapshotManifest.SnapshotFile;
 import java.io.IOException;
@@ -103,7 +104,7 @@ class SnapshotPublishTest {
       disk.stopAfter(steps);
       try {
         snapshots.deleteOld();
-        hasFailed = false;
+        hasFailed = disk.isStopped();
       } catch (SimulatedDisk.Stopped e) {
         hasFailed = true;
       }
@@ -116,6 +117,23 @@ class SnapshotPublishTest {
           .as("after %d steps", steps)
           .containsExactlyInAnyOrder("1_4", "1_3");
     }
+  }
+
+  /** It holds a file of another user, or an immutable one. */
+  @Test
+  void aSnapshotThatCannotBeDeletedDoesNotKeepOthers() throws IOException {
+    SimulatedDisk disk = new SimulatedDisk(root.resolve("disk"));
+    SnapshotDirectory snapshots = open(disk);
+    publish(disk, snapshots, 1);
+    disk.refuseToDelete(disk.root().resolve("snapshots/1_1.tmp"));
+    for (int index = 2; index <= 5; index++) {
+      publish(disk, snapshots, index);
+      snapshots.deleteOld();
+    }
+
+    assertThat(disk.root().resolve("snapshots").toFile().list())
+        .containsExactlyInAnyOrder("1_5", "1_4", "1_1.tmp");
+    assertThat(open(disk).list()).extracting(SnapshotManifest::index).containsExactly(5L, 4L);
   }
 
   /** An operator has made room by hand. */
@@ -136,7 +154,7 @@ class SnapshotPublishTest {
 
   /** After a downgrade: the newer release must find it where it was. */
   @Test
-  void oneOfANewerFormatRefusesTheStartAndStays() throws IOException {
+  void oneOfANewerFormatRefusesStartAndRecoveryAndStays() throws IOException {
     SimulatedDisk disk = new SimulatedDisk(root.resolve("disk"));
     publish(disk);
     Path file = disk.root().resolve("snapshots/1_7").resolve(SnapshotManifest.FILE_NAME);
@@ -150,6 +168,8 @@ class SnapshotPublishTest {
     assertThatThrownBy(() -> open(disk))
         .isInstanceOf(FormatTooNew.class)
         .hasMessageContainingAll(file.toString(), "upgrade");
+    assertThatThrownBy(() -> SoundSnapshots.of(disk.root().resolve("snapshots"), CLUSTER))
+        .isInstanceOf(FormatTooNew.class);
     assertThat(file).exists();
   }
 

@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -52,8 +53,8 @@ public final class SnapshotDirectory {
   private final Disk disk;
   private final Set<String> pinned = new HashSet<>(); // by name; guarded by this
 
-  /** Renamed for deletion, but still on the disk. Guarded by this. */
-  private final List<Path> undeleted = new ArrayList<>();
+  /** No longer snapshots, but still on the disk. Guarded by this. */
+  private final Set<Path> undeleted = new LinkedHashSet<>();
 
   /** Newest first. Read without a lock: Ratis asks at every append, and deleting takes time. */
   private volatile List<SnapshotManifest> valid = List.of();
@@ -76,7 +77,7 @@ public final class SnapshotDirectory {
     for (Path directory : BlockFiles.list(root)) {
       String name = String.valueOf(directory.getFileName());
       if (name.endsWith(TEMPORARY_SUFFIX)) {
-        disk.delete(directory);
+        snapshots.tryToDelete(directory);
       } else if (isPublished(directory)) {
         snapshots.check(directory).ifPresent(valid::add);
       }
@@ -229,7 +230,7 @@ public final class SnapshotDirectory {
     for (Path directory : BlockFiles.list(root)) {
       Matcher name = DAMAGED_NAME.matcher(String.valueOf(directory.getFileName()));
       if (name.matches() && Long.parseLong(name.group(1)) < beforeIndex) {
-        disk.delete(directory);
+        tryToDelete(directory);
       }
     }
   }
@@ -253,9 +254,17 @@ public final class SnapshotDirectory {
     if (!undeleted.isEmpty()) {
       disk.forceDirectory(root); // a crash must not leave half a snapshot under its own name
     }
-    while (!undeleted.isEmpty()) {
-      disk.delete(undeleted.getFirst());
-      undeleted.removeFirst();
+    List.copyOf(undeleted).forEach(this::tryToDelete);
+  }
+
+  /** What stays only costs space, so it fails neither a start nor a new snapshot. */
+  private synchronized void tryToDelete(Path directory) {
+    try {
+      disk.delete(directory);
+      undeleted.remove(directory);
+    } catch (IOException e) {
+      undeleted.add(directory);
+      LOG.warn("{} is not needed, but can't be deleted; if it stays, remove it", directory, e);
     }
   }
 
@@ -292,6 +301,8 @@ public final class SnapshotDirectory {
           if (SnapshotDirectory.isPublished(directory)) {
             try {
               found.add(new Found(directory, read(directory, clusterId)));
+            } catch (FormatTooNew | FormatTooOld e) {
+              throw e; // intact, for another release
             } catch (IOException e) {
               damaged.add("snapshot " + directory + ": " + e.getMessage());
             }
