@@ -79,11 +79,11 @@ final class CsvReader {
         at = blanks(at);
         at = at(at) == '"' ? quoted(at + 1, cells) : plain(at, cells);
       } while (at(at++) == separator);
+      at = lineEnd(at - 1);
     } catch (WrongRecord e) {
       skipFirstLine();
       throw e;
     }
-    at = lineEnd(at - 1);
     if (lines > 1 && isOpenQuote(at)) {
       skipFirstLine();
       throw openQuote();

@@ -305,4 +305,13 @@ final class CsvSamplesTest {
           .containsExactly(List.of("first"), List.of(), List.of("next"));
     }
   }
+
+  /** Whether an LF follows the CR is asked beyond the limit. */
+  @Test
+  void aRecordThatEndsAtTheLimitIsReadOnce() throws Exception {
+    for (int more = -2; more <= 2; more++) {
+      byte[] text = ("x".repeat(CsvReader.RECORD_BYTES_MAX + more) + "\r").getBytes(UTF_8);
+      assertThat(CsvReader.first(text, ',', 3).size()).as("%d bytes more", more).isOne();
+    }
+  }
 }
