@@ -10,6 +10,7 @@ import io.rafttsdb.storage.model.Transaction.Change;
 import io.rafttsdb.storage.model.Transaction.Condition;
 import io.rafttsdb.storage.model.Transaction.KeyValue;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -92,9 +93,14 @@ record KeyValueTable(NavigableMap<String, KeyValue> values, long revision, long 
 
   /** Returns the entries whose keys start with the prefix, sorted by key. */
   List<KeyValue> startingWith(String prefix) {
-    return values.tailMap(prefix, true).values().stream()
-        .takeWhile(each -> each.key().startsWith(prefix))
-        .toList();
+    List<KeyValue> found = new ArrayList<>();
+    for (KeyValue each : values.tailMap(prefix, true).values()) { // a stream would count them all
+      if (!each.key().startsWith(prefix)) {
+        break;
+      }
+      found.add(each);
+    }
+    return found;
   }
 
   /** Writes the format of docs/format/head-image.md. */
