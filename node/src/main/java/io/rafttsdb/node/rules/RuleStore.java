@@ -18,6 +18,7 @@ import java.io.UncheckedIOException;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -25,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.function.Consumer;
@@ -48,11 +50,12 @@ final class RuleStore {
   /** Attempts at a contended change; more than the concurrent writers that occur in practice. */
   private static final int TRIES_MAX = 20;
 
-  /** What the values of some keys parse to. Cached: they are read several times a second. */
-  private static final class Parsed<T> {
-    private record Known<T>(long revision, T value) {}
-
-    private final ConcurrentMap<String, Known<T>> byKey = new ConcurrentHashMap<>();
+  /**
+   * What the values of some keys parse to. Cached, since they are read several times a second, for
+   * as long as the storage holds the value.
+   */
+  static final class Parsed<T> {
+    private final Map<KeyValue, T> known = Collections.synchronizedMap(new WeakHashMap<>());
     private final Function<KeyValue, T> parser;
 
     Parsed(Function<KeyValue, T> parser) {
@@ -60,13 +63,7 @@ final class RuleStore {
     }
 
     T of(KeyValue value) {
-      return byKey.compute(
-              value.key(),
-              (_, known) ->
-                  known != null && known.revision == value.revision()
-                      ? known
-                      : new Known<>(value.revision(), parser.apply(value)))
-          .value;
+      return known.computeIfAbsent(value, parser);
     }
   }
 

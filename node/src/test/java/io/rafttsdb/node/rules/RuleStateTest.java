@@ -2,8 +2,11 @@ package io.rafttsdb.node.rules;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.storage.model.Transaction.KeyValue;
+import java.lang.ref.WeakReference;
 import org.junit.jupiter.api.Test;
 
 /** What the log has of rules, as it was written once (docs/format/rules.md), is read for ever. */
@@ -40,5 +43,22 @@ final class RuleStateTest {
     Alert alert = JsonObject.parse(ALERT.getBytes(UTF_8), Alert::of);
     assertThat(alert.value()).isEqualTo(7);
     assertThat(alert.json().toLine()).isEqualTo(ALERT);
+  }
+
+  /** Groups come and go under new names, as with one for each branch of a repository. */
+  @Test
+  void aValueIsParsedOnceAndForgottenWithIt() {
+    RuleStore.Parsed<Object> parsed = new RuleStore.Parsed<>(_ -> new Object());
+    KeyValue kept = new KeyValue("kept", "a", 1);
+    Object ofKept = parsed.of(kept);
+    WeakReference<Object> ofDeleted = new WeakReference<>(parsed.of(new KeyValue("gone", "b", 2)));
+
+    await()
+        .untilAsserted(() -> {
+          System.gc();
+          assertThat(parsed.of(kept)).isSameAs(ofKept);
+          assertThat(ofDeleted.get()).isNull();
+        });
+    assertThat(parsed.of(new KeyValue("kept", "a", 3))).isNotSameAs(ofKept);
   }
 }
