@@ -230,7 +230,7 @@ public final class Evaluator {
 
   /** Drops metric names, merging series that may differ only by name. */
   void withoutNames(Expr operand, SeriesSink sink, Consumer<SeriesSink> producer) {
-    if (MetricNames.areDroppable(operand)) {
+    if (names.keepsDistinct(operand)) {
       producer.accept((labels, column) -> sink.accept(names.without(labels), column));
     } else {
       SeriesMerge merge = new SeriesMerge(budget);

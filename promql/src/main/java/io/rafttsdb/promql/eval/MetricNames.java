@@ -99,6 +99,11 @@ public final class MetricNames {
     }
   }
 
+  /** Whether the series certainly stay distinct after {@link #without}. */
+  boolean keepsDistinct(Expr expr) {
+    return !withType && areDroppable(expr);
+  }
+
   /** Whether the series certainly stay distinct without their names. */
   static boolean areDroppable(Expr expr) {
     if (expr instanceof Binary binary && (binary.op().isArithmetic() || binary.returnBool())) {
