@@ -5,6 +5,7 @@ import io.rafttsdb.client.BucketLayout;
 import io.rafttsdb.client.NativeHistogram;
 import io.rafttsdb.client.Sample;
 import io.rafttsdb.client.TimeSeries;
+import io.rafttsdb.promql.ast.Quoting;
 import io.rafttsdb.storage.model.BucketLayout.BucketSpans;
 import io.rafttsdb.storage.model.FloatHistogram;
 import io.rafttsdb.storage.model.IntegerHistogram;
@@ -138,22 +139,18 @@ public interface SampleOutput {
     @Override
     public void series(Map<String, String> labels) {
       String name = labels.getOrDefault(TimeSeries.METRIC_NAME, "");
-      boolean isPlain = name.matches("[a-zA-Z_:][a-zA-Z0-9_:]*");
+      boolean isPlain = Quoting.isPlainMetricName(name);
       StringJoiner pairs = new StringJoiner(",", "{", "}").setEmptyValue("");
       if (!isPlain) {
-        pairs.add(quoted(name));
+        pairs.add(Quoting.exposition(name));
       }
       labels.forEach((label, value) -> {
         if (!label.equals(TimeSeries.METRIC_NAME)) {
-          boolean isPlainLabel = label.matches("[a-zA-Z_][a-zA-Z0-9_]*");
-          pairs.add((isPlainLabel ? label : quoted(label)) + "=" + quoted(value));
+          String shown = Quoting.isPlainLabelName(label) ? label : Quoting.exposition(label);
+          pairs.add(shown + "=" + Quoting.exposition(value));
         }
       });
       series = (isPlain ? name : "") + pairs + " ";
-    }
-
-    private static String quoted(String text) {
-      return '"' + text.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n") + '"';
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.monitor.MemoryPool;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.ast.NumberText;
+import io.rafttsdb.promql.ast.Quoting;
 import io.rafttsdb.promql.parse.Parser.ParseError;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
@@ -25,7 +26,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.regex.Pattern;
+import java.util.function.Predicate;
 
 /**
  * {@code GET /federate}: the newest sample of each selected series, for another Prometheus to
@@ -129,8 +130,6 @@ record FederationEndpoint(PromQl engine, Reads reads, Duration lookback, Instant
 
     static final String CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8; escaping=";
 
-    private static final Pattern PLAIN_NAME = Pattern.compile("[a-zA-Z_:][a-zA-Z0-9_:]*");
-
     private final OutputStream out;
     private final boolean isAnyNameRead;
     private String lastName = "";
@@ -146,14 +145,15 @@ record FederationEndpoint(PromQl engine, Reads reads, Duration lookback, Instant
      * scraper does not attach its own.
      */
     void sample(Labels labels, double value, long timestampMs) throws IOException {
-      String name = escaped(labels.metricName());
+      String name = escaped(labels.metricName(), Quoting::isPlainMetricName);
+      boolean isPlain = Quoting.isPlainMetricName(name);
+      String shown = isPlain ? name : Quoting.exposition(name);
       StringBuilder line = new StringBuilder();
       if (!name.equals(lastName)) {
-        line.append("# TYPE ").append(quoted(name)).append(" untyped\n");
+        line.append("# TYPE ").append(shown).append(" untyped\n");
         lastName = name;
       }
-      boolean isPlain = PLAIN_NAME.matcher(name).matches();
-      line.append(isPlain ? name + "{" : "{" + quoted(name) + ",");
+      line.append(isPlain ? name + "{" : "{" + shown + ",");
       labels.forEach((label, text) -> {
         if (!label.equals(Labels.METRIC_NAME)) {
           label(line, label, text);
@@ -171,27 +171,20 @@ record FederationEndpoint(PromQl engine, Reads reads, Duration lookback, Instant
     }
 
     private void label(StringBuilder line, String name, String value) {
-      line.append(quoted(escaped(name))).append("=\"").append(escapedValue(value)).append('"');
+      String escaped = escaped(name, Quoting::isPlainLabelName);
+      line.append(Quoting.isPlainLabelName(escaped) ? escaped : Quoting.exposition(escaped));
+      line.append('=').append(Quoting.exposition(value));
     }
 
-    private static String escapedValue(String value) {
-      return value.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n");
-    }
-
-    private static String quoted(String name) {
-      return PLAIN_NAME.matcher(name).matches() ? name : '"' + escapedValue(name) + '"';
-    }
-
-    private String escaped(String name) {
-      if (isAnyNameRead || PLAIN_NAME.matcher(name).matches()) {
+    private String escaped(String name, Predicate<String> isPlain) {
+      if (isAnyNameRead || isPlain.test(name)) {
         return name;
       }
       StringBuilder escaped = new StringBuilder();
       name.codePoints()
           .forEach(c -> {
             String one = Character.toString(c);
-            boolean isPlain = PLAIN_NAME.matcher(escaped.isEmpty() ? one : "_" + one).matches();
-            escaped.append(isPlain ? one : "_");
+            escaped.append(isPlain.test(escaped.isEmpty() ? one : "_" + one) ? one : "_");
           });
       return escaped.toString();
     }

@@ -85,6 +85,15 @@ class FederationTest {
   }
 
   @Test
+  void aColonIsPlainInAMetricNameAlone() throws Exception {
+    server.store(Labels.of("__name__", "job:up", "a:b", "x"), 1);
+    assertThat(federate("match%5B%5D=job:up", "*/*").body())
+        .contains("\njob:up{a_b=\"x\",instance=\"\"} 1 ");
+    assertThat(federate("match%5B%5D=job:up", "*/*;escaping=allow-utf-8").body())
+        .contains("\njob:up{\"a:b\"=\"x\",instance=\"\"} 1 ");
+  }
+
+  @Test
   void onlyWhatIsNotOlderThanFiveMinutes() throws Exception {
     double[] old = new double[25];
     old[3] = 3; // 315 s ago

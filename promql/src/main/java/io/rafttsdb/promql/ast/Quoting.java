@@ -31,6 +31,15 @@ public final class Quoting {
     return METRIC_NAME.matcher(name).matches();
   }
 
+  public static boolean isPlainLabelName(String name) {
+    return LABEL_NAME.matcher(name).matches();
+  }
+
+  /** In double quotes, with only the escapes that the exposition formats have. */
+  public static String exposition(String text) {
+    return '"' + text.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n") + '"';
+  }
+
   /** In double quotes, with the escapes that the lexer reads back. */
   public static String quote(String text) {
     StringBuilder quoted = new StringBuilder(text.length() + 2).append('"');
@@ -56,6 +65,6 @@ public final class Quoting {
   }
 
   public static String labelName(String name) {
-    return LABEL_NAME.matcher(name).matches() ? name : quote(name);
+    return isPlainLabelName(name) ? name : quote(name);
   }
 }
