@@ -159,7 +159,17 @@ final class ExportCommand implements Callable<Integer> {
     }
   }
 
+  /** Touches no file before a node has answered: it may hold an earlier export. */
   private void run(ReadQuery query) throws IOException, InterruptedException {
+    List<String> columns = format == Format.CSV ? labelNames(query) : List.of();
+    try (RaftTsdbClient client = cluster.connect();
+        SampleStream stream = client.stream(query, ReadOptions.DEFAULT)) {
+      write(stream, columns);
+    }
+  }
+
+  private void write(SampleStream stream, List<String> columns)
+      throws IOException, InterruptedException {
     Path to = path;
     if (format == Format.BLOCKS && to != null) {
       try (TemporaryDirectory scratch = new TemporaryDirectory(scratchParent);
@@ -170,7 +180,7 @@ final class ExportCommand implements Callable<Integer> {
               progress.step("writing " + block.name());
               block.writeTo(blocks).ifPresent(path -> progress.say(path.toString()));
             };
-        read(query, new SampleOutput.Blocks(scratch.directory("samples"), sink), progress);
+        copy(stream, new SampleOutput.Blocks(scratch.directory("samples"), sink), progress);
       }
       return;
     }
@@ -182,19 +192,17 @@ final class ExportCommand implements Callable<Integer> {
         to == null && Terminal.isInteractive()
             ? Progress.hidden(cluster.command())
             : Progress.of(cluster.command(), Progress.Unit.SAMPLES, 0)) {
-      read(query, text(query, out), progress);
+      SampleOutput text =
+          format == Format.CSV
+              ? new SampleOutput.Csv(out, columns, exact)
+              : new SampleOutput.OpenMetrics(out);
+      copy(stream, text, progress);
     } finally {
       out.flush();
       if (to != null) {
         out.close();
       }
     }
-  }
-
-  private SampleOutput text(ReadQuery query, Writer out) throws IOException, InterruptedException {
-    return format == Format.CSV
-        ? new SampleOutput.Csv(out, labelNames(query), exact)
-        : new SampleOutput.OpenMetrics(out);
   }
 
   private List<String> labelNames(ReadQuery query) throws IOException, InterruptedException {
@@ -207,25 +215,22 @@ final class ExportCommand implements Callable<Integer> {
         .texts("data");
   }
 
-  private void read(ReadQuery query, SampleOutput output, Progress progress)
+  private static void copy(SampleStream stream, SampleOutput output, Progress progress)
       throws IOException, InterruptedException {
     long samples = 0;
     long leftOut = 0;
     long series = 0;
-    try (RaftTsdbClient client = cluster.connect();
-        SampleStream stream = client.stream(query, ReadOptions.DEFAULT)) {
-      while (stream.nextSeries()) {
-        series++;
-        output.series(stream.labels());
-        while (stream.next()) {
-          if (stream.isHistogram()) {
-            leftOut += output.histogram(stream.timestampMs(), stream.histogram()) ? 0 : 1;
-          } else {
-            output.sample(stream.timestampMs(), stream.valueBits());
-          }
-          if (++samples % COUNTED_AT_ONCE == 0) {
-            progress.add(COUNTED_AT_ONCE);
-          }
+    while (stream.nextSeries()) {
+      series++;
+      output.series(stream.labels());
+      while (stream.next()) {
+        if (stream.isHistogram()) {
+          leftOut += output.histogram(stream.timestampMs(), stream.histogram()) ? 0 : 1;
+        } else {
+          output.sample(stream.timestampMs(), stream.valueBits());
+        }
+        if (++samples % COUNTED_AT_ONCE == 0) {
+          progress.add(COUNTED_AT_ONCE);
         }
       }
     }

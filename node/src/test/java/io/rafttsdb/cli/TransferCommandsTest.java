@@ -13,6 +13,8 @@ import io.rafttsdb.node.Node;
 import io.rafttsdb.node.StrictNode;
 import io.rafttsdb.node.cluster.FreePorts;
 import io.rafttsdb.node.config.ConfigReader;
+import io.rafttsdb.node.http.PlainServer;
+import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.ingest.exposition.ExpositionParser.ExpositionFormat;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.ByteArrayInputStream;
@@ -411,6 +413,17 @@ final class TransferCommandsTest {
     assertThat(err.toString())
         .contains("not done: the output takes no more")
         .doesNotContain("samples of");
+  }
+
+  @Test
+  void anExportThatIsRefusedLeavesTheFileOfAnEarlierOne() throws Exception {
+    Path earlier = file("earlier.om", "# EOF\n");
+    try (var noNode = PlainServer.start(Router.builder().build())) {
+      String url = "http://127.0.0.1:" + noNode.address().getPort();
+      Program.Run run = Program.run("export", "--out", earlier.toString(), "--url", url);
+      assertThat(run.exitCode()).as(run.err()).isEqualTo(ExitCode.NOT_DONE);
+    }
+    assertThat(earlier).hasContent("# EOF\n");
   }
 
   @Test
