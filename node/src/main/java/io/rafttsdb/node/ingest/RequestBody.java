@@ -38,23 +38,29 @@ record RequestBody(byte[] bytes, boolean isCompressed) {
 
     private static final int BYTES_FIRST = 64 << 10;
 
-    /** A longer buffer, made for one large request, is not kept. */
+    /** The owner of a buffer is not kept after a longer message. */
     private static final int KEPT_BYTES_MAX = 4 << 20;
 
     private byte[] message = new byte[BYTES_FIRST];
+    private boolean isSpent;
+
+    /**
+     * Whether a large message was read. Its readers still refer to it, so whoever has them is to be
+     * replaced.
+     */
+    boolean isSpent() {
+      return isSpent || message.length > KEPT_BYTES_MAX;
+    }
 
     <T> T read(RequestBody body, Reading<T> reading) throws BadRequest {
       try {
         int length = body.isCompressed ? decompress(body.bytes) : body.bytes.length;
+        isSpent |= length > KEPT_BYTES_MAX;
         return reading.read(body.isCompressed ? message : body.bytes, length);
       } catch (MalformedMessage e) {
         throw BadRequest.of(e);
       } catch (MessageTooLong e) {
         throw BadRequest.of(e);
-      } finally {
-        if (message.length > KEPT_BYTES_MAX) {
-          message = new byte[BYTES_FIRST];
-        }
       }
     }
 

@@ -161,6 +161,11 @@ final class RequestDecoder {
     this.seriesRefusal = seriesRefusal;
   }
 
+  /** This decoder, or a new one if it holds on to a large request. */
+  RequestDecoder recycled() {
+    return buffer.isSpent() ? new RequestDecoder(cache, replicas, seriesRefusal) : this;
+  }
+
   /** Decodes one part of a request. Samples that are invalid or after maxMs go to the refusals. */
   RequestBody.Part decode(
       RequestBody body,

@@ -251,7 +251,7 @@ public final class ShardWriter {
         }
         parts = decoder.split(relabelled, shards.size(), settings);
       } finally {
-        decoders.add(decoder);
+        decoders.add(decoder.recycled());
       }
     } catch (BadRequest e) {
       return WriteReply.of(e);
@@ -448,7 +448,7 @@ public final class ShardWriter {
               refusals);
       return new Attempt(place, naming, part, refusals);
     } finally {
-      decoders.add(decoder);
+      decoders.add(decoder.recycled());
     }
   }
 

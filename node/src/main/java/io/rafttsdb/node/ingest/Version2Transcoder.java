@@ -71,6 +71,11 @@ final class Version2Transcoder {
   private int exemplars;
   private boolean hasMetadata;
 
+  /** This transcoder, or a new one if it holds on to a large request. */
+  Version2Transcoder recycled() {
+    return buffer.isSpent() ? new Version2Transcoder() : this;
+  }
+
   /** Returns the 1.0 message, and records what is dropped in the refusals. */
   byte[] transcode(byte[] body, Refusals refusals) throws BadRequest {
     try {

@@ -163,7 +163,7 @@ public final class WriteEndpoint {
       try {
         message = transcoder.transcode(body, refusals);
       } finally {
-        transcoders.add(transcoder);
+        transcoders.add(transcoder.recycled());
       }
       share.keep(message.length);
       WriteReply reply = writer.writeMessage(message, user, deadlineNanos);

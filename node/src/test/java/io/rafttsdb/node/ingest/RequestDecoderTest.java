@@ -15,6 +15,8 @@ import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleBatch.RowExemplar;
 import io.rafttsdb.storage.model.Samples;
 import io.rafttsdb.storage.model.Settings;
+import java.lang.ref.Reference;
+import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -620,5 +622,22 @@ final class RequestDecoderTest {
         assertThat(e.status()).isIn(400, 413);
       }
     }
+  }
+
+  @Test
+  void aLargeRequestIsNotKeptForTheNextOne() throws BadRequest {
+    var _ = decode(body(series(UP)));
+    assertThat(decoder.recycled()).isSameAs(decoder);
+
+    byte[] unknownField = new RawRequest().field(15, new byte[5 << 20]).bytes();
+    WeakReference<byte[]> large = new WeakReference<>(unknownField);
+    RequestDecoder pooled = decoder(cache, () -> "");
+    var _ = pooled.split(RequestBody.plain(unknownField), 2, null);
+    unknownField = null;
+    pooled = pooled.recycled();
+    System.gc();
+
+    assertThat(large.get()).isNull();
+    Reference.reachabilityFence(pooled);
   }
 }
