@@ -4,12 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.cli.DemoScreen.DemoTable;
 import io.rafttsdb.cli.DemoScreen.RedrawnLines.Line;
-import io.rafttsdb.cli.ShutdownHook.TemporaryDirectory;
 import io.rafttsdb.client.ClientOptions;
 import io.rafttsdb.client.NodeStatus;
 import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.node.config.ConfigReader.ConfigError;
 import io.rafttsdb.node.config.NodeConfig.MemberAddress;
+import io.rafttsdb.raft.log.DurableFiles;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.RandomAccessFile;
@@ -276,7 +276,7 @@ final class Demo {
 
   private void deleteAll() {
     try {
-      TemporaryDirectory.delete(layout.directory());
+      DurableFiles.delete(layout.directory());
     } catch (IOException e) {
       screen.say(layout.directory() + " could not be removed: " + e.getMessage());
     }

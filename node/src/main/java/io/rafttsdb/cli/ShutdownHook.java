@@ -1,12 +1,10 @@
 package io.rafttsdb.cli;
 
+import io.rafttsdb.raft.log.DurableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
-import java.util.List;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -53,19 +51,9 @@ final class ShutdownHook implements AutoCloseable {
       return Files.createDirectories(directory.resolve(name));
     }
 
-    static void delete(Path root) throws IOException {
-      List<Path> all;
-      try (Stream<Path> walk = Files.walk(root)) {
-        all = walk.sorted(Comparator.reverseOrder()).toList();
-      }
-      for (Path path : all) {
-        Files.deleteIfExists(path);
-      }
-    }
-
     private void delete() {
       try {
-        delete(directory);
+        DurableFiles.delete(directory);
       } catch (IOException e) {
         throw new UncheckedIOException("delete " + directory + " by hand", e);
       }

@@ -7,6 +7,7 @@ import io.rafttsdb.cli.format.SampleOutput.ExactText;
 import io.rafttsdb.cli.format.SampleReader;
 import io.rafttsdb.cli.format.SampleReader.ReadingReport;
 import io.rafttsdb.node.ingest.exposition.ExpositionParser.Family;
+import io.rafttsdb.raft.log.DurableFiles;
 import io.rafttsdb.storage.shard.ForeignBlock.BlockLabels;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -134,7 +135,7 @@ record TextImport(ClusterOptions cluster, Instant keptFrom, Instant newest, Path
       return "empty";
     }
     String result = sender.send(written.get(), BlockLabels.NONE);
-    TemporaryDirectory.delete(written.get());
+    DurableFiles.delete(written.get());
     return result;
   }
 

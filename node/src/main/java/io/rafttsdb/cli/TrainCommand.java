@@ -1,6 +1,5 @@
 package io.rafttsdb.cli;
 
-import io.rafttsdb.cli.ShutdownHook.TemporaryDirectory;
 import io.rafttsdb.client.ClientOptions;
 import io.rafttsdb.client.Consistency;
 import io.rafttsdb.client.RaftTsdbClient;
@@ -16,6 +15,7 @@ import io.rafttsdb.node.config.ConfigReader;
 import io.rafttsdb.node.config.ConfigReader.ConfigError;
 import io.rafttsdb.node.config.NodeConfig;
 import io.rafttsdb.node.config.NodeConfig.MemberAddress;
+import io.rafttsdb.raft.log.DurableFiles;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.InetAddress;
@@ -162,7 +162,7 @@ final class TrainCommand implements Callable<Integer> {
     private void deleteSnapshots() throws IOException {
       for (MemberAddress member : layout.members().subList(1, NODES)) {
         Path data = layout.nodeDirectory(member).resolve("data");
-        TemporaryDirectory.delete(DataDirectory.shard(data, 0).resolve("snapshots"));
+        DurableFiles.delete(DataDirectory.shard(data, 0).resolve("snapshots"));
       }
     }
 
@@ -224,7 +224,7 @@ final class TrainCommand implements Callable<Integer> {
     @Override
     public void close() throws IOException {
       stopAll();
-      TemporaryDirectory.delete(layout.directory());
+      DurableFiles.delete(layout.directory());
     }
   }
 }

@@ -7,6 +7,7 @@ import io.rafttsdb.node.cluster.PeerClient;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.raft.log.DurableFiles;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.BlockImports.Rewritten;
 import io.rafttsdb.storage.shard.ForeignBlock;
@@ -25,7 +26,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -298,7 +298,7 @@ final class Imports {
 
     /** Removes the uploads from before the restart. */
     void sweep() throws IOException {
-      deleteAll(directory);
+      DurableFiles.delete(directory);
     }
 
     Path of(Ulid block) {
@@ -352,17 +352,7 @@ final class Imports {
     }
 
     synchronized void delete(Ulid block) throws IOException {
-      deleteAll(of(block));
-    }
-
-    private static void deleteAll(Path root) throws IOException {
-      if (Files.exists(root)) {
-        try (Stream<Path> all = Files.walk(root)) {
-          for (Path path : all.sorted(Comparator.reverseOrder()).toList()) { // contents first
-            Files.delete(path);
-          }
-        }
-      }
+      DurableFiles.delete(of(block));
     }
   }
 }

@@ -8,10 +8,8 @@ import io.rafttsdb.raft.log.DirectoryLock;
 import io.rafttsdb.raft.log.DirectoryRefused;
 import io.rafttsdb.raft.log.DurableFiles;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -50,10 +48,7 @@ public final class DataDirectory implements IdentityStore, AutoCloseable {
       throw new StartRefused(String.valueOf(e.getMessage()), e);
     }
     try {
-      Path parent = path.toAbsolutePath().getParent();
-      if (parent != null) {
-        force(parent);
-      }
+      DurableFiles.forceParent(path);
       Files.deleteIfExists(path.resolve(IDENTITY_TMP));
       return new DataDirectory(path, name, lock);
     } catch (IOException | RuntimeException e) {
@@ -126,15 +121,8 @@ public final class DataDirectory implements IdentityStore, AutoCloseable {
 
   @Override
   public void save(Identity identity) throws IOException {
-    Path tmp = path.resolve(IDENTITY_TMP);
-    DurableFiles.write(tmp, IdentityText.encode(identity));
-    DurableFiles.publish(tmp, path.resolve(IDENTITY)); // atomic, even across a crash
-  }
-
-  private static void force(Path directory) throws IOException {
-    try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-      channel.force(true);
-    }
+    DurableFiles.replace(
+        path.resolve(IDENTITY), path.resolve(IDENTITY_TMP), IdentityText.encode(identity));
   }
 
   /** Releases the directory. The lock file stays: removing it would let two processes in. */

@@ -76,9 +76,7 @@ record StartsFile(
   }
 
   void write(Path directory) throws IOException {
-    Path temporary = directory.resolve(FILE + ".tmp");
-    DurableFiles.write(temporary, encode());
-    DurableFiles.publish(temporary, directory.resolve(FILE));
+    DurableFiles.replace(directory.resolve(FILE), directory.resolve(FILE + ".tmp"), encode());
   }
 
   byte[] encode() {

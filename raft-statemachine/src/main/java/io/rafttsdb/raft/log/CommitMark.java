@@ -59,8 +59,7 @@ public record CommitMark(long term, long index) {
     bytes.putInt(MAGIC).putInt(VERSION).putLong(term).putLong(index);
     bytes.putInt(checksum(content));
     Path temporary = directory.resolve(FILE_NAME + ".tmp");
-    DurableFiles.write(temporary, content);
-    DurableFiles.publish(temporary, directory.resolve(FILE_NAME));
+    DurableFiles.replace(directory.resolve(FILE_NAME), temporary, content);
   }
 
   private static int checksum(byte[] content) {

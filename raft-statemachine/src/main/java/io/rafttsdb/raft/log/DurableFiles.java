@@ -7,14 +7,27 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.util.stream.Stream;
 
-/** Files and directory entries that are forced, so that they survive a power loss. */
+/**
+ * Changes to a node's files outside the storage. All but {@link #delete} are forced, so that they
+ * survive a power loss.
+ */
 public final class DurableFiles {
   private DurableFiles() {}
 
-  static void forceDirectory(Path directory) throws IOException {
-    try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+  /** Forces a file or a directory. */
+  static void force(Path path) throws IOException {
+    try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
       channel.force(true);
+    }
+  }
+
+  /** Forces the directory that has the name of this file or directory. */
+  public static void forceParent(Path path) throws IOException {
+    Path parent = path.toAbsolutePath().getParent();
+    if (parent != null) {
+      force(parent);
     }
   }
 
@@ -26,11 +39,11 @@ public final class DurableFiles {
     }
   }
 
-  /** Writes a new file and forces its content, but not its directory entry. */
-  public static void write(Path file, byte[] bytes) throws IOException {
+  /** Replaces a file atomically, even across a crash, by way of a temporary one beside it. */
+  public static void replace(Path file, Path temporary, byte[] bytes) throws IOException {
     try (FileChannel channel =
         FileChannel.open(
-            file,
+            temporary,
             StandardOpenOption.CREATE,
             StandardOpenOption.TRUNCATE_EXISTING,
             StandardOpenOption.WRITE)) {
@@ -40,13 +53,18 @@ public final class DurableFiles {
       }
       channel.force(true);
     }
+    Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
+    forceParent(file);
   }
 
-  public static void publish(Path temporary, Path target) throws IOException {
-    Files.move(temporary, target, StandardCopyOption.ATOMIC_MOVE);
-    Path parent = target.toAbsolutePath().getParent();
-    if (parent != null) {
-      forceDirectory(parent);
+  /** Deletes a directory with all that is in it, if it exists. */
+  public static void delete(Path root) throws IOException {
+    if (Files.exists(root)) {
+      try (Stream<Path> all = Files.walk(root)) {
+        for (Path path : all.toList().reversed()) { // a directory after what is in it
+          Files.deleteIfExists(path);
+        }
+      }
     }
   }
 }

@@ -118,7 +118,7 @@ public final class LogCheck {
       hidden = directory.resolve(name + "." + copy);
     }
     Files.move(foreign, hidden, StandardCopyOption.ATOMIC_MOVE);
-    DurableFiles.forceDirectory(directory);
+    DurableFiles.force(directory);
     LOG.warn("{} is no file of the log; it is called {} now", foreign, hidden.getFileName());
   }
 
@@ -238,10 +238,7 @@ public final class LogCheck {
       } else {
         DurableFiles.truncate(file, keptBytes);
       }
-      Path directory = file.toAbsolutePath().getParent();
-      if (directory != null) {
-        DurableFiles.forceDirectory(directory);
-      }
+      DurableFiles.forceParent(file);
     }
 
     @Override

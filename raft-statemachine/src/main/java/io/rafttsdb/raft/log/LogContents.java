@@ -4,11 +4,9 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.rafttsdb.raft.log.LogContents.Flaw;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -138,8 +136,8 @@ public record LogContents(long lastIndex, long lastTerm, @Nullable Flaw flaw) {
         cut(segment, flaw, aside);
       }
     }
-    DurableFiles.forceDirectory(aside);
-    DurableFiles.forceDirectory(directory);
+    DurableFiles.force(aside);
+    DurableFiles.force(directory);
   }
 
   private static void cut(SegmentFile segment, Flaw flaw, Path aside) throws IOException {
@@ -149,8 +147,8 @@ public record LogContents(long lastIndex, long lastTerm, @Nullable Flaw flaw) {
     }
     Path kept = aside.resolve(segment.path().getFileName());
     Files.copy(segment.path(), kept, StandardCopyOption.REPLACE_EXISTING);
-    force(kept);
-    DurableFiles.forceDirectory(aside);
+    DurableFiles.force(kept);
+    DurableFiles.force(aside);
     DurableFiles.truncate(segment.path(), flaw.offset());
     if (!segment.isOpen()) {
       String name = "log_" + segment.startIndex() + "-" + (flaw.index() - 1);
@@ -161,12 +159,6 @@ public record LogContents(long lastIndex, long lastTerm, @Nullable Flaw flaw) {
 
   private static void move(Path file, Path aside) throws IOException {
     Files.move(file, aside.resolve(file.getFileName()), StandardCopyOption.ATOMIC_MOVE);
-  }
-
-  private static void force(Path file) throws IOException {
-    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
-      channel.force(true);
-    }
   }
 
   /** Ratis's file with a node's term and vote, as org.apache.ratis.server.storage reads it. */
@@ -192,11 +184,12 @@ public record LogContents(long lastIndex, long lastTerm, @Nullable Flaw flaw) {
     /** Creates a group's directory and starts it at a term in which this node has not voted. */
     public static void begin(Path directory, long term) throws IOException {
       Files.createDirectories(directory);
-      Path temporary = directory.resolve(FILE_NAME + ".new");
-      DurableFiles.write(temporary, ("term=" + term + "\nvotedFor=\n").getBytes(ISO_8859_1));
-      DurableFiles.publish(temporary, directory.resolve(FILE_NAME));
+      DurableFiles.replace(
+          directory.resolve(FILE_NAME),
+          directory.resolve(FILE_NAME + ".new"),
+          ("term=" + term + "\nvotedFor=\n").getBytes(ISO_8859_1));
       for (Path above = directory; above != null; above = above.getParent()) {
-        DurableFiles.forceDirectory(above);
+        DurableFiles.force(above);
         if (above.endsWith("raft")) {
           break;
         }
