@@ -10,6 +10,7 @@ import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Settings;
+import io.rafttsdb.storage.model.Sha256;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
@@ -19,7 +20,6 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -232,7 +232,7 @@ public final class SampleBlocks implements SampleReader.Sink {
     private static final int BATCH_SAMPLES = 5000;
 
     private final SampleBlock block = new SampleBlock();
-    private final MessageDigest digest = sha256();
+    private final MessageDigest digest = Sha256.newDigest();
     private final ByteBuffer record = ByteBuffer.allocate(2 * Long.BYTES);
     private SampleBatch.Builder batch = new SampleBatch.Builder();
     private Labels row = Labels.EMPTY;
@@ -313,14 +313,6 @@ public final class SampleBlocks implements SampleReader.Sink {
     @Override
     public void close() throws IOException {
       block.close();
-    }
-
-    private static MessageDigest sha256() {
-      try {
-        return MessageDigest.getInstance("SHA-256");
-      } catch (NoSuchAlgorithmException e) {
-        throw new IllegalStateException("every JVM has SHA-256", e);
-      }
     }
   }
 }

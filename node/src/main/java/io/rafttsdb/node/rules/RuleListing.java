@@ -18,10 +18,9 @@ import io.rafttsdb.promql.ast.NumberText;
 import io.rafttsdb.promql.ast.Printer;
 import io.rafttsdb.promql.parse.Parser.ParseError;
 import io.rafttsdb.storage.model.Matcher;
+import io.rafttsdb.storage.model.Sha256;
 import java.io.IOException;
 import java.net.URI;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -220,12 +219,8 @@ record RuleListing(RuleStore store, PromQl engine) {
 
   /** Computed as in recent Prometheus versions; opaque to clients. */
   private static String token(StoredGroup group) {
-    try {
-      byte[] names = (group.namespace() + ";" + group.group().name()).getBytes(UTF_8);
-      return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(names));
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java machine has SHA-256", e);
-    }
+    byte[] names = (group.namespace() + ";" + group.group().name()).getBytes(UTF_8);
+    return HexFormat.of().formatHex(Sha256.newDigest().digest(names));
   }
 
   private ShownGroup shown(StoredGroup stored, @Nullable GroupStatus status, Filter filter) {

@@ -3,8 +3,7 @@ package io.rafttsdb.node.security;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.http.ServerSecurity.UserLabel;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
+import io.rafttsdb.storage.model.Sha256;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.EnumSet;
@@ -61,12 +60,8 @@ public record User(String name, Set<Role> roles, String secretHash, @Nullable Us
   }
 
   public static String hash(String secret) {
-    try {
-      byte[] hash = MessageDigest.getInstance("SHA-256").digest(secret.getBytes(UTF_8));
-      return HexFormat.of().formatHex(hash);
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java machine has SHA-256", e);
-    }
+    byte[] hash = Sha256.newDigest().digest(secret.getBytes(UTF_8));
+    return HexFormat.of().formatHex(hash);
   }
 
   static User parse(String line) {

@@ -13,11 +13,11 @@ import io.rafttsdb.storage.index.SeriesCursor.ChunkMeta;
 import io.rafttsdb.storage.model.CorruptFile;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.Samples.SampleKind;
+import io.rafttsdb.storage.model.Sha256;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
@@ -89,12 +89,7 @@ public final class BlockVerifier {
    * it. Tombstones are not part of it.
    */
   public static byte[] checksum(Path directory, LongConsumer beforeRead) throws IOException {
-    MessageDigest digest;
-    try {
-      digest = MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java has SHA-256", e);
-    }
+    MessageDigest digest = Sha256.newDigest();
     byte[] meta = Block.readMeta(directory).withTombstones(0).toJson();
     begin(digest, Block.META, meta.length);
     digest.update(meta);

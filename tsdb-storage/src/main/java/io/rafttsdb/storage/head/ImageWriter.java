@@ -15,11 +15,11 @@ import io.rafttsdb.storage.model.HistogramEncoding;
 import io.rafttsdb.storage.model.ImmutableHeadRange;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.Settings;
+import io.rafttsdb.storage.model.Sha256;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Set;
@@ -60,11 +60,7 @@ public final class ImageWriter {
     this.output = output;
     this.files = files;
     this.what = what;
-    try {
-      this.sha256 = MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java platform has SHA-256", e);
-    }
+    this.sha256 = Sha256.newDigest();
   }
 
   /**

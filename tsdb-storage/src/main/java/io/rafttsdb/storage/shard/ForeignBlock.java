@@ -11,6 +11,7 @@ import io.rafttsdb.storage.block.BlockMeta;
 import io.rafttsdb.storage.block.BlockReader;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.Sha256;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.part.RelabeledBlock;
 import java.io.ByteArrayOutputStream;
@@ -20,8 +21,6 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.BitSet;
 import java.util.Collection;
@@ -149,13 +148,9 @@ public final class ForeignBlock implements AutoCloseable {
   static Ulid derived(Ulid block, byte[] difference) {
     ByteBuffer bytes = ByteBuffer.allocate(2 * Long.BYTES + difference.length);
     bytes.putLong(block.high()).putLong(block.low()).put(difference);
-    try {
-      ByteBuffer hash = ByteBuffer.wrap(MessageDigest.getInstance("SHA-256").digest(bytes.array()));
-      long low = hash.getLong();
-      return new Ulid((block.high() & TIME_MASK) | (hash.getLong() & ~TIME_MASK), low);
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JVM has SHA-256", e);
-    }
+    ByteBuffer hash = ByteBuffer.wrap(Sha256.newDigest().digest(bytes.array()));
+    long low = hash.getLong();
+    return new Ulid((block.high() & TIME_MASK) | (hash.getLong() & ~TIME_MASK), low);
   }
 
   public BlockReader part(int shard) {
