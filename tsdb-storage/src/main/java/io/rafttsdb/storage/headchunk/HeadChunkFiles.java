@@ -28,13 +28,12 @@ import org.jspecify.annotations.Nullable;
  * (docs/format/chunks-head.md).
  *
  * <p>A Head appends each full chunk and remembers its place. It keeps the bytes too until {@link
- * #isForced} reports the place as readable and durable. A query acquires a lease, captures the
- * Head's state, then reads through the lease. A snapshot calls {@link #rotate} and {@link #link},
- * and refers to places in the linked files. A file is deleted once no published state refers to it.
+ * #force} has made the place readable and durable. A query acquires a lease, captures the Head's
+ * state, then reads through the lease. A snapshot calls {@link #rotate} and {@link #link}, and
+ * refers to places in the linked files. A file is deleted once no published state refers to it.
  *
  * <p>Append, force, rotate, link, delete and close may run on any thread. They block on the disk
- * and on each other, so the apply thread hands chunks to another thread. Reads and {@link
- * #isForced} never wait for them.
+ * and on each other, so the apply thread hands chunks to another thread. Reads never wait for them.
  *
  * <p>After a failed append, force or rotate nothing more is written, because the disk's contents
  * are unknown. What was forced before stays readable.
