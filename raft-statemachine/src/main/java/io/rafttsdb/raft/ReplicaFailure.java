@@ -1,6 +1,11 @@
 package io.rafttsdb.raft;
 
+import java.time.Duration;
 import java.util.Locale;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /** Why a replica could not do what it was asked. Expected while running; has no stack trace. */
@@ -8,6 +13,19 @@ import org.jspecify.annotations.Nullable;
 public abstract sealed class ReplicaFailure extends Exception {
   private ReplicaFailure(String message, @Nullable Throwable cause) {
     super(message, cause, false, false);
+  }
+
+  /** Waits for what this node has proposed as the leader, and throws its failure as it is. */
+  public static <T> T await(Future<T> proposed, Duration limit)
+      throws ReplicaFailure, TimeoutException, InterruptedException {
+    try {
+      return proposed.get(limit.toNanos(), TimeUnit.NANOSECONDS);
+    } catch (ExecutionException e) {
+      if (e.getCause() instanceof ReplicaFailure failure) {
+        throw failure;
+      }
+      throw new IllegalStateException("expected a failure of the replica", e);
+    }
   }
 
   /** This node is not the leader, so it accepts no writes. Nothing was stored. */

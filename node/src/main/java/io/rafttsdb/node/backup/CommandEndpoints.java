@@ -3,7 +3,6 @@ package io.rafttsdb.node.backup;
 import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.node.backup.Backups.BackupFailure;
 import io.rafttsdb.node.backup.Backups.BackupFailure.Kind;
-import io.rafttsdb.node.cluster.LeaderProxy;
 import io.rafttsdb.node.cluster.Pause;
 import io.rafttsdb.node.cluster.PeerClient;
 import io.rafttsdb.node.cluster.PeerClient.CommandAnswer;
@@ -95,7 +94,7 @@ public final class CommandEndpoints {
 
   private static HttpReply reply(Future<CommandResult> proposed) throws InterruptedException {
     try {
-      return switch (LeaderProxy.awaitResult(proposed, ANSWER_LIMIT)) {
+      return switch (ReplicaFailure.await(proposed, ANSWER_LIMIT)) {
         case CommandResult.Done _ -> HttpReply.text(200, "done");
         case CommandResult.Refused(String reason) -> HttpReply.text(REFUSED, reason);
         case CommandResult.Committed _ -> throw new IllegalStateException("no command");
@@ -269,7 +268,7 @@ public final class CommandEndpoints {
     private static String await(Future<CommandResult> proposed, Duration limit)
         throws BackupFailure, TimeoutException, InterruptedException {
       try {
-        if (LeaderProxy.awaitResult(proposed, limit) instanceof CommandResult.Refused(String why)) {
+        if (ReplicaFailure.await(proposed, limit) instanceof CommandResult.Refused(String why)) {
           throw new BackupFailure(Kind.REFUSED, why);
         }
         return "";

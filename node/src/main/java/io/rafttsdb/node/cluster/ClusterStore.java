@@ -22,11 +22,8 @@ import io.rafttsdb.storage.model.Transaction.Outcome;
 import java.io.IOException;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
@@ -37,7 +34,6 @@ public record ClusterStore(ReplicaSlot slot, PeerTransport peers) {
 
   private static final String PATH = "/api/v1/cluster/transaction";
   private static final Duration LIMIT = Duration.ofSeconds(10);
-  private static final int ANSWER_BYTES_MAX = 1 << 16;
   private static final int TAKEN = 200;
   private static final int OVERTAKEN = 409;
   private static final int REFUSED = 422;
@@ -122,22 +118,16 @@ public record ClusterStore(ReplicaSlot slot, PeerTransport peers) {
       throw new StoreUnavailable("no leader is known");
     }
     byte[] entry = CommandCodec.encode(new LogCommand.Commit(transaction));
+    String target = PATH + "?" + ReplicaSlot.SHARD_PARAMETER + "=" + home.shard();
+    java.net.http.HttpRequest request =
+        peers
+            .request(PeerAddress.of(home.clusterId(), leader), target)
+            .timeout(LIMIT)
+            .header("Content-Type", HttpReply.BINARY)
+            .POST(BodyPublishers.ofByteArray(entry))
+            .build();
     try {
-      HttpResponse<byte[]> response =
-          LeaderProxy.awaitAnswer(
-              home,
-              leader,
-              () ->
-                  peers.send(
-                      peers
-                          .request(
-                              PeerAddress.of(home.clusterId(), leader),
-                              PATH + "?" + ReplicaSlot.SHARD_PARAMETER + "=" + home.shard())
-                          .timeout(LIMIT)
-                          .header("Content-Type", HttpReply.BINARY)
-                          .POST(BodyPublishers.ofByteArray(entry))
-                          .build(),
-                      BodyHandlers.limiting(BodyHandlers.ofByteArray(), ANSWER_BYTES_MAX)));
+      HttpResponse<byte[]> response = new LeaderProxy(peers).send(home, leader, request);
       return read(new Answer(response.statusCode(), new String(response.body(), UTF_8).strip()));
     } catch (IOException e) {
       throw new StoreUnavailable("the leader " + leader.name() + " did not answer: " + e);
@@ -162,7 +152,7 @@ public record ClusterStore(ReplicaSlot slot, PeerTransport peers) {
   private static Answer take(ShardReplica home, Transaction transaction)
       throws InterruptedException {
     try {
-      return switch (home.commit(transaction).get(LIMIT.toMillis(), TimeUnit.MILLISECONDS)) {
+      return switch (ReplicaFailure.await(home.commit(transaction), LIMIT)) {
         case Outcome.Taken(long _, AppendResult samples) ->
             new Answer(
                 TAKEN,
@@ -172,14 +162,9 @@ public record ClusterStore(ReplicaSlot slot, PeerTransport peers) {
       };
     } catch (TimeoutException e) {
       return new Answer(503, "no majority confirmed it within " + LIMIT.toSeconds() + " s");
-    } catch (ExecutionException e) {
-      if (e.getCause() instanceof ReplicaFailure.TooLarge tooLarge) {
-        return new Answer(REFUSED, String.valueOf(tooLarge.getMessage()));
-      }
-      if (e.getCause() instanceof ReplicaFailure failure) {
-        return new Answer(503, String.valueOf(failure.getMessage()));
-      }
-      throw new IllegalStateException("a transaction failed in an unknown way", e.getCause());
+    } catch (ReplicaFailure e) {
+      int status = e instanceof ReplicaFailure.TooLarge ? REFUSED : 503;
+      return new Answer(status, String.valueOf(e.getMessage()));
     }
   }
 

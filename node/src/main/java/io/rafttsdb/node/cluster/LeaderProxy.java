@@ -2,26 +2,25 @@ package io.rafttsdb.node.cluster;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.PeerName.PeerAddress;
 import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.raft.Member;
-import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ShardReplica;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandler;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -39,6 +38,7 @@ public record LeaderProxy(PeerTransport client) {
   private static final int NO_CONTENT = 204;
   private static final int HOPS_MAX = 3;
   private static final int ANSWER_BYTES_MAX = 1 << 20;
+  private static final int OUTCOME_BYTES_MAX = 64 << 10;
 
   /** How often to check for a new leader; a check is only a memory read. */
   private static final Duration POLL_PERIOD = Duration.ofMillis(50);
@@ -66,18 +66,32 @@ public record LeaderProxy(PeerTransport client) {
             .header(HOPS_HEADER, Integer.toString(hops(request) + 1))
             .method(request.method(), BodyPublishers.noBody())
             .build();
-    HttpResponse<byte[]> response =
-        client.send(passed, BodyHandlers.limiting(BodyHandlers.ofByteArray(), ANSWER_BYTES_MAX));
+    return relay(client.send(passed, body(ANSWER_BYTES_MAX)), List.of("Retry-After"));
+  }
+
+  private static BodyHandler<byte[]> body(int bytesMax) {
+    return BodyHandlers.limiting(BodyHandlers.ofByteArray(), bytesMax);
+  }
+
+  /** The leader's response as this node's reply, with those of its headers that are named. */
+  public static HttpReply relay(HttpResponse<byte[]> response, List<String> headers) {
     String type = response.headers().firstValue("Content-Type").orElse(HttpReply.TEXT);
     HttpReply reply =
         response.statusCode() == NO_CONTENT
             ? HttpReply.noContent()
             : HttpReply.of(response.statusCode(), type, response.body());
-    return response
-        .headers()
-        .firstValue("Retry-After")
-        .map(seconds -> reply.withHeader("Retry-After", seconds))
-        .orElse(reply);
+    Map<String, String> relayed = new HashMap<>();
+    for (String name : headers) {
+      response.headers().firstValue(name).ifPresent(value -> relayed.put(name, value));
+    }
+    return reply.withHeaders(relayed);
+  }
+
+  /** Sends a write or a transaction, and waits as {@link #awaitAnswer} does. */
+  public HttpResponse<byte[]> send(
+      ShardReplica shard, Member leader, java.net.http.HttpRequest request)
+      throws IOException, InterruptedException {
+    return awaitAnswer(shard, leader, () -> client.send(request, body(OUTCOME_BYTES_MAX)));
   }
 
   /** Forwards a request with its shard parameter set to {@code shard}. */
@@ -98,19 +112,6 @@ public record LeaderProxy(PeerTransport client) {
                 .append('=')
                 .append(URLEncoder.encode(value, UTF_8))));
     return query.toString();
-  }
-
-  /** Waits for a command that this node has proposed as the leader. */
-  public static CommandResult awaitResult(Future<CommandResult> proposed, Duration limit)
-      throws ReplicaFailure, TimeoutException, InterruptedException {
-    try {
-      return proposed.get(limit.toNanos(), TimeUnit.NANOSECONDS);
-    } catch (ExecutionException e) {
-      if (e.getCause() instanceof ReplicaFailure failure) {
-        throw failure;
-      }
-      throw new IllegalStateException("expected a failure of the replica", e);
-    }
   }
 
   /** The leader changed before the old one answered. It may still have executed the request. */

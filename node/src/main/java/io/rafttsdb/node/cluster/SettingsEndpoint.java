@@ -113,7 +113,7 @@ public record SettingsEndpoint(ReplicaSlot slot, LeaderProxy leader, ClusterStor
     }
     try {
       CommandResult result =
-          LeaderProxy.awaitResult(
+          ReplicaFailure.await(
               replica.configure(change.ofShards(slot.shards().size())), CHANGE_LIMIT);
       return result instanceof CommandResult.Refused(String reason)
           ? HttpReply.unavailable(reason)

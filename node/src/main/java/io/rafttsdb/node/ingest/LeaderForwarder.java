@@ -2,7 +2,6 @@ package io.rafttsdb.node.ingest;
 
 import io.rafttsdb.node.cluster.LeaderProxy;
 import io.rafttsdb.node.cluster.LeaderProxy.LeaderChanged;
-import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.PeerName.PeerAddress;
 import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.ingest.WriteReply.Written;
@@ -12,13 +11,10 @@ import io.rafttsdb.raft.ShardReplica;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.http.HttpConnectTimeoutException;
-import java.net.http.HttpHeaders;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -37,8 +33,8 @@ final class LeaderForwarder {
   /** The shard that the body is for; the first if absent. */
   static final String SHARD_HEADER = "X-Raft-Tsdb-Shard";
 
-  /** Largest response that is relayed. */
-  private static final int ANSWER_BYTES_MAX = 64 << 10;
+  private static final List<String> RELAYED_HEADERS =
+      List.of("Retry-After", ReadToken.HEADER, Refusals.DUPLICATES_HEADER);
 
   /** Extra wait after the deadline, so that the leader can report the timeout itself. */
   private static final Duration GRACE = Duration.ofSeconds(1);
@@ -63,15 +59,11 @@ final class LeaderForwarder {
             .POST(BodyPublishers.ofByteArray(body));
     headers.forEach(request::header);
     try {
-      HttpResponse<byte[]> response =
-          LeaderProxy.awaitAnswer(
-              shard,
-              member,
-              () ->
-                  client.send(
-                      request.build(),
-                      BodyHandlers.limiting(BodyHandlers.ofByteArray(), ANSWER_BYTES_MAX)));
-      return reply(response);
+      HttpResponse<byte[]> response = new LeaderProxy(client).send(shard, member, request.build());
+      return new WriteReply(
+          LeaderProxy.relay(response, RELAYED_HEADERS),
+          Refusals.of(response),
+          Written.of(response.headers()));
     } catch (LeaderChanged e) {
       throw e;
     } catch (ConnectException | HttpConnectTimeoutException e) {
@@ -80,19 +72,5 @@ final class LeaderForwarder {
       return WriteReply.unavailable(
           "the leader " + leader + " did not answer, the samples may be stored: " + e);
     }
-  }
-
-  private static WriteReply reply(HttpResponse<byte[]> response) {
-    HttpHeaders headers = response.headers();
-    String type = headers.firstValue("Content-Type").orElse(HttpReply.TEXT);
-    HttpReply reply =
-        response.statusCode() == 204
-            ? HttpReply.noContent()
-            : HttpReply.of(response.statusCode(), type, response.body());
-    Map<String, String> handedOn = new HashMap<>();
-    for (String name : List.of("Retry-After", ReadToken.HEADER, Refusals.DUPLICATES_HEADER)) {
-      headers.firstValue(name).ifPresent(value -> handedOn.put(name, value));
-    }
-    return new WriteReply(reply.withHeaders(handedOn), Refusals.of(response), Written.of(headers));
   }
 }

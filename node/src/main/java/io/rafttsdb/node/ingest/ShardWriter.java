@@ -471,15 +471,10 @@ public final class ShardWriter {
       return NOTHING_APPENDED;
     }
     try {
-      long waitNanos = write.deadlineNanos - System.nanoTime() + GRACE.toNanos();
-      return write.replica.append(batch, write.deadlineNanos).get(waitNanos, TimeUnit.NANOSECONDS);
+      Duration left = GRACE.plusNanos(write.deadlineNanos - System.nanoTime());
+      return ReplicaFailure.await(write.replica.append(batch, write.deadlineNanos), left);
     } catch (TimeoutException e) {
       throw new TimeoutException("no majority confirmed the samples in time; they may be stored");
-    } catch (ExecutionException e) {
-      if (e.getCause() instanceof ReplicaFailure failure) {
-        throw failure;
-      }
-      throw new IllegalStateException("an append failed in an unknown way", e.getCause());
     }
   }
 

@@ -26,8 +26,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
@@ -136,15 +134,11 @@ public final class AdminEndpoints {
   private static void await(CompletableFuture<CommandResult> future, Duration limit)
       throws ApiError, InterruptedException {
     try {
-      if (future.get(limit.toMillis(), TimeUnit.MILLISECONDS)
-          instanceof CommandResult.Refused(String reason)) {
+      if (ReplicaFailure.await(future, limit) instanceof CommandResult.Refused(String reason)) {
         throw ApiError.unavailable(reason);
       }
-    } catch (ExecutionException e) {
-      if (e.getCause() instanceof ReplicaFailure failure) {
-        throw ApiError.unavailable(failure.getMessage() + "; the same may be asked again");
-      }
-      throw new IllegalStateException("expected a failure of the replica", e);
+    } catch (ReplicaFailure e) {
+      throw ApiError.unavailable(e.getMessage() + "; the same may be asked again");
     } catch (TimeoutException e) {
       throw new ApiError(
           ApiError.Type.TIMEOUT,
