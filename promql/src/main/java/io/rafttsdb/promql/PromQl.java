@@ -9,7 +9,6 @@ import io.rafttsdb.promql.eval.MetricNames;
 import io.rafttsdb.promql.eval.Plan;
 import io.rafttsdb.promql.eval.QueryHelpers;
 import io.rafttsdb.promql.eval.RangeParts;
-import io.rafttsdb.promql.eval.Results;
 import io.rafttsdb.promql.function.Functions.Types;
 import io.rafttsdb.promql.parse.Feature;
 import io.rafttsdb.promql.parse.Parser;
@@ -26,7 +25,7 @@ import io.rafttsdb.storage.model.SeriesView;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
-import java.util.function.BiFunction;
+import java.util.function.Function;
 
 /**
  * The query engine. It holds only configuration, so any number of queries may run at once. Each
@@ -75,7 +74,7 @@ public final class PromQl {
     checkTime(timeMs);
     Budget budget = budget(within, memory);
     Plan plan = new Plan(expr, Grid.at(timeMs), timeMs, 0, within.lookback());
-    return evaluate(plan, source, budget, Results::instant);
+    return evaluate(plan, source, budget, Evaluator::instant);
   }
 
   /** At {@code startMs}, {@code startMs + stepMs} and so on, up to {@code endMs}. */
@@ -113,7 +112,7 @@ public final class PromQl {
     Grid grid = new Grid(startMs, stepMs, (int) count);
     Budget budget = budget(within, memory);
     Plan plan = new Plan(expr, grid, endMs, stepMs, within.lookback());
-    return evaluate(plan, source, budget, Results::range);
+    return evaluate(plan, source, budget, Evaluator::range);
   }
 
   /**
@@ -146,13 +145,13 @@ public final class PromQl {
   }
 
   private QueryResult evaluate(
-      Plan plan, SeriesSource source, Budget budget, BiFunction<Results, Expr, Value> shape) {
+      Plan plan, SeriesSource source, Budget budget, Function<Evaluator, Value> shape) {
     Annotations annotations = new Annotations();
     long beginNanos = System.nanoTime();
     List<List<SeriesView>> series = source.select(plan.selections());
     long selectedNanos = System.nanoTime();
     Evaluator evaluator = new Evaluator(plan, series, budget, annotations, helpers, names);
-    Value value = shape.apply(new Results(evaluator, plan.query), plan.expr);
+    Value value = shape.apply(evaluator);
     QueryStats stats =
         new QueryStats(
             evaluator.samplesPerStep(),

@@ -23,6 +23,8 @@ import io.rafttsdb.promql.function.Functions.Types;
 import io.rafttsdb.promql.value.Annotations;
 import io.rafttsdb.promql.value.Column;
 import io.rafttsdb.promql.value.HistogramTable;
+import io.rafttsdb.promql.value.Value;
+import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SeriesView;
 import java.util.ArrayDeque;
 import java.util.Arrays;
@@ -87,6 +89,47 @@ public final class Evaluator {
     budget.keep(weight * HISTOGRAM_SAMPLE_BYTES);
   }
 
+  /** The value of an instant query. */
+  public Value instant() {
+    Grid grid = plan.query;
+    Results results = new Results(this, grid);
+    return switch (Expr.unwrap(plan.expr)) {
+      case StringLiteral string -> new Value.StringValue(grid.startMs(), string.value());
+      case MatrixSelector matrix -> results.samples(matrix);
+      case Subquery subquery -> subquery(subquery);
+      default -> {
+        if (Types.isScalar(plan.expr)) {
+          yield new Value.Scalar(grid.startMs(), scalar(plan.expr, grid)[0]);
+        }
+        result(plan.expr, grid, results::addElement);
+        yield results.vector();
+      }
+    };
+  }
+
+  /** The value of a range query. */
+  public Value.Matrix range() {
+    return matrix(plan.expr, plan.query);
+  }
+
+  private Value.Matrix subquery(Subquery subquery) {
+    samples.enterSubquery();
+    Value.Matrix found = matrix(subquery.operand(), plan.steps(subquery, plan.query));
+    samples.leaveSubquery();
+    found.series().forEach(points -> samples.add(0, points.count()));
+    return found;
+  }
+
+  private Value.Matrix matrix(Expr expr, Grid grid) {
+    Results results = new Results(this, grid);
+    if (Types.isScalar(expr)) {
+      results.addSeries(Labels.EMPTY, scalar(expr, grid));
+    } else {
+      result(expr, grid, results::addSeries);
+    }
+    return results.matrix();
+  }
+
   public long[] samplesPerStep() {
     return samples.perStep();
   }
@@ -124,7 +167,7 @@ public final class Evaluator {
     return series.get(plan.place(selector));
   }
 
-  void result(Expr expr, Grid grid, SeriesSink sink) {
+  private void result(Expr expr, Grid grid, SeriesSink sink) {
     if (!names.atEnd) {
       vector(expr, grid, sink);
       return;

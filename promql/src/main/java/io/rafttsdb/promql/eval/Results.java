@@ -1,14 +1,10 @@
 package io.rafttsdb.promql.eval;
 
-import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.ast.Expr.MatrixSelector;
-import io.rafttsdb.promql.ast.Expr.StringLiteral;
-import io.rafttsdb.promql.ast.Expr.Subquery;
 import io.rafttsdb.promql.ast.Modifiers.RangeEnds;
 import io.rafttsdb.promql.eval.Budget.Kept;
 import io.rafttsdb.promql.eval.Grid.Lookback;
 import io.rafttsdb.promql.function.EndValues;
-import io.rafttsdb.promql.function.Functions.Types;
 import io.rafttsdb.promql.function.Window;
 import io.rafttsdb.promql.value.Column;
 import io.rafttsdb.promql.value.Histogram;
@@ -23,71 +19,40 @@ import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Turns the evaluator's output over a grid into the value of a query. Used once. */
-public final class Results {
+/** Collects the evaluator's output over a grid as the value of a query. Used once. */
+final class Results {
 
   private final Evaluator evaluator;
   private final Budget budget;
   private final Grid grid;
   private final List<Points> series = new ArrayList<>();
+  private final List<Value.Element> elements = new ArrayList<>();
   private long @Nullable [] allTimesMs; // allocated for the first column without gaps
 
-  public Results(Evaluator evaluator, Grid grid) {
+  Results(Evaluator evaluator, Grid grid) {
     this.evaluator = evaluator;
     this.budget = evaluator.budget;
     this.grid = grid;
   }
 
-  public Value instant(Expr expr) {
-    long timeMs = grid.startMs();
-    return switch (Expr.unwrap(expr)) {
-      case StringLiteral string -> new Value.StringValue(timeMs, string.value());
-      case MatrixSelector matrix -> samples(matrix);
-      case Subquery subquery -> subquery(subquery);
-      default ->
-          Types.isScalar(expr)
-              ? new Value.Scalar(timeMs, evaluator.scalar(expr, grid)[0])
-              : vector(expr);
-    };
-  }
-
-  public Value.Matrix range(Expr expr) {
-    if (Types.isScalar(expr)) {
-      add(Labels.EMPTY, evaluator.scalar(expr, grid));
-    } else {
-      evaluator.result(expr, grid, this::add);
+  /** Adds a column of one step to the vector. */
+  void addElement(Labels labels, double[] column) {
+    if (!Column.isAbsent(column[0])) {
+      budget.hold(1);
+      budget.keep(Kept.ENTRY_BYTES + Kept.of(labels));
+      elements.add(
+          HistogramTable.isHistogram(column[0])
+              ? new Value.Element(labels, Double.NaN, evaluator.histograms.get(column[0]))
+              : new Value.Element(labels, column[0]));
     }
-    return matrix();
   }
 
-  private Value subquery(Subquery subquery) {
-    evaluator.samples.enterSubquery();
-    Grid steps = evaluator.plan.steps(subquery, grid);
-    Value.Matrix found = new Results(evaluator, steps).range(subquery.operand());
-    evaluator.samples.leaveSubquery();
-    found.series().forEach(points -> evaluator.samples.add(0, points.count()));
-    return found;
-  }
-
-  private Value vector(Expr expr) {
-    List<Value.Element> elements = new ArrayList<>();
-    evaluator.result(
-        expr,
-        grid,
-        (labels, column) -> {
-          if (!Column.isAbsent(column[0])) {
-            budget.hold(1);
-            budget.keep(Kept.ENTRY_BYTES + Kept.of(labels));
-            elements.add(
-                HistogramTable.isHistogram(column[0])
-                    ? new Value.Element(labels, Double.NaN, evaluator.histograms.get(column[0]))
-                    : new Value.Element(labels, column[0]));
-          }
-        });
+  Value.Vector vector() {
     return new Value.Vector(grid.startMs(), elements);
   }
 
-  private Value samples(MatrixSelector matrix) {
+  /** The raw samples that a range selector finds. */
+  Value.Matrix samples(MatrixSelector matrix) {
     Lookback times = evaluator.plan.lookback(matrix.modifiers(), grid);
     Window window = new Window();
     EndValues ends = evaluator.plan.ends(matrix.modifiers());
@@ -134,7 +99,7 @@ public final class Results {
    * Adds a column to the matrix. One without gaps is used without copying, and all such series
    * share one array of timestamps.
    */
-  private void add(Labels labels, double[] column) {
+  void addSeries(Labels labels, double[] column) {
     int count = 0;
     boolean any = false;
     for (double slot : column) {
@@ -184,7 +149,7 @@ public final class Results {
     return new Points(labels, timesMs, values, histograms);
   }
 
-  private Value.Matrix matrix() {
+  Value.Matrix matrix() {
     series.sort(budget.counting(Comparator.comparing(Points::labels)));
     return new Value.Matrix(series);
   }
