@@ -42,11 +42,11 @@ final class ReplicaMaintenance implements AutoCloseable {
   private final FaultHandler fatal;
   private final Path directory;
   private final ShardSettings settings;
-  private final PeriodicTask duties;
+  private final PeriodicTask task;
   private final PeriodicTask flushing;
 
-  private CommitMark mark; // owned by the duties' thread, and by close after it
-  private boolean isMarkLate; // of the duties' thread
+  private CommitMark mark; // owned by the task's thread, and by close after it
+  private boolean isMarkLate; // of the task's thread
   private long markNanos = System.nanoTime() - MARK_PERIOD.toNanos();
   private final AtomicBoolean probing = new AtomicBoolean();
   private volatile boolean ready;
@@ -63,18 +63,18 @@ final class ReplicaMaintenance implements AutoCloseable {
     this.directory = prepared.config.directory();
     this.settings = settings;
     this.mark = prepared.mark;
-    this.duties = prepared.task("duties", PERIOD, this::run);
+    this.task = prepared.task("duties", PERIOD, this::run);
     this.flushing = prepared.task("flush", FLUSH_PERIOD, this::flush);
   }
 
   void start() {
-    duties.start();
+    task.start();
     flushing.start();
   }
 
   /** Any thread: something changed that should not wait for the next turn. */
   void wake() {
-    duties.wake();
+    task.wake();
   }
 
   boolean isReady() {
@@ -211,7 +211,7 @@ final class ReplicaMaintenance implements AutoCloseable {
   /** Ends the threads; Ratis may still run. */
   @Override
   public void close() {
-    duties.end();
+    task.end();
     flushing.end();
   }
 

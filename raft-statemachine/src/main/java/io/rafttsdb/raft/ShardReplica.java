@@ -70,7 +70,7 @@ public final class ShardReplica implements AutoCloseable {
   private final RaftGroupAdmin membership;
   private final WriteBatcher batcher;
   private final ReadBarrier barrier;
-  private final ReplicaMaintenance duties;
+  private final ReplicaMaintenance maintenance;
   private final StallDetector stallDetector;
   private final ShardSettings settings;
   private final VersionDuty version;
@@ -104,7 +104,7 @@ public final class ShardReplica implements AutoCloseable {
     this.barrier = new ReadBarrier(raft::barrier);
     this.version = new VersionDuty(storage.shard(), raft, System::nanoTime);
     this.settings = new ShardSettings(prepared, raft, version::isSettled);
-    this.duties = new ReplicaMaintenance(prepared, raft, barrier, settings);
+    this.maintenance = new ReplicaMaintenance(prepared, raft, barrier, settings);
     this.stallDetector = new StallDetector(raft::progress, membership::handOver);
     this.leaderDuties =
         new LeaderDuties(
@@ -137,7 +137,7 @@ public final class ShardReplica implements AutoCloseable {
     prepared.wake =
         () -> {
           versions.wake();
-          duties.wake();
+          maintenance.wake();
         };
     return List.of(checks, versions, keeping, scrubbing, leading);
   }
@@ -152,14 +152,14 @@ public final class ShardReplica implements AutoCloseable {
     boolean wasSettled = version.isSettled();
     boolean mayGoOn = version.step();
     if (!wasSettled && version.isSettled()) {
-      duties.wake();
+      maintenance.wake();
     }
     return mayGoOn;
   }
 
   void startWork() {
     batcher.start();
-    duties.start();
+    maintenance.start();
     stallChecks.start();
     tasks.forEach(PeriodicTask::start);
   }
@@ -234,7 +234,7 @@ public final class ShardReplica implements AutoCloseable {
   }
 
   private String reason(boolean running) {
-    if (duties.isDismissed()) {
+    if (maintenance.isDismissed()) {
       return "the other members say that this node is none of them";
     }
     if (fatal.hasLogFailed()) {
@@ -255,7 +255,7 @@ public final class ShardReplica implements AutoCloseable {
     if (storage().settings() == null) {
       return "waiting for the first settings";
     }
-    return duties.isReady() ? "" : "waiting for a leader, and for the log to be applied";
+    return maintenance.isReady() ? "" : "waiting for a leader, and for the log to be applied";
   }
 
   /** Whether this node leads, ready or not; another one may lead already. */
@@ -439,7 +439,7 @@ public final class ShardReplica implements AutoCloseable {
    * would not help; the owner verifies the removal and closes the replica.
    */
   public boolean isDismissed() {
-    return duties.isDismissed();
+    return maintenance.isDismissed();
   }
 
   /**
@@ -476,7 +476,7 @@ public final class ShardReplica implements AutoCloseable {
     closed.set(true);
     batcher.close();
     tasks.forEach(PeriodicTask::close);
-    duties.close();
+    maintenance.close();
     stallChecks.close();
     prepared.installer.stop();
     prepared.machine.prepareStop();
@@ -486,7 +486,7 @@ public final class ShardReplica implements AutoCloseable {
   void finishStop(boolean isClean) throws IOException {
     try {
       if (isClean && !fatal.hasFailed()) {
-        duties.writeLastMark(
+        maintenance.writeLastMark(
             prepared.machine.getLastAppliedTermIndex(),
             raft.division().getRaftLog().getFlushIndex());
       }

@@ -107,9 +107,9 @@ final class SampleModel {
       }
       return new Bounds(
           tsdb.cutUpToMs(),
-          tsdb.clusterVersion() < ClusterVersions.LATE_SAMPLES
+          tsdb.clusterVersion() < ClusterVersions.BACKLOG
               ? settings.blockRangeMs() / 2
-              : settings.lateMaxMs());
+              : settings.backlogMaxMs());
     }
   }
 

@@ -148,7 +148,7 @@ public final class Shard implements Closeable {
    * Stores the samples of one request. Each is validated on its own, against the samples before it:
    *
    * <ul>
-   *   <li>before the last cut, or more than {@link Settings#lateMaxMs} behind the shard's newest
+   *   <li>before the last cut, or more than {@link Settings#backlogMaxMs} behind the shard's newest
    *       sample (as of the start of the batch), and outside the out-of-order window: rejected as
    *       out of bounds, or as too old if a window is configured;
    *   <li>not that old, and newer than its series' newest sample: stored, creating the series if
@@ -158,8 +158,8 @@ public final class Shard implements Closeable {
    *   <li>otherwise: stored out of order.
    * </ul>
    *
-   * <p>Before {@link io.rafttsdb.storage.model.ClusterVersions#LATE_SAMPLES} a sample could be half
-   * a block range behind, and out of order only within the window.
+   * <p>Before {@link io.rafttsdb.storage.model.ClusterVersions#BACKLOG} a sample could be half a
+   * block range behind, and out of order only within the window.
    *
    * <p>A start sample is stored if it is the newest of its series, and silently dropped otherwise.
    *
@@ -288,7 +288,7 @@ public final class Shard implements Closeable {
   /**
    * Prepares the shard for the blocks of a backup, so that writes continue where the backup ended.
    * From then on, older data is accepted only through {@link #importBlock} or within the senders'
-   * backlog ({@link Settings#lateMaxMs}). Existing samples stay.
+   * backlog ({@link Settings#backlogMaxMs}). Existing samples stay.
    *
    * <p>Refused if anything was already cut off or imported. Idempotent.
    *

@@ -110,7 +110,7 @@ class HeadModelTest {
       }
       if (index == lateFrom) {
         assertThat(tsdb.raiseTo(1)).isTrue();
-        assertThat(tsdb.raiseTo(ClusterVersions.LATE_SAMPLES)).isTrue();
+        assertThat(tsdb.raiseTo(ClusterVersions.BACKLOG)).isTrue();
         model.takeLate();
       }
       int requests = random.nextInt(0, 4);

@@ -35,7 +35,7 @@ final class ModelShard {
 
   private final long blockRangeMs;
   private long windowMs;
-  private boolean takesLate;
+  private boolean acceptsBacklog;
 
   /** All series that ever were; the n-th has ref n. */
   private final List<Series> byRef = new ArrayList<>();
@@ -117,11 +117,11 @@ final class ModelShard {
 
   /** From now on what comes late is taken, in any order, as far back as the settings say. */
   void takeLate() {
-    takesLate = true;
+    acceptsBacklog = true;
   }
 
   private long keptMs() {
-    return takesLate ? new Settings(blockRangeMs, 0).lateMaxMs() : blockRangeMs / 2;
+    return acceptsBacklog ? new Settings(blockRangeMs, 0).backlogMaxMs() : blockRangeMs / 2;
   }
 
   AppendResult append(SampleBatch batch) {
@@ -162,7 +162,7 @@ final class ModelShard {
         } else {
           boolean isInOrder =
               timestampMs >= minValidMs && (series == null || timestampMs > series.newestMs);
-          boolean isTaken = takesLate && timestampMs >= minValidMs;
+          boolean isTaken = acceptsBacklog && timestampMs >= minValidMs;
           if (!isInOrder && !isInWindow && !isTaken) {
             refused.add(new Refused(row, i, windowMs > 0 ? Reason.TOO_OLD : Reason.OUT_OF_ORDER));
             continue;

@@ -111,7 +111,7 @@ class RangeCacheTest {
     shard = new Shard(store);
     for (Shard each : List.of(shard, other)) {
       each.configure(new Settings(R, 4 * R));
-      for (int version = 1; version <= ClusterVersions.LATE_SAMPLES; version++) {
+      for (int version = 1; version <= ClusterVersions.BACKLOG; version++) {
         assertThat(each.raiseTo(version)).isTrue();
       }
     }

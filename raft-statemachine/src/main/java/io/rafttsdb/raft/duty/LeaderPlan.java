@@ -102,7 +102,7 @@ record LeaderPlan(
       return Optional.empty();
     }
     HeadSpan span = new HeadSpan(head.minMs(), head.maxMs(), cutUpToMs, manifest.waitingCount());
-    long keptMs = isEarly ? settings.blockRangeMs() / 2 : settings.lateMaxMs();
+    long keptMs = isEarly ? settings.blockRangeMs() / 2 : settings.backlogMaxMs();
     OptionalLong upToMs = CutPlanner.upToMs(span, settings.blockRangeMs(), keptMs);
     return upToMs.isPresent()
         ? Optional.of(new LogCommand.CutHead(upToMs.getAsLong(), names.get()))

@@ -220,7 +220,7 @@ final class BatchAppender {
     Ownership changed =
         timestampMs > series.newestMs()
             ? present.stored(series.newestMs(), timestampMs, isRegular)
-            : present.storedLate(
+            : present.storedOutOfOrder(
                 id -> contents.replicas.isSame(id, replica),
                 contents.replicas.enter(replica),
                 () -> series.oldestMs(contents.immutableHeads.cutUpToMs()),
@@ -252,7 +252,7 @@ final class BatchAppender {
       repeated++;
     } else if (found == Stored.OTHER_VALUE) {
       refuse(row, i, Reason.DUPLICATE);
-    } else if (isInWindow || contents.takesLate()) {
+    } else if (isInWindow || contents.acceptsBacklog()) {
       return true;
     } else {
       refuse(row, i, hasWindow ? Reason.TOO_OLD : Reason.OUT_OF_ORDER);

@@ -134,12 +134,13 @@ final class HeadContents {
     if (present == null) {
       return Long.MIN_VALUE;
     }
-    long oldestMs = takesLate() ? behindNewest(present.lateMaxMs()) : halfRangeBehind(present);
+    long oldestMs =
+        acceptsBacklog() ? behindNewest(present.backlogMaxMs()) : halfRangeBehind(present);
     return Math.max(immutableHeads.cutUpToMs(), oldestMs);
   }
 
-  boolean takesLate() {
-    return clusterVersion >= ClusterVersions.LATE_SAMPLES;
+  boolean acceptsBacklog() {
+    return clusterVersion >= ClusterVersions.BACKLOG;
   }
 
   /** A time before the newest sample, saturating at {@link Long#MIN_VALUE}. */
@@ -260,7 +261,7 @@ final class HeadContents {
     if (newestMs >= upToMs) {
       return "expected a newest sample before " + upToMs + ", got one at " + newestMs;
     }
-    if (cutUpToMs == upToMs || (takesLate() && isCutEmpty(cutUpToMs, upToMs))) {
+    if (cutUpToMs == upToMs || (acceptsBacklog() && isCutEmpty(cutUpToMs, upToMs))) {
       return null;
     }
     if (cutUpToMs != Long.MIN_VALUE) {
@@ -268,13 +269,14 @@ final class HeadContents {
     }
     List<Long> ranges = totals.outOfOrderRanges();
     long oldestMs = Math.min(totals.minMs(), ranges.isEmpty() ? Long.MAX_VALUE : ranges.getFirst());
-    if (oldestMs < upToMs && !takesLate()) {
+    if (oldestMs < upToMs && !acceptsBacklog()) {
       return "expected no sample before " + upToMs + ", but there are some";
     }
     changed();
     maxMs = Math.max(maxMs, newestMs);
-    long backlogMs = Math.min(oldestMs, behindNewest(present.lateMaxMs()));
-    immutableHeads.moveTo(takesLate() ? offRangeBoundary(Math.min(upToMs, backlogMs)) : upToMs);
+    long backlogMs = Math.min(oldestMs, behindNewest(present.backlogMaxMs()));
+    immutableHeads.moveTo(
+        acceptsBacklog() ? offRangeBoundary(Math.min(upToMs, backlogMs)) : upToMs);
     return null;
   }
 

@@ -165,7 +165,7 @@ record Ownership(int owner, int intervalMs, boolean isMeasured, long startMs, Li
   }
 
   /** Returns the ownership after a sample older than the newest was accepted. */
-  Ownership storedLate(
+  Ownership storedOutOfOrder(
       IntPredicate isReplica, int replica, LongSupplier oldestMs, long timestampMs) {
     Hole hole = holeOf(timestampMs, oldestMs);
     if (hole == null) {

@@ -12,10 +12,10 @@ public final class ClusterVersions {
   public static final int NONE = 0;
 
   /**
-   * The Head accepts late samples ({@link Settings#lateMaxMs}), and requests between members name
+   * The Head accepts a backlog ({@link Settings#backlogMaxMs}), and requests between members name
    * their intended recipient.
    */
-  public static final int LATE_SAMPLES = 2;
+  public static final int BACKLOG = 2;
 
   /** Entries may carry the start times of counters ({@link SampleBatch#isStart}). */
   public static final int START_TIMES = 3;

@@ -80,7 +80,7 @@ public record Settings(
    * series stay two hours longer. Apply still accepts cuts half a range behind, for large Heads and
    * leaders before cluster version 2.
    */
-  public long lateMaxMs() {
+  public long backlogMaxMs() {
     return Math.max(blockRangeMs / 2, Math.min(blockRangeMs + blockRangeMs / 2, BACKLOG_MS));
   }
 
