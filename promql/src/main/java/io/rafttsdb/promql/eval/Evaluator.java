@@ -273,7 +273,7 @@ public final class Evaluator {
 
   /** Drops metric names, merging series that may differ only by name. */
   void withoutNames(Expr operand, SeriesSink sink, Consumer<SeriesSink> producer) {
-    if (names.keepsDistinct(operand)) {
+    if (names.keepsDistinct(operand, this::series)) {
       producer.accept((labels, column) -> sink.accept(names.without(labels), column));
     } else {
       SeriesMerge merge = new SeriesMerge(budget);

@@ -11,7 +11,12 @@ import io.rafttsdb.promql.ast.Expr.VectorSelector;
 import io.rafttsdb.promql.ast.Quoting;
 import io.rafttsdb.promql.value.Annotations;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.SeriesView;
+import java.util.Collections;
+import java.util.List;
 import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * Drops the metric name where an operation changes a metric's meaning: at once or, with delayed
@@ -100,43 +105,67 @@ public final class MetricNames {
   }
 
   /** Whether the series certainly stay distinct after {@link #without}. */
-  boolean keepsDistinct(Expr expr) {
-    return !withType && areDroppable(expr);
+  boolean keepsDistinct(Expr expr, Function<VectorSelector, List<SeriesView>> selected) {
+    return withType && !atEnd
+        ? new Removal(removed, selector -> haveOneType(selected.apply(selector))).isSafe(expr)
+        : areDroppable(expr);
+  }
+
+  private static boolean haveOneType(List<SeriesView> series) {
+    return series.stream()
+            .map(SeriesView::labels)
+            .map(labels -> List.of(labels.get(TYPE), labels.get(UNIT)))
+            .distinct()
+            .limit(2)
+            .count()
+        < 2;
   }
 
   /** Whether the series certainly stay distinct without their names. */
   static boolean areDroppable(Expr expr) {
-    if (expr instanceof Binary binary && (binary.op().isArithmetic() || binary.returnBool())) {
-      return !binary.matching().include().contains(Labels.METRIC_NAME);
-    }
-    if (SeriesMapping.of(expr) instanceof SeriesMapping(Expr operand, boolean keepsNames)) {
-      return !keepsNames || areDroppable(operand);
-    }
-    return switch (expr) {
-      case VectorSelector selector -> selector.metricName() != null;
-      case Aggregation aggregation -> areDroppable(aggregation);
-      case Binary binary ->
-          (binary.op() == BinaryOp.AND || binary.op() == BinaryOp.UNLESS)
-              && areDroppable(binary.left());
-      case Call call -> areDroppable(call);
-      default -> true; // a literal
-    };
+    return new Removal(Set.of(Labels.METRIC_NAME), _ -> true).isSafe(expr);
   }
 
-  private static boolean areDroppable(Aggregation aggregation) {
-    if (aggregation.op().choosesSeries()) {
-      return areDroppable(aggregation.operand());
-    }
-    return aggregation.op() != AggregateOp.COUNT_VALUES
-        && (aggregation.without() || !aggregation.grouping().contains(Labels.METRIC_NAME));
-  }
+  /**
+   * The removal of the name and of labels that go with it; safe if no two series become equal.
+   *
+   * @param isUniform whether the series of a selector with one name agree in those other labels
+   */
+  private record Removal(Set<String> labels, Predicate<VectorSelector> isUniform) {
 
-  private static boolean areDroppable(Call call) {
-    return switch (call.function()) {
-      case "label_replace", "label_join", "info" -> false;
-      case "sort", "sort_desc", "sort_by_label", "sort_by_label_desc" ->
-          areDroppable(call.arguments().getFirst());
-      default -> true;
-    };
+    boolean isSafe(Expr expr) {
+      if (expr instanceof Binary binary && (binary.op().isArithmetic() || binary.returnBool())) {
+        return Collections.disjoint(binary.matching().include(), labels);
+      }
+      if (SeriesMapping.of(expr) instanceof SeriesMapping(Expr operand, boolean keepsNames)) {
+        return !keepsNames || isSafe(operand);
+      }
+      return switch (expr) {
+        case VectorSelector selector -> selector.metricName() != null && isUniform.test(selector);
+        case Aggregation aggregation -> isSafe(aggregation);
+        case Binary binary ->
+            (binary.op() == BinaryOp.AND || binary.op() == BinaryOp.UNLESS)
+                && isSafe(binary.left());
+        case Call call -> isSafe(call);
+        default -> true; // a literal
+      };
+    }
+
+    private boolean isSafe(Aggregation aggregation) {
+      if (aggregation.op().choosesSeries()) {
+        return isSafe(aggregation.operand());
+      }
+      return aggregation.op() != AggregateOp.COUNT_VALUES
+          && (aggregation.without() || Collections.disjoint(aggregation.grouping(), labels));
+    }
+
+    private boolean isSafe(Call call) {
+      return switch (call.function()) {
+        case "label_replace", "label_join", "info" -> false;
+        case "sort", "sort_desc", "sort_by_label", "sort_by_label_desc" ->
+            isSafe(call.arguments().getFirst());
+        default -> true;
+      };
+    }
   }
 }
