@@ -15,7 +15,6 @@ import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleBatch.RowExemplar;
 import io.rafttsdb.storage.model.Samples;
 import io.rafttsdb.storage.model.Settings;
-import java.lang.ref.Reference;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -638,6 +637,6 @@ final class RequestDecoderTest {
     System.gc();
 
     assertThat(large.get()).isNull();
-    Reference.reachabilityFence(pooled);
+    assertThat(pooled.recycled()).isSameAs(pooled);
   }
 }
