@@ -28,6 +28,7 @@ class LifeCycleTest {
 
   @Test
   void oneClusterGoesThroughAllOfIt() throws Exception {
+    LongerSuite.assumeWanted();
     Cluster cluster = workshop.cluster(3);
     noWriteIsTakenBeforeEveryMemberHasAnsweredOnce(cluster);
     aCleanEndLosesNothingAndTheSameDataIsThereAfterwards(cluster);

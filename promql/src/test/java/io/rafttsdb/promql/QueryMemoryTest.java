@@ -2,6 +2,7 @@ package io.rafttsdb.promql;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.parse.Feature;
@@ -28,6 +29,10 @@ class QueryMemoryTest {
   /** A function that forgets to ask runs out of memory there. */
   @Test
   void everyQueryIsRefusedBeforeTheHeapIsFull() throws Exception {
+    if (!Boolean.getBoolean("rafttsdb.longer")) {
+      System.out.println("skipped: belongs to the longer suite, -Drafttsdb.longer=true");
+      abort();
+    }
     Process process =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),

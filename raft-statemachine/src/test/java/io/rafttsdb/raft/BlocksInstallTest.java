@@ -24,12 +24,12 @@ import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * A replica that missed more than the log has comes back, and gets the blocks that it lacks. With
- * {@code -Drafttsdb.installs=all} also one that lost everything, and one that has only its blocks.
+ * {@code -Drafttsdb.longer=true} also one that lost everything, and one that has only its blocks.
  */
 class BlocksInstallTest {
   private static final long RANGE_MS = 60_000;
@@ -183,7 +183,7 @@ class BlocksInstallTest {
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "rafttsdb.installs", matches = "all")
+  @EnabledIf(LongerSuite.IS_WANTED)
   void aNodeWithoutAnythingJoinsTheSameWay() throws Exception {
     long index = cluster.replica(behind).status().appliedIndex();
     cluster.stop(behind);
@@ -197,7 +197,7 @@ class BlocksInstallTest {
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "rafttsdb.installs", matches = "all")
+  @EnabledIf(LongerSuite.IS_WANTED)
   void aNodeThatLostItsLogButNotItsBlocksReadsThemAndPullsNone() throws Exception {
     long index = cluster.replica(behind).status().appliedIndex();
     cluster.stop(behind);

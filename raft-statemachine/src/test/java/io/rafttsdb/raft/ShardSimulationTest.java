@@ -16,6 +16,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.extension.AnnotatedElementContext;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.io.TempDir;
@@ -119,6 +120,7 @@ class ShardSimulationTest {
   /** The checks can fail: each mistake is found within some seeds. */
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+  @EnabledIf(LongerSuite.IS_WANTED)
   void aMistakeIsFound(Mutant mutant, @TempDir(factory = InMemory.class) Path directory)
       throws Exception {
     for (long seed = 0; seed < SEEDS_OF_MUTANT; seed++) {
