@@ -43,10 +43,9 @@ class PrometheusMoveTest {
   private final Launcher launcher = new Launcher(workshop);
 
   private Path promtool() {
-    Path program =
-        Prometheus.program().orElseGet(() -> abort("skipped: no prometheus on the PATH"));
+    Path program = Prometheus.program().orElseGet(() -> skip("no prometheus on the PATH"));
     Path promtool = program.resolveSibling("promtool");
-    return Files.isExecutable(promtool) ? promtool : abort("skipped: no promtool beside it");
+    return Files.isExecutable(promtool) ? promtool : skip("no promtool beside it");
   }
 
   @Test
@@ -170,5 +169,10 @@ class PrometheusMoveTest {
     }
     found.values().removeIf(Map::isEmpty);
     return found;
+  }
+
+  private static Path skip(String reason) {
+    System.out.println("skipped: " + reason);
+    return abort(reason);
   }
 }

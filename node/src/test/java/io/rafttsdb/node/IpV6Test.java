@@ -1,7 +1,7 @@
 package io.rafttsdb.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.node.cluster.FreePorts;
@@ -19,7 +19,10 @@ final class IpV6Test {
 
   @Test
   void aClusterComesIntoBeingAndStoresWhatAnyNodeIsSent() throws Exception {
-    assumeTrue(hasIpV6());
+    if (!hasIpV6()) {
+      System.out.println("skipped: this machine has no ::1");
+      abort();
+    }
     try (NodesInProcess nodes = NodesInProcess.on("[::1]", directory, 2)) {
       nodes.startAll();
       for (int node = 0; node < 2; node++) {

@@ -9,7 +9,7 @@ import static io.rafttsdb.node.deploy.DeployFiles.text;
 import static io.rafttsdb.node.deploy.DeployFiles.yaml;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.rafttsdb.node.config.NodeConfig.MemberAddress;
 import io.rafttsdb.node.rules.Rule;
@@ -154,7 +154,10 @@ final class WatchFilesTest {
   @Test
   void promtoolAcceptsTheFiles() throws Exception {
     Optional<Path> promtool = promtool();
-    assumeTrue(promtool.isPresent(), "skipped: no promtool in PROMETHEUS_HOME or on the PATH");
+    if (promtool.isEmpty()) {
+      System.out.println("skipped: no promtool in PROMETHEUS_HOME or on the PATH");
+      abort();
+    }
     Process check =
         new ProcessBuilder(
                 promtool.orElseThrow().toString(),

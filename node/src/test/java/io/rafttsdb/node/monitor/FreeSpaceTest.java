@@ -2,7 +2,7 @@ package io.rafttsdb.node.monitor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.rafttsdb.node.monitor.DiskGauge.FreeSpace;
 import java.io.IOException;
@@ -19,7 +19,10 @@ final class FreeSpaceTest {
   /** Others make files meanwhile, but not as many as it has bytes. */
   @Test
   void freeInodesAreThoseThatStatTells() throws Exception {
-    assumeTrue(System.getProperty("os.name").equals("Linux"), "the inodes of Linux");
+    if (!System.getProperty("os.name").equals("Linux")) {
+      System.out.println("skipped: inodes are counted on Linux");
+      abort();
+    }
     Process stat = new ProcessBuilder("stat", "-f", "-c", "%c %d", directory.toString()).start();
     String[] told =
         new String(stat.getInputStream().readAllBytes(), StandardCharsets.US_ASCII)

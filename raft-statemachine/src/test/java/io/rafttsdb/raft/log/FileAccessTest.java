@@ -3,7 +3,6 @@ package io.rafttsdb.raft.log;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.rafttsdb.raft.log.DirectoryOwner.FileAccess;
@@ -56,7 +55,7 @@ final class FileAccessTest {
         LOG + "log_inprogress_6"
       })
   void whatIsOutOfReachIsNamed(String name) throws Exception {
-    assumeFalse(IS_ROOT);
+    skipUnless(!IS_ROOT, "skipped: nothing is out of reach for root");
     Path file = directory.resolve(name);
     FileAccess.check(directory, GROUP);
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("r-xr-xr-x"));
@@ -80,7 +79,7 @@ final class FileAccessTest {
         LOG + "log_inprogress_6.bak"
       })
   void whatIsNotTheNodesMayBeOutOfReach(String name) throws Exception {
-    assumeFalse(IS_ROOT);
+    skipUnless(!IS_ROOT, "skipped: nothing is out of reach for root");
     Path foreign = Files.createDirectory(directory.resolve(name));
     Files.setPosixFilePermissions(foreign, PosixFilePermissions.fromString("---------"));
 
@@ -90,7 +89,7 @@ final class FileAccessTest {
 
   @Test
   void whatRootHasMadeBecomesTheOwners() throws IOException {
-    assumeTrue(IS_ROOT);
+    skipUnless(IS_ROOT, "skipped: needs root");
     Files.setAttribute(directory, "unix:uid", SERVICE);
     Files.setAttribute(directory, "unix:gid", SERVICE);
 
@@ -108,7 +107,7 @@ final class FileAccessTest {
   /** Such as a file of the system that somebody has given a second name here. */
   @Test
   void whatIsOlderStaysRoots() throws IOException {
-    assumeTrue(IS_ROOT);
+    skipUnless(IS_ROOT, "skipped: needs root");
     FileTime old = created("lock");
     Awaitility.await()
         .until(() -> created(Files.createTempFile(directory, "", "")).compareTo(old) > 0);
@@ -130,10 +129,17 @@ final class FileAccessTest {
 
   @Test
   void rootsOwnDirectoryStaysRoots() throws IOException {
-    assumeTrue(IS_ROOT);
+    skipUnless(IS_ROOT, "skipped: needs root");
 
     DirectoryOwner.of(directory).takeNew(directory);
 
     assertThat(Files.getAttribute(directory.resolve("lock"), "unix:uid")).isEqualTo(0);
+  }
+
+  private static void skipUnless(boolean isMet, String reason) {
+    if (!isMet) {
+      System.out.println(reason);
+    }
+    assumeTrue(isMet, reason);
   }
 }

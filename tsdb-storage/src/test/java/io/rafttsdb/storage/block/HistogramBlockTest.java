@@ -1,7 +1,7 @@
 package io.rafttsdb.storage.block;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.rafttsdb.storage.block.Block.BlockSeries;
 import io.rafttsdb.storage.block.Block.Lease;
@@ -160,7 +160,10 @@ class HistogramBlockTest {
   @Test
   void promtoolReadsThem() throws Exception {
     List<Promtool> promtools = Promtool.all();
-    assumeTrue(!promtools.isEmpty(), Promtool.NONE);
+    if (promtools.isEmpty()) {
+      System.out.println(Promtool.NONE);
+      abort();
+    }
     SplittableRandom random = new SplittableRandom(5);
     SortedMap<Labels, List<Chunk>> series = new TreeMap<>();
     series.put(Labels.of("__name__", "a"), series(random, SampleKind.HISTOGRAM, false, true));

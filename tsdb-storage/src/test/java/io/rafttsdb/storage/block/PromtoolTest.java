@@ -1,7 +1,7 @@
 package io.rafttsdb.storage.block;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.block.RandomSeries.Sample;
@@ -32,7 +32,10 @@ class PromtoolTest {
 
   private static List<Promtool> promtools() {
     List<Promtool> all = Promtool.all();
-    assumeTrue(!all.isEmpty(), Promtool.NONE);
+    if (all.isEmpty()) {
+      System.out.println(Promtool.NONE);
+      abort();
+    }
     return all;
   }
 

@@ -60,10 +60,10 @@ public final class LivePrometheus implements AutoCloseable {
    */
   public static Path programOrSkip() throws IOException {
     Path program =
-        program().orElseGet(() -> abort("no prometheus in PROMETHEUS_HOME or on the PATH"));
+        program().orElseGet(() -> skip("no prometheus in PROMETHEUS_HOME or on the PATH"));
     String version = version(program);
     if (!version.matches("prometheus, version 3\\.([5-9]|[1-9][0-9])\\..*")) {
-      abort("expected Prometheus 3.5 or later, found " + version);
+      skip("expected Prometheus 3.5 or later, found " + version);
     }
     return program;
   }
@@ -383,5 +383,10 @@ public final class LivePrometheus implements AutoCloseable {
     byte[] toBytes() {
       return bytes.toByteArray();
     }
+  }
+
+  private static Path skip(String reason) {
+    System.out.println("skipped: " + reason);
+    return abort(reason);
   }
 }

@@ -1,6 +1,7 @@
 package io.rafttsdb.storage.compact;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.abort;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.rafttsdb.storage.block.BlockMeta;
@@ -136,7 +137,10 @@ class PrometheusReadsBlocksTest {
         promtools.add(promtool);
       }
     }
-    assumeTrue(!promtools.isEmpty(), "skipped: no Prometheus 3");
+    if (promtools.isEmpty()) {
+      System.out.println("skipped: no Prometheus 3");
+      abort();
+    }
     compacted(new RandomParts(new SplittableRandom(5)));
     for (Promtool promtool : promtools) {
       assertServerAnswers(promtool);
