@@ -106,9 +106,10 @@ public final class MetricNames {
 
   /** Whether the series certainly stay distinct after {@link #without}. */
   boolean keepsDistinct(Expr expr, Function<VectorSelector, List<SeriesView>> selected) {
-    return withType && !atEnd
-        ? new Removal(removed, selector -> haveOneType(selected.apply(selector))).isSafe(expr)
-        : areDroppable(expr);
+    if (atEnd || !withType) {
+      return areDroppable(expr);
+    }
+    return new Removal(removed, selector -> haveOneType(selected.apply(selector))).isSafe(expr);
   }
 
   private static boolean haveOneType(List<SeriesView> series) {
