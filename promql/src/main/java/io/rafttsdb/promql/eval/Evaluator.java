@@ -271,9 +271,15 @@ public final class Evaluator {
     return column;
   }
 
+  /** Whether the series of an expression certainly stay distinct without their names. */
+  boolean staysDistinct(Expr expr) {
+    return names.keepsDistinct(
+        expr, selector -> plan.reads(selector) ? series(selector) : List.of());
+  }
+
   /** Drops metric names, merging series that may differ only by name. */
   void withoutNames(Expr operand, SeriesSink sink, Consumer<SeriesSink> producer) {
-    if (names.keepsDistinct(operand, this::series)) {
+    if (staysDistinct(operand)) {
       producer.accept((labels, column) -> sink.accept(names.without(labels), column));
     } else {
       SeriesMerge merge = new SeriesMerge(budget);

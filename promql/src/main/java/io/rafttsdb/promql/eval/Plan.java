@@ -72,6 +72,11 @@ public final class Plan {
     return selections;
   }
 
+  /** False for a selector in a subquery without steps. */
+  boolean reads(VectorSelector selector) {
+    return places.containsKey(selector);
+  }
+
   int place(VectorSelector selector) {
     return requireNonNull(places.get(selector), "the selector was not planned");
   }

@@ -102,9 +102,7 @@ final class RangeCall {
     }
     boolean keepsName = function.traits() == Traits.KEEPS_NAME;
     @Nullable Set<Labels> seen =
-        keepsName || evaluator.names.keepsDistinct(range, evaluator::series)
-            ? null
-            : new HashSet<>();
+        keepsName || evaluator.staysDistinct(range) ? null : new HashSet<>();
     Kept ofSeen = new Kept(evaluator.budget);
     rangeCall.each((labels, column) -> {
       if (function.traits() == Traits.FOR_COUNTERS && hasFloat(column)) {
