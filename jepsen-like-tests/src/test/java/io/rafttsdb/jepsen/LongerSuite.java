@@ -9,13 +9,16 @@ final class LongerSuite {
 
   private LongerSuite() {}
 
+  static boolean isWanted() {
+    return Boolean.getBoolean(PROPERTY);
+  }
+
   /** Skips the test, and says so, where it was not asked for. */
   static void assumeWanted() {
     String reason = "skipped: belongs to the longer suite, -D" + PROPERTY + "=true";
-    boolean isWanted = Boolean.getBoolean(PROPERTY);
-    if (!isWanted) {
+    if (!isWanted()) {
       System.out.println(reason);
     }
-    assumeTrue(isWanted, reason);
+    assumeTrue(isWanted(), reason);
   }
 }

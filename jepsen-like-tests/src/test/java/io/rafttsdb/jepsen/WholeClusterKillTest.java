@@ -14,7 +14,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class WholeClusterKillTest {
 
   private static final long SEED = 7_345_119;
-  private static final int ROUNDS = 2;
+  private static final int ROUNDS = LongerSuite.isWanted() ? 2 : 1;
   private static final int WRITERS = 4;
   private static final int SERIES_PER_WRITER = 25;
   private static final int WRITES_PER_ROUND = 300;
