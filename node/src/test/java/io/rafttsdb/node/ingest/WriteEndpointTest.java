@@ -45,7 +45,7 @@ final class WriteEndpointTest {
 
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final int NODES = 3;
-  private static final long NOW = System.nanoTime() / 1_000_000 + 1_700_000_000_000L;
+  private static final long NOW = 1_700_000_000_000L;
 
   private static final String VERSION_2 =
       "application/x-protobuf;proto=io.prometheus.write.v2.Request";
