@@ -68,20 +68,38 @@ class CatchUpTest {
     cluster.start(1);
     cluster.start(2);
     cluster.awaitReady();
-    if (cluster.leaderIndex() != 0) {
-      cluster.leader().membership().transfer(cluster.members.getFirst(), LIMIT);
+    for (int tries = 1; !isAskingTheFirstForASnapshot(2); tries++) {
+      assertThat(tries).as("times that another one became the leader meanwhile").isLessThan(5);
     }
-    write();
-    long last = cluster.replica(2).status().appliedIndex();
-    cluster.stop(2);
-    writeUntilTheLogBeginsAt(0, last + 5);
-
-    cluster.answers.acquire();
-    cluster.start(2);
-    await().atMost(TestCluster.PATIENCE).until(cluster.answers::hasQueuedThreads);
     cluster.stop(0);
     write();
     assertCaughtUp(2);
+  }
+
+  /**
+   * Leaves a node behind, and holds back the answer when it asks for a snapshot. False if it caught
+   * up by the log of another leader: on a busy machine there are elections.
+   */
+  private boolean isAskingTheFirstForASnapshot(int node) throws Exception {
+    write();
+    long last = cluster.replica(node).status().appliedIndex();
+    cluster.stop(node);
+    writeUntilTheLogBeginsAt(0, last + 5);
+    if (cluster.leaderIndex() != 0) {
+      cluster.leader().membership().transfer(cluster.members.getFirst(), LIMIT);
+    }
+    long end = cluster.replica(0).status().appliedIndex();
+
+    cluster.answers.acquire();
+    ShardReplica back = cluster.start(node);
+    await()
+        .atMost(TestCluster.PATIENCE)
+        .until(() -> cluster.answers.hasQueuedThreads() || back.status().appliedIndex() >= end);
+    boolean isAsking = cluster.answers.hasQueuedThreads();
+    if (!isAsking) {
+      cluster.answers.release();
+    }
+    return isAsking;
   }
 
   /** Its snapshot, taken when it stopped, ends just before the next leader's log. */
