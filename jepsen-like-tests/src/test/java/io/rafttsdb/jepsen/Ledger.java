@@ -4,7 +4,7 @@ import io.rafttsdb.client.Sample;
 import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.storage.model.Labels;
-import io.rafttsdb.storage.shard.ShardRouting;
+import io.rafttsdb.storage.model.ShardRouting;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -2,8 +2,8 @@ package io.rafttsdb.cli;
 
 import io.rafttsdb.cli.ClusterOptions.Request;
 import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.storage.model.BlockLabels;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.shard.ForeignBlock.BlockLabels;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.http.HttpRequest.BodyPublishers;

@@ -8,7 +8,7 @@ import io.rafttsdb.cli.format.SampleReader;
 import io.rafttsdb.cli.format.SampleReader.ReadingReport;
 import io.rafttsdb.node.ingest.exposition.ExpositionParser.Family;
 import io.rafttsdb.raft.log.DurableFiles;
-import io.rafttsdb.storage.shard.ForeignBlock.BlockLabels;
+import io.rafttsdb.storage.model.BlockLabels;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;

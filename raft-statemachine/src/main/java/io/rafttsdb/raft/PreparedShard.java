@@ -7,6 +7,7 @@ import io.rafttsdb.raft.RaftNode.FatalHandler;
 import io.rafttsdb.raft.RaftNode.FaultHandler;
 import io.rafttsdb.raft.RaftNode.ShardSetup;
 import io.rafttsdb.raft.ReplicaConfig.FirstRole;
+import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.raft.log.CommitMark;
 import io.rafttsdb.raft.log.CommittedEntries;
 import io.rafttsdb.raft.log.DirectoryLock;
@@ -16,7 +17,6 @@ import io.rafttsdb.raft.log.LogCheck;
 import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.shard.ShardDirectory;
 import io.rafttsdb.storage.shard.SnapshotTaker;
-import io.rafttsdb.storage.shard.UlidSource;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -118,6 +118,7 @@ final class PreparedShard {
         config.shard(),
         config.threadName(),
         setup.room(),
+        OpenFiles::isWant,
         () -> setup.source().of(peers.get()),
         config.policy().bytesPerSecond(),
         limits.pullBytesPerSecond(),

@@ -1,8 +1,8 @@
 package io.rafttsdb.raft;
 
+import io.rafttsdb.storage.model.BlockPolicy;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Settings.SettingsChange;
-import io.rafttsdb.storage.shard.BlockPolicy;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;

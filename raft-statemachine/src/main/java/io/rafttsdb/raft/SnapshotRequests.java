@@ -1,8 +1,8 @@
 package io.rafttsdb.raft;
 
 import io.rafttsdb.raft.ConsistencyCheck.StateHashes;
+import io.rafttsdb.storage.model.BlockPolicy;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.shard.BlockPolicy;
 import io.rafttsdb.storage.shard.RateLimiter.DiskRateLimiter;
 import io.rafttsdb.storage.shard.ShardDirectory;
 import io.rafttsdb.storage.shard.ShardSnapshot;

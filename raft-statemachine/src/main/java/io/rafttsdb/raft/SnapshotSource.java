@@ -1,6 +1,6 @@
 package io.rafttsdb.raft;
 
-import io.rafttsdb.storage.shard.RemoteShard;
+import io.rafttsdb.storage.model.RemoteShard;
 import java.util.List;
 
 /**

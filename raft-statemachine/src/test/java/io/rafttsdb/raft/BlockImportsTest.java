@@ -2,19 +2,19 @@ package io.rafttsdb.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.storage.compact.Compactor;
-import io.rafttsdb.storage.compact.PacedDisk.Pace;
 import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.manifest.BlockFacts;
+import io.rafttsdb.storage.model.RemoteShard;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.part.PartBuilder;
 import io.rafttsdb.storage.shard.BlockImports;
 import io.rafttsdb.storage.shard.BlockPuller;
 import io.rafttsdb.storage.shard.BlockSweeper;
 import io.rafttsdb.storage.shard.FilePull;
 import io.rafttsdb.storage.shard.RateLimiter;
-import io.rafttsdb.storage.shard.RemoteShard;
 import io.rafttsdb.storage.shard.ServedFiles;
+import io.rafttsdb.storage.shard.compact.Compactor;
+import io.rafttsdb.storage.shard.compact.PacedDisk.Pace;
+import io.rafttsdb.storage.shard.part.PartBuilder;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;

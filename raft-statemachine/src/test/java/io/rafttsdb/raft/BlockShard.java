@@ -4,8 +4,6 @@ import io.rafttsdb.storage.ChunksHead;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.TsdbSnapshot;
 import io.rafttsdb.storage.block.BlockDirectory;
-import io.rafttsdb.storage.compact.Compactor;
-import io.rafttsdb.storage.compact.PacedDisk.Pace;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.head.ImmutableHead;
 import io.rafttsdb.storage.manifest.BlockFacts;
@@ -21,10 +19,12 @@ import io.rafttsdb.storage.model.Selection.SelectedSeries;
 import io.rafttsdb.storage.model.SeriesView;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.part.PartBuilder;
-import io.rafttsdb.storage.part.PartStore;
 import io.rafttsdb.storage.shard.LoadedSnapshot;
 import io.rafttsdb.storage.shard.ShardSnapshot;
+import io.rafttsdb.storage.shard.compact.Compactor;
+import io.rafttsdb.storage.shard.compact.PacedDisk.Pace;
+import io.rafttsdb.storage.shard.part.PartBuilder;
+import io.rafttsdb.storage.shard.part.PartStore;
 import io.rafttsdb.storage.snapshot.SnapshotDirectory;
 import io.rafttsdb.storage.snapshot.SnapshotManifest;
 import java.io.IOException;
@@ -57,7 +57,7 @@ final class BlockShard implements AutoCloseable {
   private BlockShard(Path directory, Disk disk) throws IOException {
     this.directory = directory;
     Files.createDirectories(directory.resolve("blocks"));
-    snapshots = SnapshotDirectory.open(directory.resolve("snapshots"), CLUSTER, disk);
+    snapshots = SnapshotDirectory.open(directory.resolve("snapshots"), CLUSTER, disk, _ -> false);
     store =
         PartStore.open(
             new BlockDirectory(directory.resolve("blocks"), disk), Runnable::run, refused -> {});

@@ -8,18 +8,18 @@ import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.block.BlockDirectory;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
-import io.rafttsdb.storage.compact.Compactor;
-import io.rafttsdb.storage.compact.PacedDisk.Pace;
 import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.manifest.BlockFacts;
+import io.rafttsdb.storage.model.BlockLabels;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
+import io.rafttsdb.storage.model.ShardRouting;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.part.PartBuilder;
-import io.rafttsdb.storage.part.PartStore;
 import io.rafttsdb.storage.shard.ForeignBlock;
-import io.rafttsdb.storage.shard.ForeignBlock.BlockLabels;
-import io.rafttsdb.storage.shard.ShardRouting;
+import io.rafttsdb.storage.shard.compact.Compactor;
+import io.rafttsdb.storage.shard.compact.PacedDisk.Pace;
+import io.rafttsdb.storage.shard.part.PartBuilder;
+import io.rafttsdb.storage.shard.part.PartStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -118,7 +118,7 @@ class ForeignBlockTest {
         PartStore store = store()) {
       for (int shard : block.shards()) {
         Ulid name = block.nameIn(shard);
-        assertThat(name).isEqualTo(ForeignBlock.partName(external.nameOf(NAME), shard));
+        assertThat(name).isEqualTo(ShardRouting.partOf(external.nameOf(NAME), shard, 16));
         BlockFacts _ = builder(store).rewrite(name, block.meta(), block.part(shard));
         List<Labels> series = series(root.resolve("parts").resolve(name.toString()), shard);
         assertThat(series).allMatch(labels -> ShardRouting.shardOf(labels, shards) == shard);
@@ -184,9 +184,9 @@ class ForeignBlockTest {
   @Test
   void namesOfPartsAreTheDocumentedOnes() {
     Ulid block = Ulid.parse("01JDH3V0T0ABCDEFGHJKMNPQRS");
-    assertThat(ForeignBlock.partName(block, 0)).hasToString("01JDH3V0T0P4K2KGY5NS30MF59");
-    assertThat(ForeignBlock.partName(block, 1)).hasToString("01JDH3V0T0CTEM6RSKP8MDYMTY");
-    assertThat(ForeignBlock.partName(block, 15)).hasToString("01JDH3V0T0PF0A0EK7QW42NWZE");
+    assertThat(ShardRouting.partOf(block, 0, 16)).hasToString("01JDH3V0T0P4K2KGY5NS30MF59");
+    assertThat(ShardRouting.partOf(block, 1, 16)).hasToString("01JDH3V0T0CTEM6RSKP8MDYMTY");
+    assertThat(ShardRouting.partOf(block, 15, 16)).hasToString("01JDH3V0T0PF0A0EK7QW42NWZE");
   }
 
   /** As above; of the same table. */

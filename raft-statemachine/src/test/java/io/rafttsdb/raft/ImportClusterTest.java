@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.storage.manifest.BlockFacts;
+import io.rafttsdb.storage.model.BlockLabels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.Selection;
@@ -14,7 +15,6 @@ import io.rafttsdb.storage.model.SeriesView;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.BlockImports.Rewritten;
 import io.rafttsdb.storage.shard.ForeignBlock;
-import io.rafttsdb.storage.shard.ForeignBlock.BlockLabels;
 import io.rafttsdb.storage.snapshot.BackupDirectory.ShardBackup;
 import io.rafttsdb.storage.snapshot.BackupDirectory.ShardBackup.BackupBlock;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package io.rafttsdb.raft;
 
 import io.rafttsdb.storage.model.BlockFile;
+import io.rafttsdb.storage.model.RemoteShard;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.shard.RemoteShard;
 import io.rafttsdb.storage.shard.ServedFiles;
 import java.io.IOException;
 import java.io.InputStream;

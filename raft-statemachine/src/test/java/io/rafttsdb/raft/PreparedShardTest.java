@@ -3,8 +3,8 @@ package io.rafttsdb.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.storage.model.ClusterVersions;
-import io.rafttsdb.storage.shard.UlidSource;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.InstantSource;

@@ -3,10 +3,10 @@ package io.rafttsdb.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.block.Block;
-import io.rafttsdb.storage.compact.PacedDisk.Pace;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.ShardDirectory;
 import io.rafttsdb.storage.shard.ShardSnapshot;
+import io.rafttsdb.storage.shard.compact.PacedDisk.Pace;
 import io.rafttsdb.storage.snapshot.BackupDirectory.ShardBackup;
 import io.rafttsdb.storage.snapshot.BackupDirectory.ShardBackup.BackupBlock;
 import java.nio.file.Files;

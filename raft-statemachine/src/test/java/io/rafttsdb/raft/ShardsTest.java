@@ -8,12 +8,12 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.raft.RaftNode.ShardSetup;
 import io.rafttsdb.raft.ReplicaConfig.FirstRole;
+import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.raft.log.DirectoryRefused;
 import io.rafttsdb.storage.model.AppendResult;
+import io.rafttsdb.storage.model.BlockPolicy;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Settings.SettingsChange;
-import io.rafttsdb.storage.shard.BlockPolicy;
-import io.rafttsdb.storage.shard.UlidSource;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

@@ -15,7 +15,7 @@ import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.Settings.SettingsChange;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.part.BlockFiles;
+import io.rafttsdb.storage.shard.part.BlockFiles;
 import io.rafttsdb.storage.snapshot.SnapshotDirectory;
 import io.rafttsdb.storage.snapshot.SnapshotManifest;
 import java.io.IOException;

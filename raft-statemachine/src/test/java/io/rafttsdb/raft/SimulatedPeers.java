@@ -1,8 +1,8 @@
 package io.rafttsdb.raft;
 
 import io.rafttsdb.storage.model.BlockFile;
+import io.rafttsdb.storage.model.RemoteShard;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.shard.RemoteShard;
 import io.rafttsdb.storage.shard.ServedFiles;
 import java.io.FilterInputStream;
 import java.io.IOException;

@@ -2,15 +2,13 @@ package io.rafttsdb.raft;
 
 import io.rafttsdb.raft.CommandApplier.AppliedEntry;
 import io.rafttsdb.raft.duty.LeaderDuties;
+import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.storage.ChunksHead;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.block.BlockDirectory;
-import io.rafttsdb.storage.compact.Compactor;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.part.PartBuilder;
-import io.rafttsdb.storage.part.PartStore;
 import io.rafttsdb.storage.shard.BlockKeeper;
 import io.rafttsdb.storage.shard.BlockPuller;
 import io.rafttsdb.storage.shard.BlockScrubber;
@@ -22,7 +20,9 @@ import io.rafttsdb.storage.shard.ServedFiles;
 import io.rafttsdb.storage.shard.SnapshotPull;
 import io.rafttsdb.storage.shard.SnapshotTaker;
 import io.rafttsdb.storage.shard.TombstoneCounts;
-import io.rafttsdb.storage.shard.UlidSource;
+import io.rafttsdb.storage.shard.compact.Compactor;
+import io.rafttsdb.storage.shard.part.PartBuilder;
+import io.rafttsdb.storage.shard.part.PartStore;
 import io.rafttsdb.storage.snapshot.SnapshotDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -85,7 +85,9 @@ final class SimulatedProcess implements AutoCloseable {
     Disk disk = surroundings.mutant().disk(realDisk);
     source = surroundings.source();
     Path directory = realDisk.root();
-    snapshots = SnapshotDirectory.open(directory.resolve("snapshots"), config.clusterId(), disk);
+    snapshots =
+        SnapshotDirectory.open(
+            directory.resolve("snapshots"), config.clusterId(), disk, _ -> false);
     Path blocks = directory.resolve("blocks");
     if (!Files.exists(blocks)) {
       disk.createDirectory(blocks);

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.storage.manifest.ManifestPart;
+import io.rafttsdb.storage.model.BlockPolicy;
 import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.shard.BlockPolicy;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;

@@ -315,7 +315,8 @@ class SnapshotBlocksTest {
         try (ShardSnapshot snapshot = shard.held()) {
           manifest =
               snapshot.writeTo(
-                  SnapshotDirectory.open(copy.resolve("snapshots"), BlockShard.CLUSTER, disk));
+                  SnapshotDirectory.open(
+                      copy.resolve("snapshots"), BlockShard.CLUSTER, disk, _ -> false));
         } catch (StoppingDisk.Stopped e) {
           stopped++;
         }

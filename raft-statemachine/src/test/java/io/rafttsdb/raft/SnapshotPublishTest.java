@@ -30,7 +30,7 @@ class SnapshotPublishTest {
   @TempDir private Path root;
 
   private static SnapshotDirectory open(SimulatedDisk disk) throws IOException {
-    return SnapshotDirectory.open(disk.root().resolve("snapshots"), CLUSTER, disk);
+    return SnapshotDirectory.open(disk.root().resolve("snapshots"), CLUSTER, disk, _ -> false);
   }
 
   private static void publish(SimulatedDisk disk) throws IOException {

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.raft.RaftNode.ShardSetup;
 import io.rafttsdb.raft.ReplicaConfig.FirstRole;
+import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.raft.log.DirectoryRefused;
+import io.rafttsdb.storage.model.BlockPolicy;
 import io.rafttsdb.storage.model.Settings.SettingsChange;
-import io.rafttsdb.storage.shard.BlockPolicy;
-import io.rafttsdb.storage.shard.UlidSource;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;

@@ -1,12 +1,12 @@
 package io.rafttsdb.storage;
 
-import io.rafttsdb.storage.compact.PacedDisk.Pace;
 import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.model.AppendResult;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.part.Blocks;
+import io.rafttsdb.storage.shard.compact.PacedDisk.Pace;
+import io.rafttsdb.storage.shard.part.Blocks;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

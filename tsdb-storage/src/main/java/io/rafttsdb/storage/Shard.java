@@ -38,7 +38,7 @@ import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Transaction;
 import io.rafttsdb.storage.model.Transaction.KeyValue;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.part.Blocks;
+import io.rafttsdb.storage.shard.part.Blocks;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -2,7 +2,6 @@ package io.rafttsdb.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.storage.compact.Compactor;
 import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange;
@@ -12,8 +11,9 @@ import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.part.PartBuilder;
-import io.rafttsdb.storage.part.PartStore;
+import io.rafttsdb.storage.shard.compact.Compactor;
+import io.rafttsdb.storage.shard.part.PartBuilder;
+import io.rafttsdb.storage.shard.part.PartStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.block.Intervals;
+import io.rafttsdb.storage.block.merge.ChunkCursor;
 import io.rafttsdb.storage.chunk.Chunk;
 import io.rafttsdb.storage.chunk.Encoding;
-import io.rafttsdb.storage.merge.ChunkCursor;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.SeriesView;
 import io.rafttsdb.storage.model.SeriesView.ChunkStream;

@@ -4,12 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.storage.block.merge.ChunkCursor;
+import io.rafttsdb.storage.block.merge.Sample;
 import io.rafttsdb.storage.head.ImmutableHead;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange;
-import io.rafttsdb.storage.merge.ChunkCursor;
-import io.rafttsdb.storage.merge.Sample;
 import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.CutResult;
 import io.rafttsdb.storage.model.Exemplar.SelectedExemplars;

@@ -10,7 +10,7 @@ import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.part.Blocks;
+import io.rafttsdb.storage.shard.part.Blocks;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.file.Files;

@@ -2,7 +2,7 @@ package io.rafttsdb.storage;
 
 import io.rafttsdb.storage.block.BlockDirectory;
 import io.rafttsdb.storage.file.LocalDisk;
-import io.rafttsdb.storage.part.PartStore;
+import io.rafttsdb.storage.shard.part.PartStore;
 import java.io.IOException;
 import java.nio.file.Path;
 

@@ -173,7 +173,7 @@ final class Mutants {
               "what was deleted comes back when its block is merged",
               new SourceEdit(
                   STORAGE,
-                  "io.rafttsdb.storage.part.PartBuilder",
+                  "io.rafttsdb.storage.shard.part.PartBuilder",
                   "deletes.over(lease.block())",
                   "lease.block()"),
               Detector.of(
@@ -183,21 +183,21 @@ final class Mutants {
               "of two samples with one timestamp the one that came last is seen",
               new SourceEdit(
                   STORAGE,
-                  "io.rafttsdb.storage.merge.MergeCursor",
+                  "io.rafttsdb.storage.block.merge.MergeCursor",
                   "rank - other.rank",
                   "other.rank - rank"),
               Detector.of(
-                  "io.rafttsdb.storage.merge.MergeModelTest#aMergedCursorSeesWhatTheModelSees")),
+                  "io.rafttsdb.storage.block.merge.MergeModelTest#aMergedCursorSeesWhatTheModelSees")),
           new Mutant(
               "future-retention",
               "one block from the future lets all others go as too old",
               new SourceEdit(
                   STORAGE,
-                  "io.rafttsdb.storage.compact.RetentionPlanner",
+                  "io.rafttsdb.storage.shard.compact.RetentionPlanner",
                   "kept < newestFirst.size() && isAhead(newest.endMs(), trustedNowMs)",
                   "kept < 0 && isAhead(newest.endMs(), trustedNowMs)"),
               Detector.of(
-                  "io.rafttsdb.storage.compact.RetentionPlannerTest"
+                  "io.rafttsdb.storage.shard.compact.RetentionPlannerTest"
                       + "#nothingGoesWhileTheNewestBlockIsInTheFuture")),
           new Mutant(
               "half-entry",

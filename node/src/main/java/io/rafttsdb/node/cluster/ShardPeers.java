@@ -11,9 +11,8 @@ import io.rafttsdb.raft.PeerReports;
 import io.rafttsdb.raft.SnapshotSource;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.model.BlockFile;
+import io.rafttsdb.storage.model.RemoteShard;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.shard.RemoteShard;
-import io.rafttsdb.storage.snapshot.SnapshotManifest;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -145,10 +144,10 @@ public record ShardPeers(PeerTransport transport, UUID cluster, int shard)
     HttpURLConnection connection = connect(peer, path, asked -> {});
     try {
       requireStatus(peer, path, connection.getResponseCode(), HttpURLConnection.HTTP_OK);
-      byte[] bytes = connection.getInputStream().readNBytes(SnapshotManifest.BYTES_MAX + 1);
-      if (bytes.length > SnapshotManifest.BYTES_MAX) {
+      byte[] bytes = connection.getInputStream().readNBytes(RemoteShard.MANIFEST_BYTES_MAX + 1);
+      if (bytes.length > RemoteShard.MANIFEST_BYTES_MAX) {
         throw new IOException(
-            (peer.name() + " answers " + path + " with more than " + SnapshotManifest.BYTES_MAX)
+            (peer.name() + " answers " + path + " with more than " + RemoteShard.MANIFEST_BYTES_MAX)
                 + " bytes");
       }
       return bytes;

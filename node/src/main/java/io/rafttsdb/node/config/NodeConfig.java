@@ -2,9 +2,9 @@ package io.rafttsdb.node.config;
 
 import io.rafttsdb.promql.parse.Feature;
 import io.rafttsdb.raft.ReplicaConfig;
+import io.rafttsdb.storage.model.BlockPolicy;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Settings.SettingsChange;
-import io.rafttsdb.storage.shard.BlockPolicy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.ingest.Refusals.BadItem;
 import io.rafttsdb.storage.model.Labels;
-import io.rafttsdb.storage.shard.ShardRouting;
+import io.rafttsdb.storage.model.ShardRouting;
 import io.rafttsdb.wire.ProtoReader;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import io.rafttsdb.wire.SeriesMessage;

@@ -15,7 +15,7 @@ import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleBatch.Sender;
 import io.rafttsdb.storage.model.Samples;
 import io.rafttsdb.storage.model.Settings;
-import io.rafttsdb.storage.shard.ShardRouting;
+import io.rafttsdb.storage.model.ShardRouting;
 import io.rafttsdb.wire.ProtoReader;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import io.rafttsdb.wire.SeriesMessage;

@@ -1,7 +1,7 @@
 package io.rafttsdb.node.monitor;
 
 import io.rafttsdb.node.monitor.DiskGauge.DiskState.Level;
-import io.rafttsdb.storage.shard.ShardDirectory.DiskRoom;
+import io.rafttsdb.storage.model.DiskRoom;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;

@@ -5,7 +5,6 @@ import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.query.Reads.Consistency;
 import io.rafttsdb.storage.Shard;
-import io.rafttsdb.storage.block.BlockMeta;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.HeadStats;
@@ -65,7 +64,7 @@ record TsdbStatusEndpoint(Reads reads) {
     return view.mark(reply, indexes);
   }
 
-  /** Writes a block in the form of its meta.json. */
+  /** Writes a block in the form of its meta.json, version 1. */
   private static void write(JsonOutput json, ManifestPart block) throws IOException {
     BlockFacts facts = Objects.requireNonNull(block.facts());
     json.open().field("ulid", block.ulid().toString());
@@ -74,7 +73,7 @@ record TsdbStatusEndpoint(Reads reads) {
     json.field("numSeries", facts.series()).field("numChunks", facts.chunks()).close();
     json.key("compaction").open().field("level", block.level());
     json.key("sources").array(block.sources(), source -> json.string(source.toString()));
-    json.close().field("version", BlockMeta.VERSION).close();
+    json.close().field("version", 1).close();
   }
 
   private HttpReply answer(HttpRequest request) throws ApiError, InterruptedException {

@@ -10,7 +10,7 @@ import io.rafttsdb.storage.model.Samples;
 import io.rafttsdb.storage.model.Samples.SampleKind;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.SeriesView;
-import io.rafttsdb.storage.shard.ShardRouting;
+import io.rafttsdb.storage.model.ShardRouting;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;

@@ -16,8 +16,8 @@ import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.model.BlockFile;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.part.PartStore;
 import io.rafttsdb.storage.shard.ServedFiles;
+import io.rafttsdb.storage.shard.part.PartStore;
 import io.rafttsdb.storage.snapshot.SnapshotDirectory;
 import io.rafttsdb.storage.snapshot.SnapshotManifest;
 import io.rafttsdb.storage.snapshot.SnapshotManifest.SnapshotBlock;
@@ -84,7 +84,8 @@ class ShardPeersTest {
   @BeforeEach
   void start() throws Exception {
     SnapshotDirectory snapshots =
-        SnapshotDirectory.open(root.resolve("snapshots"), new UUID(1, 2), new LocalDisk());
+        SnapshotDirectory.open(
+            root.resolve("snapshots"), new UUID(1, 2), new LocalDisk(), _ -> false);
     Path temporary = snapshots.temporary("3_40");
     Path block = Files.createDirectories(temporary.resolve("blocks").resolve(ULID.toString()));
     Files.createDirectories(block.resolve("chunks"));

@@ -19,8 +19,8 @@ final class NewcomerTest {
   @CsvSource({
     "is a sample appended,               tsdb-storage,      storage/head/MemSeries,           int append(",
     "is a sample compressed,             tsdb-storage,      storage/chunk/XorWriter,          append(",
-    "are blocks merged,                  tsdb-storage,      storage/compact/Compactor,        compact(",
-    "is an old block chosen for removal, tsdb-storage,      storage/compact/RetentionPlanner, RetentionPlan plan(",
+    "are blocks merged,                  tsdb-storage,      storage/shard/compact/Compactor,        compact(",
+    "is an old block chosen for removal, tsdb-storage,      storage/shard/compact/RetentionPlanner, RetentionPlan plan(",
     "is a snapshot installed,            raft-statemachine, raft/SnapshotInstaller,           install(",
     "is a torn log repaired,             raft-statemachine, raft/log/LogCheck,                record Repair(",
     "is rate computed,                   promql,            promql/function/Rates,            extrapolated("

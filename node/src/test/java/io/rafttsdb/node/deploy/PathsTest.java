@@ -50,7 +50,7 @@ final class PathsTest {
               "promql.parse.Parser::parse",
               "raft.ShardReplica::awaitReadable",
               "storage.head.HeadQuerier::select",
-              "storage.part.BlocksView::merge",
+              "storage.shard.part.BlocksView::merge",
               "storage.chunk.XorReader::next"));
 
   @TempDir Path directory;

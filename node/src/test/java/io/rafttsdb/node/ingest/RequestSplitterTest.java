@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.node.ingest.RequestSplitter.Part;
 import io.rafttsdb.storage.model.Labels;
-import io.rafttsdb.storage.shard.ShardRouting;
+import io.rafttsdb.storage.model.ShardRouting;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import io.rafttsdb.wire.Snappy;
 import java.util.ArrayList;

@@ -2,13 +2,13 @@ package io.rafttsdb.storage.head;
 
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.block.Intervals;
+import io.rafttsdb.storage.block.merge.MergedSeries;
+import io.rafttsdb.storage.block.merge.MergedSeries.PartChunks;
 import io.rafttsdb.storage.chunk.Chunk;
 import io.rafttsdb.storage.chunk.ChunkPointer;
 import io.rafttsdb.storage.chunk.XorReader;
 import io.rafttsdb.storage.head.ChunkStore.ChunkLease;
 import io.rafttsdb.storage.index.LabelBytes;
-import io.rafttsdb.storage.merge.MergedSeries;
-import io.rafttsdb.storage.merge.MergedSeries.PartChunks;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.QueryFailure.UnreadableChunks;
 import io.rafttsdb.storage.model.SampleCursor;

@@ -9,7 +9,7 @@ import io.rafttsdb.storage.file.DiskOutput;
 import io.rafttsdb.storage.head.HeadChunk.ChunkFacts;
 import io.rafttsdb.storage.head.HeadSnapshot.OpenHistogramChunk;
 import io.rafttsdb.storage.head.ImageReader.ImageFormat;
-import io.rafttsdb.storage.headchunk.HeadChunkFiles.HeadChunkPlace;
+import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles.HeadChunkPlace;
 import io.rafttsdb.storage.manifest.ManifestCodec;
 import io.rafttsdb.storage.model.HistogramEncoding;
 import io.rafttsdb.storage.model.ImmutableHeadRange;

@@ -1,5 +1,7 @@
 package io.rafttsdb.storage.model;
 
+import java.nio.ByteBuffer;
+
 /**
  * The name of a block: 128 bits, 48 of them milliseconds since 1970, shown as 26 characters of
  * Crockford's base 32. Replicas don't generate them; a ULID comes with the command that orders the
@@ -56,5 +58,15 @@ public record Ulid(long high, long low) implements Comparable<Ulid> {
       h >>>= BITS;
     }
     return new String(text);
+  }
+
+  /** Another ULID of the same time, from this one and some distinguishing bytes. */
+  Ulid derived(byte[] difference) {
+    long timeMask = ~0xffffL;
+    ByteBuffer bytes = ByteBuffer.allocate(2 * Long.BYTES + difference.length);
+    bytes.putLong(high).putLong(low).put(difference);
+    ByteBuffer hash = ByteBuffer.wrap(Sha256.newDigest().digest(bytes.array()));
+    long derivedLow = hash.getLong();
+    return new Ulid((high & timeMask) | (hash.getLong() & ~timeMask), derivedLow);
   }
 }

@@ -5,9 +5,11 @@ import io.rafttsdb.storage.block.BlockMeta;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.ManifestPart;
+import io.rafttsdb.storage.model.RemoteShard;
+import io.rafttsdb.storage.model.ShardRouting;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.part.PartBuilder;
-import io.rafttsdb.storage.part.PartStore;
+import io.rafttsdb.storage.shard.part.PartBuilder;
+import io.rafttsdb.storage.shard.part.PartStore;
 import io.rafttsdb.storage.snapshot.BackupDirectory.ShardBackup.BackupBlock;
 import java.io.IOException;
 import java.time.Duration;
@@ -45,7 +47,7 @@ public record BlockImports(
 
   /** Whether this shard already has its part of a foreign block, possibly merged into another. */
   public boolean isKnown(Ulid foreign, int shards) {
-    return storage.manifest().isTaken(ForeignBlock.nameOf(foreign, shard, shards));
+    return storage.manifest().isTaken(ShardRouting.partOf(foreign, shard, shards));
   }
 
   /** The outcome of {@link #rewrite}, if it is clear beforehand that nothing is to be written. */

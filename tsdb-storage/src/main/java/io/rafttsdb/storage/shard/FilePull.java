@@ -1,6 +1,6 @@
 package io.rafttsdb.storage.shard;
 
-import io.rafttsdb.storage.shard.ShardDirectory.DiskRoom;
+import io.rafttsdb.storage.model.DiskRoom;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,6 +1,6 @@
 package io.rafttsdb.storage.shard;
 
-import io.rafttsdb.storage.compact.PacedDisk.Pace;
+import io.rafttsdb.storage.shard.compact.PacedDisk.Pace;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;

@@ -3,14 +3,16 @@ package io.rafttsdb.storage.shard;
 import io.rafttsdb.storage.ChunksHead;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.block.BlockDirectory;
-import io.rafttsdb.storage.compact.Compactor;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.manifest.BlockFacts;
+import io.rafttsdb.storage.model.DiskRoom;
+import io.rafttsdb.storage.model.RemoteShard;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.part.PartBuilder;
-import io.rafttsdb.storage.part.PartStore;
 import io.rafttsdb.storage.shard.RateLimiter.DiskRateLimiter;
+import io.rafttsdb.storage.shard.compact.Compactor;
+import io.rafttsdb.storage.shard.part.PartBuilder;
+import io.rafttsdb.storage.shard.part.PartStore;
 import io.rafttsdb.storage.snapshot.SnapshotDirectory;
 import java.io.Closeable;
 import java.io.IOException;
@@ -22,6 +24,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -71,6 +74,7 @@ public final class ShardDirectory implements Closeable {
    * @param number of the shard, from 0
    * @param threadName prefix of its threads' names
    * @param room disk space available for anything but the log
+   * @param isOutOfFiles whether a failure is for want of file descriptors, and so no damage
    * @param peers the other nodes that have the shard, at the moment of the call
    * @param bytesPerSecond rate of reading and of writing in the background
    * @param snapshotWriter writes snapshots, one at a time
@@ -81,6 +85,7 @@ public final class ShardDirectory implements Closeable {
       int number,
       String threadName,
       DiskRoom room,
+      Predicate<IOException> isOutOfFiles,
       Supplier<List<RemoteShard>> peers,
       long bytesPerSecond,
       long pulledBytesPerSecond,
@@ -92,7 +97,7 @@ public final class ShardDirectory implements Closeable {
   /** Opens the blocks, and loads the newest usable snapshot. Damaged files are not fatal. */
   public static ShardDirectory open(Setup setup) throws IOException {
     SnapshotDirectory snapshots =
-        SnapshotDirectory.open(setup.path.resolve("snapshots"), setup.id, DISK);
+        SnapshotDirectory.open(setup.path.resolve("snapshots"), setup.id, DISK, setup.isOutOfFiles);
     Executor unmapper = unmapper(setup.threadName);
     PartStore store = openBlocks(setup.path, unmapper);
     try {
@@ -240,24 +245,6 @@ public final class ShardDirectory implements Closeable {
   public void close() throws IOException {
     try (store) {
       shard.close();
-    }
-  }
-
-  /**
-   * The disk space available for anything but the Raft log, which has priority: after one failed
-   * write the log is unusable until a restart. Thread-safe; returns a recent measurement.
-   */
-  @FunctionalInterface
-  public interface DiskRoom {
-
-    /**
-     * Bytes beyond the reserve, for work that can wait indefinitely, like merges. May be negative.
-     */
-    long bytes();
-
-    /** Bytes for work that frees memory or space: all but what the log needs for such commands. */
-    default long urgentBytes() {
-      return bytes();
     }
   }
 }

@@ -11,8 +11,8 @@ import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.BlockFile;
 import io.rafttsdb.storage.model.CorruptFile;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.part.BlockFiles;
-import io.rafttsdb.storage.part.PartStore;
+import io.rafttsdb.storage.shard.part.BlockFiles;
+import io.rafttsdb.storage.shard.part.PartStore;
 import io.rafttsdb.storage.snapshot.SnapshotDirectory;
 import io.rafttsdb.storage.snapshot.SnapshotDirectory.SoundSnapshots;
 import io.rafttsdb.storage.snapshot.SnapshotManifest;
@@ -192,7 +192,8 @@ public final class ShardRecovery implements Closeable {
   public void writeSnapshot(UUID id, long term, long index, List<String> members)
       throws IOException {
     progress.accept("writing the snapshot " + term + "_" + index);
-    SnapshotDirectory snapshots = SnapshotDirectory.open(to.resolve("snapshots"), id, DISK);
+    SnapshotDirectory snapshots =
+        SnapshotDirectory.open(to.resolve("snapshots"), id, DISK, _ -> false);
     try (ShardSnapshot snapshot = ShardSnapshot.of(shard, store, term, index, members)) {
       SnapshotManifest _ = snapshot.writeTo(snapshots);
     }

@@ -1,10 +1,10 @@
 package io.rafttsdb.storage.shard;
 
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.model.DiskRoom;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.part.PartStore;
-import io.rafttsdb.storage.shard.ShardDirectory.DiskRoom;
 import io.rafttsdb.storage.shard.ShardSnapshot.Uncovered;
+import io.rafttsdb.storage.shard.part.PartStore;
 import io.rafttsdb.storage.snapshot.SnapshotDirectory;
 import io.rafttsdb.storage.snapshot.SnapshotManifest;
 import io.rafttsdb.storage.snapshot.SnapshotManifest.SnapshotBlock;

@@ -5,7 +5,7 @@ import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.Manifest.BlockDelete;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.part.Blocks;
+import io.rafttsdb.storage.shard.part.Blocks;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;

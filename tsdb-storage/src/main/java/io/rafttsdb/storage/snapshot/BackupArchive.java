@@ -3,7 +3,7 @@ package io.rafttsdb.storage.snapshot;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.part.BlockFiles;
+import io.rafttsdb.storage.shard.part.BlockFiles;
 import io.rafttsdb.storage.snapshot.BackupDirectory.ShardBackup.BackupBlock;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;

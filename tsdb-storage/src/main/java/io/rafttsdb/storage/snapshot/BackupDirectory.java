@@ -5,7 +5,7 @@ import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.part.BlockFiles;
+import io.rafttsdb.storage.shard.part.BlockFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -5,7 +5,7 @@ import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.file.Disk.DiskFile;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.part.BlockFiles;
+import io.rafttsdb.storage.shard.part.BlockFiles;
 import io.rafttsdb.storage.snapshot.BackupDirectory.ShardBackup.BackupBlock;
 import io.rafttsdb.storage.snapshot.SnapshotManifest.SnapshotFile;
 import java.io.IOException;

@@ -1,7 +1,6 @@
 package io.rafttsdb.storage.snapshot;
 
 import io.rafttsdb.storage.file.Disk;
-import io.rafttsdb.storage.file.OpenFiles;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.manifest.Manifest;
@@ -9,7 +8,7 @@ import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.CorruptFile.FormatTooNew;
 import io.rafttsdb.storage.model.CorruptFile.FormatTooOld;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.part.BlockFiles;
+import io.rafttsdb.storage.shard.part.BlockFiles;
 import io.rafttsdb.storage.snapshot.SnapshotManifest.SnapshotBlock;
 import io.rafttsdb.storage.snapshot.SnapshotManifest.SnapshotFile;
 import java.io.IOException;
@@ -69,8 +68,12 @@ public final class SnapshotDirectory {
    * Opens a replica's snapshots in a directory whose parent exists: deletes unfinished ones, and
    * sets aside those that are damaged or of another cluster. Then forces the directory, since a
    * process may have died between publishing a snapshot and forcing its name.
+   *
+   * @param isOutOfFiles whether a failure is for want of file descriptors, and so no damage
    */
-  public static SnapshotDirectory open(Path root, UUID clusterId, Disk disk) throws IOException {
+  public static SnapshotDirectory open(
+      Path root, UUID clusterId, Disk disk, Predicate<IOException> isOutOfFiles)
+      throws IOException {
     disk.createIfMissing(root);
     SnapshotDirectory snapshots = new SnapshotDirectory(root, clusterId, disk);
     List<SnapshotManifest> valid = new ArrayList<>();
@@ -79,7 +82,7 @@ public final class SnapshotDirectory {
       if (name.endsWith(TEMPORARY_SUFFIX)) {
         snapshots.tryToDelete(directory);
       } else if (isPublished(directory)) {
-        snapshots.check(directory).ifPresent(valid::add);
+        snapshots.check(directory, isOutOfFiles).ifPresent(valid::add);
       }
     }
     disk.forceDirectory(root);
@@ -95,7 +98,8 @@ public final class SnapshotDirectory {
     return NAME.matcher(String.valueOf(directory.getFileName())).matches();
   }
 
-  private Optional<SnapshotManifest> check(Path directory) throws IOException {
+  private Optional<SnapshotManifest> check(Path directory, Predicate<IOException> isOutOfFiles)
+      throws IOException {
     try {
       SnapshotManifest manifest = verify(directory);
       if (directory.endsWith(manifest.name())) {
@@ -104,7 +108,7 @@ public final class SnapshotDirectory {
     } catch (FormatTooNew | FormatTooOld e) {
       throw e; // intact, for another release
     } catch (IOException e) {
-      if (OpenFiles.isWant(e)) {
+      if (isOutOfFiles.test(e)) {
         throw e; // the snapshot itself may be fine
       }
       LOG.error("snapshot {} is damaged and set aside", directory, e);

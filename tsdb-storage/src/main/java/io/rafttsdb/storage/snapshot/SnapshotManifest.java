@@ -5,8 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.model.BlockFile;
 import io.rafttsdb.storage.model.CorruptFile;
+import io.rafttsdb.storage.model.RemoteShard;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.part.BlockFiles;
+import io.rafttsdb.storage.shard.part.BlockFiles;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -52,8 +53,7 @@ public record SnapshotManifest(
   private static final int MAGIC = 0x5254534d; // RTSM
   private static final int VERSION = 2;
   private static final int BYTES_MIN = 12;
-
-  public static final int BYTES_MAX = 64 << 20;
+  private static final int BYTES_MAX = RemoteShard.MANIFEST_BYTES_MAX;
 
   public SnapshotManifest {
     if (term < 0 || index < 0) {

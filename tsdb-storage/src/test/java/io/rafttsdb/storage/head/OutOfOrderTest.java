@@ -3,13 +3,13 @@ package io.rafttsdb.storage.head;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.block.Intervals;
+import io.rafttsdb.storage.block.merge.ChunkCursor;
+import io.rafttsdb.storage.block.merge.Sample;
 import io.rafttsdb.storage.chunk.Chunk;
 import io.rafttsdb.storage.chunk.ChunkCut;
 import io.rafttsdb.storage.chunk.Encoding;
 import io.rafttsdb.storage.chunk.RandomHistograms;
 import io.rafttsdb.storage.head.SampleLookup.Stored;
-import io.rafttsdb.storage.merge.ChunkCursor;
-import io.rafttsdb.storage.merge.Sample;
 import io.rafttsdb.storage.model.BucketLayout;
 import io.rafttsdb.storage.model.BucketLayout.BucketSpans;
 import io.rafttsdb.storage.model.FloatHistogram;

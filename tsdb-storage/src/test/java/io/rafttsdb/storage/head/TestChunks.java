@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.file.Disk.DiskFile;
 import io.rafttsdb.storage.file.ForgetfulDisk;
-import io.rafttsdb.storage.headchunk.HeadChunkFiles;
+import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

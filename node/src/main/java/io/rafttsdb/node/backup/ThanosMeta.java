@@ -1,0 +1,67 @@
+package io.rafttsdb.node.backup;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Locale;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * What Thanos, Cortex and Mimir add to a block's meta.json, under {@code thanos}.
+ *
+ * @param labels external labels of the Prometheus that wrote the block: no series has them, and
+ *     blocks of several servers share one bucket. Excludes names that begin with two underscores,
+ *     which these systems use for tenants and shards
+ * @param resolution of a downsampled block; zero for raw samples
+ */
+public record ThanosMeta(SortedMap<String, String> labels, Duration resolution) {
+
+  private static final JsonFactory JSON = new JsonFactory();
+  private static final String INTERNAL = "__";
+
+  public ThanosMeta {
+    labels = Collections.unmodifiableSortedMap(new TreeMap<>(labels));
+  }
+
+  public boolean isDownsampled() {
+    return !resolution.isZero();
+  }
+
+  /** The error text for a downsampled block, to follow its name. */
+  public String whyNotTaken() {
+    return String.format(
+        Locale.ROOT,
+        "was downsampled by Thanos, to a step of %sm: instead of samples it has"
+            + " sums, counts, least and greatest values of them. Import the block that it"
+            + " was made of",
+        resolution.toMinutes());
+  }
+
+  /** Reads it from a block's directory; empty if meta.json has no such section. */
+  public static ThanosMeta read(Path block) throws IOException {
+    SortedMap<String, String> labels = new TreeMap<>();
+    long resolutionMs = 0;
+    try (InputStream in = Files.newInputStream(block.resolve("meta.json"));
+        JsonParser json = JSON.createParser(in)) {
+      for (JsonToken token = json.nextToken(); token != null; token = json.nextToken()) {
+        String path = json.getParsingContext().pathAsPointer().toString();
+        if (!token.isScalarValue()) {
+          continue;
+        }
+        if (path.startsWith("/thanos/labels/") && !json.currentName().startsWith(INTERNAL)) {
+          labels.put(json.currentName(), json.getText());
+        } else if (path.equals("/thanos/downsample/resolution")) {
+          resolutionMs = json.getValueAsLong();
+        }
+      }
+    }
+    return new ThanosMeta(labels, Duration.ofMillis(resolutionMs));
+  }
+}

@@ -1,8 +1,0 @@
-/**
- * Pure planners that decide what to cut, compact and drop, and the {@link
- * io.rafttsdb.storage.compact.Compactor}, which builds and merges blocks.
- */
-@NullMarked
-package io.rafttsdb.storage.compact;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * The head chunk files (chunks_head), which keep the Head's full chunks off the heap. Begin with
- * {@link io.rafttsdb.storage.headchunk.HeadChunkFiles}.
- */
-@NullMarked
-package io.rafttsdb.storage.headchunk;
-
-import org.jspecify.annotations.NullMarked;

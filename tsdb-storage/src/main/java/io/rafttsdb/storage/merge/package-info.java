@@ -1,9 +1,0 @@
-/**
- * Merges series from several parts of the storage, for both queries and compaction. Begin with
- * {@link io.rafttsdb.storage.merge.MergedSeries} (queries) or {@link
- * io.rafttsdb.storage.merge.SeriesMerge} (compaction).
- */
-@NullMarked
-package io.rafttsdb.storage.merge;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,139 @@
+package io.rafttsdb.storage.shard.compact;
+
+import io.rafttsdb.storage.block.BlockMeta;
+import io.rafttsdb.storage.block.BlockMeta.Compaction;
+import io.rafttsdb.storage.block.BlockMeta.Parent;
+import io.rafttsdb.storage.block.BlockReader;
+import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
+import io.rafttsdb.storage.block.BlockWriter;
+import io.rafttsdb.storage.block.merge.SeriesMerge;
+import io.rafttsdb.storage.chunk.Chunk;
+import io.rafttsdb.storage.chunk.ChunkPointer;
+import io.rafttsdb.storage.file.Disk;
+import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.storage.shard.compact.PacedDisk.Pace;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.ClosedByInterruptException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeSet;
+
+/**
+ * Builds one block from one or more parts of the storage. It streams, holding the chunks of one
+ * series at a time plus what {@link BlockWriter} needs for the index. The same input gives the same
+ * bytes on every machine.
+ *
+ * <p>The {@link Pace} or an interrupt can abort a build, which then leaves nothing behind, as after
+ * an error. A published block stays. The caller deletes the sources afterwards; the block names
+ * them as parents, so that after a crash it is clear which ones it replaces.
+ *
+ * <p>Thread-safe; calls are independent.
+ */
+public final class Compactor {
+
+  private final Disk disk;
+  private final Path blocks;
+
+  public Compactor(Disk disk, Path blocks, Pace pace) {
+    this.disk = new PacedDisk(disk, pace);
+    this.blocks = blocks;
+  }
+
+  /** A block to be merged, on which the caller has a lease. */
+  public record Source(BlockMeta meta, BlockReader chunks) {}
+
+  /** Writes a level 1 block of a part's samples in [minMs, endMs); empty if there are none. */
+  public Optional<BlockMeta> build(
+      Ulid ulid, BlockReader part, long minMs, long endMs, List<String> hints)
+      throws IOException, InterruptedException {
+    Compaction compaction = new Compaction(1, List.of(ulid), List.of(), false, false, hints);
+    return write(ulid, new SeriesMerge(List.of(part), minMs, endMs), minMs, endMs, compaction);
+  }
+
+  /**
+   * Merges blocks into one that replaces them and spans all their ranges; empty if no sample is
+   * left. A single source is rewritten without its deleted samples. The sources are in manifest
+   * order: on equal timestamps the earlier source wins.
+   */
+  public Optional<BlockMeta> compact(Ulid ulid, List<Source> sources)
+      throws IOException, InterruptedException {
+    long minMs = Long.MAX_VALUE;
+    long endMs = Long.MIN_VALUE;
+    List<BlockReader> parts = new ArrayList<>();
+    for (Source source : sources) {
+      BlockMeta meta = source.meta;
+      minMs = Math.min(minMs, meta.minMs());
+      endMs = Math.max(endMs, meta.endMs());
+      parts.add(source.chunks);
+    }
+    List<BlockMeta> metas = sources.stream().map(Source::meta).toList();
+    return write(ulid, new SeriesMerge(parts, minMs, endMs), minMs, endMs, mergedFrom(metas));
+  }
+
+  /** Prometheus's rules (tsdb/compact.go, CompactBlockMetas); hints common to all are kept. */
+  private static Compaction mergedFrom(List<BlockMeta> blocks) {
+    int level = 0;
+    TreeSet<Ulid> sources = new TreeSet<>();
+    List<Parent> parents = new ArrayList<>();
+    List<String> hints = new ArrayList<>(blocks.getFirst().compaction().hints());
+    for (BlockMeta block : blocks) {
+      level = Math.max(level, block.compaction().level());
+      sources.addAll(block.compaction().sources());
+      parents.add(new Parent(block.ulid(), block.minMs(), block.endMs()));
+      hints.retainAll(block.compaction().hints());
+    }
+    return new Compaction(level + 1, List.copyOf(sources), parents, false, false, hints);
+  }
+
+  private Optional<BlockMeta> write(
+      Ulid ulid, SeriesMerge merge, long minMs, long endMs, Compaction compaction)
+      throws IOException, InterruptedException {
+    Path block = blocks.resolve(ulid.toString());
+    if (Files.exists(block)) {
+      throw new FileAlreadyExistsException(block.toString());
+    }
+    try (BlockWriter writer = new BlockWriter(disk, blocks, ulid)) {
+      try {
+        fill(writer, merge);
+        BlockMeta meta = writer.finish(minMs, endMs, compaction);
+        return meta.compaction().deletable() ? Optional.empty() : Optional.of(meta);
+      } catch (InterruptedIOException | ClosedByInterruptException e) {
+        throw ended(ulid, e);
+      } catch (UncheckedIOException e) {
+        throw e.getCause();
+      }
+    }
+  }
+
+  /** Clears the interrupt, so that what is left behind can be deleted. */
+  private static InterruptedException ended(Ulid ulid, IOException cause) {
+    boolean wasInterrupted = Thread.interrupted();
+    InterruptedException ended =
+        new InterruptedException(
+            "block "
+                + ulid
+                + (wasInterrupted ? ": interrupted" : ": ended")
+                + " before it was done");
+    ended.initCause(cause);
+    return ended;
+  }
+
+  private static void fill(BlockWriter writer, SeriesMerge merge) throws IOException {
+    writer.symbols(merge.symbols());
+    for (Iterator<ChunkSeries> all = merge.series(); all.hasNext(); ) {
+      ChunkSeries series = all.next();
+      List<Chunk> chunks = new ArrayList<>(series.chunks().size());
+      for (ChunkPointer chunk : series.chunks()) {
+        chunks.add(chunk.load());
+      }
+      writer.series(series.labels(), chunks);
+    }
+  }
+}

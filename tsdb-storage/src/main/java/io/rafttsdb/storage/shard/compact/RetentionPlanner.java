@@ -1,0 +1,107 @@
+package io.rafttsdb.storage.shard.compact;
+
+import io.rafttsdb.storage.model.Ulid;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * Chooses the blocks of a shard that are too old or too many: a pure function of its manifest, its
+ * limits and a time. Only whole blocks are dropped, oldest end first. Both limits apply.
+ *
+ * <ul>
+ *   <li>By time, as Prometheus (tsdb/db.go, BeyondTimeRetention): a block is dropped when its end
+ *       is at least the retention before the end of the newest block. The clock plays no part: a
+ *       shard that gets no more samples keeps what it has.
+ *   <li>By size, as Prometheus (BeyondSizeRetention): sizes are added up from the newest block to
+ *       the oldest; the block that takes the sum above the limit is dropped, and so are all older
+ *       ones. The newest block is no exception.
+ * </ul>
+ *
+ * <p>Where it differs from Prometheus:
+ *
+ * <ul>
+ *   <li>Sizes are those of the manifest, which all replicas agree on. Head, log and snapshots
+ *       differ from node to node and do not count.
+ *   <li>Nothing is dropped while the newest block ends more than {@link #AHEAD_MAX_MS} after a
+ *       trusted time: one imported block with a wrong time, or one wrong clock, would otherwise
+ *       expire all other blocks.
+ *   <li>Blocks with equal ends are dropped in ULID order, not arbitrarily.
+ * </ul>
+ */
+public final class RetentionPlanner {
+
+  /** How far after the trusted time the newest block may end: 10 minutes. */
+  public static final long AHEAD_MAX_MS = 10 * 60 * 1000L;
+
+  private static final Comparator<BlockEntry> NEWEST_FIRST =
+      Comparator.comparingLong(BlockEntry::endMs).thenComparing(BlockEntry::ulid).reversed();
+
+  private RetentionPlanner() {}
+
+  /** The maximum age, and this shard's share of the size limit; {@link Long#MAX_VALUE} for none. */
+  public record Limits(long timeMs, long sizeBytes) {
+    public Limits {
+      if (timeMs <= 0 || sizeBytes <= 0) {
+        throw new IllegalArgumentException(
+            "retention of " + timeMs + " ms and " + sizeBytes + " bytes, expected above 0");
+      }
+    }
+  }
+
+  /** Plans for all built blocks, in any order, using a time that other nodes agree with. */
+  public static RetentionPlan plan(List<BlockEntry> manifest, Limits limits, long trustedNowMs) {
+    if (manifest.isEmpty()) {
+      return new RetentionPlan.Drop(List.of());
+    }
+    List<BlockEntry> newestFirst = manifest.stream().sorted(NEWEST_FIRST).toList();
+    BlockEntry newest = newestFirst.getFirst();
+    int kept =
+        Math.min(keptByTime(newestFirst, limits.timeMs), keptBySize(newestFirst, limits.sizeBytes));
+    if (kept < newestFirst.size() && isAhead(newest.endMs(), trustedNowMs)) {
+      return new RetentionPlan.HeldBack(newest.ulid(), newest.endMs());
+    }
+    List<Ulid> drops = new ArrayList<>();
+    newestFirst.subList(kept, newestFirst.size()).forEach(block -> drops.addFirst(block.ulid()));
+    return new RetentionPlan.Drop(drops);
+  }
+
+  private static boolean isAhead(long endMs, long nowMs) {
+    return endMs > nowMs && (endMs - nowMs > AHEAD_MAX_MS || endMs - nowMs < 0);
+  }
+
+  private static int keptByTime(List<BlockEntry> newestFirst, long timeMs) {
+    long newestEndMs = newestFirst.getFirst().endMs();
+    long goneMs = newestEndMs >= Long.MIN_VALUE + timeMs ? newestEndMs - timeMs : Long.MIN_VALUE;
+    for (int i = 1; i < newestFirst.size(); i++) {
+      if (newestFirst.get(i).endMs() <= goneMs) {
+        return i;
+      }
+    }
+    return newestFirst.size();
+  }
+
+  private static int keptBySize(List<BlockEntry> newestFirst, long sizeBytes) {
+    long leftBytes = sizeBytes;
+    for (int i = 0; i < newestFirst.size(); i++) {
+      leftBytes -= newestFirst.get(i).sizeBytes();
+      if (leftBytes < 0) {
+        return i;
+      }
+    }
+    return newestFirst.size();
+  }
+
+  public sealed interface RetentionPlan {
+
+    /** Blocks to drop, the oldest first; perhaps none. */
+    record Drop(List<Ulid> blocks) implements RetentionPlan {
+      public Drop {
+        blocks = List.copyOf(blocks);
+      }
+    }
+
+    /** Nothing is dropped: the newest block ends too far in the future. Needs an operator. */
+    record HeldBack(Ulid newest, long endMs) implements RetentionPlan {}
+  }
+}

@@ -1,0 +1,133 @@
+package io.rafttsdb.storage.shard.part;
+
+import io.rafttsdb.storage.block.Block.Lease;
+import io.rafttsdb.storage.block.BlockMeta;
+import io.rafttsdb.storage.block.BlockMeta.Compaction;
+import io.rafttsdb.storage.block.BlockReader;
+import io.rafttsdb.storage.head.ChunkStore.ChunkLease;
+import io.rafttsdb.storage.head.ImmutableHead;
+import io.rafttsdb.storage.manifest.BlockFacts;
+import io.rafttsdb.storage.manifest.BlockFacts.Digest;
+import io.rafttsdb.storage.manifest.Manifest;
+import io.rafttsdb.storage.manifest.Manifest.OrderedCompaction;
+import io.rafttsdb.storage.manifest.ManifestPart;
+import io.rafttsdb.storage.manifest.ManifestPart.Parent;
+import io.rafttsdb.storage.model.CorruptFile;
+import io.rafttsdb.storage.model.ImmutableHeadRange;
+import io.rafttsdb.storage.model.QueryFailure.MissingBlock;
+import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.storage.shard.compact.Compactor;
+import java.io.IOException;
+import java.nio.channels.ClosedByInterruptException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.LongConsumer;
+
+/**
+ * Builds the blocks that a manifest orders, on this node and into its {@link PartStore}. The inputs
+ * are read as of the entry that ordered the block, so that all nodes write the same bytes: a
+ * compaction carries out exactly the deletes that preceded it.
+ *
+ * <p>Thread-safe, as long as the threads build different blocks.
+ *
+ * @param beforeRead gets the size of each read while a built block is verified, and may block
+ */
+public record PartBuilder(PartStore store, Compactor compactor, LongConsumer beforeRead) {
+
+  /** The facts of a block without samples, which has no files. */
+  private static final BlockFacts EMPTY =
+      new BlockFacts(Digest.of(new byte[Digest.BYTES]), 0, 0, 0, 0);
+
+  /** Builds, checks and opens the block of an immutable head, whose samples are held meanwhile. */
+  public BlockFacts build(ImmutableHead head) throws IOException, InterruptedException {
+    ImmutableHeadRange range = head.range();
+    List<String> hints =
+        switch (range.kind()) {
+          case IN_ORDER -> List.of();
+          case OUT_OF_ORDER -> List.of(Compaction.FROM_OUT_OF_ORDER);
+        };
+    try (ChunkLease _ = head.hold()) {
+      return added(
+          range.ulid(), compactor.build(range.ulid(), head, range.fromMs(), range.upToMs(), hints));
+    }
+  }
+
+  /** Builds, checks and opens the result of an ordered compaction, whose sources are here. */
+  public BlockFacts build(Manifest manifest, OrderedCompaction ordered)
+      throws IOException, InterruptedException {
+    List<Parent> parents = new ArrayList<>();
+    for (Ulid ulid : ordered.sources()) {
+      ManifestPart part =
+          manifest
+              .part(ulid)
+              .orElseThrow(() -> new IllegalStateException("no source " + ulid + " to compact"));
+      parents.add(new Parent(ulid, manifest.carriedOut(part, ordered)));
+    }
+    return merge(ordered.result(), parents);
+  }
+
+  /** Rebuilds a certified block from its parents. */
+  public BlockFacts rebuild(ManifestPart part) throws IOException, InterruptedException {
+    return merge(part.ulid(), part.parents());
+  }
+
+  /**
+   * Rewrites a part of a foreign block as a block of this store, then verifies and opens it. It
+   * keeps the time range, and leaves out deleted samples and those outside the range. If no sample
+   * is left, no block is written and the facts are empty.
+   */
+  public BlockFacts rewrite(Ulid name, BlockMeta foreign, BlockReader part)
+      throws IOException, InterruptedException {
+    return added(
+        name,
+        compactor.build(
+            name, part, foreign.minMs(), foreign.endMs(), foreign.compaction().hints()));
+  }
+
+  private BlockFacts merge(Ulid result, List<Parent> parents)
+      throws IOException, InterruptedException {
+    List<Lease> leases = new ArrayList<>();
+    try {
+      List<Compactor.Source> sources = new ArrayList<>();
+      for (Parent parent : parents) {
+        Lease lease =
+            store
+                .acquire(parent.ulid())
+                .orElseThrow(() -> new MissingBlock(parent.ulid(), "a compaction needs it"));
+        leases.add(lease);
+        PartDeletes deletes = new PartDeletes(parent.carriedOut());
+        sources.add(new Compactor.Source(lease.block().meta(), deletes.over(lease.block())));
+      }
+      return added(result, compactor.compact(result, sources));
+    } finally {
+      leases.forEach(Lease::close);
+    }
+  }
+
+  private BlockFacts added(Ulid ulid, Optional<BlockMeta> built) throws IOException {
+    if (built.isEmpty()) {
+      return EMPTY;
+    }
+    BlockFacts facts = factsOf(ulid);
+    store.add(ulid);
+    return facts;
+  }
+
+  /** Verifies a block and returns its facts. A read error also counts as corruption. */
+  public BlockFacts factsOf(Ulid ulid) throws IOException {
+    Path directory = store.directory().of(ulid);
+    try {
+      return BlockFiles.verify(directory, beforeRead);
+    } catch (CorruptFile | ClosedByInterruptException | FileSystemException e) {
+      throw e; // the last means that a file was not opened, perhaps for lack of descriptors
+    } catch (IOException e) {
+      CorruptFile unreadable =
+          new CorruptFile(directory, 0, "bytes that can be read", e.toString());
+      unreadable.initCause(e);
+      throw unreadable;
+    }
+  }
+}

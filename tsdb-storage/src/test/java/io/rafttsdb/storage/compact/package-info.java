@@ -1,4 +1,0 @@
-@NullMarked
-package io.rafttsdb.storage.compact;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package io.rafttsdb.storage.head.chunkfile;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package io.rafttsdb.storage.headchunk;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package io.rafttsdb.storage.merge;
-
-import org.jspecify.annotations.NullMarked;

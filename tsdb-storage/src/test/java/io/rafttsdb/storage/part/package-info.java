@@ -1,4 +1,0 @@
-@NullMarked
-package io.rafttsdb.storage.part;
-
-import org.jspecify.annotations.NullMarked;

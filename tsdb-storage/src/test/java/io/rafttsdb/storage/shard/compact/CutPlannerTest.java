@@ -1,0 +1,84 @@
+package io.rafttsdb.storage.shard.compact;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.rafttsdb.storage.shard.compact.CutPlanner.HeadSpan;
+import java.util.OptionalLong;
+import java.util.SplittableRandom;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+class CutPlannerTest {
+
+  private static final long NEVER = Long.MIN_VALUE;
+
+  @ParameterizedTest
+  @CsvSource({
+    // As soon as what is kept lies after the end of the oldest range.
+    "0, 249, 0, -1",
+    "0, 250, 0, 100",
+    "99, 249, 0, -1",
+    "99, 250, 0, 100",
+    "100, 350, 0, 200",
+    // After a gap, one range at a time.
+    "10, 9999, 0, 100",
+    "310, 9999, 0, 400",
+    // What was cut off before does not come again.
+    "110, 450, 200, 300",
+    "110, 449, 200, -1",
+    "110, 150, 200, -1",
+    // Before 1970.
+    "-150, 49, 0, -1",
+    "-150, 50, 0, -100",
+    "-100, 150, 0, 0",
+  })
+  void cutsTheOldestRange(long minMs, long maxMs, long cutUpToMs, long upToMs) {
+    long cutMs = cutUpToMs == 0 ? NEVER : cutUpToMs;
+    assertThat(CutPlanner.upToMs(new HeadSpan(minMs, maxMs, cutMs, 1), 100, 150))
+        .isEqualTo(upToMs == -1 ? OptionalLong.empty() : OptionalLong.of(upToMs));
+  }
+
+  @Test
+  void waitsWhileTwoPartsWait() {
+    assertThat(CutPlanner.upToMs(new HeadSpan(0, 1000, NEVER, 1), 100, 50)).hasValue(100);
+    assertThat(CutPlanner.upToMs(new HeadSpan(0, 1000, NEVER, 2), 100, 50)).isEmpty();
+    assertThat(CutPlanner.upToMs(new HeadSpan(0, 1000, NEVER, 3), 100, 50)).isEmpty();
+  }
+
+  static LongStream seeds() {
+    return LongStream.concat(
+        LongStream.range(0, 100), new SplittableRandom().longs(25).map(Math::abs));
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void refusesNothingThatWasGood(long seed) {
+    SplittableRandom random = new SplittableRandom(seed);
+    long rangeMs = 1 + random.nextLong(1L << random.nextInt(1, 45));
+    long a = random.nextLong() >> random.nextInt(64);
+    long b = random.nextLong() >> random.nextInt(64);
+    HeadSpan head = new HeadSpan(Math.min(a, b), Math.max(a, b), NEVER, 0);
+    long keptMs = random.nextLong(2 * rangeMs);
+    OptionalLong cut = CutPlanner.upToMs(head, rangeMs, keptMs);
+    if (cut.isPresent()) {
+      long upToMs = cut.getAsLong();
+      assertThat(Math.floorMod(upToMs, rangeMs)).isZero();
+      assertThat(upToMs).isGreaterThan(head.minMs());
+      assertThat(upToMs).isLessThanOrEqualTo(head.maxMs() - keptMs);
+    } else {
+      assertThat(head.maxMs() - head.minMs()).isBetween(0L, rangeMs + keptMs);
+    }
+  }
+
+  @Test
+  void refusesWhatIsNoHead() {
+    assertThatThrownBy(() -> new HeadSpan(2, 1, NEVER, 0)).hasMessage("Head from 2 to 1");
+    assertThatThrownBy(() -> new HeadSpan(1, 1, NEVER, -1)).hasMessage("-1 immutable heads");
+    assertThatThrownBy(() -> CutPlanner.upToMs(new HeadSpan(1, 1, NEVER, 0), 0, 1))
+        .hasMessage("block range of 0 ms, 1 ms kept");
+  }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.rafttsdb.storage.shard.part;
+
+import org.jspecify.annotations.NullMarked;
