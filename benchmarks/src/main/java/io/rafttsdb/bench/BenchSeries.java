@@ -3,8 +3,12 @@ package io.rafttsdb.bench;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
+import io.rafttsdb.storage.model.SampleCursor;
+import io.rafttsdb.storage.model.Selection.SelectedSeries;
+import io.rafttsdb.storage.model.SeriesView;
 import io.rafttsdb.storage.model.Settings;
 import java.util.Arrays;
+import java.util.function.IntToDoubleFunction;
 
 /** A shard with the devops series, fed batch by batch. Each step advances sample time by 15 s. */
 final class BenchSeries {
@@ -13,29 +17,38 @@ final class BenchSeries {
   static final long STEP_MS = Workload.STEP_MS;
 
   private final Shard tsdb;
-  private final DevopsSeries.Values values;
+  private final IntToDoubleFunction values;
   private final long startMs;
   private final long[] refs;
   private final SampleBatch.Builder batch = new SampleBatch.Builder();
-  private long index;
 
-  /** Writes nothing yet. */
-  BenchSeries(Shard tsdb, DevopsSeries.Values values, long startMs) {
+  /**
+   * Writes nothing yet.
+   *
+   * @param values gives the next value of a series, by its number
+   */
+  BenchSeries(Shard tsdb, int series, IntToDoubleFunction values, long startMs) {
     this.tsdb = tsdb;
     this.values = values;
     this.startMs = startMs;
-    this.refs = new long[values.count()];
+    this.refs = new long[series];
   }
 
   /** A shard in memory in which step 0 is written, with the value 0. */
   BenchSeries(int series) {
-    this(new Shard(), DevopsSeries.Values.fromZero(series), START_MS);
-    tsdb.configure(new Settings(Settings.BLOCK_RANGE_DEFAULT_MS, 0));
+    this(inMemory(), series, DevopsSeries.Values.fromZero(series)::next, START_MS);
     for (int i = 0; i < series; i++) {
       batch.series(labels(i)).sample(START_MS, 0);
     }
     append(batch.build());
     lookUpRefs();
+  }
+
+  /** An empty shard in memory. */
+  static Shard inMemory() {
+    Shard tsdb = new Shard();
+    tsdb.configure(new Settings(Settings.BLOCK_RANGE_DEFAULT_MS, 0));
+    return tsdb;
   }
 
   Shard tsdb() {
@@ -53,7 +66,7 @@ final class BenchSeries {
   SampleBatch next(int firstSeries, int seriesCount, int step) {
     for (int i = firstSeries; i < firstSeries + seriesCount; i++) {
       SampleBatch.Builder row = step == 0 ? batch.series(labels(i)) : batch.series(refs[i]);
-      row.sample(startMs + step * STEP_MS, Double.doubleToRawLongBits(values.next(i)));
+      row.sample(startMs + step * STEP_MS, Double.doubleToRawLongBits(values.applyAsDouble(i)));
     }
     return batch.build();
   }
@@ -78,7 +91,19 @@ final class BenchSeries {
   }
 
   void publish() {
-    tsdb.publish(++index);
+    tsdb.publish(tsdb.publishedIndex() + 1);
+  }
+
+  /** Reads all samples of the first selection, and sums up their bits. */
+  static long sum(SelectedSeries selected) {
+    long sum = 0;
+    for (SeriesView one : selected.series().getFirst()) {
+      SampleCursor samples = one.samples();
+      while (samples.next()) {
+        sum += samples.valueBits();
+      }
+    }
+    return sum;
   }
 
   static Labels labels(int series) {

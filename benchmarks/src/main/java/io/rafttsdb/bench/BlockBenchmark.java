@@ -1,22 +1,12 @@
 package io.rafttsdb.bench;
 
-import io.rafttsdb.storage.block.Block;
-import io.rafttsdb.storage.block.Block.BlockSeries;
-import io.rafttsdb.storage.block.Block.Lease;
-import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
-import io.rafttsdb.storage.block.Tombstones;
-import io.rafttsdb.storage.block.merge.SeriesMerge;
-import io.rafttsdb.storage.file.LocalDisk;
+import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.model.Matcher;
-import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.Selection;
+import io.rafttsdb.storage.model.Selection.SelectedSeries;
 import io.rafttsdb.storage.model.Settings;
-import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.shard.compact.Compactor;
-import io.rafttsdb.storage.shard.compact.PacedDisk.Pace;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
@@ -32,7 +22,7 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
-/** Reading a mapped block of 2 hours: 200 hosts with 100 series each. */
+/** Reading a shard that has only a mapped block of 2 hours: 200 hosts with 100 series each. */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.MICROSECONDS)
@@ -61,13 +51,10 @@ public class BlockBenchmark {
       List.of(matching("__name__", "cpu_usage_(user|system|idle)"), matching("rack", ".+"));
   private final List<Matcher> gauge = List.of(equal("__name__", "cpu_usage_user"));
 
-  private Path directory = Path.of("");
+  private BenchShard once;
 
-  @SuppressWarnings("NullAway.Init") // by write
-  private Block block;
-
-  @SuppressWarnings("NullAway.Init") // by write
-  private Lease lease;
+  /** Has the same samples in two blocks. */
+  private BenchShard twice;
 
   private static Matcher equal(String name, String value) {
     return new Matcher(Matcher.Type.EQUAL, name, value);
@@ -77,92 +64,83 @@ public class BlockBenchmark {
     return new Matcher(Matcher.Type.REGEX, name, pattern);
   }
 
-  /** Writes the block and opens it. */
+  /** Writes the blocks. */
   @Setup
   public void write() throws IOException, InterruptedException {
-    directory = Files.createTempDirectory("blocks");
-    WindowOfChunks window = new WindowOfChunks(SERIES, RANGE_MS);
-    DevopsSeries.Values values = new DevopsSeries.Values(0, SERIES);
+    Shard source = BenchSeries.inMemory();
+    BenchSeries feed =
+        new BenchSeries(source, SERIES, new DevopsSeries.Values(0, SERIES)::next, START_MS);
     for (int step = 0; step < STEPS; step++) {
-      for (int i = 0; i < SERIES; i++) {
-        window.append(i, START_MS + step * Workload.STEP_MS, values.next(i));
-      }
+      feed.write(step, SERIES);
     }
-    Ulid ulid = new Ulid(1, 0);
-    new Compactor(new LocalDisk(), directory, Pace.UNBOUNDED)
-        .build(ulid, window, START_MS, START_MS + RANGE_MS, List.of());
-    block = Block.open(directory.resolve(ulid.toString()));
-    lease = block.acquire();
+    once = new BenchShard(Files.createTempDirectory("once"), new Settings(RANGE_MS, 0));
+    once.importHeadOf(source);
+    twice = new BenchShard(Files.createTempDirectory("twice"), new Settings(RANGE_MS, 0));
+    twice.importHeadOf(source);
+    twice.importHeadOf(source);
   }
 
-  /** Closes the block and deletes it. */
+  /** Deletes them. */
   @TearDown
   public void delete() throws IOException {
-    lease.close();
-    block.close();
-    new LocalDisk().delete(directory);
+    once.close();
+    twice.close();
   }
 
-  private List<BlockSeries> select(List<Matcher> matchers) throws IOException {
+  private static SelectedSeries select(BenchShard shard, List<Matcher> matchers) {
     Selection selection = new Selection(matchers, START_MS, START_MS + RANGE_MS);
-    return block.select(selection, SERIES, Tombstones.NONE);
+    return shard.tsdb().select(List.of(selection), SERIES);
+  }
+
+  private int count(List<Matcher> matchers) {
+    try (SelectedSeries selected = select(once, matchers)) {
+      return selected.series().getFirst().size();
+    }
+  }
+
+  private long sumOfGauge(BenchShard shard) {
+    try (SelectedSeries selected = select(shard, gauge)) {
+      return BenchSeries.sum(selected);
+    }
   }
 
   /** Two postings lists, one series in common. */
   @Benchmark
-  public List<BlockSeries> selectOneSeries() throws IOException {
-    return select(oneSeries);
+  public int selectOneSeries() {
+    return count(oneSeries);
   }
 
   /** Four postings lists, the longest of all series; 23 series. */
   @Benchmark
-  public List<BlockSeries> selectOneRegion() throws IOException {
-    return select(oneRegion);
+  public int selectOneRegion() {
+    return count(oneRegion);
   }
 
   /** A regular expression over 200 values; 110 series. */
   @Benchmark
-  public List<BlockSeries> selectHostsByRegex() throws IOException {
-    return select(hostsByRegex);
+  public int selectHostsByRegex() {
+    return count(hostsByRegex);
   }
 
   /** Regular expressions over metric names, and over a label that all have; 600 series. */
   @Benchmark
-  public List<BlockSeries> selectNamesByRegex() throws IOException {
-    return select(namesByRegex);
+  public int selectNamesByRegex() {
+    return count(namesByRegex);
   }
 
   /** Time per sample to select and decode 200 series. */
   @Benchmark
   @OperationsPerInvocation(HOSTS * STEPS)
   @OutputTimeUnit(TimeUnit.NANOSECONDS)
-  public long decode() throws IOException {
-    long sum = 0;
-    for (BlockSeries selected : select(gauge)) {
-      ChunkSeries series = block.read(selected, START_MS, START_MS + RANGE_MS);
-      sum += sum(SeriesMerge.cursor(List.of(series), START_MS, START_MS + RANGE_MS));
-    }
-    return sum;
+  public long decode() {
+    return sumOfGauge(once);
   }
 
-  /** Time per returned sample to merge two sources that hold the same samples. */
+  /** Time per returned sample to merge two blocks that hold the same samples. */
   @Benchmark
   @OperationsPerInvocation(HOSTS * STEPS)
   @OutputTimeUnit(TimeUnit.NANOSECONDS)
-  public long decodeMerged() throws IOException {
-    long sum = 0;
-    for (BlockSeries selected : select(gauge)) {
-      ChunkSeries series = block.read(selected, START_MS, START_MS + RANGE_MS);
-      sum += sum(SeriesMerge.cursor(List.of(series, series), START_MS, START_MS + RANGE_MS));
-    }
-    return sum;
-  }
-
-  private static long sum(SampleCursor samples) {
-    long sum = 0;
-    while (samples.next()) {
-      sum += samples.valueBits();
-    }
-    return sum;
+  public long decodeMerged() {
+    return sumOfGauge(twice);
   }
 }

@@ -1,21 +1,12 @@
 package io.rafttsdb.bench;
 
-import io.rafttsdb.storage.block.Block;
-import io.rafttsdb.storage.block.Block.Lease;
-import io.rafttsdb.storage.block.BlockMeta;
-import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
-import io.rafttsdb.storage.block.merge.SeriesMerge;
-import io.rafttsdb.storage.file.LocalDisk;
-import io.rafttsdb.storage.model.SampleCursor;
+import static io.rafttsdb.bench.Workload.SAMPLES_PER_REQUEST;
+
+import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.storage.model.Selection;
+import io.rafttsdb.storage.model.Selection.SelectedSeries;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.shard.compact.BlockEntry;
-import io.rafttsdb.storage.shard.compact.CompactionPlanner;
-import io.rafttsdb.storage.shard.compact.CompactionPlanner.BlockRanges;
-import io.rafttsdb.storage.shard.compact.CompactionPlanner.CompactionPlan;
-import io.rafttsdb.storage.shard.compact.Compactor;
-import io.rafttsdb.storage.shard.compact.Compactor.Source;
-import io.rafttsdb.storage.shard.compact.PacedDisk.Pace;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -28,10 +19,9 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
+import java.util.function.IntToDoubleFunction;
 import java.util.stream.Stream;
 
 /**
@@ -42,21 +32,22 @@ final class BlocksBenchmark {
 
   private static final long RANGE_MS = Settings.BLOCK_RANGE_DEFAULT_MS;
   private static final int STEPS_PER_RANGE = (int) (RANGE_MS / Workload.STEP_MS);
-
   private static final long MS_PER_HOUR = 3_600_000;
 
-  private final Workload workload;
-  private final Path blocks;
-  private final Compactor compactor;
-  private final long endMs = InstantSource.system().millis() / RANGE_MS * RANGE_MS;
-  private long ulids;
+  /** Without a retention, which would limit the length of a block. */
+  private static final Settings SETTINGS =
+      new Settings(
+          RANGE_MS, 0, Settings.UNLIMITED, Settings.UNLIMITED, Settings.RANGE_FACTOR_DEFAULT);
 
-  private BlocksBenchmark(Workload workload, Path data) throws IOException {
+  private final Workload workload;
+  private final Path data;
+  private final long endMs = InstantSource.system().millis() / RANGE_MS * RANGE_MS;
+  private final long startMs;
+
+  private BlocksBenchmark(Workload workload, Path data) {
     this.workload = workload;
-    this.blocks = data.resolve("blocks");
-    this.compactor = new Compactor(new LocalDisk(), blocks, Pace.UNBOUNDED);
-    new LocalDisk().delete(blocks);
-    Files.createDirectories(blocks);
+    this.data = data;
+    this.startMs = workload.startMs(Instant.ofEpochMilli(endMs));
   }
 
   /**
@@ -68,38 +59,37 @@ final class BlocksBenchmark {
     Arguments given = Arguments.parse(arguments, "--series", "--hours", "--data");
     int series = given.number("--series", 10_000);
     int hours = given.number("--hours", 12);
-    if (series < 1 || series % Workload.SAMPLES_PER_REQUEST != 0 || hours < 2 || hours % 2 != 0) {
+    if (series < 1 || series % SAMPLES_PER_REQUEST != 0 || hours < 2 || hours % 2 != 0) {
       throw new IllegalArgumentException(
           "%d series for %d hours, expected a multiple of %d for an even number of hours"
-              .formatted(series, hours, Workload.SAMPLES_PER_REQUEST));
+              .formatted(series, hours, SAMPLES_PER_REQUEST));
     }
     System.out.printf(Locale.ROOT, "%,d series, %d hours%n", series, hours);
     Workload workload =
         new Workload("blocks", series, (int) (hours * MS_PER_HOUR / Workload.STEP_MS));
-    Path data = given.path("--data", "data");
-    BlocksBenchmark benchmark = new BlocksBenchmark(workload, data);
+    BlocksBenchmark benchmark = new BlocksBenchmark(workload, given.path("--data", "data"));
     benchmark.run();
-    benchmark.runPrometheus(data);
+    benchmark.runPrometheus();
   }
 
   private void run() throws IOException, InterruptedException {
-    long startMs = workload.startMs(Instant.ofEpochMilli(endMs));
-    List<BlockMeta> metas = writeBlocks(startMs);
-    BlockFigures written = BlockFigures.of(paths(metas));
-    readBlocks("read", metas);
-    metas = compact(metas);
-    BlockFigures compacted = BlockFigures.of(paths(metas));
-    readBlocks("read, compacted", metas);
-    mergeOverlap(startMs);
-    System.out.println(written.line("raft-tsdb, blocks of 2 h"));
-    System.out.println(compacted.line("raft-tsdb, compacted"));
+    try (BenchShard shard = new BenchShard(data.resolve("blocks"), SETTINGS)) {
+      write(shard);
+      BlockFigures written = BlockFigures.of(shard);
+      read("read", shard);
+      compact("compact", shard);
+      read("read, compacted", shard);
+      compactOverlapping();
+      System.out.println(written.sizes("raft-tsdb, blocks of 2 h"));
+      System.out.println(BlockFigures.of(shard).sizes("raft-tsdb, compacted"));
+    }
   }
 
   /**
    * Remote-writes the samples to Prometheus, if it is installed, and measures the blocks of its
    * snapshot.
    */
-  private void runPrometheus(Path data) throws IOException, InterruptedException {
+  private void runPrometheus() throws IOException, InterruptedException {
     Contender prometheus = new Contender.Prometheus();
     if (!prometheus.takesPart()) {
       return;
@@ -116,192 +106,86 @@ final class BlocksBenchmark {
       try (Stream<Path> files = Files.walk(running.data().resolve("data/snapshots"), 2)) {
         List<Path> found =
             files.filter(file -> Ulid.isUlid(String.valueOf(file.getFileName()))).toList();
-        System.out.println(BlockFigures.of(found).line("prometheus, its snapshot"));
+        System.out.println(BlockFigures.of(found).sizes("prometheus, its snapshot"));
       }
     }
   }
 
-  private BlockMeta build(WindowOfChunks window, long fromMs)
+  /** The next value of each series. Prometheus is sent the same values. */
+  private IntToDoubleFunction values() {
+    List<DevopsSeries.Values> requests = new ArrayList<>();
+    for (int first = 0; first < workload.series(); first += SAMPLES_PER_REQUEST) {
+      requests.add(new DevopsSeries.Values(first, SAMPLES_PER_REQUEST));
+    }
+    return series -> requests.get(series / SAMPLES_PER_REQUEST).next(series % SAMPLES_PER_REQUEST);
+  }
+
+  /** Writes half a range beyond the end, which stays in the Head, so that the last range is cut. */
+  private void write(BenchShard shard) throws IOException, InterruptedException {
+    BenchSeries feed = new BenchSeries(shard.tsdb(), workload.series(), values(), startMs);
+    long nanos = 0;
+    for (int step = 0; step <= workload.samplesPerSeries() + STEPS_PER_RANGE / 2; step++) {
+      feed.write(step, SAMPLES_PER_REQUEST);
+      int _ = shard.tsdb().flushChunks();
+      if (shard.cut()) {
+        nanos += shard.build();
+      }
+    }
+    System.out.println(BlockFigures.of(shard).rates("write", nanos));
+  }
+
+  /** Compacts until nothing more is due. */
+  private static void compact(String name, BenchShard shard)
       throws IOException, InterruptedException {
-    return compactor.build(nextUlid(), window, fromMs, fromMs + RANGE_MS, List.of()).orElseThrow();
-  }
-
-  private Ulid nextUlid() {
-    ulids++;
-    return new Ulid(ulids, 0);
-  }
-
-  private List<Path> paths(List<BlockMeta> metas) {
-    return metas.stream().map(meta -> blocks.resolve(meta.ulid().toString())).toList();
-  }
-
-  /** The values of all series, in order. Prometheus is sent the same values. */
-  private List<DevopsSeries.Values> values() {
-    List<DevopsSeries.Values> groups = new ArrayList<>();
-    for (int first = 0; first < workload.series(); first += Workload.SAMPLES_PER_REQUEST) {
-      groups.add(new DevopsSeries.Values(first, Workload.SAMPLES_PER_REQUEST));
+    BlockFigures merged = BlockFigures.NONE;
+    long nanos = 0;
+    for (List<Ulid> sources = shard.compact(); !sources.isEmpty(); sources = shard.compact()) {
+      merged = merged.plus(BlockFigures.of(sources.stream().map(shard::pathOf).toList()));
+      nanos += shard.build();
     }
-    return groups;
-  }
-
-  private static void append(
-      WindowOfChunks window, List<DevopsSeries.Values> groups, long timestampMs) {
-    int number = 0;
-    for (DevopsSeries.Values group : groups) {
-      for (int i = 0; i < group.count(); i++) {
-        window.append(number++, timestampMs, group.next(i));
-      }
-    }
-  }
-
-  private List<BlockMeta> writeBlocks(long startMs) throws IOException, InterruptedException {
-    Timing timing = new Timing("write");
-    WindowOfChunks window = new WindowOfChunks(workload.series(), RANGE_MS);
-    List<DevopsSeries.Values> groups = values();
-    List<BlockMeta> metas = new ArrayList<>();
-    for (long fromMs = startMs; fromMs < endMs; fromMs += RANGE_MS) {
-      window.clear();
-      for (int step = 0; step < STEPS_PER_RANGE; step++) {
-        append(window, groups, fromMs + step * Workload.STEP_MS);
-      }
-      timing.start();
-      BlockMeta meta = build(window, fromMs);
-      timing.stop(meta.stats().samples(), BlockFigures.of(paths(List.of(meta))).bytes());
-      metas.add(meta);
-    }
-    timing.print();
-    return metas;
-  }
-
-  /** Compacts until the planner finds nothing more. The newest block is left alone. */
-  private List<BlockMeta> compact(List<BlockMeta> metas) throws IOException, InterruptedException {
-    Timing timing = new Timing("compact");
-    List<BlockMeta> present = new ArrayList<>(metas);
-    BlockRanges ranges =
-        BlockRanges.of(RANGE_MS, Settings.RANGE_FACTOR_DEFAULT, Settings.UNLIMITED);
-    while (true) {
-      Optional<CompactionPlan> plan =
-          CompactionPlanner.plan(present.stream().map(BlocksBenchmark::entry).toList(), ranges);
-      if (plan.isEmpty()) {
-        break;
-      }
-      List<BlockMeta> sources =
-          present.stream().filter(meta -> plan.get().sources().contains(meta.ulid())).toList();
-      BlockMeta merged = compact(timing, sources);
-      present.set(present.indexOf(sources.getFirst()), merged);
-      present.removeAll(sources);
-    }
-    timing.print();
-    return present;
-  }
-
-  private static BlockEntry entry(BlockMeta meta) {
-    return new BlockEntry(
-        meta.ulid(),
-        meta.minMs(),
-        meta.endMs(),
-        meta.compaction().level(),
-        meta.stats().series(),
-        meta.stats().tombstones(),
-        0,
-        false);
-  }
-
-  private BlockMeta compact(Timing timing, List<BlockMeta> metas)
-      throws IOException, InterruptedException {
-    List<Block> opened = new ArrayList<>();
-    List<Lease> leases = new ArrayList<>();
-    try {
-      List<Source> sources = new ArrayList<>();
-      for (Path path : paths(metas)) {
-        Block block = Block.open(path);
-        opened.add(block);
-        leases.add(block.acquire());
-        sources.add(new Source(block.meta(), block));
-      }
-      timing.start();
-      BlockMeta merged = compactor.compact(nextUlid(), sources).orElseThrow();
-      timing.stop(merged.stats().samples(), BlockFigures.of(paths(metas)).bytes());
-      return merged;
-    } finally {
-      leases.forEach(Lease::close);
-      opened.forEach(Block::close);
-    }
+    System.out.println(merged.rates(name, nanos));
   }
 
   /** The hard case: two blocks of which every chunk overlaps one of the other. */
-  private void mergeOverlap(long startMs) throws IOException, InterruptedException {
-    List<DevopsSeries.Values> groups = values();
-    WindowOfChunks even = new WindowOfChunks(workload.series(), RANGE_MS);
-    WindowOfChunks odd = new WindowOfChunks(workload.series(), RANGE_MS);
-    for (int step = 0; step < STEPS_PER_RANGE; step++) {
-      append(step % 2 == 0 ? even : odd, groups, startMs + step * Workload.STEP_MS);
+  private void compactOverlapping() throws IOException, InterruptedException {
+    IntToDoubleFunction values = values();
+    BenchSeries even = new BenchSeries(BenchSeries.inMemory(), workload.series(), values, startMs);
+    BenchSeries odd =
+        new BenchSeries(
+            BenchSeries.inMemory(), workload.series(), values, startMs + Workload.STEP_MS);
+    for (int step = 0; step < STEPS_PER_RANGE; step += 2) {
+      even.write(step, SAMPLES_PER_REQUEST);
+      odd.write(step, SAMPLES_PER_REQUEST);
     }
-    List<BlockMeta> metas = List.of(build(even, startMs), build(odd, startMs));
-    Timing timing = new Timing("compact, all overlapping");
-    compact(timing, metas);
-    timing.print();
+    try (BenchShard shard = new BenchShard(data.resolve("overlapping"), SETTINGS)) {
+      shard.importHeadOf(even.tsdb());
+      shard.importHeadOf(odd.tsdb());
+      compact("compact, all overlapping", shard);
+    }
   }
 
-  private void readBlocks(String name, List<BlockMeta> metas) throws IOException {
-    Timing timing = new Timing(name);
-    long checksum = 0;
-    for (Path path : paths(metas)) {
-      try (Block block = Block.open(path);
-          Lease lease = block.acquire()) {
-        timing.start();
-        for (Iterator<ChunkSeries> all = lease.block().series(); all.hasNext(); ) {
-          SampleCursor samples =
-              SeriesMerge.cursor(List.of(all.next()), Long.MIN_VALUE, Long.MAX_VALUE);
-          while (samples.next()) {
-            checksum += samples.timestampMs() ^ samples.valueBits();
-          }
-        }
-        timing.stop(block.meta().stats().samples(), BlockFigures.of(List.of(path)).bytes());
+  /** Reads all blocks in one query. */
+  private void read(String name, BenchShard shard) throws IOException {
+    List<Selection> all = List.of(new Selection(List.of(), startMs, endMs - 1));
+    long startNanos = System.nanoTime();
+    try (SelectedSeries selected = shard.tsdb().select(all, workload.series())) {
+      if (BenchSeries.sum(selected) == 0) {
+        throw new IllegalStateException("nothing was read");
       }
     }
-    timing.print();
-    if (checksum == 0) {
-      throw new IllegalStateException("nothing was read");
-    }
-  }
-
-  /** Accumulates the time, samples and bytes of one phase. */
-  private static final class Timing {
-    private final String name;
-    private long startedNs;
-    private long tookNs;
-    private long samples;
-    private long bytes;
-
-    Timing(String name) {
-      this.name = name;
-    }
-
-    void start() {
-      startedNs = System.nanoTime();
-    }
-
-    void stop(long moreSamples, long moreBytes) {
-      tookNs += System.nanoTime() - startedNs;
-      samples += moreSamples;
-      bytes += moreBytes;
-    }
-
-    void print() {
-      double seconds = tookNs / 1e9;
-      System.out.printf(
-          Locale.ROOT,
-          "%-26s %8.2f s  %,14.0f samples/s  %7.1f MB/s%n",
-          name,
-          seconds,
-          samples / seconds,
-          bytes / 1e6 / seconds);
-    }
+    long nanos = System.nanoTime() - startNanos;
+    System.out.println(BlockFigures.of(shard).rates(name, nanos));
   }
 
   /** The size of some blocks on disk. */
-  record BlockFigures(int blocks, long samples, long chunkBytes, long indexBytes) {
+  private record BlockFigures(int blocks, long samples, long chunkBytes, long indexBytes) {
+
+    static final BlockFigures NONE = new BlockFigures(0, 0, 0, 0);
+
+    static BlockFigures of(BenchShard shard) throws IOException {
+      return of(
+          shard.tsdb().manifest().parts().stream().map(part -> shard.pathOf(part.ulid())).toList());
+    }
 
     /** Measures block directories written by raft-tsdb or Prometheus. */
     static BlockFigures of(List<Path> directories) throws IOException {
@@ -309,9 +193,8 @@ final class BlocksBenchmark {
       long chunkBytes = 0;
       long indexBytes = 0;
       for (Path directory : directories) {
-        try (Block block = Block.open(directory)) {
-          samples += block.meta().stats().samples();
-        }
+        JsonObject meta = JsonObject.parse(Files.readAllBytes(directory.resolve("meta.json")));
+        samples += meta.object("stats").number("numSamples");
         indexBytes += Files.size(directory.resolve("index"));
         try (Stream<Path> segments = Files.list(directory.resolve("chunks"))) {
           for (Path segment : segments.toList()) {
@@ -322,11 +205,31 @@ final class BlocksBenchmark {
       return new BlockFigures(directories.size(), samples, chunkBytes, indexBytes);
     }
 
+    BlockFigures plus(BlockFigures more) {
+      return new BlockFigures(
+          blocks + more.blocks,
+          samples + more.samples,
+          chunkBytes + more.chunkBytes,
+          indexBytes + more.indexBytes);
+    }
+
     long bytes() {
       return chunkBytes + indexBytes;
     }
 
-    String line(String name) {
+    /** How fast some work went through these blocks. */
+    String rates(String name, long nanos) {
+      double seconds = nanos / 1e9;
+      return String.format(
+          Locale.ROOT,
+          "%-26s %8.2f s  %,14.0f samples/s  %7.1f MB/s",
+          name,
+          seconds,
+          samples / seconds,
+          bytes() / 1e6 / seconds);
+    }
+
+    String sizes(String name) {
       return String.format(
           Locale.ROOT,
           "%-32s %3d blocks %,12d samples  chunks %.3f  index %.3f  together %.3f bytes/sample",

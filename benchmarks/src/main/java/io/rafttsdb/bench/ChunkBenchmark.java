@@ -1,9 +1,7 @@
 package io.rafttsdb.bench;
 
 import io.rafttsdb.storage.model.Matcher;
-import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.Selection;
-import io.rafttsdb.storage.model.Selection.SelectedSeries;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
@@ -53,24 +51,13 @@ public class ChunkBenchmark {
   @Benchmark
   @OperationsPerInvocation(SAMPLES)
   public long decodeGauge() {
-    return sum(series.tsdb().select(gauge, 10));
+    return BenchSeries.sum(series.tsdb().select(gauge, 10));
   }
 
   /** Counters that grow by whole numbers. */
   @Benchmark
   @OperationsPerInvocation(2 * SAMPLES)
   public long decodeCounters() {
-    return sum(series.tsdb().select(counter, 10));
-  }
-
-  private static long sum(SelectedSeries selected) {
-    long sum = 0;
-    for (var one : selected.series().get(0)) {
-      SampleCursor samples = one.samples();
-      while (samples.next()) {
-        sum += samples.valueBits();
-      }
-    }
-    return sum;
+    return BenchSeries.sum(series.tsdb().select(counter, 10));
   }
 }

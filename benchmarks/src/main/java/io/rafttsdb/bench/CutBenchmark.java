@@ -1,13 +1,13 @@
 package io.rafttsdb.bench;
 
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.manifest.BlockFacts;
+import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.model.CutResult;
-import io.rafttsdb.storage.model.ImmutableHeadRange;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
@@ -38,6 +38,10 @@ public class CutBenchmark {
   private static final long RANGE_MS = Settings.BLOCK_RANGE_DEFAULT_MS;
   private static final long BORDER_MS = 250_000 * RANGE_MS;
   private static final int SERIES_PER_REQUEST = 2_000;
+  private static final Ulid PART = new Ulid(1, 1);
+
+  /** With these facts a part leaves the memory at once, and no block need be written. */
+  private static final BlockFacts NO_SAMPLES = new BlockFacts(new Digest(0, 0, 0, 0), 0, 0, 0, 0);
 
   /** Number of series. */
   @Param("1000000")
@@ -73,7 +77,7 @@ public class CutBenchmark {
   /** Apply of the cut. */
   @Benchmark
   public CutResult cut() {
-    CutResult result = tsdb.cut(BORDER_MS, new Ulid(1, 1));
+    CutResult result = tsdb.cut(BORDER_MS, PART);
     tsdb.publish(++index);
     return result;
   }
@@ -87,9 +91,8 @@ public class CutBenchmark {
   /** The cut, followed by enough empty entries to complete head GC. */
   @Benchmark
   public long gc() {
-    if (cut() instanceof CutResult.Done(List<ImmutableHeadRange> ranges)) {
-      ranges.forEach(range -> tsdb.forget(range.ulid()));
-    }
+    cut();
+    tsdb.built(PART, NO_SAMPLES);
     int entries = series / 256 + 12 * series / 512;
     for (int i = 0; i < entries; i++) {
       tsdb.publish(++index);

@@ -2,10 +2,8 @@ package io.rafttsdb.bench;
 
 import static io.rafttsdb.bench.Workload.SAMPLES_PER_REQUEST;
 
-import io.rafttsdb.storage.ChunksHead;
 import io.rafttsdb.storage.Shard;
-import io.rafttsdb.storage.TsdbSnapshot;
-import io.rafttsdb.storage.file.LocalDisk;
+import io.rafttsdb.storage.ShardSnapshot;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.model.ImmutableHeadRange;
@@ -34,6 +32,7 @@ final class HeadBenchmark {
   private static final long START_MS = BenchSeries.START_MS / RANGE_MS * RANGE_MS;
   private static final long BORDER_MS = START_MS + RANGE_MS;
   private static final Ulid PART = new Ulid(1, 1);
+  private static final long TERM = 1;
   private static final double NANOS_PER_MS = 1e6;
   private static final double NANOS_PER_SECOND = 1e9;
 
@@ -41,24 +40,15 @@ final class HeadBenchmark {
   private static final int SAMPLES_MAX = 1_200;
 
   private final int series;
-  private final Path data;
+  private final Path directory;
   private final Shard tsdb;
   private final BenchSeries feed;
 
-  private HeadBenchmark(int series, Path data) throws IOException {
+  private HeadBenchmark(int series, Path directory, Shard tsdb) {
     this.series = series;
-    this.data = Files.createDirectories(data);
-    new LocalDisk().delete(snapshot());
-    this.tsdb = Shard.empty(chunks());
-    this.feed = new BenchSeries(tsdb, DevopsSeries.Values.fromZero(series), START_MS);
-  }
-
-  private Path snapshot() {
-    return data.resolve("snapshot");
-  }
-
-  private ChunksHead chunks() {
-    return new ChunksHead(data.resolve("chunks_head"), Runnable::run);
+    this.directory = directory;
+    this.tsdb = tsdb;
+    this.feed = new BenchSeries(tsdb, series, DevopsSeries.Values.fromZero(series)::next, START_MS);
   }
 
   /**
@@ -78,16 +68,18 @@ final class HeadBenchmark {
               .formatted(series, samples, SAMPLES_PER_REQUEST, SAMPLES_MAX));
     }
     System.out.printf(Locale.ROOT, "%,d series of %d samples%n", series, samples);
-    HeadBenchmark benchmark = new HeadBenchmark(series, given.path("--data", "data"));
-    benchmark.fill(samples);
-    printClasses(classes);
-    benchmark.standstills();
-    benchmark.snapshots();
+    Path directory = given.path("--data", "data").resolve("head");
+    try (BenchShard shard = new BenchShard(directory, new Settings(RANGE_MS, 2 * RANGE_MS))) {
+      HeadBenchmark benchmark = new HeadBenchmark(series, directory, shard.tsdb());
+      benchmark.fill(samples);
+      printClasses(classes);
+      benchmark.standstills();
+      benchmark.snapshots();
+    }
   }
 
   private void fill(int samples) throws IOException {
     Memory before = Memory.now();
-    tsdb.configure(new Settings(RANGE_MS, 2 * RANGE_MS));
     long flushed = 0;
     long flushNanos = 0;
     for (int step = 0; step < samples; step++) {
@@ -166,7 +158,7 @@ final class HeadBenchmark {
       timed(
           "head snapshot, time " + i,
           () -> {
-            try (TsdbSnapshot snapshot = tsdb.snapshot()) {
+            try (ShardSnapshot snapshot = tsdb.snapshot()) {
               return snapshot;
             }
           });
@@ -177,23 +169,21 @@ final class HeadBenchmark {
 
   private void snapshots() throws IOException {
     byte[] hash;
-    try (TsdbSnapshot snapshot = tsdb.snapshot()) {
+    try (ShardSnapshot snapshot = tsdb.snapshot()) {
       timed("state hash", snapshot::stateHash);
-      Files.createDirectories(snapshot());
-      timed("snapshot written", () -> snapshot.writeSnapshot(snapshot()));
       hash = snapshot.stateHash();
     }
-    System.out.printf(
-        Locale.ROOT,
-        "image of %,d MiB%n",
-        Files.size(snapshot().resolve(TsdbSnapshot.IMAGE_NAME)) >> 20);
+    long index = tsdb.publishedIndex();
+    timed("snapshot written", () -> tsdb.snapshots().takeLast(TERM, index));
+    Path image = directory.resolve("snapshots", TERM + "_" + index, "head");
+    System.out.printf(Locale.ROOT, "image of %,d MiB%n", Files.size(image) >> 20);
     cuts();
     tsdb.close();
     timed(
         "snapshot loaded, with its files",
         () -> {
-          try (Shard loaded = Shard.load(snapshot(), chunks());
-              TsdbSnapshot snapshot = loaded.snapshot()) {
+          try (Shard loaded = BenchShard.open(directory);
+              ShardSnapshot snapshot = loaded.snapshot()) {
             if (!Arrays.equals(snapshot.stateHash(), hash)) {
               throw new IllegalStateException("another state hash than before");
             }

@@ -1,6 +1,6 @@
 package io.rafttsdb.bench;
 
-import io.rafttsdb.storage.file.LocalDisk;
+import io.rafttsdb.raft.log.DurableFiles;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.net.URI;
@@ -42,7 +42,7 @@ final class RunningContender implements AutoCloseable {
   static RunningContender start(Contender contender, Path parent)
       throws IOException, InterruptedException {
     Path home = parent.resolve(contender.name().replace(' ', '-'));
-    new LocalDisk().delete(home);
+    DurableFiles.delete(home);
     Files.createDirectories(home);
     RunningContender running = new RunningContender(contender, home, freePort());
     try {

@@ -8,10 +8,9 @@ import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.raft.SnapshotInstaller.StateReplacement;
 import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.storage.Shard;
-import io.rafttsdb.storage.TsdbSnapshot;
+import io.rafttsdb.storage.ShardSnapshot;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.shard.ShardDirectory;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -79,7 +78,7 @@ final class ConsistencyCheck {
   private final AtomicReference<Status> status;
   private final RaftGroupClient raft;
   private final RaftGroupAdmin membership;
-  private final ShardDirectory storage;
+  private final Shard storage;
   private final UlidSource names;
   private final StateReplacement replacement;
   private final long intervalNanos;
@@ -112,8 +111,7 @@ final class ConsistencyCheck {
 
   /** This node's hashes, for the other members. Thread-safe. */
   ConsistencyReport report() {
-    long applied =
-        storage.shard().publishedIndex(); // read first: all Freeze entries up to it were offered
+    long applied = storage.publishedIndex(); // read first: all Freeze entries up to it were offered
     long settled = hashes.isIdle() ? applied : -1;
     return new ConsistencyReport(applied, settled, hashes.known());
   }
@@ -149,7 +147,7 @@ final class ConsistencyCheck {
     }
     proposeNanos = now + intervalNanos;
     List<StateHash> known = hashes.known();
-    if (!known.isEmpty() && known.getLast().index() == storage.shard().publishedIndex()) {
+    if (!known.isEmpty() && known.getLast().index() == storage.publishedIndex()) {
       return; // nothing was applied since
     }
     var _ =
@@ -220,8 +218,8 @@ final class ConsistencyCheck {
         if (wrong.contains(self.id())) {
           majority = byApplied(reports, right);
           status.set(Status.DIVERGED);
-          storage.served.withholdSnapshots();
-          storage.taker.end();
+          storage.servedFiles().withholdSnapshots();
+          storage.snapshots().end();
         } else {
           agreedIndex = own.index();
           status.set(Status.CONSISTENT);
@@ -283,7 +281,7 @@ final class ConsistencyCheck {
    */
   static final class StateHashes {
 
-    private record Waiting(Ulid name, TsdbSnapshot snapshot, Runnable afterwards) {}
+    private record Waiting(Ulid name, ShardSnapshot snapshot, Runnable afterwards) {}
 
     private final AtomicReference<@Nullable Waiting> waiting = new AtomicReference<>();
     private volatile boolean hashing;
@@ -300,7 +298,7 @@ final class ConsistencyCheck {
     /** Apply thread, between two entries: takes a snapshot, unless the state is skipped. */
     void offer(Ulid name, Shard tsdb) {
       if (isFree()) {
-        TsdbSnapshot snapshot = tsdb.snapshot();
+        ShardSnapshot snapshot = tsdb.snapshot();
         put(new Waiting(name, snapshot, snapshot::close));
       }
     }
@@ -308,7 +306,7 @@ final class ConsistencyCheck {
     /**
      * Apply thread: offers a shared snapshot; {@code afterwards} runs once it is hashed or skipped.
      */
-    void offer(Ulid name, TsdbSnapshot snapshot, Runnable afterwards) {
+    void offer(Ulid name, ShardSnapshot snapshot, Runnable afterwards) {
       if (isFree()) {
         put(new Waiting(name, snapshot, afterwards));
       } else {
@@ -350,7 +348,7 @@ final class ConsistencyCheck {
 
     private Optional<StateHash> hash(Waiting next) {
       long start = System.nanoTime();
-      TsdbSnapshot snapshot = next.snapshot;
+      ShardSnapshot snapshot = next.snapshot;
       try {
         StateHash hash =
             new StateHash(snapshot.index(), next.name, Digest.of(snapshot.stateHash()));

@@ -8,7 +8,7 @@ import io.rafttsdb.raft.log.CommittedEntries;
 import io.rafttsdb.raft.log.DirectoryRefused.DamagedLog;
 import io.rafttsdb.raft.log.LogContents;
 import io.rafttsdb.storage.Shard;
-import io.rafttsdb.storage.snapshot.SnapshotDirectory.SoundSnapshots;
+import io.rafttsdb.storage.ShardRecovery;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -22,12 +22,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * A read-only view of a stopped replica's state: the newest valid snapshot and the log after it.
  *
- * @param snapshots the valid ones, newest first
  * @param log how far the log is readable beyond the newest snapshot
  * @param mark null if it is missing or damaged
  */
 record OfflineReplica(
-    Path logDirectory, SoundSnapshots snapshots, LogContents log, @Nullable CommitMark mark) {
+    Path logDirectory, ShardRecovery.Source storage, LogContents log, @Nullable CommitMark mark) {
 
   /** Entries between flushes of full chunks, so that only open chunks stay in memory. */
   private static final int FLUSH_ENTRIES = 256;
@@ -36,12 +35,12 @@ record OfflineReplica(
   private static final int PROGRESS_ENTRIES = 10_000;
 
   static OfflineReplica of(Path directory, UUID clusterId) throws IOException {
-    SoundSnapshots snapshots = SoundSnapshots.of(directory.resolve("snapshots"), clusterId);
+    ShardRecovery.Source storage = Shard.inspect(directory, clusterId);
     Path log = PreparedShard.logDirectory(directory, clusterId);
-    TermIndex start = startOf(snapshots);
+    TermIndex start = startOf(storage);
     LogContents contents =
         LogContents.read(log, start.getTerm(), start.getIndex(), RatisProperties.ENTRY_BYTES_MAX);
-    return new OfflineReplica(log, snapshots, contents, mark(directory));
+    return new OfflineReplica(log, storage, contents, mark(directory));
   }
 
   private static @Nullable CommitMark mark(Path directory) throws IOException {
@@ -52,18 +51,15 @@ record OfflineReplica(
     }
   }
 
-  private static TermIndex startOf(SoundSnapshots snapshots) {
-    return snapshots.list().stream()
-        .findFirst()
-        .map(found -> TermIndex.valueOf(found.manifest().term(), found.manifest().index()))
-        .orElse(TermIndex.INITIAL_VALUE);
+  private static TermIndex startOf(ShardRecovery.Source storage) {
+    return storage.newest().map(TsdbStateMachine::entryOf).orElse(TermIndex.INITIAL_VALUE);
   }
 
   /** Describes the unreadable entries that were or may have been committed, a line per loss. */
   List<String> losses() {
     List<String> losses = new ArrayList<>(log.losses(mark));
-    if (snapshots.list().isEmpty()) {
-      losses.addAll(0, snapshots.damaged());
+    if (storage.newest().isEmpty()) {
+      losses.addAll(0, storage.damaged());
     }
     return losses;
   }
@@ -71,7 +67,7 @@ record OfflineReplica(
   /** Entries that can be read and are not known to be committed. */
   long uncertainEntries() {
     CommitMark known = mark;
-    long committed = Math.max(known == null ? -1 : known.index(), startOf(snapshots).getIndex());
+    long committed = Math.max(known == null ? -1 : known.index(), startOf(storage).getIndex());
     return Math.max(0, log.lastIndex() - committed);
   }
 
@@ -81,7 +77,7 @@ record OfflineReplica(
     CommitMark end = new CommitMark(log.lastTerm(), log.lastIndex());
     try (CommittedEntries entries =
         CommittedEntries.open(
-            logDirectory, startOf(snapshots).getIndex(), end, RatisProperties.ENTRY_BYTES_MAX)) {
+            logDirectory, startOf(storage).getIndex(), end, RatisProperties.ENTRY_BYTES_MAX)) {
       for (LogEntryProto entry = entries.next(); entry != null; entry = entries.next()) {
         long index = entry.getIndex();
         if (entry.hasStateMachineLogEntry()) {

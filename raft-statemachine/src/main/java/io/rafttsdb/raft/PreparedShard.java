@@ -14,9 +14,9 @@ import io.rafttsdb.raft.log.DirectoryLock;
 import io.rafttsdb.raft.log.DirectoryOwner.FileAccess;
 import io.rafttsdb.raft.log.DirectoryRefused;
 import io.rafttsdb.raft.log.LogCheck;
+import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.SnapshotTaker;
 import io.rafttsdb.storage.model.ClusterVersions;
-import io.rafttsdb.storage.shard.ShardDirectory;
-import io.rafttsdb.storage.shard.SnapshotTaker;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The parts of a shard's replica that exist before Ratis runs it. Its directory is locked, checked,
- * repaired and loaded: what {@link ShardDirectory} has, a lock, the commit mark, and in {@code
+ * repaired and loaded: what the {@link Shard} has, a lock, the commit mark, and in {@code
  * raft/<group id>/current/} Ratis's log, term and vote.
  */
 final class PreparedShard {
@@ -47,7 +47,7 @@ final class PreparedShard {
   final UlidSource names;
   final FaultHandler fatal;
   private final DirectoryLock lock;
-  final ShardDirectory storage;
+  final Shard storage;
   final CommitMark mark; // as found at the start
   final LogCheck.Checked log;
   final AtomicReference<ConsistencyCheck.Status> consistency =
@@ -75,14 +75,14 @@ final class PreparedShard {
     this.lock = DirectoryLock.take(directory);
     try {
       FileAccess.check(directory, config.groupId());
-      this.storage = ShardDirectory.open(storageSetup());
+      this.storage = Shard.open(storageSetup());
     } catch (IOException | DirectoryRefused | RuntimeException | Error e) {
       lock.close();
       throw e;
     }
     try {
       Path logDirectory = logDirectory(directory, config.groupId());
-      long start = storage.loaded.index();
+      long start = storage.publishedIndex();
       Optional<CommitMark> found = CommitMark.read(directory);
       this.mark = found.orElse(CommitMark.NONE);
       this.log = LogCheck.run(logDirectory, found.orElse(null), start, ENTRY_BYTES_MAX);
@@ -91,7 +91,7 @@ final class PreparedShard {
         mark.write(directory);
       }
       this.installer =
-          new SnapshotInstaller(config, storage.pull, setup.source(), () -> peers.get(), fatal);
+          new SnapshotInstaller(config, storage, setup.source(), () -> peers.get(), fatal);
       this.snapshotRequests = new SnapshotRequests(hashes, storage, config.policy());
       this.machine =
           new TsdbStateMachine(
@@ -104,7 +104,7 @@ final class PreparedShard {
     }
   }
 
-  private ShardDirectory.Setup storageSetup() {
+  private Shard.Setup storageSetup() {
     ReplicaLimits limits = config.limits();
     Thread.Builder snapshotThread =
         Thread.ofPlatform()
@@ -112,15 +112,14 @@ final class PreparedShard {
             .daemon()
             .uncaughtExceptionHandler(
                 (failed, error) -> fatal.fatal("writing a snapshot failed", error));
-    return new ShardDirectory.Setup(
+    return new Shard.Setup(
         config.directory(),
         config.groupId(),
-        config.shard(),
         config.threadName(),
         setup.room(),
         OpenFiles::isWant,
         () -> setup.source().of(peers.get()),
-        config.policy().bytesPerSecond(),
+        config.policy(),
         limits.pullBytesPerSecond(),
         new SnapshotTaker.Schedule(
             limits.snapshotLogBytes(),
@@ -162,9 +161,7 @@ final class PreparedShard {
    * version here comes from the snapshot and the replay, so it may be too low but never too high.
    */
   boolean mayHaveGrantedALease() {
-    return log.hasTakenPart()
-        && !isAlone()
-        && storage.shard().clusterVersion() < ClusterVersions.NO_LEASES;
+    return log.hasTakenPart() && !isAlone() && storage.clusterVersion() < ClusterVersions.NO_LEASES;
   }
 
   RaftGroupId groupId() {

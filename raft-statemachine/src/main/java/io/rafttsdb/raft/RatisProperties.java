@@ -1,6 +1,6 @@
 package io.rafttsdb.raft;
 
-import io.rafttsdb.storage.shard.SnapshotTaker;
+import io.rafttsdb.storage.SnapshotTaker;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -4,7 +4,6 @@ import io.rafttsdb.raft.RaftNode.FaultHandler;
 import io.rafttsdb.raft.log.CommitMark;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.model.DiskRoom;
-import io.rafttsdb.storage.shard.ShardDirectory;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
@@ -35,7 +34,6 @@ final class ReplicaMaintenance implements AutoCloseable {
 
   private final RaftGroupClient raft;
   private final Shard shard;
-  private final ShardDirectory storage;
   private final DiskRoom room;
   private final ReadBarrier barrier;
   private final FaultHandler fatal;
@@ -54,8 +52,7 @@ final class ReplicaMaintenance implements AutoCloseable {
   ReplicaMaintenance(
       PreparedShard prepared, RaftGroupClient raft, ReadBarrier barrier, ShardSettings settings) {
     this.raft = raft;
-    this.storage = prepared.storage;
-    this.shard = storage.shard();
+    this.shard = prepared.storage;
     this.room = prepared.setup.room();
     this.barrier = barrier;
     this.fatal = prepared.fatal;
@@ -108,9 +105,8 @@ final class ReplicaMaintenance implements AutoCloseable {
       settings.check(ready);
       probe();
       keepMark();
-      storage.served.pins().expire();
       sweep();
-      if (storage.taker.isDue(shard.publishedIndex())) {
+      if (shard.snapshots().isDue(shard.publishedIndex())) {
         var _ =
             raft.requestSnapshot()
                 .whenComplete((reply, error) -> {
@@ -143,10 +139,7 @@ final class ReplicaMaintenance implements AutoCloseable {
   /** A failure only leaves files around for longer. */
   private void sweep() {
     try {
-      storage.sweeper.sweep(shard);
-      if (room.bytes() <= 0) {
-        storage.taker.giveRoom();
-      }
+      shard.blocks().sweep();
     } catch (IOException e) {
       LOG.warn("blocks that are not needed any more could not be removed", e);
     }

@@ -3,11 +3,10 @@ package io.rafttsdb.raft;
 import io.rafttsdb.raft.ConsistencyCheck.StateHashes;
 import io.rafttsdb.raft.ReplicaMetrics.ReplicaMetric.Kind;
 import io.rafttsdb.raft.duty.LeaderDuties;
+import io.rafttsdb.storage.BlockWork;
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.SnapshotTaker;
 import io.rafttsdb.storage.manifest.ManifestPart;
-import io.rafttsdb.storage.shard.BlockKeeper.BlockCounts;
-import io.rafttsdb.storage.shard.ShardDirectory;
-import io.rafttsdb.storage.shard.SnapshotTaker;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -76,37 +75,38 @@ public final class ReplicaMetrics {
     counter("metadata_refused_total", "Metadata without room.", counts.metadataRefused::sum);
   }
 
-  private void addSnapshots(ShardDirectory storage, SnapshotInstaller installer) {
-    SnapshotTaker taker = storage.taker;
-    counter("snapshots_taken_total", "Snapshots written.", taker.taken::sum);
-    counter("snapshots_failed_total", "Snapshots that failed.", taker.failed::sum);
+  private void addSnapshots(Shard shard, SnapshotInstaller installer) {
+    SnapshotTaker taker = shard.snapshots();
+    BlockWork work = shard.blocks();
+    counter("snapshots_taken_total", "Snapshots written.", () -> taker.stats().taken());
+    counter("snapshots_failed_total", "Snapshots that failed.", () -> taker.stats().failed());
     counter(
         "snapshots_uncovered_total",
         "Snapshots not made for want of a block and of what stands in for it.",
-        taker.uncovered::sum);
-    gauge("snapshot_freeze_seconds", "Pause of the last one.", taker::freezeSeconds);
-    gauge("snapshot_write_seconds", "Duration of the last one.", taker::writeSeconds);
-    gauge("snapshot_log_bytes", "Log applied since the last one.", taker::logBytes);
+        () -> taker.stats().uncovered());
+    gauge("snapshot_freeze_seconds", "Pause of the last one.", () -> taker.stats().freezeSeconds());
+    gauge(
+        "snapshot_write_seconds", "Duration of the last one.", () -> taker.stats().writeSeconds());
+    gauge("snapshot_log_bytes", "Log applied since the last one.", () -> taker.stats().logBytes());
     counter("snapshots_installed_total", "Snapshots received.", installer.installed::sum);
     counter("snapshot_installs_failed_total", "Failed receptions.", installer.failed::sum);
     counter(
         "snapshot_install_skipped_bytes_total",
         "Bytes of blocks that a reception did not have to pull.",
-        storage.pull.skippedBytes::sum);
-    counter("pulled_bytes_total", "Bytes pulled from nodes.", storage.files.pulledBytes::sum);
-    counter("blocks_pulled_total", "Blocks pulled from nodes.", storage.blocks.pulled::sum);
+        () -> work.stats().skippedBytes());
+    counter("pulled_bytes_total", "Bytes pulled from nodes.", () -> work.stats().pulledBytes());
+    counter("blocks_pulled_total", "Blocks pulled from nodes.", () -> work.stats().pulled());
     counter(
         "blocks_pulled_wrong_total",
         "Blocks pulled with wrong bytes.",
-        storage.blocks.wrongBytes::sum);
-    counter("blocks_swept_total", "Blocks removed.", storage.sweeper.swept::sum);
-    gauge("snapshot_pins", "Snapshots kept for other nodes.", storage.served.pins()::count);
+        () -> work.stats().pulledWrong());
+    counter("blocks_swept_total", "Blocks removed.", () -> work.stats().swept());
+    gauge("snapshot_pins", "Snapshots kept for other nodes.", shard.servedFiles()::pinCount);
   }
 
-  private void addBlocks(ShardDirectory storage, LeaderDuties leader) {
-    Shard shard = storage.shard();
+  private void addBlocks(Shard shard, LeaderDuties leader) {
     Supplier<Stream<ManifestPart>> parts = () -> shard.manifest().parts().stream();
-    BlockCounts counts = storage.keeper.counts;
+    BlockWork work = shard.blocks();
     gauge(
         "blocks",
         "Blocks that the shard has.",
@@ -116,19 +116,20 @@ public final class ReplicaMetrics {
     gauge(
         "blocks_present",
         "Those that this node has.",
-        () -> parts.get().map(ManifestPart::ulid).filter(storage::has).count());
+        () -> parts.get().map(ManifestPart::ulid).filter(work::has).count());
     gauge(
         "blocks_pending",
         "Blocks that a majority has yet to build.",
         () -> shard.manifest().pendingBlocks().size());
     gauge("deletes_borne", "Deletes that a block bears.", () -> shard.manifest().deletes().size());
-    counter("blocks_built_total", "Blocks built here.", counts.built::sum);
-    counter("blocks_built_bytes_total", "Bytes of them.", counts.builtBytes::sum);
-    counter("blocks_fetched_total", "Blocks got from another node.", counts.fetched::sum);
-    counter("blocks_failures_total", "Work on blocks that failed.", counts.failed::sum);
-    counter("blocks_differing_total", "Blocks unlike the majority's.", counts.differing::sum);
-    counter("blocks_damaged_total", "Damaged blocks set aside.", counts.quarantined::sum);
-    counter("blocks_scrubbed_total", "Blocks read again.", storage.scrubber.scrubbed::sum);
+    counter("blocks_built_total", "Blocks built here.", () -> work.stats().built());
+    counter("blocks_built_bytes_total", "Bytes of them.", () -> work.stats().builtBytes());
+    counter("blocks_fetched_total", "Blocks got from another node.", () -> work.stats().fetched());
+    counter("blocks_failures_total", "Work on blocks that failed.", () -> work.stats().failed());
+    counter(
+        "blocks_differing_total", "Blocks unlike the majority's.", () -> work.stats().differing());
+    counter("blocks_damaged_total", "Damaged blocks set aside.", () -> work.stats().quarantined());
+    counter("blocks_scrubbed_total", "Blocks read again.", () -> work.stats().scrubbed());
     gauge("blocks_split", "Blocks without a majority.", leader::splitBlocks);
     gauge(
         "retention_held_back",

@@ -5,12 +5,13 @@ import io.rafttsdb.raft.log.CommitMark;
 import io.rafttsdb.raft.log.DirectoryLock;
 import io.rafttsdb.raft.log.DirectoryRefused;
 import io.rafttsdb.raft.log.DirectoryRefused.LossNotAccepted;
+import io.rafttsdb.raft.log.DurableFiles;
 import io.rafttsdb.raft.log.LogContents.HardState;
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.ShardRecovery;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.shard.ShardRecovery;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -101,7 +102,7 @@ public final class ReplicaRecovery {
     } finally {
       if (!isDone) {
         for (Path made : to) {
-          ShardRecovery.delete(made);
+          DurableFiles.delete(made);
         }
       }
     }
@@ -127,8 +128,7 @@ public final class ReplicaRecovery {
         if (!losses.isEmpty() && !acceptLoss) {
           throw notAccepted(losses);
         }
-        try (ShardRecovery storage =
-            new ShardRecovery(from, survivor.snapshots().list(), to, progress)) {
+        try (ShardRecovery storage = survivor.storage().recoverInto(to, progress)) {
           return recover(survivor, storage, new ArrayList<>(losses));
         }
       }

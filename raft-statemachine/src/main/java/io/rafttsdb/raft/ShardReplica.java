@@ -10,7 +10,11 @@ import io.rafttsdb.raft.ReplicaMetrics.ReplicaMetric;
 import io.rafttsdb.raft.duty.LeaderDuties;
 import io.rafttsdb.raft.duty.VersionDuty;
 import io.rafttsdb.raft.log.LogCheck;
+import io.rafttsdb.storage.BlockWork.ScrubReport;
+import io.rafttsdb.storage.ServedFiles;
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
+import io.rafttsdb.storage.SnapshotTaker.Position;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.model.AppendResult;
 import io.rafttsdb.storage.model.Matcher;
@@ -19,12 +23,6 @@ import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Settings.SettingsChange;
 import io.rafttsdb.storage.model.Transaction;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.shard.BlockImports;
-import io.rafttsdb.storage.shard.BlockScrubber.ScrubReport;
-import io.rafttsdb.storage.shard.ServedFiles;
-import io.rafttsdb.storage.shard.ShardDirectory;
-import io.rafttsdb.storage.snapshot.BackupDirectory.ShardBackup.BackupBlock;
-import io.rafttsdb.storage.snapshot.SnapshotManifest;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -65,7 +63,7 @@ public final class ShardReplica implements AutoCloseable {
   private final RaftNode node;
   private final PreparedShard prepared;
   private final FaultHandler fatal;
-  private final ShardDirectory storage;
+  private final Shard storage;
   private final RaftGroupClient raft;
   private final RaftGroupAdmin membership;
   private final WriteBatcher batcher;
@@ -94,7 +92,8 @@ public final class ShardReplica implements AutoCloseable {
     this.storage = prepared.storage;
     this.raft = new RaftGroupClient(server, prepared);
     this.membership = new RaftGroupAdmin(raft.division());
-    storage.taker.setMembers(membership.present().all().stream().map(Member::description).toList());
+    List<Member> members = membership.present().all();
+    storage.snapshots().setMembers(members.stream().map(Member::description).toList());
     this.batcher =
         new WriteBatcher(
             config.threadName(),
@@ -102,27 +101,19 @@ public final class ShardReplica implements AutoCloseable {
             config.limits().waitingBytesMax(),
             (thread, error) -> fatal.fatal("no entries can be submitted any more", error));
     this.barrier = new ReadBarrier(raft::barrier);
-    this.version = new VersionDuty(storage.shard(), raft, System::nanoTime);
+    this.version = new VersionDuty(storage, raft, System::nanoTime);
     this.settings = new ShardSettings(prepared, raft, version::isSettled);
     this.maintenance = new ReplicaMaintenance(prepared, raft, barrier, settings);
     this.stallDetector = new StallDetector(raft::progress, membership::handOver);
-    this.leaderDuties =
-        new LeaderDuties(
-            storage.shard(),
-            storage.tombstones,
-            storage.keeper,
-            raft,
-            config.policy(),
-            prepared.names,
-            System::nanoTime);
+    this.leaderDuties = new LeaderDuties(storage, raft, prepared.names, System::nanoTime);
     this.check = new ConsistencyCheck(prepared, raft, membership);
     this.metrics = ReplicaMetrics.of(prepared, batcher, leaderDuties, check, raft.division());
     this.stallChecks = prepared.task("watch", StallDetector.INTERVAL, stallDetector::check);
-    this.scrubbing = prepared.task("scrub", SCRUB_PAUSE, storage.scrubber::step);
+    this.scrubbing = prepared.task("scrub", SCRUB_PAUSE, storage.blocks()::scrub);
     this.tasks = tasks();
     prepared.peers = raft::otherMembers;
     long lastIndex = raft.lastLogIndex();
-    storage.sweeper.replayTo(lastIndex);
+    storage.blocks().replayTo(lastIndex);
     prepared.snapshotRequests.replayTo(lastIndex);
   }
 
@@ -130,10 +121,10 @@ public final class ShardReplica implements AutoCloseable {
   private List<PeriodicTask> tasks() {
     PeriodicTask checks = prepared.task("check", CHECK_PAUSE, check::round);
     PeriodicTask versions = prepared.task("version", VERSION_PAUSE, this::raiseVersion);
-    PeriodicTask keeping = prepared.task("blocks", BLOCKS_PAUSE, storage.keeper::step);
+    PeriodicTask keeping = prepared.task("blocks", BLOCKS_PAUSE, storage.blocks()::keep);
     PeriodicTask leading = prepared.task("leader", BLOCKS_PAUSE, this::leaderRound);
     prepared.hashes.wakes(checks::wake);
-    storage.watchReads(keeping::wake);
+    storage.blocks().watchReads(keeping::wake);
     prepared.wake =
         () -> {
           versions.wake();
@@ -194,7 +185,7 @@ public final class ShardReplica implements AutoCloseable {
       Unavailable failure;
       try {
         barrier.join().get(Math.max(0, deadline - System.nanoTime()), TimeUnit.NANOSECONDS);
-        return storage().publishedIndex();
+        return storage.publishedIndex();
       } catch (TimeoutException e) {
         throw new Unavailable("no majority confirmed the read in time", Outcome.NOT_STORED, e);
       } catch (ExecutionException e) {
@@ -211,7 +202,7 @@ public final class ShardReplica implements AutoCloseable {
   }
 
   public Shard storage() {
-    return storage.shard();
+    return storage;
   }
 
   public ReplicaStatus status() {
@@ -225,8 +216,8 @@ public final class ShardReplica implements AutoCloseable {
         info.getCurrentTerm(),
         leader(),
         running ? division.getRaftLog().getLastCommittedIndex() : -1,
-        storage().publishedIndex(),
-        storage.snapshots.newest().map(SnapshotManifest::index).orElse(-1L),
+        storage.publishedIndex(),
+        storage.snapshots().newest().map(Position::index).orElse(-1L),
         reason.isEmpty(),
         reason,
         fatal.hasLogFailed(),
@@ -252,7 +243,7 @@ public final class ShardReplica implements AutoCloseable {
     if (!stallDetector.reason().isEmpty()) {
       return stallDetector.reason();
     }
-    if (storage().settings() == null) {
+    if (storage.settings() == null) {
       return "waiting for the first settings";
     }
     return maintenance.isReady() ? "" : "waiting for a leader, and for the log to be applied";
@@ -286,7 +277,7 @@ public final class ShardReplica implements AutoCloseable {
 
   /** The pending blocks built here; a block is committed once a majority reports the same facts. */
   public Map<Ulid, BlockFacts> builtBlocks() {
-    return storage.keeper.pendingFacts();
+    return storage.blocks().pendingFacts();
   }
 
   /** This node's state hashes at the most recent Freeze entries, for the other members. */
@@ -296,13 +287,13 @@ public final class ShardReplica implements AutoCloseable {
 
   /** Starts a scrub; {@link ScrubReport#done} reaches the returned number when it has finished. */
   public long scrubNow() {
-    long number = storage.scrubber.ask();
+    long number = storage.blocks().requestScrub();
     scrubbing.wake();
     return number;
   }
 
   public ScrubReport scrubReport() {
-    return storage.scrubber.report();
+    return storage.blocks().scrubReport();
   }
 
   /** Index at which a majority was last found to have this node's state; -1 before that. */
@@ -325,7 +316,7 @@ public final class ShardReplica implements AutoCloseable {
   }
 
   public boolean hasBlock(Ulid ulid) {
-    return storage.has(ulid);
+    return storage.blocks().has(ulid);
   }
 
   /** Deletes the samples in [minMs, maxMs] of the series that match all matchers (at least one). */
@@ -352,7 +343,7 @@ public final class ShardReplica implements AutoCloseable {
 
   /** Whether this shard has settings, or may have its first ones. */
   boolean mayBegin() {
-    return storage().settings() != null || version.isSettled();
+    return storage.settings() != null || version.isSettled();
   }
 
   /** Requests a snapshot at the entry that {@link #freeze} will append. One request at a time. */
@@ -366,10 +357,6 @@ public final class ShardReplica implements AutoCloseable {
 
   public CompletableFuture<CommandResult> freeze(Ulid name) {
     return propose(new LogCommand.Freeze(name));
-  }
-
-  public BlockImports imports() {
-    return storage.imports;
   }
 
   public RemoteShard on(Member peer) {
@@ -427,7 +414,7 @@ public final class ShardReplica implements AutoCloseable {
   }
 
   public ServedFiles servedFiles() {
-    return storage.served;
+    return storage.servedFiles();
   }
 
   public RaftGroupAdmin membership() {

@@ -36,7 +36,7 @@ final class ShardSettings {
 
   ShardSettings(PreparedShard prepared, RaftGroupClient raft, BooleanSupplier mayBegin) {
     this.prepared = prepared;
-    this.storage = prepared.storage.shard();
+    this.storage = prepared.storage;
     this.raft = raft;
     this.mayBegin = mayBegin;
   }

@@ -1,9 +1,8 @@
 package io.rafttsdb.raft;
 
 import io.rafttsdb.raft.RaftNode.FaultHandler;
-import io.rafttsdb.storage.shard.LoadedSnapshot;
-import io.rafttsdb.storage.shard.ShardDirectory;
-import io.rafttsdb.storage.shard.SnapshotPull;
+import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.SnapshotTaker.Position;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -28,12 +27,12 @@ final class SnapshotInstaller {
   private static final Duration BACK_OFF_MIN = Duration.ofSeconds(1);
   private static final Duration BACK_OFF_MAX = Duration.ofSeconds(30);
 
-  private final SnapshotPull pull;
+  private final Shard shard;
   private final SnapshotSource source;
   private final Supplier<List<Member>> peers;
   private final String threadName;
   private final FaultHandler fatal;
-  private volatile @Nullable LoadedSnapshot loaded;
+  private volatile Shard.@Nullable Pulled loaded;
   private volatile @Nullable Thread puller; // null when its work is done
   private volatile String leaderId = ""; // of the last pull
   private volatile CountDownLatch leaderChange = new CountDownLatch(1); // since the last pull began
@@ -44,11 +43,11 @@ final class SnapshotInstaller {
 
   SnapshotInstaller(
       ReplicaConfig config,
-      SnapshotPull pull,
+      Shard shard,
       SnapshotSource source,
       Supplier<List<Member>> peers,
       FaultHandler fatal) {
-    this.pull = pull;
+    this.shard = shard;
     this.source = source;
     this.peers = peers;
     this.fatal = fatal;
@@ -92,12 +91,11 @@ final class SnapshotInstaller {
       if (leader == null) {
         throw new IOException("the leader has no known address");
       }
-      LoadedSnapshot state =
-          pull.pull(source.of(leader), source.of(blockPeers(leader)), firstIndex);
+      Shard.Pulled state = shard.pull(source.of(leader), source.of(blockPeers(leader)), firstIndex);
       loaded = state;
       installed.increment();
       failuresInRow = 0;
-      return TsdbStateMachine.entryOf(state);
+      return TsdbStateMachine.entryOf(state.position());
     } catch (IOException e) {
       failed.increment();
       Duration wait = backOff();
@@ -146,8 +144,8 @@ final class SnapshotInstaller {
   }
 
   /** Takes the state loaded by the last pull; null if there is none. */
-  @Nullable LoadedSnapshot takeLoaded() {
-    LoadedSnapshot state = loaded;
+  Shard.@Nullable Pulled takeLoaded() {
+    Shard.Pulled state = loaded;
     loaded = null;
     return state;
   }
@@ -177,11 +175,11 @@ final class SnapshotInstaller {
   static final class StateReplacement {
     private static final Logger LOG = LoggerFactory.getLogger(StateReplacement.class);
 
-    private final ShardDirectory storage;
+    private final Shard storage;
     private final RaftGroupClient raft;
     private final SnapshotSource source;
     private final Duration retry; // of a step that failed
-    private @Nullable TermIndex pulled;
+    private @Nullable Position pulled;
     private long notBeforeNanos = System.nanoTime();
 
     StateReplacement(PreparedShard prepared, RaftGroupClient raft, Duration retry) {
@@ -197,13 +195,13 @@ final class SnapshotInstaller {
         return false;
       }
       try {
-        TermIndex snapshot = pulled;
+        Position snapshot = pulled;
         if (snapshot == null) {
           snapshot = pullFrom(majority);
           pulled = snapshot;
         }
-        if (raft.hasForced(snapshot)) {
-          storage.snapshots.deleteOthers(snapshot.getTerm(), snapshot.getIndex());
+        if (raft.hasForced(TsdbStateMachine.entryOf(snapshot))) {
+          storage.snapshots().keepOnly(snapshot);
           return true;
         }
       } catch (IOException e) {
@@ -213,14 +211,14 @@ final class SnapshotInstaller {
       return false;
     }
 
-    private TermIndex pullFrom(List<Member> majority) throws IOException, InterruptedException {
+    private Position pullFrom(List<Member> majority) throws IOException, InterruptedException {
       IOException failure = new IOException("no node of the majority is known");
       for (Member member : majority) {
         try {
-          LoadedSnapshot state =
-              storage.pull.pull(source.of(member), source.of(majority), raft.firstLogIndex());
-          state.shard().close(); // the next start loads it again, and then the log
-          return TsdbStateMachine.entryOf(state);
+          Shard.Pulled state =
+              storage.pull(source.of(member), source.of(majority), raft.firstLogIndex());
+          state.close(); // the next start loads it again, and then the log
+          return state.position();
         } catch (IOException e) {
           e.addSuppressed(failure);
           failure = e;

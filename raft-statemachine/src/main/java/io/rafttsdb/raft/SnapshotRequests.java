@@ -1,13 +1,12 @@
 package io.rafttsdb.raft;
 
 import io.rafttsdb.raft.ConsistencyCheck.StateHashes;
+import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.ShardSnapshot;
+import io.rafttsdb.storage.ShardSnapshot.ShardBackup;
 import io.rafttsdb.storage.model.BlockPolicy;
+import io.rafttsdb.storage.model.RateLimiter;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.shard.RateLimiter.DiskRateLimiter;
-import io.rafttsdb.storage.shard.ShardDirectory;
-import io.rafttsdb.storage.shard.ShardSnapshot;
-import io.rafttsdb.storage.snapshot.BackupDirectory.ShardBackup;
-import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -17,8 +16,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Takes a snapshot of this replica's state right after a Freeze entry, for the consistency check
@@ -26,24 +23,26 @@ import org.slf4j.LoggerFactory;
  * nobody waits for them.
  */
 public final class SnapshotRequests {
-  private static final Logger LOG = LoggerFactory.getLogger(SnapshotRequests.class);
 
   private final StateHashes hashes;
-  private final ShardDirectory storage;
-  private final DiskRateLimiter limiter; // of writing backups
+  private final Shard storage;
+  private final RateLimiter writing; // of backups
+  private final RateLimiter reading;
   private volatile long replayTo = Long.MAX_VALUE;
   private volatile @Nullable Ticket ticket;
 
-  SnapshotRequests(StateHashes hashes, ShardDirectory storage, BlockPolicy policy) {
+  SnapshotRequests(StateHashes hashes, Shard storage, BlockPolicy policy) {
     this.hashes = hashes;
     this.storage = storage;
-    this.limiter = new DiskRateLimiter(policy.bytesPerSecond(), System::nanoTime);
+    this.writing = new RateLimiter(policy.bytesPerSecond(), System::nanoTime);
+    this.reading = new RateLimiter(policy.bytesPerSecond(), System::nanoTime);
   }
 
   /** A claim on the snapshot at a future Freeze entry; closing it releases the snapshot. */
-  public final class Ticket implements Closeable {
+  public final class Ticket implements AutoCloseable {
     private final Ulid name;
     private final CompletableFuture<ShardSnapshot> snapshot = new CompletableFuture<>();
+    private volatile long term; // of the entry; set before the snapshot
 
     private Ticket(Ulid name) {
       this.name = name;
@@ -65,13 +64,11 @@ public final class SnapshotRequests {
     /** Writes the state, after {@link #await}, as {@link ShardSnapshot#writeBackup} does. */
     public ShardBackup write(Path directory, Optional<Ulid> headName)
         throws IOException, InterruptedException {
-      return snapshot
-          .join()
-          .writeBackup(ShardDirectory.DISK, directory, headName, limiter, limiter::beforeRead);
+      return snapshot.join().writeBackup(term, directory, headName, writing, reading);
     }
 
     @Override
-    public void close() throws IOException {
+    public void close() {
       ticket = null;
       if (!snapshot.cancel(false)) {
         snapshot.join().close();
@@ -101,20 +98,21 @@ public final class SnapshotRequests {
     }
     Ticket requested = ticket;
     if (requested != null && requested.name.equals(name)) {
-      ShardSnapshot snapshot = storage.snapshot(term, index);
-      hashes.offer(name, snapshot.tsdb(), () -> complete(requested, snapshot));
+      if (storage.publishedIndex() != index) {
+        throw new IllegalStateException(
+            "shard after entry " + storage.publishedIndex() + ", state machine after " + index);
+      }
+      requested.term = term;
+      ShardSnapshot snapshot = storage.snapshotForBackup();
+      hashes.offer(name, snapshot, () -> complete(requested, snapshot));
     } else {
-      hashes.offer(name, storage.shard());
+      hashes.offer(name, storage);
     }
   }
 
   private static void complete(Ticket requested, ShardSnapshot snapshot) {
     if (!requested.snapshot.complete(snapshot)) {
-      try {
-        snapshot.close();
-      } catch (IOException e) {
-        LOG.warn("blocks that nothing needs any more could not be removed", e);
-      }
+      snapshot.close();
     }
   }
 }

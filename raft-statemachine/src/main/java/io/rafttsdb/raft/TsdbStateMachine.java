@@ -9,11 +9,9 @@ import io.rafttsdb.raft.RaftNode.FaultHandler;
 import io.rafttsdb.raft.WriteBatcher.RaftEntry;
 import io.rafttsdb.raft.log.CommittedEntries;
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.SnapshotTaker;
+import io.rafttsdb.storage.SnapshotTaker.Position;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.shard.LoadedSnapshot;
-import io.rafttsdb.storage.shard.ShardDirectory;
-import io.rafttsdb.storage.shard.SnapshotTaker;
-import io.rafttsdb.storage.snapshot.SnapshotDirectory;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -54,7 +52,6 @@ final class TsdbStateMachine extends BaseStateMachine {
       CompletableFuture.completedFuture(Message.valueOf(ByteString.EMPTY));
 
   private final CommandApplier applier;
-  private final ShardDirectory storage;
   private final SnapshotTaker taker;
   private final SnapshotInstaller installer;
   private final SnapshotStorage snapshots;
@@ -74,22 +71,22 @@ final class TsdbStateMachine extends BaseStateMachine {
 
   /** {@code leaderChanged} is called on a Ratis thread when this node or another begins to lead. */
   TsdbStateMachine(
-      ShardDirectory storage,
+      Shard shard,
       CommandApplier applier,
       SnapshotInstaller installer,
       SnapshotRequests snapshotRequests,
       FaultHandler fatal,
       Runnable leaderChanged) {
-    this.storage = storage;
-    this.shard = storage.shard();
+    this.shard = shard;
     this.applier = applier;
-    this.taker = storage.taker;
+    this.taker = shard.snapshots();
     this.installer = installer;
-    this.snapshots = new SnapshotStorage(storage.snapshots);
+    this.snapshots = new SnapshotStorage(taker);
     this.snapshotRequests = snapshotRequests;
     this.fatal = fatal;
     this.leaderChanged = leaderChanged;
-    setLastAppliedTermIndex(entryOf(storage.loaded));
+    setLastAppliedTermIndex(
+        entryOf(taker.newest().orElse(new Position(0, Shard.NOTHING_PUBLISHED))));
   }
 
   /** Starts replaying the known committed entries; call before Ratis gets this state machine. */
@@ -109,7 +106,7 @@ final class TsdbStateMachine extends BaseStateMachine {
     }
   }
 
-  static TermIndex entryOf(LoadedSnapshot snapshot) {
+  static TermIndex entryOf(Position snapshot) {
     return TermIndex.valueOf(snapshot.term(), snapshot.index());
   }
 
@@ -138,13 +135,13 @@ final class TsdbStateMachine extends BaseStateMachine {
     getLifeCycle().transition(LifeCycle.State.STARTING);
     endReplay();
     replay = null;
-    LoadedSnapshot state = installer.takeLoaded();
+    Shard.Pulled state = installer.takeLoaded();
     if (state == null) {
       fatal.fatal("Ratis wants a received snapshot, but there is none", null);
       throw new IllegalStateException("no received snapshot");
     }
-    setLastAppliedTermIndex(entryOf(state));
-    storage.install(state);
+    setLastAppliedTermIndex(entryOf(state.position()));
+    shard.install(state);
     getLifeCycle().transition(LifeCycle.State.RUNNING);
   }
 
@@ -326,7 +323,7 @@ final class TsdbStateMachine extends BaseStateMachine {
   }
 
   /** Shows Ratis which snapshot is the newest; it neither writes nor deletes nor sends any. */
-  record SnapshotStorage(SnapshotDirectory snapshots) implements StateMachineStorage {
+  record SnapshotStorage(SnapshotTaker snapshots) implements StateMachineStorage {
 
     private record NewestSnapshot(TermIndex last) implements SnapshotInfo {
       @Override
@@ -345,10 +342,7 @@ final class TsdbStateMachine extends BaseStateMachine {
 
     @Override
     public @Nullable SnapshotInfo getLatestSnapshot() {
-      return snapshots
-          .newest()
-          .map(manifest -> new NewestSnapshot(TermIndex.valueOf(manifest.term(), manifest.index())))
-          .orElse(null);
+      return snapshots.newest().map(newest -> new NewestSnapshot(entryOf(newest))).orElse(null);
     }
 
     @Override

@@ -15,6 +15,7 @@ import io.rafttsdb.storage.model.SeriesView;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
 import java.lang.ref.WeakReference;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -223,7 +224,9 @@ class BlocksInstallTest {
             .resolve("blocks")
             .resolve(part.ulid().toString())
             .resolve("index");
-    SnapshotStartTest.flip(index, 2);
+    byte[] bytes = Files.readAllBytes(index);
+    bytes[2] ^= 1; // its magic
+    Files.write(index, bytes);
 
     ShardReplica back = cluster.start(behind);
     assertSame(back);

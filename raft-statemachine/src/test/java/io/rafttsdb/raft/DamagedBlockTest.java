@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.rafttsdb.storage.ShardInternals;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.QueryFailure.MissingBlock;
@@ -87,7 +88,7 @@ class DamagedBlockTest {
               .isEqualTo(metric(replica, "blocks"))
               .isPositive();
           assertThat(metric(replica, "blocks_pending")).isZero();
-          assertThat(replica.storage().immutableHeads())
+          assertThat(ShardInternals.state(replica.storage()).published().parts())
               .as("the oldest is read from its block")
               .noneMatch(part -> part.range().ulid().equals(oldest(replica).ulid()));
         });

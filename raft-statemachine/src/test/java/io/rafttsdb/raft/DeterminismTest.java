@@ -6,6 +6,11 @@ import io.rafttsdb.command.CommandCodec;
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.raft.CommandApplier.AppliedEntry;
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.ShardInternals;
+import io.rafttsdb.storage.file.Disk.DiskFile;
+import io.rafttsdb.storage.file.LocalDisk;
+import io.rafttsdb.storage.head.HeadSnapshot;
+import io.rafttsdb.storage.head.ImageWriter;
 import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.Exemplar;
 import io.rafttsdb.storage.model.IngestSettings;
@@ -17,10 +22,15 @@ import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleBatch.Sender;
 import io.rafttsdb.storage.model.Samples;
 import io.rafttsdb.storage.model.Settings;
+import io.rafttsdb.storage.shard.ShardState;
+import io.rafttsdb.storage.shard.part.Blocks;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 import java.util.stream.LongStream;
@@ -60,12 +70,12 @@ class DeterminismTest {
       AppliedEntry expected = applier.apply(steady, i, CommandCodec.decode(entry));
       assertThat(applier.apply(restarting, i, CommandCodec.decode(entry))).isEqualTo(expected);
       if (random.nextInt(20) == 0) {
-        byte[] hash = restarting.snapshot().writeTo(image);
+        byte[] hash = writeImage(restarting, image);
         assertThat(hash).isEqualTo(steady.snapshot().stateHash());
         imageEnd = i + 1;
       }
       if (imageEnd > 0 && random.nextInt(25) == 0) {
-        restarting = Shard.load(image);
+        restarting = new Shard(ShardState.load(image, Blocks.NONE));
         assertThat(restarting.publishedIndex()).isEqualTo(imageEnd - 1);
         for (int replayed = imageEnd; replayed <= i; replayed++) {
           applier.apply(restarting, replayed, CommandCodec.decode(log.get(replayed)));
@@ -82,6 +92,15 @@ class DeterminismTest {
         .isEqualTo(steady.exemplars(List.of(List.of()), Long.MIN_VALUE, Long.MAX_VALUE));
     if (seed >= 0 && seed < SEEDS_FIXED) {
       assertThat(steady.cutUpToMs()).isGreaterThan(TestCluster.START_MS);
+    }
+  }
+
+  /** Returns the state hash. */
+  private static byte[] writeImage(Shard shard, Path file) throws IOException {
+    Files.deleteIfExists(file);
+    try (HeadSnapshot head = ShardInternals.state(shard).head().snapshot();
+        DiskFile image = new LocalDisk().create(file)) {
+      return ImageWriter.write(head, image, Set.of());
     }
   }
 

@@ -5,18 +5,23 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.command.LogCommand.CommandResult;
+import io.rafttsdb.storage.BlockImport;
+import io.rafttsdb.storage.BlockImport.Rewritten;
+import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.ShardSnapshot;
+import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
+import io.rafttsdb.storage.ShardSnapshot.ShardBackup;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.model.BlockLabels;
+import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
+import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;
 import io.rafttsdb.storage.model.SeriesView;
+import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.shard.BlockImports.Rewritten;
-import io.rafttsdb.storage.shard.ForeignBlock;
-import io.rafttsdb.storage.snapshot.BackupDirectory.ShardBackup;
-import io.rafttsdb.storage.snapshot.BackupDirectory.ShardBackup.BackupBlock;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,9 +40,9 @@ import org.junit.jupiter.api.io.TempDir;
 /** Blocks of another shard come into three replicas, and a state of these goes out. */
 class ImportClusterTest {
   private static final int BLOCKS = 3;
-  private static final long END_MS =
-      TestCluster.START_MS / BlockShard.RANGE_MS * BlockShard.RANGE_MS
-          + BLOCKS * BlockShard.RANGE_MS;
+  private static final long RANGE_MS = Settings.BLOCK_RANGE_DEFAULT_MS;
+  private static final long BASE_MS = TestCluster.START_MS / RANGE_MS * RANGE_MS;
+  private static final long END_MS = BASE_MS + BLOCKS * RANGE_MS;
 
   @TempDir private Path root;
   private Path foreign;
@@ -45,12 +50,10 @@ class ImportClusterTest {
 
   @BeforeEach
   void start() throws Exception {
-    try (BlockShard shard = BlockShard.open(root.resolve("foreign"))) {
-      for (int i = 0; i < BLOCKS; i++) {
-        Ulid _ = shard.block(i);
-      }
+    foreign = Files.createDirectory(root.resolve("foreign"));
+    for (int i = 0; i < BLOCKS; i++) {
+      writeForeignBlock(i);
     }
-    foreign = root.resolve("foreign").resolve("blocks");
     cluster = new TestCluster(root.resolve("cluster"), 3);
     cluster.startAll().awaitReady();
   }
@@ -61,8 +64,28 @@ class ImportClusterTest {
     assertThat(cluster.failures).isEmpty();
   }
 
+  private static Ulid ulid(int number) {
+    return new Ulid(7, number);
+  }
+
+  /** Ten samples, from the first to the last moment of a block range. */
+  private void writeForeignBlock(int number) throws Exception {
+    SampleBatch.Builder batch = new SampleBatch.Builder().series(Labels.of("__name__", "a"));
+    for (int i = 0; i < 10; i++) {
+      batch.sample(BASE_MS + number * RANGE_MS + i * (RANGE_MS - 1) / 9, i);
+    }
+    try (Shard shard = new Shard()) {
+      shard.configure(TestCluster.SETTINGS);
+      var _ = shard.append(batch.build());
+      shard.publish(0);
+      try (ShardSnapshot snapshot = shard.snapshot()) {
+        assertThat(snapshot.writeBlocks(foreign, ulid(number))).containsExactly(ulid(number));
+      }
+    }
+  }
+
   private Path foreignBlock(int number) {
-    return foreign.resolve(BlockShard.ulid(number).toString());
+    return foreign.resolve(ulid(number).toString());
   }
 
   private static CommandResult result(CompletableFuture<CommandResult> future)
@@ -86,9 +109,13 @@ class ImportClusterTest {
   }
 
   private static Rewritten rewrite(ShardReplica replica, Path block) throws Exception {
-    try (ForeignBlock opened = ForeignBlock.open(block, BlockLabels.NONE, 1)) {
-      return replica.imports().rewrite(opened);
+    try (BlockImport begun = begin(replica, block)) {
+      return begun.rewrite(0);
     }
+  }
+
+  private static BlockImport begin(ShardReplica replica, Path block) throws IOException {
+    return Shard.beginImport(block, BlockLabels.NONE, List.of(replica.storage()));
   }
 
   private static BackupBlock fail() {
@@ -117,11 +144,13 @@ class ImportClusterTest {
     BackupBlock block = rewritten(here, 0);
     cluster
         .replica(other)
-        .imports()
+        .storage()
+        .blocks()
         .stage(block.ulid(), block.facts(), cluster.replica(other).on(here.self()));
     cluster
         .replica(other)
-        .imports()
+        .storage()
+        .blocks()
         .stage(block.ulid(), block.facts(), cluster.replica(other).on(here.self())); // again
     assertThat(cluster.replica(other).hasBlock(block.ulid())).isTrue();
     assertThat(samples(here)).isZero();
@@ -144,7 +173,8 @@ class ImportClusterTest {
                     .importBlock(
                         new BackupBlock(block.ulid(), block.minMs(), block.endMs(), wrong))))
         .isInstanceOf(CommandResult.Refused.class);
-    assertThatThrownBy(() -> here.imports().stage(block.ulid(), wrong, here.on(here.self())))
+    assertThatThrownBy(
+            () -> here.storage().blocks().stage(block.ulid(), wrong, here.on(here.self())))
         .isInstanceOf(IOException.class);
     cluster.assertEqualStates();
   }
@@ -154,9 +184,12 @@ class ImportClusterTest {
     restore();
     ShardReplica here = cluster.leader();
     BackupBlock kept = rewritten(here, 0);
-    BackupBlock givenUp = rewritten(here, 1);
-    assertThat(here.hasBlock(givenUp.ulid())).isTrue();
-    here.imports().release(givenUp.ulid());
+    BackupBlock givenUp;
+    try (BlockImport begun = begin(here, foreignBlock(1))) {
+      givenUp = begun.rewrite(0) instanceof Rewritten.Staged(var block) ? block : fail();
+      assertThat(here.hasBlock(givenUp.ulid())).isTrue();
+      begun.release();
+    }
     await().atMost(TestCluster.PATIENCE).until(() -> !here.hasBlock(givenUp.ulid()));
     assertThat(here.hasBlock(kept.ulid())).isTrue();
     assertThat(rewritten(here, 1)).isEqualTo(givenUp); // the same bytes again
@@ -170,11 +203,13 @@ class ImportClusterTest {
     BackupBlock block = rewritten(cluster.replica(lost), 2);
     cluster
         .leader()
-        .imports()
+        .storage()
+        .blocks()
         .stage(block.ulid(), block.facts(), cluster.leader().on(cluster.members.get(lost)));
     cluster
         .replica(other)
-        .imports()
+        .storage()
+        .blocks()
         .stage(block.ulid(), block.facts(), cluster.replica(other).on(cluster.members.get(lost)));
     cluster.stop(lost);
     cluster.start(lost);
@@ -197,7 +232,7 @@ class ImportClusterTest {
     Files.write(chunks, bytes);
     ShardReplica here = cluster.leader();
     assertThatThrownBy(() -> rewrite(here, foreignBlock(0))).isInstanceOf(IOException.class);
-    assertThat(here.hasBlock(BlockShard.ulid(0))).isFalse();
+    assertThat(here.hasBlock(ulid(0))).isFalse();
     assertThatThrownBy(() -> rewrite(here, foreign)).isInstanceOf(IOException.class);
   }
 

@@ -1,9 +1,9 @@
 package io.rafttsdb.raft;
 
+import io.rafttsdb.storage.ServedFiles;
 import io.rafttsdb.storage.model.BlockFile;
 import io.rafttsdb.storage.model.RemoteShard;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.shard.ServedFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.Channels;
@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** Asks nodes of this process, without a network. */
-class PeersInProcess implements SnapshotSource {
+final class PeersInProcess implements SnapshotSource {
 
   /** Finds a node. */
   @FunctionalInterface
@@ -31,7 +31,7 @@ class PeersInProcess implements SnapshotSource {
     return new Peer(peer);
   }
 
-  class Peer implements RemoteShard {
+  private final class Peer implements RemoteShard {
     private final Member peer;
 
     Peer(Member peer) {

@@ -2,6 +2,7 @@ package io.rafttsdb.raft;
 
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.ShardInternals;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.manifest.Manifest;
@@ -107,7 +108,7 @@ final class RandomPlans {
   private static List<ImmutableHeadRange> ranges(RandomGenerator random, Shard tsdb) {
     Settings settings = tsdb.settings();
     List<ImmutableHeadRange> ranges = new ArrayList<>();
-    for (long fromMs : tsdb.outOfOrderRanges()) {
+    for (long fromMs : ShardInternals.state(tsdb).published().outOfOrderRanges()) {
       if (settings != null && random.nextBoolean()) {
         long upToMs = fromMs + settings.blockRangeMs();
         ranges.add(

@@ -5,7 +5,6 @@ import io.rafttsdb.storage.file.Disk.DiskFile;
 import io.rafttsdb.storage.file.LocalDisk;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
-import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -105,7 +104,6 @@ final class SimulatedDisk implements Disk {
   private Path contents;
   private Node tree = Node.directory();
   private final List<Change> changes = new ArrayList<>();
-  private final Set<Path> undeletable = new HashSet<>();
   private int generation;
   private int contentCount;
   private int stepsLeft = Integer.MAX_VALUE;
@@ -129,10 +127,6 @@ final class SimulatedDisk implements Disk {
   /** Lets it take so many steps more; each one after that fails. */
   void stopAfter(int steps) {
     stepsLeft = steps;
-  }
-
-  void refuseToDelete(Path path) {
-    undeletable.add(path);
   }
 
   boolean isStopped() {
@@ -264,9 +258,6 @@ final class SimulatedDisk implements Disk {
 
   @Override
   public void delete(Path path) throws IOException {
-    if (undeletable.contains(path)) {
-      throw new AccessDeniedException(path.toString());
-    }
     step();
     if (!Files.exists(path)) {
       return;

@@ -5,7 +5,7 @@ import io.rafttsdb.command.CommandCodec.UnknownFormat;
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.raft.CommandApplier.AppliedEntry;
 import io.rafttsdb.storage.Shard;
-import io.rafttsdb.storage.TsdbSnapshot;
+import io.rafttsdb.storage.ShardSnapshot;
 import io.rafttsdb.storage.model.Labels;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -32,7 +32,7 @@ final class SimulatedHistory {
   /** A hash that can be compared. */
   record Digest(long high, long low) {
     static Digest of(Shard tsdb) {
-      try (TsdbSnapshot snapshot = tsdb.snapshot()) {
+      try (ShardSnapshot snapshot = tsdb.snapshot()) {
         var bytes = java.nio.ByteBuffer.wrap(snapshot.stateHash());
         return new Digest(bytes.getLong(), bytes.getLong());
       }

@@ -6,7 +6,9 @@ import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.raft.CommandApplier.AppliedEntry;
 import io.rafttsdb.raft.ReplicaConfig.FirstRole;
+import io.rafttsdb.storage.BlockWork;
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.ShardInternals;
 import io.rafttsdb.storage.block.BlockVerifier;
 import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.manifest.BlockFacts;
@@ -15,6 +17,7 @@ import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.Settings.SettingsChange;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.storage.shard.ShardState;
 import io.rafttsdb.storage.shard.part.BlockFiles;
 import io.rafttsdb.storage.snapshot.SnapshotDirectory;
 import io.rafttsdb.storage.snapshot.SnapshotManifest;
@@ -182,7 +185,7 @@ final class SimulatedNode implements SimulatedProcess.Surroundings, AutoCloseabl
     AppliedEntry result = process.apply(index, entry);
     if (mutant() == Mutant.FORGETS_WHAT_OTHERS_HAVE
         && command instanceof LogCommand.BlockBuilt(Ulid ulid, BlockFacts facts)) {
-      tsdb().forget(ulid);
+      ShardInternals.state(tsdb()).head().forget(ulid);
     }
     return result;
   }
@@ -208,9 +211,9 @@ final class SimulatedNode implements SimulatedProcess.Surroundings, AutoCloseabl
 
   void writeSnapshot() {
     if (process.isWritingSnapshot()) {
-      long before = process.taker.taken.sum();
+      long before = tsdb().snapshots().stats().taken();
       process.writeSnapshot();
-      if (process.taker.taken.sum() > before) {
+      if (tsdb().snapshots().stats().taken() > before) {
         shard.count("snapshot");
       }
     }
@@ -249,9 +252,14 @@ final class SimulatedNode implements SimulatedProcess.Surroundings, AutoCloseabl
   }
 
   void work() throws IOException {
+    BlockWork blocks = tsdb().blocks();
+    long before = blocks.stats().fetched();
     busy(() -> {
-      boolean _ = process.keeper.step();
+      boolean _ = blocks.keep();
     });
+    if (blocks.stats().fetched() > before) {
+      shard.count("block fetched");
+    }
     if (mutant() == Mutant.DROPS_SOURCES_EARLY) {
       for (OrderedCompaction each : tsdb().manifest().compactions()) {
         if (process.store.has(each.result())) {
@@ -264,20 +272,20 @@ final class SimulatedNode implements SimulatedProcess.Surroundings, AutoCloseabl
   }
 
   void scrub() throws InterruptedException {
-    boolean _ = process.scrubber.step();
+    boolean _ = tsdb().blocks().scrub();
   }
 
   /** Reads all blocks through. */
   void scrubAll() throws InterruptedException {
-    while (process.scrubber.step()) {
+    while (tsdb().blocks().scrub()) {
       // the next one
     }
   }
 
   void sweep() throws IOException {
-    long before = process.sweeper.swept.sum();
-    process.sweeper.sweep(process.tsdb());
-    if (process.sweeper.swept.sum() > before) {
+    long before = tsdb().blocks().stats().swept();
+    tsdb().blocks().sweep();
+    if (tsdb().blocks().stats().swept() > before) {
       shard.count("block swept");
     }
   }
@@ -431,7 +439,7 @@ final class SimulatedNode implements SimulatedProcess.Surroundings, AutoCloseabl
     if (kept.size() < 2 || kept.get(1).index() + 1 < logStart) {
       return;
     }
-    flip(process.snapshots.pathOf(kept.getFirst()).resolve(SnapshotManifest.IMAGE_NAME));
+    flip(process.snapshots.pathOf(kept.getFirst()).resolve(ShardState.IMAGE_NAME));
     shard.count("snapshot damaged");
     restart();
   }
@@ -521,7 +529,7 @@ final class SimulatedNode implements SimulatedProcess.Surroundings, AutoCloseabl
     for (Member peer : peers()) {
       Optional<SimulatedNode> other = shard.reachable(this, peer);
       if (other.isPresent() && random.nextInt(4) > 0) {
-        reports.add(new HashMap<>(other.get().process.keeper.pendingFacts()));
+        reports.add(new HashMap<>(other.get().tsdb().blocks().pendingFacts()));
       }
     }
     return reports;

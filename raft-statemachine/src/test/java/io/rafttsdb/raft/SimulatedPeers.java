@@ -1,9 +1,9 @@
 package io.rafttsdb.raft;
 
+import io.rafttsdb.storage.ServedFiles;
 import io.rafttsdb.storage.model.BlockFile;
 import io.rafttsdb.storage.model.RemoteShard;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.shard.ServedFiles;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -31,8 +31,8 @@ final class SimulatedPeers implements SnapshotSource {
     return shard
         .reachable(self, member)
         .orElseThrow(() -> new IOException(member.name() + " does not answer"))
-        .process()
-        .served;
+        .tsdb()
+        .servedFiles();
   }
 
   private void pass(String what) throws IOException, InterruptedException {

@@ -3,6 +3,7 @@ package io.rafttsdb.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.ShardInternals;
 import io.rafttsdb.storage.model.CorruptFile;
 import io.rafttsdb.storage.model.Exemplar.SelectedExemplars;
 import io.rafttsdb.storage.model.Labels;
@@ -53,7 +54,9 @@ final class SimulationChecks {
           tsdb,
           tsdb.publishedIndex(),
           node.process().store.names(),
-          tsdb.immutableHeads().stream().map(part -> part.range().ulid()).toList(),
+          ShardInternals.state(tsdb).published().parts().stream()
+              .map(part -> part.range().ulid())
+              .toList(),
           node.flushed());
     }
   }

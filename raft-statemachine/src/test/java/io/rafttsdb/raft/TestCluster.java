@@ -7,7 +7,8 @@ import io.rafttsdb.raft.RaftNode.ShardSetup;
 import io.rafttsdb.raft.ReplicaConfig.FirstRole;
 import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.raft.log.DirectoryRefused;
-import io.rafttsdb.storage.TsdbSnapshot;
+import io.rafttsdb.storage.ServedFiles;
+import io.rafttsdb.storage.ShardSnapshot;
 import io.rafttsdb.storage.model.AppendResult;
 import io.rafttsdb.storage.model.BlockPolicy;
 import io.rafttsdb.storage.model.ClusterVersions;
@@ -15,7 +16,6 @@ import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Settings.SettingsChange;
-import io.rafttsdb.storage.shard.ServedFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -300,7 +300,7 @@ final class TestCluster implements AutoCloseable {
 
   /** No entry may be under way: only the apply thread may freeze. */
   static String stateHash(ShardReplica replica) {
-    try (TsdbSnapshot snapshot = replica.storage().snapshot()) {
+    try (ShardSnapshot snapshot = replica.storage().snapshot()) {
       return HexFormat.of().formatHex(snapshot.stateHash());
     }
   }

@@ -1,12 +1,8 @@
 package io.rafttsdb.storage;
 
-import io.rafttsdb.storage.file.Disk;
+import io.rafttsdb.storage.SnapshotTaker.Position;
 import io.rafttsdb.storage.file.LocalDisk;
-import io.rafttsdb.storage.head.ChunkStore;
 import io.rafttsdb.storage.head.Head;
-import io.rafttsdb.storage.head.HeadQuerier;
-import io.rafttsdb.storage.head.ImageReader;
-import io.rafttsdb.storage.head.ImmutableHead;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange;
@@ -14,8 +10,10 @@ import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Accepted;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Refused;
 import io.rafttsdb.storage.manifest.ManifestPart.Origin;
 import io.rafttsdb.storage.model.AppendResult;
-import io.rafttsdb.storage.model.CorruptFile;
+import io.rafttsdb.storage.model.BlockLabels;
+import io.rafttsdb.storage.model.BlockPolicy;
 import io.rafttsdb.storage.model.CutResult;
+import io.rafttsdb.storage.model.DiskRoom;
 import io.rafttsdb.storage.model.Exemplar.SelectedExemplars;
 import io.rafttsdb.storage.model.HeadStats;
 import io.rafttsdb.storage.model.HeadStats.AttachmentStats;
@@ -27,6 +25,7 @@ import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.MetricMetadata.SelectedMetadata;
 import io.rafttsdb.storage.model.QueryFailure.LimitExceeded;
 import io.rafttsdb.storage.model.QueryFailure.QueryOvertaken;
+import io.rafttsdb.storage.model.RemoteShard;
 import io.rafttsdb.storage.model.Replica;
 import io.rafttsdb.storage.model.Replica.ReplicaStats;
 import io.rafttsdb.storage.model.Replica.ReplicaVerdict;
@@ -38,19 +37,31 @@ import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Transaction;
 import io.rafttsdb.storage.model.Transaction.KeyValue;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.storage.shard.ForeignBlock;
+import io.rafttsdb.storage.shard.ShardState;
 import io.rafttsdb.storage.shard.part.Blocks;
+import io.rafttsdb.storage.snapshot.LoadedSnapshot;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The storage of one shard. Its state is a function of the log entries applied: settings, batches,
  * cuts and deletions, in order. A snapshot of another node replaces all of it at once ({@link
  * #install}); callers keep using the same object.
+ *
+ * <p>It starts no background work itself. Its owner runs the steps of {@link #blocks} and {@link
+ * #snapshots}, and gives it the network and the clock in a {@link Setup}.
  *
  * <p>One thread, the apply thread, calls {@link #configure}, {@link #raiseTo}, {@link #append},
  * {@link #commit}, {@link #cut}, {@link #cutOutOfOrder}, {@link #delete}, {@link #built}, {@link
@@ -67,73 +78,83 @@ public final class Shard implements Closeable {
 
   public static final long NOTHING_PUBLISHED = Head.NOTHING_PUBLISHED;
 
-  private final Disk disk;
-  private volatile State state;
+  private static final String IN_MEMORY = "this shard has no directory";
 
-  /** What {@link #install} replaces as a unit. Each call uses one instance throughout. */
-  private record State(Head head, HeadQuerier reader, ShardQuerier queries) {
-    static State of(Head head, Blocks blocks) {
-      HeadQuerier reader = new HeadQuerier(head);
-      return new State(head, reader, new ShardQuerier(reader, blocks));
-    }
-  }
-
-  /** Keeps everything in memory. An empty shard stores nothing before {@link #configure}. */
-  public Shard() {
-    this(Blocks.NONE);
-  }
-
-  /** An empty shard that keeps the Head in memory and reads older data from the given blocks. */
-  public Shard(Blocks blocks) {
-    this(new Head(), blocks, new LocalDisk());
-  }
-
-  private Shard(Head head, Blocks blocks, Disk disk) {
-    this.state = State.of(head, blocks);
-    this.disk = disk;
-  }
-
-  public static Shard empty(ChunksHead chunks) throws IOException {
-    return empty(chunks, Blocks.NONE);
-  }
-
-  /** An empty shard that flushes full chunks to disk. */
-  public static Shard empty(ChunksHead chunks, Blocks blocks) throws IOException {
-    return new Shard(new Head(chunks.empty()), blocks, chunks.disk());
-  }
-
-  public static Shard load(Path imageFile) throws IOException {
-    return load(imageFile, Blocks.NONE);
-  }
-
-  /** Loads an image written by {@link TsdbSnapshot#writeTo}; all but the blocks stays in memory. */
-  public static Shard load(Path imageFile, Blocks blocks) throws IOException {
-    return new Shard(ImageReader.read(imageFile), blocks, new LocalDisk());
-  }
-
-  public static Shard load(Path snapshot, ChunksHead chunks) throws IOException {
-    return load(snapshot, chunks, Blocks.NONE);
-  }
+  final ShardState state;
+  private final @Nullable ShardDirectory directory;
+  private final @Nullable BlockWork blocks;
 
   /**
-   * Loads a directory written by {@link TsdbSnapshot#writeSnapshot}, or one with only an image from
-   * {@link TsdbSnapshot#writeTo}. The snapshot's files stay; its chunk files are hard-linked. On
-   * {@link CorruptFile} the snapshot is damaged: fetch another.
+   * What a shard needs from its owner.
+   *
+   * @param path an existing directory for this shard's exclusive use
+   * @param id of its Raft group, which its snapshots must name
+   * @param threadName prefix of its threads' names
+   * @param room disk space available for anything but the log
+   * @param isOutOfFiles whether a failure is for want of file descriptors, and so no damage
+   * @param peers the other nodes that have the shard, at the moment of the call
+   * @param policy this shard's share of the node's limits
+   * @param snapshotWriter writes snapshots, one at a time
    */
-  public static Shard load(Path snapshot, ChunksHead chunks, Blocks blocks) throws IOException {
-    ChunkStore store = chunks.restored(snapshot.resolve(TsdbSnapshot.CHUNKS_NAME));
-    try {
-      Head head = ImageReader.read(snapshot.resolve(TsdbSnapshot.IMAGE_NAME), store);
-      return new Shard(head, blocks, chunks.disk());
-    } catch (Throwable e) {
-      store.close();
-      throw e;
-    }
+  public record Setup(
+      Path path,
+      UUID id,
+      String threadName,
+      DiskRoom room,
+      Predicate<IOException> isOutOfFiles,
+      Supplier<List<RemoteShard>> peers,
+      BlockPolicy policy,
+      long pulledBytesPerSecond,
+      SnapshotTaker.Schedule schedule,
+      List<String> members,
+      Executor snapshotWriter,
+      LongSupplier nanoTime) {}
+
+  /** An empty shard in memory, without blocks. It stores nothing before {@link #configure}. */
+  public Shard() {
+    this(ShardState.empty(Blocks.NONE));
   }
+
+  /** A shard without a directory, and so without background work: for recovery and tests. */
+  public Shard(ShardState state) {
+    this.state = state;
+    this.directory = null;
+    this.blocks = null;
+  }
+
+  Shard(ShardDirectory directory) {
+    this.state = directory.state;
+    this.directory = directory;
+    this.blocks = new BlockWork(directory);
+  }
+
+  /** Opens the blocks, and loads the newest usable snapshot. Damaged files are not fatal. */
+  public static Shard open(Setup setup) throws IOException {
+    return new Shard(ShardDirectory.open(setup));
+  }
+
+  /** Reads the directory of a stopped shard, to build a new one from what is left of it. */
+  public static ShardRecovery.Source inspect(Path directory, UUID id) throws IOException {
+    return new ShardRecovery.Source(directory, id);
+  }
+
+  /** Opens a block of another system, to be split among all shards of a node, given in order. */
+  public static BlockImport beginImport(Path block, BlockLabels labels, List<Shard> shards)
+      throws IOException {
+    List<ShardDirectory> directories = shards.stream().map(Shard::directory).toList();
+    return new BlockImport(ForeignBlock.open(block, labels, shards.size()), directories);
+  }
+
+  /** A directory for what {@link ShardSnapshot#writeBackup} writes of a node's shards. */
+  public static BackupDirectory backups(Path root) {
+    return new BackupDirectory(root, new LocalDisk());
+  }
+
+  // ---- apply
 
   /** Applies settings. Returns false if they would change the block range, which is set once. */
   public boolean configure(Settings settings) {
-    return state.head.configure(settings);
+    return state.head().configure(settings);
   }
 
   /**
@@ -141,7 +162,7 @@ public final class Shard implements Closeable {
    * current version plus one, because members are checked one version at a time.
    */
   public boolean raiseTo(int clusterVersion) {
-    return state.head.raiseTo(clusterVersion);
+    return state.head().raiseTo(clusterVersion);
   }
 
   /**
@@ -176,7 +197,7 @@ public final class Shard implements Closeable {
    * <p>Nothing is stored if there are no settings or the batch has an unknown ref.
    */
   public AppendResult append(SampleBatch batch) {
-    return state.head.append(batch);
+    return state.head().append(batch);
   }
 
   /**
@@ -184,12 +205,12 @@ public final class Shard implements Closeable {
    * would be exceeded. The samples are validated one by one, as in {@link #append}.
    */
   public Transaction.Outcome commit(Transaction transaction) {
-    return state.head.commit(transaction);
+    return state.head().commit(transaction);
   }
 
   /**
    * Cuts all samples before a time off the Head, to become block {@code ulid}. Query results do not
-   * change: the immutable head is queried like the Head until {@link #forget}. Afterwards nothing
+   * change: the immutable head is queried like the Head until its block is here. Afterwards nothing
    * before that time is accepted, and series with no samples left lose their refs permanently.
    *
    * <p>Refused without effect unless the time is a multiple of the block range, after the last cut
@@ -199,10 +220,10 @@ public final class Shard implements Closeable {
    * @param upToMs end of the part, exclusive
    */
   public CutResult cut(long upToMs, Ulid ulid) {
-    if (state.head.manifest().isTaken(ulid)) {
+    if (state.head().manifest().isTaken(ulid)) {
       return new CutResult.Refused("the name " + ulid + " is taken");
     }
-    CutResult result = state.head.cut(upToMs, ulid);
+    CutResult result = state.head().cut(upToMs, ulid);
     if (result instanceof CutResult.Done(List<ImmutableHeadRange> done)) {
       done.forEach(range -> enter(range, Origin.HEAD));
     }
@@ -213,17 +234,17 @@ public final class Shard implements Closeable {
    * Cuts off the out-of-order samples of block ranges that were already cut, one new block per
    * range.
    *
-   * <p>Refused without effect unless the ranges are among {@link #outOfOrderRanges}, ascending, one
-   * block range long and end at or before {@link #cutUpToMs}, and neither another out-of-order part
-   * nor an overlapping in-order part is waiting. This keeps in-order samples first in the manifest.
+   * <p>Refused without effect unless the ranges have such samples, are ascending, one block range
+   * long and end at or before {@link #cutUpToMs}, and neither another out-of-order part nor an
+   * overlapping in-order part is waiting. This keeps in-order samples first in the manifest.
    */
   public CutResult cutOutOfOrder(List<ImmutableHeadRange> ranges) {
     for (ImmutableHeadRange range : ranges) {
-      if (state.head.manifest().isTaken(range.ulid())) {
+      if (state.head().manifest().isTaken(range.ulid())) {
         return new CutResult.Refused("the name " + range.ulid() + " is taken");
       }
     }
-    CutResult result = state.head.cutOutOfOrder(ranges);
+    CutResult result = state.head().cutOutOfOrder(ranges);
     if (result instanceof CutResult.Done(List<ImmutableHeadRange> done)) {
       done.forEach(range -> enter(range, Origin.OUT_OF_ORDER));
     }
@@ -232,11 +253,11 @@ public final class Shard implements Closeable {
 
   private void enter(ImmutableHeadRange range, Origin origin) {
     ManifestChange change =
-        state.head.manifest().cut(range.ulid(), origin, range.fromMs(), range.upToMs());
+        state.head().manifest().cut(range.ulid(), origin, range.fromMs(), range.upToMs());
     if (!(change instanceof Accepted(Manifest changed))) {
       throw new IllegalStateException("the Head was cut, and the manifest says " + change);
     }
-    state.head.rearranged(changed);
+    state.head().rearranged(changed);
   }
 
   /**
@@ -245,19 +266,19 @@ public final class Shard implements Closeable {
    * applies it. A repeat of a deleted sample is accepted and stays deleted.
    */
   public ManifestChange delete(List<Matcher> matchers, long minMs, long maxMs) {
-    ManifestChange change = state.head.manifest().delete(matchers, minMs, maxMs);
+    ManifestChange change = state.head().manifest().delete(matchers, minMs, maxMs);
     if (change instanceof Accepted(Manifest changed)) {
-      state.head.delete(matchers, minMs, maxMs);
-      state.head.manifest(changed);
+      state.head().delete(matchers, minMs, maxMs);
+      state.head().manifest(changed);
     }
     return change;
   }
 
   /** Records that a majority of the nodes has built a planned block with identical results. */
   public ManifestChange built(Ulid ulid, BlockFacts facts) {
-    ManifestChange change = rearranged(state.head.manifest().built(ulid, facts));
+    ManifestChange change = rearranged(state.head().manifest().built(ulid, facts));
     if (change instanceof Accepted) {
-      boolean _ = state.head.built(ulid);
+      boolean _ = state.head().built(ulid);
     }
     return change;
   }
@@ -267,11 +288,11 @@ public final class Shard implements Closeable {
    * #built}.
    */
   public ManifestChange compact(Ulid result, List<Ulid> sources) {
-    return rearranged(state.head.manifest().compact(result, sources));
+    return rearranged(state.head().manifest().compact(result, sources));
   }
 
   public ManifestChange drop(List<Ulid> ulids) {
-    return changed(state.head.manifest().drop(ulids));
+    return changed(state.head().manifest().drop(ulids));
   }
 
   /**
@@ -282,7 +303,7 @@ public final class Shard implements Closeable {
    * <p>Refused if another block has the same name. Idempotent.
    */
   public ManifestChange importBlock(Ulid ulid, long minMs, long endMs, BlockFacts facts) {
-    return changed(state.head.manifest().enter(ulid, minMs, endMs, facts));
+    return changed(state.head().manifest().enter(ulid, minMs, endMs, facts));
   }
 
   /**
@@ -297,53 +318,70 @@ public final class Shard implements Closeable {
    */
   public ManifestChange restore(long upToMs, long newestMs) {
     boolean isImported =
-        state.head.cutUpToMs() == Long.MIN_VALUE && !state.head.manifest().parts().isEmpty();
+        state.head().cutUpToMs() == Long.MIN_VALUE && !state.head().manifest().parts().isEmpty();
     String refusal =
         isImported
             ? "expected no blocks, but some were imported"
-            : state.head.cutEmpty(upToMs, newestMs);
+            : state.head().cutEmpty(upToMs, newestMs);
     return refusal == null
-        ? new Accepted(state.head.manifest())
+        ? new Accepted(state.head().manifest())
         : new Refused("this is no place for a backup: " + refusal);
   }
 
   private ManifestChange changed(ManifestChange change) {
-    return taken(change, state.head::manifest);
+    return taken(change, state.head()::manifest);
   }
 
   /** Applies a change that affects no sample, so that cached query results stay valid. */
   private ManifestChange rearranged(ManifestChange change) {
-    return taken(change, state.head::rearranged);
+    return taken(change, state.head()::rearranged);
   }
 
   /** Installs an accepted manifest, and forgets the immutable heads that it no longer lists. */
   private ManifestChange taken(ManifestChange change, Consumer<Manifest> taker) {
     if (change instanceof Accepted(Manifest manifest)) {
-      Set<Ulid> gone = state.head.manifest().blocks();
+      Set<Ulid> gone = state.head().manifest().blocks();
       gone.removeAll(manifest.blocks());
-      gone.forEach(state.head::forget);
+      gone.forEach(state.head()::forget);
       taker.accept(manifest);
     }
     return change;
   }
 
-  /**
-   * Drops an immutable head from memory at the next published entry; does nothing if there is no
-   * such head. Node-local, not replicated: call it once this node has verified the block, forced it
-   * to disk and made it available to queries.
-   */
-  public void forget(Ulid ulid) {
-    state.head.forget(ulid);
-  }
-
   /** Atomically makes all changes since the last entry visible. Indexes must increase. */
   public void publish(long index) {
-    state.head.publish(index);
+    state.head().publish(index);
   }
 
+  // ---- snapshot, install, background work
+
   /** Captures the state after the last published entry. Call only between two entries. */
-  public TsdbSnapshot snapshot() {
-    return new TsdbSnapshot(state.head.snapshot(), disk);
+  public ShardSnapshot snapshot() {
+    return new ShardSnapshot(state, state.queries().blocks());
+  }
+
+  /** As {@link #snapshot}, and keeps the files of the present blocks until it is closed. */
+  public ShardSnapshot snapshotForBackup() {
+    // Hold the blocks first: any block removed in between has already left the manifest.
+    return new ShardSnapshot(state, directory().store.hold());
+  }
+
+  /** The snapshots on disk, from which the shard restarts. */
+  public SnapshotTaker snapshots() {
+    return directory().taker;
+  }
+
+  /** What other nodes get when they {@link #pull} from this one, or fetch a block. */
+  public ServedFiles servedFiles() {
+    return directory().served;
+  }
+
+  public BlockWork blocks() {
+    return Objects.requireNonNull(blocks, IN_MEMORY);
+  }
+
+  ShardDirectory directory() {
+    return Objects.requireNonNull(directory, IN_MEMORY);
   }
 
   /**
@@ -353,38 +391,69 @@ public final class Shard implements Closeable {
    * IOException} no more chunks are flushed, but none is lost.
    */
   public int flushChunks() throws IOException {
-    return state.head.flushChunks();
+    return state.head().flushChunks();
   }
 
   /**
-   * Replaces the state with a loaded snapshot; no entry may be applied meanwhile. Queries that have
-   * captured the old state continue. One that is about to may fail with {@link
-   * io.rafttsdb.storage.model.QueryFailure.EngineClosed} and can be retried.
+   * Downloads, verifies and publishes the newest snapshot of another node, and loads it beside the
+   * present state. After a failure the next call resumes. Calls wait for each other.
    *
-   * @param loaded hands over its state, and must not be used or closed afterwards
+   * @param peers asked for blocks, in this order
+   * @param firstIndex of the log that follows: the snapshot must reach up to the entry before it
    */
-  public void install(Shard loaded) throws IOException {
-    State replaced = state;
-    state = loaded.state;
-    replaced.head.close();
+  public Pulled pull(RemoteShard from, List<RemoteShard> peers, long firstIndex)
+      throws IOException, InterruptedException {
+    return new Pulled(directory().pull.pull(from, peers, firstIndex));
+  }
+
+  /** Another node's state: to be {@linkplain #install installed} or else closed. */
+  public static final class Pulled implements Closeable {
+    private final LoadedSnapshot loaded;
+
+    private Pulled(LoadedSnapshot loaded) {
+      this.loaded = loaded;
+    }
+
+    public Position position() {
+      return new Position(loaded.term(), loaded.index());
+    }
+
+    /** The snapshot stays on disk for the next start. */
+    @Override
+    public void close() throws IOException {
+      loaded.state().close();
+    }
   }
 
   /**
-   * Closes and deletes the head chunk files; the next shard starts from those of a snapshot. Open
-   * query results and snapshots stay readable. Blocks are closed by their owner. Idempotent.
+   * Replaces the state; no entry may be applied meanwhile. Queries that have captured the old state
+   * continue. One that is about to may fail with {@link
+   * io.rafttsdb.storage.model.QueryFailure.EngineClosed} and can be retried.
+   */
+  public void install(Pulled pulled) throws IOException {
+    snapshots().setStart(pulled.loaded.index());
+    directory().pull.install(pulled.loaded);
+  }
+
+  /**
+   * Closes the blocks, and deletes the head chunk files: the next shard starts from those of a
+   * snapshot. Open query results and snapshots stay readable. Idempotent.
    */
   @Override
   public void close() throws IOException {
-    state.head.close();
+    Closeable owned = directory == null ? state : directory;
+    owned.close();
   }
 
+  // ---- select
+
   public long publishedIndex() {
-    return state.reader.publishedIndex();
+    return state.published().publishedIndex();
   }
 
   /** Identifies the state after the last published entry, for {@link #changedFromMs}. */
   public SampleChanges.Mark mark() {
-    return state.reader.mark();
+    return state.published().mark();
   }
 
   /**
@@ -394,11 +463,11 @@ public final class Shard implements Closeable {
    * count as changing everything.
    */
   public long changedFromMs(SampleChanges.Mark since) {
-    return state.reader.changedFromMs(since);
+    return state.published().changedFromMs(since);
   }
 
   public @Nullable Settings settings() {
-    return state.reader.settings();
+    return state.published().settings();
   }
 
   /**
@@ -406,54 +475,49 @@ public final class Shard implements Closeable {
    * io.rafttsdb.storage.model.ClusterVersions#NONE}.
    */
   public int clusterVersion() {
-    return state.reader.clusterVersion();
+    return state.published().clusterVersion();
   }
 
   /** Returns the key-values whose keys start with the prefix, sorted by key. */
   public List<KeyValue> keyValues(String prefix) {
-    return state.head.keyValues(prefix);
+    return state.head().keyValues(prefix);
   }
 
   /** Samples before this time were cut off; {@link Long#MIN_VALUE} before the first cut. */
   public long cutUpToMs() {
-    return state.reader.cutUpToMs();
+    return state.published().cutUpToMs();
   }
 
   /** The immutable heads that have no block in the manifest yet, in cut order. */
   public List<ImmutableHeadRange> waiting() {
-    return state.reader.waiting();
+    return state.published().waiting();
   }
 
   public Manifest manifest() {
-    return state.reader.state().manifest();
+    return state.manifest();
   }
 
-  /** Starts of the block ranges in which the Head has out-of-order samples, ascending. */
-  public List<Long> outOfOrderRanges() {
-    return state.reader.outOfOrderRanges();
-  }
-
-  /** The immutable heads in memory: in-order ones by time, then out-of-order ones in cut order. */
-  public List<ImmutableHead> immutableHeads() {
-    return state.reader.parts();
+  /** Whether samples that were cut off are still in memory. */
+  public boolean hasImmutableHead() {
+    return !state.published().parts().isEmpty();
   }
 
   public LabelCounts labelCounts() {
-    return state.reader.labelCounts();
+    return state.published().labelCounts();
   }
 
   /** Size of the Head, without the immutable heads. */
   public HeadStats stats() {
-    return state.reader.stats();
+    return state.published().stats();
   }
 
   /** A low estimate of the Head's memory on this node, without the immutable heads. */
   public long memoryBytes() {
-    return state.head.memoryBytes();
+    return state.head().memoryBytes();
   }
 
   public AttachmentStats attachmentStats() {
-    return state.reader.attachmentStats();
+    return state.published().attachmentStats();
   }
 
   /**
@@ -461,15 +525,15 @@ public final class Shard implements Closeable {
    * one published state, at least as new as the one that {@link #select} would see.
    */
   public SelectedExemplars exemplars(List<List<Matcher>> selectors, long minMs, long maxMs) {
-    return state.reader.exemplars(selectors, minMs, maxMs);
+    return state.published().exemplars(selectors, minMs, maxMs);
   }
 
   public @Nullable MetricMetadata metadataOf(String family) {
-    return state.reader.metadataOf(family);
+    return state.published().metadataOf(family);
   }
 
   public SelectedMetadata metadata() {
-    return state.reader.metadata();
+    return state.published().metadata();
   }
 
   /**
@@ -481,29 +545,29 @@ public final class Shard implements Closeable {
    * @throws QueryOvertaken if writes overtook the query too often; it may be retried
    */
   public SelectedSeries select(List<Selection> selections, int seriesMax) {
-    return state.queries.select(selections, seriesMax);
+    return state.queries().select(selections, seriesMax);
   }
 
   /** Returns the sorted label sets of the series that {@link #select} would return. */
   public List<Labels> series(List<Selection> selections) {
-    return state.queries.series(selections);
+    return state.queries().series(selections);
   }
 
   /** Returns the label names of the selected series, sorted bytewise. */
   public List<String> labelNames(List<Selection> selections) {
-    return state.queries.labelNames(selections);
+    return state.queries().labelNames(selections);
   }
 
   /** Returns the values of a label in the selected series, sorted bytewise. */
   public List<String> labelValues(String name, List<Selection> selections) {
-    return state.queries.labelValues(name, selections);
+    return state.queries().labelValues(name, selections);
   }
 
   /**
    * Returns the ref of a label set, or {@link SampleBatch#NO_REF}. May see an unpublished entry.
    */
   public long refOf(Labels labels) {
-    return state.head.refOf(labels);
+    return state.head().refOf(labels);
   }
 
   /**
@@ -511,38 +575,38 @@ public final class Shard implements Closeable {
    * ref. May see an unpublished entry.
    */
   public long newestMsOf(long ref) {
-    return state.head.newestMsOf(ref);
+    return state.head().newestMsOf(ref);
   }
 
   /**
    * Predicts the verdict on an HA replica's sample of an existing series; apply decides finally.
    */
   public ReplicaVerdict judge(long ref, Replica replica, long timestampMs) {
-    return state.head.judge(ref, replica, timestampMs);
+    return state.head().judge(ref, replica, timestampMs);
   }
 
   /** How long the owner of a series may be silent before it is late; 0 if there is no owner. */
   public long lateMsOf(long ref) {
-    return state.head.lateMsOf(ref);
+    return state.head().lateMsOf(ref);
   }
 
   /** Whether the newest sample of a series is 0. May see an unpublished entry. */
   public boolean isZero(long ref) {
-    return state.head.isZero(ref);
+    return state.head().isZero(ref);
   }
 
   /** Counts owned series and takeovers per HA replica. Scans all series. */
   public List<ReplicaStats> replicaStats() {
-    return state.head.replicaStats();
+    return state.head().replicaStats();
   }
 
   /** Returns the labels of a series, or null if the ref is unpublished, unknown or dropped. */
   public @Nullable Labels labelsOf(long ref) {
-    return state.head.labelsOf(ref);
+    return state.head().labelsOf(ref);
   }
 
   /** Returns the canonical bytes of each label, not to be modified; null for an unknown ref. */
   public byte @Nullable [][] labelBytesOf(long ref) {
-    return state.head.labelBytesOf(ref);
+    return state.head().labelBytesOf(ref);
   }
 }

@@ -19,6 +19,7 @@ import io.rafttsdb.storage.shard.compact.Compactor;
 import io.rafttsdb.storage.shard.compact.StockPrometheus;
 import io.rafttsdb.storage.shard.part.PartBuilder;
 import io.rafttsdb.storage.shard.part.PartStore;
+import io.rafttsdb.storage.snapshot.BlockExport;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -54,7 +55,7 @@ final class BlockExportTest {
     store = StrictStore.open(blocks);
     builder =
         new PartBuilder(store, new Compactor(new LocalDisk(), blocks, bytes -> {}), bytes -> {});
-    tsdb = new Shard(store);
+    tsdb = Shards.over(store);
     tsdb.configure(new Settings(RANGE_MS, 0));
     tsdb.publish(++index);
   }
@@ -81,11 +82,11 @@ final class BlockExportTest {
       Ulid ulid = new Ulid(index, 1);
       if (tsdb.cut(upToMs, ulid) instanceof CutResult.Done(var ranges) && !ranges.isEmpty()) {
         tsdb.publish(++index);
-        ImmutableHead head = tsdb.immutableHeads().getLast();
+        ImmutableHead head = tsdb.state.published().parts().getLast();
         var facts = builder.build(head);
         assertThat(tsdb.built(ulid, facts)).isInstanceOf(ManifestChange.Accepted.class);
         if (built.size() < 3) {
-          tsdb.forget(ulid); // later ones are exported from memory
+          tsdb.state.head().forget(ulid); // later ones are exported from memory
         }
         built.add(ulid);
         tsdb.publish(++index);
@@ -107,7 +108,8 @@ final class BlockExportTest {
   private Path export(Disk disk, String name, Optional<Ulid> head)
       throws IOException, InterruptedException {
     Path export = Files.createDirectory(directory.resolve(name));
-    List<Ulid> names = tsdb.snapshot().writeBlocks(disk, export, store, head, bytes -> {});
+    List<Ulid> names =
+        new BlockExport(tsdb.snapshot().head, store, disk, export, bytes -> {}).write(head);
     assertThat(new BlockDirectory(export, new LocalDisk()).list())
         .containsExactlyInAnyOrderElementsOf(names);
     return export;

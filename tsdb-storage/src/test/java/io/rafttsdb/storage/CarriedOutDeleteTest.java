@@ -35,7 +35,7 @@ class CarriedOutDeleteTest {
     try (PartStore store = StrictStore.open(blocks)) {
       PartBuilder builder =
           new PartBuilder(store, new Compactor(new LocalDisk(), blocks, bytes -> {}), bytes -> {});
-      Shard tsdb = new Shard(store);
+      Shard tsdb = Shards.over(store);
       tsdb.configure(new Settings(RANGE_MS, 0));
       SampleBatch.Builder batch = new SampleBatch.Builder();
       for (String name : List.of("deleted", "kept")) {
@@ -44,7 +44,7 @@ class CarriedOutDeleteTest {
       tsdb.append(batch.build());
       assertThat(tsdb.cut(RANGE_MS, PART)).isInstanceOf(CutResult.Done.class);
       tsdb.publish(1);
-      BlockFacts built = builder.build(tsdb.immutableHeads().getFirst());
+      BlockFacts built = builder.build(tsdb.state.published().parts().getFirst());
       assertThat(built.series()).isEqualTo(2);
       accepted(tsdb.built(PART, built));
       accepted(

@@ -14,6 +14,7 @@ import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;
 import io.rafttsdb.storage.model.SeriesView;
 import io.rafttsdb.storage.model.Settings;
+import io.rafttsdb.storage.shard.ChunksHead;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -51,7 +52,7 @@ class DamagedChunksTest {
 
   @BeforeEach
   void fill() throws IOException {
-    tsdb = Shard.empty(chunks());
+    tsdb = Shards.empty(chunks());
     tsdb.configure(new Settings(Settings.BLOCK_RANGE_DEFAULT_MS, 0));
     for (int i = 0; i < SAMPLES; i++) {
       SampleBatch.Builder batch = new SampleBatch.Builder();
@@ -80,8 +81,8 @@ class DamagedChunksTest {
 
   private Path snapshot() throws IOException {
     Path snapshot = Files.createDirectory(directory.resolve("snapshot"));
-    try (TsdbSnapshot state = tsdb.snapshot()) {
-      state.writeSnapshot(snapshot);
+    try (ShardSnapshot state = tsdb.snapshot()) {
+      Shards.writeHead(state, snapshot);
     }
     return snapshot;
   }
@@ -125,7 +126,7 @@ class DamagedChunksTest {
     Path snapshot = snapshot();
     assertThat(Files.size(snapshot.resolve("head"))).isLessThan(3000);
     tsdb.close();
-    tsdb = Shard.load(snapshot, chunks());
+    tsdb = Shards.load(snapshot, chunks());
     try (SelectedSeries selected = tsdb.select(List.of(ALL), SERIES)) {
       assertThat(selected.series().getFirst()).hasSize(SERIES);
       assertThat(selected.series().getFirst()).allMatch(view -> check(view) == SAMPLES);
@@ -150,7 +151,7 @@ class DamagedChunksTest {
     tsdb.close();
     Path file = onlyFileIn(snapshot.resolve("chunks_head"));
     damage(file, 0, (int) Files.size(file) - END_BYTES, new SplittableRandom(seed));
-    assertThatThrownBy(() -> Shard.load(snapshot, chunks()))
+    assertThatThrownBy(() -> Shards.load(snapshot, chunks()))
         .as("seed %d", seed)
         .isInstanceOf(CorruptFile.class);
   }
@@ -164,7 +165,7 @@ class DamagedChunksTest {
     Path file = onlyFileIn(snapshot.resolve("chunks_head"));
     int size = (int) Files.size(file);
     damage(file, size - END_BYTES, size, new SplittableRandom(seed));
-    tsdb = Shard.load(snapshot, chunks());
+    tsdb = Shards.load(snapshot, chunks());
     try (SelectedSeries selected = tsdb.select(List.of(ALL), SERIES)) {
       assertThat(selected.series().getFirst()).hasSize(SERIES);
       assertThat(selected.series().getFirst())
@@ -178,10 +179,10 @@ class DamagedChunksTest {
     Path snapshot = snapshot();
     tsdb.close();
     Files.delete(onlyFileIn(snapshot.resolve("chunks_head")));
-    assertThatThrownBy(() -> Shard.load(snapshot, chunks()))
+    assertThatThrownBy(() -> Shards.load(snapshot, chunks()))
         .isInstanceOf(CorruptFile.class)
         .hasMessageContaining("24 chunks");
-    assertThatThrownBy(() -> Shard.load(snapshot.resolve("head")))
+    assertThatThrownBy(() -> Shards.load(snapshot.resolve("head")))
         .isInstanceOf(CorruptFile.class)
         .hasMessageContaining("no files are beside it");
   }
@@ -192,7 +193,7 @@ class DamagedChunksTest {
     tsdb.close();
     Path other = directory.resolve("other");
     try (Shard another =
-        Shard.empty(new ChunksHead(new ForgetfulDisk(), other, 1 << 20, Runnable::run))) {
+        Shards.empty(new ChunksHead(new ForgetfulDisk(), other, 1 << 20, Runnable::run))) {
       another.configure(new Settings(Settings.BLOCK_RANGE_DEFAULT_MS, 0));
       for (int i = 0; i < SAMPLES; i++) {
         another.append(
@@ -201,12 +202,12 @@ class DamagedChunksTest {
       }
       assertThat(another.flushChunks()).isEqualTo(SAMPLES / 120);
       Path into = Files.createDirectory(directory.resolve("into"));
-      another.snapshot().writeSnapshot(into);
+      Shards.writeHead(another.snapshot(), into);
       Path file = onlyFileIn(snapshot.resolve("chunks_head"));
       Files.delete(file);
       Files.copy(onlyFileIn(into.resolve("chunks_head")), file);
     }
-    assertThatThrownBy(() -> Shard.load(snapshot, chunks())).isInstanceOf(CorruptFile.class);
+    assertThatThrownBy(() -> Shards.load(snapshot, chunks())).isInstanceOf(CorruptFile.class);
   }
 
   @ParameterizedTest

@@ -145,7 +145,7 @@ class GoldenHistogramImageTest {
   @Test
   void theSameStateIsTheSameFile() throws IOException {
     Path written = directory.resolve("written");
-    byte[] hash = golden().snapshot().writeTo(written);
+    byte[] hash = Shards.writeImage(golden().snapshot(), written);
 
     assertThat(Files.mismatch(written, resource())).isEqualTo(-1);
     assertThat(HexFormat.of().formatHex(hash)).isEqualTo(STATE_HASH);
@@ -153,7 +153,7 @@ class GoldenHistogramImageTest {
 
   @Test
   void theFileOpens() throws IOException {
-    Shard tsdb = Shard.load(resource());
+    Shard tsdb = Shards.load(resource());
 
     assertThat(tsdb.stats()).isEqualTo(golden().stats());
     List<SeriesView> series =

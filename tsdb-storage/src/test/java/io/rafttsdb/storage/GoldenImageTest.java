@@ -16,6 +16,7 @@ import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.SeriesView;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.storage.shard.ChunksHead;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -50,7 +51,7 @@ class GoldenImageTest {
 
   /** The same state, some of it on disk. */
   private static Shard goldenOnDisk(Path chunks) throws IOException {
-    return fill(Shard.empty(new ChunksHead(new ForgetfulDisk(), chunks, 1 << 20, Runnable::run)));
+    return fill(Shards.empty(new ChunksHead(new ForgetfulDisk(), chunks, 1 << 20, Runnable::run)));
   }
 
   private static Shard fill(Shard tsdb) throws IOException {
@@ -133,8 +134,8 @@ class GoldenImageTest {
   void theSameStateIsTheSameSnapshot() throws IOException {
     Path written = Files.createDirectory(directory.resolve("written"));
     try (Shard tsdb = goldenOnDisk(directory.resolve("chunks_head"));
-        TsdbSnapshot state = tsdb.snapshot()) {
-      byte[] hash = state.writeSnapshot(written);
+        ShardSnapshot state = tsdb.snapshot()) {
+      byte[] hash = Shards.writeHead(state, written);
       assertThat(HexFormat.of().formatHex(hash)).isEqualTo(STATE_HASH);
     }
     Path resource = snapshotResource();
@@ -148,7 +149,7 @@ class GoldenImageTest {
     ChunksHead chunks =
         new ChunksHead(
             new ForgetfulDisk(), directory.resolve("chunks_head"), 1 << 20, Runnable::run);
-    try (Shard tsdb = Shard.load(snapshotResource(), chunks)) {
+    try (Shard tsdb = Shards.load(snapshotResource(), chunks)) {
       assertThat(Files.size(directory.resolve("chunks_head/1/000001"))).isGreaterThan(400);
       check(tsdb);
     }
@@ -157,7 +158,7 @@ class GoldenImageTest {
   @Test
   void theSameStateIsTheSameFile() throws IOException {
     Path written = directory.resolve("written");
-    byte[] hash = golden().snapshot().writeTo(written);
+    byte[] hash = Shards.writeImage(golden().snapshot(), written);
 
     assertThat(Files.mismatch(written, resource())).isEqualTo(-1);
     assertThat(HexFormat.of().formatHex(hash)).isEqualTo(STATE_HASH);
@@ -165,7 +166,7 @@ class GoldenImageTest {
 
   @Test
   void theFileOpens() throws IOException {
-    check(Shard.load(resource()));
+    check(Shards.load(resource()));
   }
 
   private static void checkAttachments(Shard tsdb) throws IOException {
@@ -191,7 +192,7 @@ class GoldenImageTest {
     assertThat(tsdb.publishedIndex()).isEqualTo(299);
     assertThat(tsdb.settings()).isEqualTo(CHANGED);
     assertThat(tsdb.clusterVersion()).isEqualTo(1);
-    assertThat(tsdb.outOfOrderRanges()).containsExactly(T0 - 80_000, T0 + 40_000);
+    assertThat(tsdb.state.published().outOfOrderRanges()).containsExactly(T0 - 80_000, T0 + 40_000);
     assertThat(tsdb.stats()).isEqualTo(golden().stats());
     assertThat(tsdb.cutUpToMs()).isEqualTo(T0 + 40_000);
     assertThat(tsdb.waiting())
@@ -199,8 +200,8 @@ class GoldenImageTest {
             new ImmutableHeadRange(
                 PART, ImmutableHeadRange.Kind.IN_ORDER, T0 - 80_000, T0 + 40_000));
     checkAttachments(tsdb);
-    assertThat(tsdb.immutableHeads()).hasSize(1);
-    assertThat(tsdb.immutableHeads().getFirst().sampleCount()).isEqualTo(42);
+    assertThat(tsdb.state.published().parts()).hasSize(1);
+    assertThat(tsdb.state.published().parts().getFirst().sampleCount()).isEqualTo(42);
     List<SeriesView> series =
         tsdb.select(List.of(new Selection(List.of(), T0, T0 + 300_000)), 4).series().getFirst();
     assertThat(series.getFirst().labels().metricName()).isEqualTo("gone");

@@ -44,7 +44,7 @@ class HeadImageTest {
     Path file = directory.resolve("image");
     Path chunks = directory.resolve("chunks_head");
     Shard steady = new Shard();
-    Shard reloaded = flushes ? Shard.empty(SmallChunksHead.in(chunks)) : new Shard();
+    Shard reloaded = flushes ? Shards.empty(SmallChunksHead.in(chunks)) : new Shard();
     long index = 0;
     for (int entry = 0; entry < 400; entry++) {
       if (entry == 3) {
@@ -69,7 +69,7 @@ class HeadImageTest {
       steady.publish(index);
       reloaded.publish(index);
       if (random.nextInt(20) == 0 || entry < 6) {
-        byte[] hash = reloaded.snapshot().writeTo(file);
+        byte[] hash = Shards.writeImage(reloaded.snapshot(), file);
         assertThat(hash).isEqualTo(steady.snapshot().stateHash());
         if (flushes && moments.nextInt(4) > 0) {
           reloaded = SmallChunksHead.reload(reloaded, directory.resolve("snapshot"), chunks);
@@ -77,9 +77,9 @@ class HeadImageTest {
           reloaded.close();
           Path bare = Files.createDirectories(directory.resolve("bare"));
           Files.copy(file, bare.resolve("head"), StandardCopyOption.REPLACE_EXISTING);
-          reloaded = Shard.load(bare, SmallChunksHead.in(chunks));
+          reloaded = Shards.load(bare, SmallChunksHead.in(chunks));
         } else {
-          reloaded = Shard.load(file);
+          reloaded = Shards.load(file);
         }
       }
       if (moments.nextInt(5) == 0) {
@@ -92,7 +92,8 @@ class HeadImageTest {
     }
 
     Path other = directory.resolve("other");
-    assertThat(steady.snapshot().writeTo(other)).isEqualTo(reloaded.snapshot().writeTo(file));
+    assertThat(Shards.writeImage(steady.snapshot(), other))
+        .isEqualTo(Shards.writeImage(reloaded.snapshot(), file));
     assertThat(Files.mismatch(file, other)).isEqualTo(-1);
     assertThat(steady.attachmentStats().exemplarCount()).isPositive();
     assertThat(steady.attachmentStats().metadataCount()).isPositive();
@@ -111,7 +112,7 @@ class HeadImageTest {
       assertThat(reloaded.cut(upToMs, ulid)).isEqualTo(steady.cut(upToMs, ulid));
     }
     List<ImmutableHeadRange> ranges = new ArrayList<>();
-    for (long fromMs : steady.outOfOrderRanges()) {
+    for (long fromMs : steady.state.published().outOfOrderRanges()) {
       Ulid ulid = new Ulid(entry, fromMs);
       long upToMs = fromMs + RandomBatches.BLOCK_RANGE_MS;
       if (upToMs <= steady.cutUpToMs() && random.nextInt(5) == 0) {
@@ -126,10 +127,10 @@ class HeadImageTest {
             .isEqualTo(steady.built(range.ulid(), FACTS));
       }
     }
-    for (ImmutableHead part : steady.immutableHeads()) {
+    for (ImmutableHead part : steady.state.published().parts()) {
       if (random.nextInt(40) == 0) {
-        steady.forget(part.range().ulid());
-        reloaded.forget(part.range().ulid());
+        steady.state.head().forget(part.range().ulid());
+        reloaded.state.head().forget(part.range().ulid());
       }
     }
   }

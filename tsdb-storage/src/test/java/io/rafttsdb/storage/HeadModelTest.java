@@ -98,7 +98,7 @@ class HeadModelTest {
     boolean flushes = seed % 2 != 0;
     SplittableRandom moments = new SplittableRandom(seed ^ 0xd15c);
     Path chunks = directory.resolve("chunks_head");
-    Shard tsdb = flushes ? Shard.empty(SmallChunksHead.in(chunks)) : new Shard();
+    Shard tsdb = flushes ? Shards.empty(SmallChunksHead.in(chunks)) : new Shard();
     int flushed = 0;
     long lateFrom = moments.nextInt(2 * ENTRIES); // in half of the histories never
     tsdb.configure(new Settings(RandomBatches.BLOCK_RANGE_MS, 0));
@@ -138,7 +138,7 @@ class HeadModelTest {
       if (index % 10 == 0) {
         checkSelect(tsdb, model, random, index);
         checkLookups(tsdb, model, random);
-        for (ImmutableHead part : tsdb.immutableHeads()) {
+        for (ImmutableHead part : tsdb.state.published().parts()) {
           assertThat(baked(part)).isEqualTo(model.baked(part.range().ulid()));
         }
       }
@@ -156,8 +156,8 @@ class HeadModelTest {
       return SmallChunksHead.reload(tsdb, directory.resolve("snapshot"), chunks);
     }
     Path image = directory.resolve("image");
-    tsdb.snapshot().writeTo(image);
-    return Shard.load(image);
+    Shards.writeImage(tsdb.snapshot(), image);
+    return Shards.load(image);
   }
 
   /** Cuts now and then, says that parts are built, and drops parts: returns which. */
@@ -219,9 +219,9 @@ class HeadModelTest {
     assertThat(tsdb.stats().seriesCount()).isEqualTo(model.seriesCount());
     assertThat(tsdb.cutUpToMs()).isEqualTo(model.cutUpToMs());
     assertThat(tsdb.waiting()).isEqualTo(model.waiting());
-    assertThat(tsdb.immutableHeads().stream().map(ImmutableHead::range))
+    assertThat(tsdb.state.published().parts().stream().map(ImmutableHead::range))
         .containsExactlyInAnyOrderElementsOf(model.parts());
-    assertThat(tsdb.outOfOrderRanges()).isEqualTo(model.outOfOrderRanges());
+    assertThat(tsdb.state.published().outOfOrderRanges()).isEqualTo(model.outOfOrderRanges());
   }
 
   /** What a block of a part is to have. */

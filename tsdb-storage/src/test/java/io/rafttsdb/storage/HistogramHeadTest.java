@@ -243,9 +243,9 @@ class HistogramHeadTest {
     for (int i = 0; i < 200; i++) {
       run.entry();
       if (run.random.nextInt(25) == 0) {
-        byte[] hash = run.reloaded.snapshot().writeTo(image);
+        byte[] hash = Shards.writeImage(run.reloaded.snapshot(), image);
         assertThat(hash).isEqualTo(run.steady.snapshot().stateHash());
-        run.reloaded = Shard.load(image);
+        run.reloaded = Shards.load(image);
         assertThat(run.reloaded.stats()).isEqualTo(run.steady.stats());
       }
     }
@@ -271,7 +271,7 @@ class HistogramHeadTest {
       for (int i = run.random.nextInt(1, 10); i > 0; i--) {
         run.entry();
       }
-      TsdbSnapshot snapshot = run.steady.snapshot();
+      ShardSnapshot snapshot = run.steady.snapshot();
       byte[] hash = snapshot.stateHash();
       List<SeriesView> views = everything(run.steady);
       List<SortedMap<Long, Value>> expected = new ArrayList<>();
@@ -298,10 +298,11 @@ class HistogramHeadTest {
     long upToMs = (START_MS / RANGE_MS + 2) * RANGE_MS;
     assertThat(run.steady.cut(upToMs, new Ulid(1, 1))).isInstanceOf(CutResult.Done.class);
     run.steady.publish(run.index + 1);
-    ImmutableHead part = run.steady.immutableHeads().getFirst();
+    ImmutableHead part = run.steady.state.published().parts().getFirst();
     Path image = directory.resolve("image");
-    run.steady.snapshot().writeTo(image);
-    for (ImmutableHead each : List.of(part, Shard.load(image).immutableHeads().getFirst())) {
+    Shards.writeImage(run.steady.snapshot(), image);
+    for (ImmutableHead each :
+        List.of(part, Shards.load(image).state.published().parts().getFirst())) {
       Iterator<ChunkSeries> all = each.series();
       while (all.hasNext()) {
         ChunkSeries series = all.next();
@@ -335,8 +336,8 @@ class HistogramHeadTest {
       tsdb.publish(i);
     }
     Path image = directory.resolve("image");
-    byte[] hash = tsdb.snapshot().writeTo(image);
-    assertThat(Shard.load(image).snapshot().stateHash()).isEqualTo(hash);
+    byte[] hash = Shards.writeImage(tsdb.snapshot(), image);
+    assertThat(Shards.load(image).snapshot().stateHash()).isEqualTo(hash);
   }
 
   private static NativeHistogram hostile(SplittableRandom random) {
@@ -443,8 +444,8 @@ class HistogramHeadTest {
     assertThat(tsdb.cut(startMs + RANGE_MS, new Ulid(1, 1))).isInstanceOf(CutResult.Done.class);
     tsdb.publish(1);
     Path image = directory.resolve("image");
-    tsdb.snapshot().writeTo(image);
-    Shard loaded = Shard.load(image);
+    Shards.writeImage(tsdb.snapshot(), image);
+    Shard loaded = Shards.load(image);
     for (Shard each : List.of(tsdb, loaded)) {
       assertThat(
               each.append(

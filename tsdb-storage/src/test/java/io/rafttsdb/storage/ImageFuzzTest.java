@@ -51,7 +51,7 @@ class ImageFuzzTest {
     Shard tsdb = new Shard();
     fill(tsdb);
     Path file = directory.resolve("good");
-    tsdb.snapshot().writeTo(file);
+    Shards.writeImage(tsdb.snapshot(), file);
     image = Files.readAllBytes(file);
   }
 
@@ -78,13 +78,13 @@ class ImageFuzzTest {
       }
       tsdb.publish(entry);
     }
-    assertThat(tsdb.immutableHeads()).hasSizeGreaterThan(3);
+    assertThat(tsdb.state.published().parts()).hasSizeGreaterThan(3);
   }
 
   private static void cutOutOfOrder(Shard tsdb) {
     tsdb.waiting().forEach(range -> tsdb.built(range.ulid(), FACTS));
     List<ImmutableHeadRange> ranges = new ArrayList<>();
-    for (long fromMs : tsdb.outOfOrderRanges()) {
+    for (long fromMs : tsdb.state.published().outOfOrderRanges()) {
       long upToMs = fromMs + RandomBatches.BLOCK_RANGE_MS;
       if (upToMs <= tsdb.cutUpToMs()) {
         Ulid ulid = new Ulid(2, fromMs);
@@ -103,7 +103,7 @@ class ImageFuzzTest {
       byte[] damaged = damage(image, random);
       assertThat(Arrays.equals(damaged, image)).isFalse();
       Path file = Files.write(directory.resolve("damaged" + seed), damaged);
-      assertThatThrownBy(() -> Shard.load(file))
+      assertThatThrownBy(() -> Shards.load(file))
           .isInstanceOf(CorruptFile.class)
           .hasMessageContaining("expected")
           .hasMessageContaining(file.toString());
@@ -123,7 +123,7 @@ class ImageFuzzTest {
       checksum(forged);
       Path file = Files.write(directory.resolve("forged" + seed), forged);
       try {
-        Shard tsdb = Shard.load(file);
+        Shard tsdb = Shards.load(file);
         assertThat(tsdb.stats().bytes()).isBetween(0L, 100L * image.length);
       } catch (CorruptFile e) {
         refused++;
@@ -137,7 +137,7 @@ class ImageFuzzTest {
     Path file = directory.resolve("short");
     for (int length = 0; length < image.length; length += 1 + length / 8) {
       Files.write(file, Arrays.copyOf(image, length));
-      assertThatThrownBy(() -> Shard.load(file)).isInstanceOf(CorruptFile.class);
+      assertThatThrownBy(() -> Shards.load(file)).isInstanceOf(CorruptFile.class);
     }
   }
 
@@ -146,7 +146,7 @@ class ImageFuzzTest {
     byte[] newer = image.clone();
     newer[7] = 99;
     Path file = Files.write(directory.resolve("newer"), newer);
-    assertThatThrownBy(() -> Shard.load(file))
+    assertThatThrownBy(() -> Shards.load(file))
         .isInstanceOf(CorruptFile.class)
         .hasMessageContaining("version 99")
         .hasMessageContaining("upgrade");

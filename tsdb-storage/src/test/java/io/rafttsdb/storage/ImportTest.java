@@ -29,6 +29,7 @@ import io.rafttsdb.storage.shard.compact.Compactor;
 import io.rafttsdb.storage.shard.compact.PacedDisk.Pace;
 import io.rafttsdb.storage.shard.part.PartBuilder;
 import io.rafttsdb.storage.shard.part.PartStore;
+import io.rafttsdb.storage.snapshot.BlockExport;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -72,7 +73,7 @@ final class ImportTest {
       builder =
           new PartBuilder(
               store, new Compactor(new LocalDisk(), blocks, Pace.UNBOUNDED), bytes -> {});
-      tsdb = new Shard(store);
+      tsdb = Shards.over(store);
       tsdb.configure(settings);
       publish();
       nodes.add(this);
@@ -112,9 +113,9 @@ final class ImportTest {
       Ulid ulid = new Ulid(1 + nodes.indexOf(this), upToMs);
       assertThat(tsdb.cut(upToMs, ulid)).isInstanceOf(CutResult.Done.class);
       publish();
-      BlockFacts facts = builder.build(tsdb.immutableHeads().getLast());
+      BlockFacts facts = builder.build(tsdb.state.published().parts().getLast());
       assertThat(tsdb.built(ulid, facts)).isInstanceOf(Accepted.class);
-      tsdb.forget(ulid);
+      tsdb.state.head().forget(ulid);
       publish();
     }
 
@@ -135,8 +136,10 @@ final class ImportTest {
 
     Path export(Optional<Ulid> head) throws IOException, InterruptedException {
       Path export = Files.createDirectory(directory.resolve("export"));
-      try (TsdbSnapshot snapshot = tsdb.snapshot()) {
-        List<Ulid> _ = snapshot.writeBlocks(new LocalDisk(), export, store, head, Pace.UNBOUNDED);
+      try (ShardSnapshot snapshot = tsdb.snapshot()) {
+        List<Ulid> _ =
+            new BlockExport(snapshot.head, store, new LocalDisk(), export, Pace.UNBOUNDED)
+                .write(head);
       }
       return export;
     }
@@ -166,7 +169,7 @@ final class ImportTest {
     }
 
     byte[] stateHash() {
-      try (TsdbSnapshot snapshot = tsdb.snapshot()) {
+      try (ShardSnapshot snapshot = tsdb.snapshot()) {
         return snapshot.stateHash();
       }
     }
@@ -236,13 +239,13 @@ final class ImportTest {
     assertThat(target.tsdb.restore(R + 7, R)).isInstanceOf(Accepted.class);
     target.publish();
     Path image = root.resolve("image");
-    try (TsdbSnapshot snapshot = target.tsdb.snapshot()) {
-      byte[] _ = snapshot.writeTo(image);
+    try (ShardSnapshot snapshot = target.tsdb.snapshot()) {
+      byte[] _ = Shards.writeImage(snapshot, image);
     }
-    try (Shard loaded = Shard.load(image)) {
+    try (Shard loaded = Shards.load(image)) {
       assertThat(loaded.cutUpToMs()).isEqualTo(R + 7);
       assertThat(loaded.stats()).isEqualTo(target.tsdb.stats());
-      try (TsdbSnapshot snapshot = loaded.snapshot()) {
+      try (ShardSnapshot snapshot = loaded.snapshot()) {
         assertThat(snapshot.stateHash()).isEqualTo(target.stateHash());
       }
     }

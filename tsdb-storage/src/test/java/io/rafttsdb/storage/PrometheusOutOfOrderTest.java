@@ -140,7 +140,7 @@ class PrometheusOutOfOrderTest {
     tsdb.built(new Ulid(1, 1), FACTS);
     tsdb.publish(1);
     List<ImmutableHeadRange> late = new ArrayList<>();
-    for (long fromMs : tsdb.outOfOrderRanges()) {
+    for (long fromMs : tsdb.state.published().outOfOrderRanges()) {
       late.add(
           new ImmutableHeadRange(
               new Ulid(2, fromMs),
@@ -152,7 +152,7 @@ class PrometheusOutOfOrderTest {
     assertThat(tsdb.cutOutOfOrder(late)).isEqualTo(new CutResult.Done(late));
     tsdb.publish(2);
     Compactor compactor = new Compactor(new ForgetfulDisk(), blocks, bytes -> {});
-    for (ImmutableHead part : tsdb.immutableHeads()) {
+    for (ImmutableHead part : tsdb.state.published().parts()) {
       ImmutableHeadRange range = part.range();
       assertThat(compactor.build(range.ulid(), part, range.fromMs(), range.upToMs(), List.of()))
           .isPresent();

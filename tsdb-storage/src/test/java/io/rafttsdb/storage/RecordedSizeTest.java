@@ -5,12 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.rafttsdb.storage.block.Promtool;
-import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.shard.part.Blocks;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.file.Files;
@@ -19,7 +17,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -96,9 +93,8 @@ final class RecordedSizeTest {
       tsdb.publish(++index);
     }
     Path blocks = Files.createDirectory(directory.resolve("ours"));
-    try (TsdbSnapshot snapshot = tsdb.snapshot()) {
-      snapshot.writeBlocks(
-          new LocalDisk(), blocks, Blocks.NONE, Optional.of(new Ulid(1, 1)), bytes -> {});
+    try (ShardSnapshot snapshot = tsdb.snapshot()) {
+      snapshot.writeBlocks(blocks, new Ulid(1, 1));
     }
     return blocks;
   }

@@ -80,15 +80,15 @@ final class ReplicasImageTest {
   void theSameStateIsTheSameFile() throws IOException {
     Path written = directory.resolve("written");
     try (Shard shard = state();
-        TsdbSnapshot snapshot = shard.snapshot()) {
-      byte[] _ = snapshot.writeTo(written);
+        ShardSnapshot snapshot = shard.snapshot()) {
+      byte[] _ = Shards.writeImage(snapshot, written);
     }
     assertThat(written).hasSameBinaryContentAs(resource());
   }
 
   @Test
   void theFileOpensAndOwnersGoOn() throws IOException {
-    try (Shard shard = Shard.load(resource())) {
+    try (Shard shard = Shards.load(resource())) {
       assertThat(shard.settings()).isEqualTo(SETTINGS);
       assertThat(shard.replicaStats())
           .extracting(ReplicaStats::replica, ReplicaStats::ownedSeries)

@@ -23,6 +23,7 @@ import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.compact.Compactor;
 import io.rafttsdb.storage.shard.part.PartBuilder;
 import io.rafttsdb.storage.shard.part.PartStore;
+import io.rafttsdb.storage.snapshot.BlockExport;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.lang.management.ManagementFactory;
@@ -56,7 +57,7 @@ final class ShardBlocksTest {
     store.listenTo((block, problem) -> unreadable.add(block));
     builder =
         new PartBuilder(store, new Compactor(new LocalDisk(), blocks, bytes -> {}), bytes -> {});
-    tsdb = new Shard(store);
+    tsdb = Shards.over(store);
     tsdb.configure(new Settings(RANGE_MS, 0));
     tsdb.publish(++index);
   }
@@ -93,14 +94,14 @@ final class ShardBlocksTest {
     Ulid ulid = new Ulid(++index, 1);
     assertThat(tsdb.cut((range + 1) * RANGE_MS, ulid)).isInstanceOf(CutResult.Done.class);
     tsdb.publish(index);
-    ImmutableHead head = tsdb.immutableHeads().getLast();
+    ImmutableHead head = tsdb.state.published().parts().getLast();
     assertThat(tsdb.built(ulid, builder.build(head))).isInstanceOf(Accepted.class);
     tsdb.publish(++index);
     return ulid;
   }
 
   private void forget(Ulid ulid) {
-    tsdb.forget(ulid);
+    tsdb.state.head().forget(ulid);
     tsdb.publish(++index);
   }
 
@@ -255,9 +256,10 @@ final class ShardBlocksTest {
     store.remove(inMemory);
     final int left = sampleCount(range(0), range(1));
     Path backup = Files.createDirectory(directory.resolve("backup"));
-    try (TsdbSnapshot snapshot = tsdb.snapshot()) {
+    try (ShardSnapshot snapshot = tsdb.snapshot()) {
       assertThat(
-              snapshot.writeBlocks(new LocalDisk(), backup, store, Optional.empty(), bytes -> {}))
+              new BlockExport(snapshot.head, store, new LocalDisk(), backup, bytes -> {})
+                  .write(Optional.empty()))
           .containsExactly(inMemory, inBlock);
     }
     int written = 0;
@@ -278,8 +280,9 @@ final class ShardBlocksTest {
     forget(ulid);
     delete(Long.MIN_VALUE, Long.MAX_VALUE, new Matcher(Matcher.Type.EQUAL, "i", "elsewhere"));
     Path backup = Files.createDirectory(directory.resolve("backup"));
-    try (TsdbSnapshot snapshot = tsdb.snapshot()) {
-      snapshot.writeBlocks(new LocalDisk(), backup, store, Optional.empty(), bytes -> {});
+    try (ShardSnapshot snapshot = tsdb.snapshot()) {
+      new BlockExport(snapshot.head, store, new LocalDisk(), backup, bytes -> {})
+          .write(Optional.empty());
     }
     Path linked = backup.resolve(ulid.toString()).resolve("tombstones");
     assertThat(Files.isSameFile(linked, store.directory().of(ulid).resolve("tombstones"))).isTrue();

@@ -26,6 +26,7 @@ import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.compact.PacedDisk.Pace;
 import io.rafttsdb.storage.shard.part.Blocks;
+import io.rafttsdb.storage.snapshot.BlockExport;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -270,7 +271,7 @@ final class ShardModelTest {
   private static void cutOutOfOrder(List<ShardNode> nodes, long index) throws IOException {
     Shard tsdb = nodes.getFirst().tsdb();
     List<ImmutableHeadRange> ranges = new ArrayList<>();
-    for (long fromMs : tsdb.outOfOrderRanges()) {
+    for (long fromMs : tsdb.state.published().outOfOrderRanges()) {
       if (fromMs + R <= tsdb.cutUpToMs()) {
         Ulid ulid = new Ulid(index, LATE + ranges.size());
         ranges.add(
@@ -307,10 +308,10 @@ final class ShardModelTest {
       foreign.configure(new Settings(R, 10 * R));
       foreign.append(batch.build());
       foreign.publish(1);
-      try (TsdbSnapshot snapshot = foreign.snapshot()) {
+      try (ShardSnapshot snapshot = foreign.snapshot()) {
         List<Ulid> _ =
-            snapshot.writeBlocks(
-                new LocalDisk(), directory, Blocks.NONE, Optional.of(ulid), Pace.UNBOUNDED);
+            new BlockExport(snapshot.head, Blocks.NONE, new LocalDisk(), directory, Pace.UNBOUNDED)
+                .write(Optional.of(ulid));
       }
       Path block = directory.resolve(ulid.toString());
       long minMs;
@@ -370,7 +371,7 @@ final class ShardModelTest {
                     && part.minMs() < oldest.endMs()
                     && oldest.minMs() < part.endMs());
     boolean isAllThere =
-        nodes.getFirst().tsdb().outOfOrderRanges().stream()
+        nodes.getFirst().tsdb().state.published().outOfOrderRanges().stream()
             .noneMatch(fromMs -> fromMs < oldest.endMs() && oldest.minMs() < fromMs + R);
     if (!isAlone || !isAllThere) {
       return; // the model knows samples by their times only

@@ -11,6 +11,8 @@ import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.Manifest.OrderedCompaction;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.storage.shard.ChunksHead;
+import io.rafttsdb.storage.shard.ShardState;
 import io.rafttsdb.storage.shard.compact.Compactor;
 import io.rafttsdb.storage.shard.part.PartBuilder;
 import io.rafttsdb.storage.shard.part.PartStore;
@@ -55,8 +57,8 @@ final class ShardNode implements AutoCloseable {
     openBlocks();
     tsdb =
         switch (chunks) {
-          case IN_MEMORY -> new Shard(store);
-          case ON_DISK -> Shard.empty(chunksHead(), store);
+          case IN_MEMORY -> Shards.over(store);
+          case ON_DISK -> Shards.empty(chunksHead(), store);
         };
   }
 
@@ -89,7 +91,7 @@ final class ShardNode implements AutoCloseable {
   }
 
   byte[] stateHash() {
-    try (TsdbSnapshot state = tsdb.snapshot()) {
+    try (ShardSnapshot state = tsdb.snapshot()) {
       return state.stateHash();
     }
   }
@@ -129,7 +131,7 @@ final class ShardNode implements AutoCloseable {
 
   private void buildOne() throws IOException, InterruptedException {
     Manifest manifest = tsdb.manifest();
-    for (ImmutableHead head : tsdb.immutableHeads()) {
+    for (ImmutableHead head : tsdb.state.published().parts()) {
       Ulid ulid = head.range().ulid();
       if (!store.has(ulid)) {
         note(ulid, builder.build(head));
@@ -159,9 +161,9 @@ final class ShardNode implements AutoCloseable {
   }
 
   private void forget() {
-    for (ImmutableHead head : tsdb.immutableHeads()) {
+    for (ImmutableHead head : tsdb.state.published().parts()) {
       if (store.has(head.range().ulid())) {
-        tsdb.forget(head.range().ulid());
+        tsdb.state.head().forget(head.range().ulid());
       }
     }
   }
@@ -189,16 +191,16 @@ final class ShardNode implements AutoCloseable {
     Path snapshot = directory.resolve("snapshot");
     new LocalDisk().delete(snapshot);
     Files.createDirectory(snapshot);
-    try (TsdbSnapshot state = tsdb.snapshot()) {
-      state.writeSnapshot(snapshot);
+    try (ShardSnapshot state = tsdb.snapshot()) {
+      Shards.writeHead(state, snapshot);
     }
     tsdb.close();
     store.close();
     openBlocks();
     tsdb =
         switch (chunks) {
-          case IN_MEMORY -> Shard.load(snapshot.resolve(TsdbSnapshot.IMAGE_NAME), store);
-          case ON_DISK -> Shard.load(snapshot, chunksHead(), store);
+          case IN_MEMORY -> Shards.load(snapshot.resolve(ShardState.IMAGE_NAME), store);
+          case ON_DISK -> Shards.load(snapshot, chunksHead(), store);
         };
   }
 

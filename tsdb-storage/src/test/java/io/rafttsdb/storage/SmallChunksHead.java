@@ -1,6 +1,7 @@
 package io.rafttsdb.storage;
 
 import io.rafttsdb.storage.file.ForgetfulDisk;
+import io.rafttsdb.storage.shard.ChunksHead;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,10 +29,10 @@ final class SmallChunksHead {
   static Shard reload(Shard tsdb, Path snapshot, Path directory) throws IOException {
     new ForgetfulDisk().delete(snapshot);
     Files.createDirectory(snapshot);
-    try (TsdbSnapshot state = tsdb.snapshot()) {
-      state.writeSnapshot(snapshot);
+    try (ShardSnapshot state = tsdb.snapshot()) {
+      Shards.writeHead(state, snapshot);
     }
     tsdb.close();
-    return Shard.load(snapshot, in(directory));
+    return Shards.load(snapshot, in(directory));
   }
 }

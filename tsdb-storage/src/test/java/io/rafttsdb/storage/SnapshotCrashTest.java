@@ -10,6 +10,7 @@ import io.rafttsdb.storage.head.ImmutableHead;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.storage.shard.ChunksHead;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -64,7 +65,7 @@ class SnapshotCrashTest {
   }
 
   private static String hash(Shard tsdb) {
-    try (TsdbSnapshot state = tsdb.snapshot()) {
+    try (ShardSnapshot state = tsdb.snapshot()) {
       return HexFormat.of().formatHex(state.stateHash());
     }
   }
@@ -96,9 +97,9 @@ class SnapshotCrashTest {
       }
       if (entry % 15 == 14) {
         snapshot(tsdb, disk, entry);
-        tsdb.immutableHeads().stream()
+        tsdb.state.published().parts().stream()
             .map(ImmutableHead::range)
-            .forEach(r -> tsdb.forget(r.ulid()));
+            .forEach(r -> tsdb.state.head().forget(r.ulid()));
       }
     }
   }
@@ -107,8 +108,8 @@ class SnapshotCrashTest {
     Path snapshots = root.resolve("snapshots");
     Path temporary = snapshots.resolve(entry + ".tmp");
     disk.createDirectory(temporary);
-    try (TsdbSnapshot state = tsdb.snapshot()) {
-      state.writeSnapshot(temporary);
+    try (ShardSnapshot state = tsdb.snapshot()) {
+      Shards.writeHead(state, temporary);
     }
     disk.rename(temporary, snapshots.resolve(String.valueOf(entry)));
     disk.forceDirectory(snapshots);
@@ -125,8 +126,8 @@ class SnapshotCrashTest {
       }
     }
     return newest < 0
-        ? Shard.empty(chunks(disk, shard))
-        : Shard.load(shard.resolve("snapshots/" + newest), chunks(disk, shard));
+        ? Shards.empty(chunks(disk, shard))
+        : Shards.load(shard.resolve("snapshots/" + newest), chunks(disk, shard));
   }
 
   private void checkStart(Path shard, long entryMin) throws IOException {
@@ -178,7 +179,7 @@ class SnapshotCrashTest {
   @Test
   void atEachStepOfALifeNothingIsLost() throws IOException {
     CrashingDisk disk = new CrashingDisk(root);
-    Shard tsdb = Shard.empty(chunks(disk, root));
+    Shard tsdb = Shards.empty(chunks(disk, root));
     live(tsdb, disk, 0);
     assertThat(hash(tsdb)).isEqualTo(hashes.getLast());
     tsdb.close();
@@ -190,7 +191,7 @@ class SnapshotCrashTest {
   @Test
   void atEachStepOfAStartNothingIsLost() throws IOException {
     CrashingDisk first = new CrashingDisk(root);
-    Shard before = Shard.empty(chunks(first, root));
+    Shard before = Shards.empty(chunks(first, root));
     live(before, first, 0);
     before.close();
 

@@ -44,11 +44,11 @@ class SnapshotFuzzTest {
   }
 
   private static Shard load() throws IOException {
-    return Shard.load(snapshot(), SmallChunksHead.in(directory.resolve("loaded")));
+    return Shards.load(snapshot(), SmallChunksHead.in(directory.resolve("loaded")));
   }
 
   private static String hash(Shard tsdb) {
-    try (TsdbSnapshot snapshot = tsdb.snapshot()) {
+    try (ShardSnapshot snapshot = tsdb.snapshot()) {
       return Arrays.toString(snapshot.stateHash());
     }
   }
@@ -56,12 +56,12 @@ class SnapshotFuzzTest {
   @BeforeAll
   static void writeSnapshot() throws IOException {
     Files.createDirectory(snapshot());
-    try (Shard tsdb = Shard.empty(SmallChunksHead.in(directory.resolve("chunks_head")))) {
+    try (Shard tsdb = Shards.empty(SmallChunksHead.in(directory.resolve("chunks_head")))) {
       ImageFuzzTest.fill(tsdb);
       assertThat(tsdb.flushChunks()).isGreaterThan(100);
       stateHash = hash(tsdb);
-      try (TsdbSnapshot snapshot = tsdb.snapshot()) {
-        snapshot.writeSnapshot(snapshot());
+      try (ShardSnapshot snapshot = tsdb.snapshot()) {
+        Shards.writeHead(snapshot, snapshot());
       }
     }
     image = Files.readAllBytes(snapshot().resolve("head"));

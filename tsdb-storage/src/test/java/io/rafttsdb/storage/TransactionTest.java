@@ -152,15 +152,15 @@ final class TransactionTest {
   void theSameStateIsTheSameFile() throws IOException {
     Path written = directory.resolve("written");
     try (Shard shard = golden();
-        TsdbSnapshot snapshot = shard.snapshot()) {
-      byte[] _ = snapshot.writeTo(written);
+        ShardSnapshot snapshot = shard.snapshot()) {
+      byte[] _ = Shards.writeImage(snapshot, written);
     }
     assertThat(written).hasSameBinaryContentAs(resource());
   }
 
   @Test
   void theFileOpensAndRevisionsGoOn() throws IOException {
-    try (Shard shard = Shard.load(resource())) {
+    try (Shard shard = Shards.load(resource())) {
       assertThat(shard.keyValues(""))
           .containsExactly(new KeyValue("rules/a", "groups: é", 1), new KeyValue("slot/a", "2", 3));
       assertThat(put(shard, "new", "")).isEqualTo(new Outcome.Taken(6, null));

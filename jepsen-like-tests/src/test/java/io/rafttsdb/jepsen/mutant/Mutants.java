@@ -158,7 +158,7 @@ final class Mutants {
                   "io.rafttsdb.storage.shard.BlockPuller",
                   "check(peer, checksum, partial);",
                   ""),
-              Detector.of("io.rafttsdb.raft.InstallTest#aWrongByteOnTheWayIsNoticed")),
+              Detector.of("io.rafttsdb.storage.InstallTest#aWrongByteOnTheWayIsNoticed")),
           new Mutant(
               "single-vote",
               "a block counts as right once one node has built it",

@@ -3,7 +3,8 @@ package io.rafttsdb.cli.format;
 import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
 
-import io.rafttsdb.storage.SampleBlock;
+import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.ShardSnapshot;
 import io.rafttsdb.storage.model.AppendResult;
 import io.rafttsdb.storage.model.HistogramEncoding;
 import io.rafttsdb.storage.model.Labels;
@@ -20,6 +21,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -231,7 +233,10 @@ public final class SampleBlocks implements SampleReader.Sink {
 
     private static final int BATCH_SAMPLES = 5000;
 
-    private final SampleBlock block = new SampleBlock();
+    /** Longest time from the oldest to the newest sample, which may come in any order. */
+    private static final long SPAN_MAX_MS = Duration.ofDays(31).toMillis();
+
+    private final Shard block = new Shard();
     private final MessageDigest digest = Sha256.newDigest();
     private final ByteBuffer record = ByteBuffer.allocate(2 * Long.BYTES);
     private SampleBatch.Builder batch = new SampleBatch.Builder();
@@ -239,6 +244,11 @@ public final class SampleBlocks implements SampleReader.Sink {
     private long newestMs = Long.MIN_VALUE;
     private long samples;
     private long refused;
+    private long batches;
+
+    NamedBlock() {
+      block.configure(new Settings(SPAN_MAX_MS, SPAN_MAX_MS));
+    }
 
     void take(Labels series, long timestampMs, long valueBits) {
       begin(series, timestampMs, valueBits);
@@ -273,9 +283,10 @@ public final class SampleBlocks implements SampleReader.Sink {
 
     private void flush() {
       if (!batch.isEmpty()) {
-        if (block.add(batch.build()) instanceof AppendResult.Judged judged) {
+        if (block.append(batch.build()) instanceof AppendResult.Judged judged) {
           refused += judged.refusedCount();
         }
+        block.publish(++batches);
         batch = new SampleBatch.Builder();
       }
     }
@@ -305,9 +316,11 @@ public final class SampleBlocks implements SampleReader.Sink {
     public Optional<Path> writeTo(Path directory) throws IOException, InterruptedException {
       Ulid name = name();
       flush();
-      return block.writeTo(directory, name)
-          ? Optional.of(directory.resolve(name.toString()))
-          : Optional.empty();
+      try (ShardSnapshot state = block.snapshot()) {
+        return state.writeBlocks(directory, name).stream()
+            .findFirst()
+            .map(written -> directory.resolve(written.toString()));
+      }
     }
 
     @Override

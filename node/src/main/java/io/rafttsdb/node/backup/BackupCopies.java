@@ -1,10 +1,10 @@
 package io.rafttsdb.node.backup;
 
-import io.rafttsdb.storage.snapshot.BackupArchive;
-import io.rafttsdb.storage.snapshot.BackupDirectory;
-import io.rafttsdb.storage.snapshot.BackupDirectory.ShardBackup.BackupBlock;
-import io.rafttsdb.storage.snapshot.BackupTurn;
-import io.rafttsdb.storage.snapshot.BackupTurn.BackupSource;
+import io.rafttsdb.storage.BackupDirectory;
+import io.rafttsdb.storage.BackupTurn;
+import io.rafttsdb.storage.BackupTurn.BackupSource;
+import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -45,7 +45,8 @@ public final class BackupCopies {
   private static final int BEATS = 10;
 
   private final Path directory;
-  private final BackupArchive archive;
+  private final BackupDirectory archive;
+  private final LongConsumer beforeRead;
   private final Duration silenceMax;
   private final InstantSource clock;
   private final LongSupplier nanoTime;
@@ -64,7 +65,8 @@ public final class BackupCopies {
       InstantSource clock,
       LongSupplier nanoTime) {
     this.directory = directory;
-    this.archive = new BackupArchive(directory, beforeRead);
+    this.archive = Shard.backups(directory);
+    this.beforeRead = beforeRead;
     this.silenceMax = silenceMax;
     this.clock = clock;
     this.nanoTime = nanoTime;
@@ -82,9 +84,7 @@ public final class BackupCopies {
     Instant latest = clock.instant().plus(AHEAD_MAX);
     for (Path path : archive.backups()) {
       Copy copy = read(path, cluster);
-      if (copy != null
-          && !copy.time.isAfter(latest)
-          && BackupArchive.hasAll(path, copy.description.blocks())) {
+      if (copy != null && !copy.time.isAfter(latest) && copy.description.isIn(path)) {
         return Optional.of(copy);
       }
     }
@@ -112,7 +112,8 @@ public final class BackupCopies {
    * Claims the exclusive right to copy a backup of the cluster; empty if another writer holds it.
    */
   public Optional<Turn> claim(String cluster) throws IOException {
-    Optional<BackupTurn> claimed = archive.claim(cluster, silent(archive.turns(cluster)));
+    Optional<BackupTurn> claimed =
+        archive.claim(cluster, silent(archive.turns(cluster)), beforeRead);
     return claimed.map(turn -> new Turn(cluster, turn));
   }
 

@@ -4,11 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.cluster.PeerMessage.PeerJson;
 import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
+import io.rafttsdb.storage.ShardSnapshot.ShardBackup;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.snapshot.BackupDirectory.ShardBackup;
-import io.rafttsdb.storage.snapshot.BackupDirectory.ShardBackup.BackupBlock;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
@@ -44,6 +45,10 @@ record BackupDescription(String name, String clusterId, String node, List<ShardB
     Stream<BackupBlock> all = shards.stream().flatMap(shard -> shard.blocks().stream());
     return all.sorted(Comparator.comparingLong(BackupBlock::minMs).thenComparing(BackupBlock::ulid))
         .toList();
+  }
+
+  boolean isIn(Path backup) {
+    return blocks().stream().allMatch(block -> block.isIn(backup));
   }
 
   byte[] toBytes() {

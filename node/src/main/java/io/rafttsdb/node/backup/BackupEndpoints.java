@@ -19,9 +19,8 @@ import io.rafttsdb.node.query.PrometheusApi;
 import io.rafttsdb.node.query.ReadParameters;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.snapshot.BackupArchive;
-import io.rafttsdb.storage.snapshot.BackupDirectory.ShardBackup.BackupBlock;
 import java.io.IOException;
 import java.nio.file.InvalidPathException;
 import java.nio.file.NoSuchFileException;
@@ -284,8 +283,7 @@ public final class BackupEndpoints {
   /** Whether this same backup is in the directory, judging by its description and sizes. */
   private static boolean isHere(Path directory, BackupDescription backup) throws IOException {
     try {
-      return Imports.read(directory).equals(backup)
-          && BackupArchive.hasAll(directory, backup.blocks());
+      return Imports.read(directory).equals(backup) && backup.isIn(directory);
     } catch (BackupFailure e) {
       return false;
     }

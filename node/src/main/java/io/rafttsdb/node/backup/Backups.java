@@ -5,11 +5,11 @@ import io.rafttsdb.node.backup.CommandEndpoints.ShardCommands;
 import io.rafttsdb.node.cluster.PeerClient;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.raft.SnapshotRequests;
+import io.rafttsdb.storage.BackupDirectory;
+import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.ShardSnapshot.ShardBackup;
+import io.rafttsdb.storage.model.RateLimiter;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.shard.RateLimiter.DiskRateLimiter;
-import io.rafttsdb.storage.snapshot.BackupDirectory;
-import io.rafttsdb.storage.snapshot.BackupDirectory.ShardBackup;
-import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -70,7 +70,7 @@ public final class Backups {
   private final BackupDirectory staged;
   private final ShardCommands commands;
   private final InstantSource clock;
-  private final DiskRateLimiter limiter;
+  private final RateLimiter limiter;
   private final Semaphore exclusive = new Semaphore(1);
 
   enum Extent {
@@ -82,11 +82,11 @@ public final class Backups {
   /** {@code bytesPerSecond} limits reading when a backup is copied elsewhere. */
   public Backups(Path data, PeerClient peers, InstantSource clock, long bytesPerSecond) {
     this.root = data.resolve(DIRECTORY);
-    this.directory = new BackupDirectory(root);
-    this.staged = new BackupDirectory(root.resolve(STAGED));
+    this.directory = Shard.backups(root);
+    this.staged = Shard.backups(root.resolve(STAGED));
     this.commands = new ShardCommands(peers);
     this.clock = clock;
-    this.limiter = new DiskRateLimiter(bytesPerSecond, System::nanoTime);
+    this.limiter = new RateLimiter(bytesPerSecond, System::nanoTime);
   }
 
   void beforeRead(long bytes) {
@@ -112,7 +112,7 @@ public final class Backups {
   }
 
   void unstage(Path backup) throws IOException {
-    staged.delete(String.valueOf(backup.getFileName()));
+    staged.delete(backup);
   }
 
   List<String> names() throws IOException {
@@ -172,7 +172,10 @@ public final class Backups {
   }
 
   void delete(String name) throws IOException {
-    directory.delete(name);
+    Optional<Path> backup = directory.find(name);
+    if (backup.isPresent()) {
+      directory.delete(backup.get());
+    }
   }
 
   static Instant timeOf(String name) {
@@ -214,28 +217,9 @@ public final class Backups {
               + APPLY_LIMIT.toSeconds()
               + " s");
     } finally {
-      closeAll(tickets);
+      tickets.forEach(SnapshotRequests.Ticket::close);
     }
     return name;
-  }
-
-  /** Closes every ticket even if some fail: an open one would block all later backups. */
-  static void closeAll(List<? extends Closeable> tickets) throws IOException {
-    IOException failure = null;
-    for (Closeable ticket : tickets) {
-      try {
-        ticket.close();
-      } catch (IOException e) {
-        if (failure == null) {
-          failure = e;
-        } else {
-          failure.addSuppressed(e);
-        }
-      }
-    }
-    if (failure != null) {
-      throw failure;
-    }
   }
 
   private static void write(

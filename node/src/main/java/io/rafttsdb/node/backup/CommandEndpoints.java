@@ -14,10 +14,10 @@ import io.rafttsdb.node.http.Router;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.snapshot.BackupDirectory.ShardBackup.BackupBlock;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -115,7 +115,7 @@ public final class CommandEndpoints {
             .findFirst()
             .orElseThrow(() -> new IllegalArgumentException(from + " is no member"));
     Stagings.Staging staging =
-        () -> replica.imports().stage(block.ulid(), block.facts(), replica.on(source));
+        () -> replica.storage().blocks().stage(block.ulid(), block.facts(), replica.on(source));
     try {
       return stagings.await(block.ulid(), staging, ANSWER_LIMIT)
           ? HttpReply.text(200, "staged")

@@ -8,12 +8,14 @@ import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.raft.log.DurableFiles;
+import io.rafttsdb.storage.BackupDirectory;
+import io.rafttsdb.storage.BlockImport;
+import io.rafttsdb.storage.BlockImport.Rewritten;
+import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
 import io.rafttsdb.storage.model.BlockLabels;
+import io.rafttsdb.storage.model.ShardRouting;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.shard.BlockImports.Rewritten;
-import io.rafttsdb.storage.shard.ForeignBlock;
-import io.rafttsdb.storage.snapshot.BackupDirectory;
-import io.rafttsdb.storage.snapshot.BackupDirectory.ShardBackup.BackupBlock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -65,7 +67,11 @@ final class Imports {
 
   /** Whether every shard has its part of the block, or a block that the part was compacted into. */
   static boolean isKnown(List<ShardReplica> shards, Ulid block) {
-    return shards.stream().allMatch(shard -> shard.imports().isKnown(block, shards.size()));
+    return shards.stream()
+        .allMatch(shard -> {
+          Ulid part = ShardRouting.partOf(block, shard.shard(), shards.size());
+          return shard.storage().manifest().isTaken(part);
+        });
   }
 
   enum Result {
@@ -152,7 +158,8 @@ final class Imports {
       throw new BackupFailure(Kind.REFUSED, "block " + ulid + " " + thanos.whyNotTaken());
     }
     BlockLabels labels = BlockLabels.of(thanos.labels(), extraLabels);
-    try (ForeignBlock foreign = ForeignBlock.open(directory, labels, all.size())) {
+    List<Shard> storages = all.stream().map(ShardReplica::storage).toList();
+    try (BlockImport foreign = Shard.beginImport(directory, labels, storages)) {
       Instant end = Instant.ofEpochMilli(foreign.endMs());
       if (end.isAfter(clock.instant().plus(AHEAD_MAX))) {
         throw new BackupFailure(
@@ -163,21 +170,18 @@ final class Imports {
       try {
         Result result = importParts(shards, foreign);
         log.info("{} block {} of {} {}", result, ulid, directory, labels);
-        release(shards, foreign);
+        foreign.release();
         return result;
       } catch (ReplicaFailure.Unavailable e) {
         throw new BackupFailure(Kind.NOT_NOW, "block " + ulid + ": " + e.getMessage());
       } catch (BackupFailure e) {
         if (e.kind() == Kind.REFUSED) {
-          release(shards, foreign);
+          foreign.release();
         }
         throw e;
       } catch (IOException e) {
-        release(shards, foreign);
+        foreign.release();
         throw e;
-      } finally {
-        // A part that was not released may have been committed, so it is kept for a while.
-        shards.forEach(shard -> shard.imports().leave(foreign.nameIn(shard.shard())));
       }
     }
   }
@@ -186,23 +190,19 @@ final class Imports {
     return e instanceof NoSuchFileException ? "there is no " + e.getMessage() : e.getMessage() + "";
   }
 
-  private static void release(List<ShardReplica> shards, ForeignBlock foreign) {
-    shards.forEach(shard -> shard.imports().release(foreign.nameIn(shard.shard())));
-  }
-
   /** Every shard checks the block before any writes its part, and all write before any commits. */
-  private Result importParts(List<ShardReplica> shards, ForeignBlock foreign)
+  private Result importParts(List<ShardReplica> shards, BlockImport foreign)
       throws BackupFailure, IOException, ReplicaFailure.Unavailable, InterruptedException {
     for (ShardReplica shard : shards) {
       long _ = shard.awaitReadable(BARRIER_LIMIT);
-      if (shard.imports().judge(foreign).orElse(null) instanceof Rewritten.Refused refused) {
+      if (foreign.judge(shard.shard()).orElse(null) instanceof Rewritten.Refused refused) {
         throw refused(shards, shard, refused);
       }
     }
     Map<ShardReplica, BackupBlock> staged = new LinkedHashMap<>();
     Result result = Result.EMPTY;
     for (ShardReplica shard : shards) {
-      switch (shard.imports().rewrite(foreign)) {
+      switch (foreign.rewrite(shard.shard())) {
         case Rewritten.Known known -> result = Result.PRESENT;
         case Rewritten.Empty empty -> {}
         case Rewritten.Refused refused -> throw refused(shards, shard, refused);

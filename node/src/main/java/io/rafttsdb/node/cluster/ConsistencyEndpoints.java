@@ -8,11 +8,11 @@ import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.storage.BlockWork.ScrubReport;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.ClusterVersions;
-import io.rafttsdb.storage.shard.BlockScrubber.ScrubReport;
 import java.util.Locale;
 
 /**

@@ -112,7 +112,7 @@ public final class HeadGauge {
     boolean hasImmutableHead = false;
     for (ShardReplica shard : shards.get()) {
       bytes += shard.storage().memoryBytes();
-      hasImmutableHead |= !shard.storage().immutableHeads().isEmpty();
+      hasImmutableHead |= shard.storage().hasImmutableHead();
     }
     HeadRoom now = room.next(bytes, limitBytes, hasImmutableHead);
     room = now;

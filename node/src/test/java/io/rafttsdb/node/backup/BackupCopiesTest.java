@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.backup.BackupCopies.Turn;
+import io.rafttsdb.storage.BackupDirectory;
+import io.rafttsdb.storage.BackupTurn.BackupSource;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.snapshot.BackupDirectory;
-import io.rafttsdb.storage.snapshot.BackupTurn.BackupSource;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

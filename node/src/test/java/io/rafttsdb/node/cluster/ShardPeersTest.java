@@ -11,17 +11,16 @@ import io.rafttsdb.node.http.PlainServer;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.http.ServerSecurity;
 import io.rafttsdb.raft.Member;
-import io.rafttsdb.storage.block.BlockDirectory;
-import io.rafttsdb.storage.file.LocalDisk;
-import io.rafttsdb.storage.manifest.BlockFacts.Digest;
-import io.rafttsdb.storage.model.BlockFile;
+import io.rafttsdb.storage.ServedFiles;
+import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.SnapshotTaker;
+import io.rafttsdb.storage.model.BlockPolicy;
+import io.rafttsdb.storage.model.CutResult;
+import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.SampleBatch;
+import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.shard.ServedFiles;
-import io.rafttsdb.storage.shard.part.PartStore;
-import io.rafttsdb.storage.snapshot.SnapshotDirectory;
 import io.rafttsdb.storage.snapshot.SnapshotManifest;
-import io.rafttsdb.storage.snapshot.SnapshotManifest.SnapshotBlock;
-import io.rafttsdb.storage.snapshot.SnapshotManifest.SnapshotFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.http.HttpRequest;
@@ -46,23 +45,21 @@ import org.junit.jupiter.api.io.TempDir;
 class ShardPeersTest {
 
   private static final Ulid ULID = new Ulid(5, 6);
-  private static final byte[] IMAGE = bytes(300_000);
-  private static final byte[] CHUNKS = bytes(70_001);
-  private static final byte[] INDEX = bytes(10);
+  private static final long RANGE_MS = Settings.BLOCK_RANGE_DEFAULT_MS;
 
   @TempDir Path root;
   private final PeerTransport http = new PeerTransport(tls(), () -> false);
   private final ShardPeers source = new ShardPeers(http, new UUID(1, 2), 1);
   private SnapshotManifest manifest;
-  private PartStore store;
+  private Shard shard;
   private HttpServer server;
   private Member peer;
   private volatile Optional<ServedFiles> files = Optional.empty();
 
   /** Of the second shard, which the source asks for. */
   private Optional<ServedFiles> ofShard(io.rafttsdb.node.http.HttpRequest request) {
-    String shard = request.parameter("shard");
-    return shard == null || shard.equals("1") ? files : Optional.empty();
+    String number = request.parameter("shard");
+    return number == null || number.equals("1") ? files : Optional.empty();
   }
 
   /** By which the others are asked; null: none. */
@@ -75,48 +72,48 @@ class ShardPeersTest {
     return null;
   }
 
-  private static byte[] bytes(int length) {
-    byte[] bytes = new byte[length];
-    new Random(length).nextBytes(bytes);
-    return bytes;
+  private Shard open() throws IOException {
+    return Shard.open(
+        new Shard.Setup(
+            root,
+            new UUID(1, 2),
+            "test",
+            () -> Long.MAX_VALUE,
+            _ -> false,
+            List::of,
+            BlockPolicy.DEFAULT,
+            Long.MAX_VALUE,
+            new SnapshotTaker.Schedule(1, Duration.ZERO, Duration.ZERO, 1),
+            List.of("node1-a 127.0.0.1:1 127.0.0.1:2"),
+            Runnable::run,
+            System::nanoTime));
+  }
+
+  /** The snapshot 3_40 of a Head and a block, whose random values take many buffers to send. */
+  private void takeSnapshot() throws Exception {
+    shard.configure(new Settings(RANGE_MS, 0));
+    Random random = new Random(1);
+    SampleBatch.Builder batch = new SampleBatch.Builder().series(Labels.of("__name__", "m"));
+    for (long timeMs = 0; timeMs < 2 * RANGE_MS; timeMs += 500) {
+      batch.sample(timeMs, random.nextLong());
+    }
+    var _ = shard.append(batch.build());
+    assertThat(shard.cut(RANGE_MS, ULID)).isInstanceOf(CutResult.Done.class);
+    shard.publish(40);
+    assertThat(shard.blocks().keep()).isTrue();
+    long _ = shard.snapshots().takeLast(3, 40);
+  }
+
+  private byte[] ofSnapshot(String path) throws IOException {
+    return Files.readAllBytes(root.resolve("snapshots/3_40").resolve(path));
   }
 
   @BeforeEach
   void start() throws Exception {
-    SnapshotDirectory snapshots =
-        SnapshotDirectory.open(
-            root.resolve("snapshots"), new UUID(1, 2), new LocalDisk(), _ -> false);
-    Path temporary = snapshots.temporary("3_40");
-    Path block = Files.createDirectories(temporary.resolve("blocks").resolve(ULID.toString()));
-    Files.createDirectories(block.resolve("chunks"));
-    Files.write(temporary.resolve("head"), IMAGE);
-    Files.write(block.resolve("meta.json"), "{}".getBytes(UTF_8));
-    Files.write(block.resolve("index"), INDEX);
-    Files.write(block.resolve("chunks/000001"), CHUNKS);
-    manifest =
-        new SnapshotManifest(
-            new UUID(1, 2),
-            3,
-            40,
-            "00ff",
-            List.of(SnapshotFile.of(temporary, "head")),
-            List.of(
-                new SnapshotBlock(
-                    ULID,
-                    Digest.of(new byte[Digest.BYTES]),
-                    List.of(
-                        new BlockFile("meta.json", 2),
-                        new BlockFile("index", INDEX.length),
-                        new BlockFile("chunks/000001", CHUNKS.length)))),
-            List.of("node1-a 127.0.0.1:1 127.0.0.1:2"));
-    snapshots.publish(temporary, manifest);
-    Files.createDirectory(root.resolve("blocks"));
-    store =
-        PartStore.open(
-            new BlockDirectory(root.resolve("blocks"), new LocalDisk()),
-            Runnable::run,
-            refused -> {});
-    files = Optional.of(new ServedFiles(snapshots, store, System::nanoTime));
+    shard = open();
+    takeSnapshot();
+    manifest = SnapshotManifest.decode(ofSnapshot(SnapshotManifest.FILE_NAME));
+    files = Optional.of(shard.servedFiles());
     Router.Builder router = Router.builder();
     new SnapshotEndpoints(this::ofShard).register(router);
     server = PlainServer.start(router.build(), security(), null);
@@ -124,33 +121,37 @@ class ShardPeersTest {
   }
 
   @AfterEach
-  void stop() {
+  void stop() throws IOException {
     http.close();
     server.close(Duration.ofSeconds(1));
-    store.close();
+    shard.close();
   }
 
   @Test
   void manifestAndFilesArriveWholeAndFromAnyOffset() throws Exception {
     assertThat(SnapshotManifest.decode(source.of(peer).snapshotManifest())).isEqualTo(manifest);
     assertThat(SnapshotManifest.decode(source.of(peer).pinSnapshot())).isEqualTo(manifest);
-    for (int offset : new int[] {0, 1, 65_536, IMAGE.length - 1}) {
+    byte[] image = ofSnapshot("head");
+    for (int offset : new int[] {0, 1, 65_536, image.length - 1}) {
       try (InputStream in = source.of(peer).openSnapshotFile("3_40", "head", offset)) {
-        assertThat(in.readAllBytes()).isEqualTo(Arrays.copyOfRange(IMAGE, offset, IMAGE.length));
+        assertThat(in.readAllBytes()).isEqualTo(Arrays.copyOfRange(image, offset, image.length));
       }
     }
     assertThat(source.of(peer).blockFiles(ULID)).isEqualTo(manifest.blocks().getFirst().files());
-    try (InputStream in = source.of(peer).openBlockFile(ULID, "chunks/000001", 70_000)) {
-      assertThat(in.readAllBytes()).containsExactly(CHUNKS[70_000]);
+    byte[] chunks = ofSnapshot("blocks/" + ULID + "/chunks/000001");
+    int last = chunks.length - 1;
+    try (InputStream in = source.of(peer).openBlockFile(ULID, "chunks/000001", last)) {
+      assertThat(in.readAllBytes()).containsExactly(chunks[last]);
     }
   }
 
   @Test
-  void whatIsNotThereIsAnError() {
+  void whatIsNotThereIsAnError() throws IOException {
+    int end = ofSnapshot("head").length;
     assertThatThrownBy(() -> source.of(peer).openSnapshotFile("3_41", "head", 0))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("404");
-    assertThatThrownBy(() -> source.of(peer).openSnapshotFile("3_40", "head", IMAGE.length))
+    assertThatThrownBy(() -> source.of(peer).openSnapshotFile("3_40", "head", end))
         .hasMessageContaining("416");
     assertThatThrownBy(() -> source.of(peer).blockFiles(new Ulid(5, 7)))
         .hasMessageContaining("404");
@@ -195,14 +196,16 @@ class ShardPeersTest {
   @Test
   void rangesOfOtherFormsGiveTheWholeFile() throws Exception {
     String path = "/api/v1/cluster/block/" + ULID + "/file?name=meta.json";
+    String meta = new String(ofSnapshot("blocks/" + ULID + "/meta.json"), UTF_8);
     for (String range : List.of("bytes=0-1", "bytes=-1", "lines=1-", "bytes=1-,3-")) {
       HttpResponse<String> answer = get(path, "Range", range);
       assertThat(answer.statusCode()).as(range).isEqualTo(200);
-      assertThat(answer.body()).isEqualTo("{}");
+      assertThat(answer.body()).isEqualTo(meta);
     }
     HttpResponse<String> part = get(path, "Range", "bytes=1-");
     assertThat(part.statusCode()).isEqualTo(206);
-    assertThat(part.headers().firstValue("Content-Range")).contains("bytes 1-1/2");
-    assertThat(part.body()).isEqualTo("}");
+    assertThat(part.headers().firstValue("Content-Range"))
+        .contains("bytes 1-" + (meta.length() - 1) + "/" + meta.length());
+    assertThat(part.body()).isEqualTo(meta.substring(1));
   }
 }

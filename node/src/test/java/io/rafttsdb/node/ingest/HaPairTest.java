@@ -4,10 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.command.CommandCodec;
 import io.rafttsdb.command.LogCommand;
+import io.rafttsdb.node.HeadImages;
 import io.rafttsdb.node.ha.ReplicaActivity;
 import io.rafttsdb.node.ha.ReplicaFilter;
 import io.rafttsdb.storage.Shard;
-import io.rafttsdb.storage.TsdbSnapshot;
+import io.rafttsdb.storage.ShardSnapshot;
 import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.IngestSettings;
 import io.rafttsdb.storage.model.Labels;
@@ -18,6 +19,8 @@ import io.rafttsdb.storage.model.Samples;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;
 import io.rafttsdb.storage.model.Settings;
+import io.rafttsdb.storage.shard.ShardState;
+import io.rafttsdb.storage.shard.part.Blocks;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -40,7 +43,8 @@ final class HaPairTest {
   private static final long SCRAPE_MS = 15_000;
   private static final long LENGTH_MS = 2 * 60 * 60 * 1000L;
 
-  private final Shard storage = new Shard();
+  private final ShardState state = ShardState.empty(Blocks.NONE);
+  private final Shard storage = new Shard(state);
   private RequestDecoder decoder = newDecoder();
   private long index;
   private int duplicates;
@@ -283,12 +287,11 @@ final class HaPairTest {
     }
     Path image = directory.resolve("head");
     byte[] hash;
-    try (TsdbSnapshot snapshot = storage.snapshot()) {
-      snapshot.writeTo(image);
+    try (ShardSnapshot snapshot = storage.snapshot()) {
       hash = snapshot.stateHash();
     }
-    try (Shard loaded = Shard.load(image);
-        TsdbSnapshot again = loaded.snapshot()) {
+    try (Shard loaded = new Shard(HeadImages.reloaded(state, image, Blocks.NONE));
+        ShardSnapshot again = loaded.snapshot()) {
       assertThat(again.stateHash()).isEqualTo(hash);
       assertThat(loaded.settings()).isEqualTo(storage.settings());
       assertThat(loaded.replicaStats().stream().mapToLong(each -> each.ownedSeries()).sum())

@@ -3,6 +3,7 @@ package io.rafttsdb.node.query;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.node.HeadImages;
 import io.rafttsdb.node.monitor.MemoryPool;
 import io.rafttsdb.node.monitor.NodeMetrics;
 import io.rafttsdb.node.query.QueryEndpoint.Query;
@@ -13,7 +14,7 @@ import io.rafttsdb.promql.QueryLimits;
 import io.rafttsdb.promql.value.QueryMemory;
 import io.rafttsdb.promql.value.QueryResult;
 import io.rafttsdb.storage.Shard;
-import io.rafttsdb.storage.TsdbSnapshot;
+import io.rafttsdb.storage.ShardSnapshot;
 import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.block.BlockDirectory;
@@ -29,9 +30,9 @@ import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Samples;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.storage.shard.ShardState;
 import io.rafttsdb.storage.shard.compact.Compactor;
 import io.rafttsdb.storage.shard.compact.PacedDisk.Pace;
-import io.rafttsdb.storage.shard.part.Blocks;
 import io.rafttsdb.storage.shard.part.PartBuilder;
 import io.rafttsdb.storage.shard.part.PartStore;
 import java.io.IOException;
@@ -40,7 +41,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
@@ -92,6 +92,7 @@ class RangeCacheTest {
   private final Shard other = new Shard();
   private PartStore store;
   private PartBuilder builder;
+  private ShardState state;
   private Shard shard;
   private long index;
   private long nowMs = START_MS;
@@ -108,7 +109,8 @@ class RangeCacheTest {
             });
     builder =
         new PartBuilder(store, new Compactor(new LocalDisk(), blocks, Pace.UNBOUNDED), bytes -> {});
-    shard = new Shard(store);
+    state = ShardState.empty(store);
+    shard = new Shard(state);
     for (Shard each : List.of(shard, other)) {
       each.configure(new Settings(R, 4 * R));
       for (int version = 1; version <= ClusterVersions.BACKLOG; version++) {
@@ -232,10 +234,10 @@ class RangeCacheTest {
     long upToMs = Math.floorDiv(nowMs - R, R) * R;
     if (shard.cut(upToMs, ulid) instanceof CutResult.Done) {
       publish();
-      for (ImmutableHead head : shard.immutableHeads()) {
+      for (ImmutableHead head : state.published().parts()) {
         BlockFacts facts = builder.build(head);
         var _ = shard.built(head.range().ulid(), facts);
-        shard.forget(head.range().ulid());
+        state.head().forget(head.range().ulid());
       }
     }
   }
@@ -254,10 +256,8 @@ class RangeCacheTest {
       source.configure(new Settings(R, 0));
       var _ = source.append(batch(random, nowMs - random.nextLong(2 * R), 0));
       source.publish(1);
-      try (TsdbSnapshot snapshot = source.snapshot()) {
-        List<Ulid> written =
-            snapshot.writeBlocks(
-                new LocalDisk(), foreign, Blocks.NONE, Optional.of(ulid), Pace.UNBOUNDED);
+      try (ShardSnapshot snapshot = source.snapshot()) {
+        List<Ulid> written = snapshot.writeBlocks(foreign, ulid);
         if (written.isEmpty()) {
           return;
         }
@@ -272,11 +272,7 @@ class RangeCacheTest {
 
   /** By a snapshot, as one that was received replaces the state. */
   private void restart() throws IOException {
-    Path image = directory.resolve("image" + index);
-    try (TsdbSnapshot snapshot = shard.snapshot()) {
-      snapshot.writeTo(image);
-    }
-    shard.install(Shard.load(image, store));
+    state.install(HeadImages.reloaded(state, directory.resolve("image" + index), store));
   }
 
   /** Entries come just before the query selects its series, or just after it. */

@@ -2,11 +2,13 @@ package io.rafttsdb.node.query;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.storage.ChunksHead;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Settings;
+import io.rafttsdb.storage.shard.ChunksHead;
+import io.rafttsdb.storage.shard.ShardState;
+import io.rafttsdb.storage.shard.part.Blocks;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.http.HttpResponse;
@@ -26,9 +28,10 @@ class UnreadableTest {
 
   @TempDir private Path directory;
 
-  private Shard engine(String name) throws IOException {
+  private ShardState engine(String name) throws IOException {
     Path chunks = directory.resolve(name);
-    Shard tsdb = Shard.empty(new ChunksHead(chunks, Runnable::run));
+    ShardState state = ShardState.empty(new ChunksHead(chunks, Runnable::run), Blocks.NONE);
+    Shard tsdb = new Shard(state);
     tsdb.configure(new Settings(RANGE_MS, 0));
     SampleBatch.Builder batch = new SampleBatch.Builder().series(Labels.of("__name__", "m"));
     for (int i = 0; i < 300; i++) {
@@ -36,7 +39,7 @@ class UnreadableTest {
     }
     tsdb.append(batch.build());
     tsdb.publish(1);
-    return tsdb;
+    return state;
   }
 
   private static ReadServer.Gate gate(Shard shard, Runnable opening) {
@@ -48,13 +51,14 @@ class UnreadableTest {
 
   @Test
   void aQueryOnAStateThatIsBeingReplacedIsAnsweredByTheNext() throws Exception {
-    Shard shard = engine("old");
+    ShardState state = engine("old");
+    Shard shard = new Shard(state);
     shard.close();
     AtomicInteger opened = new AtomicInteger();
     Runnable installedAtTheThird =
         () -> {
           if (opened.incrementAndGet() == 3) {
-            install(shard);
+            install(state);
           }
         };
     try (ReadServer server = new ReadServer(gate(shard, installedAtTheThird))) {
@@ -67,9 +71,9 @@ class UnreadableTest {
     }
   }
 
-  private void install(Shard shard) {
+  private void install(ShardState state) {
     try {
-      shard.install(engine("present"));
+      state.install(engine("present"));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -77,7 +81,7 @@ class UnreadableTest {
 
   @Test
   void anEngineThatStaysClosedIsUnavailable() throws Exception {
-    Shard closed = engine("closed");
+    Shard closed = new Shard(engine("closed"));
     closed.close();
     try (ReadServer server = new ReadServer(gate(closed, () -> {}))) {
       HttpResponse<String> response = server.get("query", QUERY);
@@ -88,7 +92,7 @@ class UnreadableTest {
 
   @Test
   void damagedChunksOfTheHeadAreUnavailable() throws Exception {
-    try (Shard tsdb = engine("damaged");
+    try (Shard tsdb = new Shard(engine("damaged"));
         ReadServer server = new ReadServer(gate(tsdb, () -> {}))) {
       assertThat(tsdb.flushChunks()).isPositive();
       assertThat(server.get("query", QUERY).body()).contains("\"300\"");

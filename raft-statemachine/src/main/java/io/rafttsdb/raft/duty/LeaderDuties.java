@@ -2,15 +2,14 @@ package io.rafttsdb.raft.duty;
 
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.LogCommand.CommandResult;
+import io.rafttsdb.storage.BlockWork;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.Manifest;
-import io.rafttsdb.storage.model.BlockPolicy;
+import io.rafttsdb.storage.manifest.ManifestPart;
+import io.rafttsdb.storage.model.ImmutableHeadRange;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.shard.BlockKeeper;
-import io.rafttsdb.storage.shard.TombstoneCounts;
-import io.rafttsdb.storage.shard.compact.RetentionPlanner.RetentionPlan;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -45,10 +44,8 @@ public final class LeaderDuties {
   private static final int ROUND_MAX = 16;
 
   private final Shard storage;
-  private final TombstoneCounts tombstones;
-  private final BlockKeeper keeper;
+  private final BlockWork blocks;
   private final Quorum quorum;
-  private final BlockPolicy policy;
   private final UlidSource names;
   private final OverdueCompactions overdue;
 
@@ -61,19 +58,10 @@ public final class LeaderDuties {
 
   private final Queue<Cleaning> cleanings = new ConcurrentLinkedQueue<>();
 
-  public LeaderDuties(
-      Shard storage,
-      TombstoneCounts tombstones,
-      BlockKeeper keeper,
-      Quorum quorum,
-      BlockPolicy policy,
-      UlidSource names,
-      LongSupplier nanoTime) {
+  public LeaderDuties(Shard storage, Quorum quorum, UlidSource names, LongSupplier nanoTime) {
     this.storage = storage;
-    this.tombstones = tombstones;
-    this.keeper = keeper;
+    this.blocks = storage.blocks();
     this.quorum = quorum;
-    this.policy = policy;
     this.names = names;
     this.overdue = new OverdueCompactions(nanoTime);
   }
@@ -90,21 +78,7 @@ public final class LeaderDuties {
       if (settings == null) {
         break;
       }
-      LeaderPlan plan =
-          new LeaderPlan(
-              storage.manifest(),
-              storage.stats(),
-              settings,
-              storage.cutUpToMs(),
-              storage.outOfOrderRanges(),
-              policy,
-              ulid -> tombstones.of(storage.manifest(), ulid),
-              overdue.in(storage.manifest()),
-              cleanings.stream().mapToLong(Cleaning::lastDelete).max().orElse(0),
-              isEarly);
-      BlockVotes votes = votes(plan.manifest());
-      observe(plan, votes);
-      Optional<LogCommand> next = plan.next(votes, names::next, names.trustedNowMs());
+      Optional<LogCommand> next = next(settings);
       if (next.isEmpty() || !propose(quorum, next.get())) {
         break;
       }
@@ -115,6 +89,37 @@ public final class LeaderDuties {
       retentionHeldBack = false;
       overdue.forget();
     }
+  }
+
+  /** The first command that is due. ULIDs are drawn only for that one. */
+  private Optional<LogCommand> next(Settings settings) throws InterruptedException {
+    Manifest manifest = storage.manifest();
+    Set<Ulid> late = overdue.in(manifest);
+    BlockVotes votes = votes(manifest);
+    countSplit(manifest, votes);
+    List<Ulid> expired = expired(settings);
+    for (Ulid ulid : manifest.pendingBlocks()) {
+      Optional<BlockFacts> agreed = votes.majority(ulid);
+      if (agreed.isPresent()) {
+        return Optional.of(new LogCommand.BlockBuilt(ulid, agreed.get()));
+      }
+    }
+    OptionalLong upToMs = blocks.dueCut(settings, isEarly);
+    if (upToMs.isPresent()) {
+      return Optional.of(new LogCommand.CutHead(upToMs.getAsLong(), names.next()));
+    }
+    List<ImmutableHeadRange> ranges = blocks.dueOutOfOrder(settings, isEarly, names::next);
+    if (!ranges.isEmpty()) {
+      return Optional.of(new LogCommand.CutOutOfOrder(ranges));
+    }
+    if (!expired.isEmpty()) {
+      return Optional.of(new LogCommand.DropBlocks(expired));
+    }
+    long cleanUpTo = cleanings.stream().mapToLong(Cleaning::lastDelete).max().orElse(0);
+    List<Ulid> sources = blocks.dueCompaction(settings, late, cleanUpTo);
+    return sources.isEmpty()
+        ? Optional.empty()
+        : Optional.of(new LogCommand.Compact(names.next(), sources));
   }
 
   /** Thread-safe. Done when no earlier delete is pending; refused if leadership is lost. */
@@ -142,14 +147,14 @@ public final class LeaderDuties {
   private BlockVotes votes(Manifest manifest) throws InterruptedException {
     List<Map<Ulid, BlockFacts>> reports = new ArrayList<>();
     if (!manifest.pendingBlocks().isEmpty()) {
-      reports.add(keeper.pendingFacts());
+      reports.add(blocks.pendingFacts());
       reports.addAll(quorum.reports());
     }
     return new BlockVotes(Math.max(quorum.voters(), reports.size()), reports);
   }
 
-  private void observe(LeaderPlan plan, BlockVotes votes) {
-    int split = (int) plan.manifest().pendingBlocks().stream().filter(votes::isSplit).count();
+  private void countSplit(Manifest manifest, BlockVotes votes) {
+    int split = (int) manifest.pendingBlocks().stream().filter(votes::isSplit).count();
     if (split > 0 && split != splitBlocks) {
       LOG.error(
           "{} blocks were built with different bytes, and no majority has the same: compare the"
@@ -157,20 +162,26 @@ public final class LeaderDuties {
           split);
     }
     splitBlocks = split;
+  }
+
+  /** Nothing is dropped while the clock is untrusted. */
+  private List<Ulid> expired(Settings settings) {
     OptionalLong nowMs = names.trustedNowMs();
-    if (nowMs.isPresent()
-        && plan.retention(nowMs.getAsLong()) instanceof RetentionPlan.HeldBack back) {
-      if (!retentionHeldBack) {
-        LOG.warn(
-            "nothing is dropped: the newest block {} ends at {} ms, after the present by this node's"
-                + " clock",
-            back.newest(),
-            back.endMs());
-      }
-      retentionHeldBack = true;
-    } else {
+    if (nowMs.isEmpty()) {
       retentionHeldBack = false;
+      return List.of();
     }
+    BlockWork.Retention due = blocks.dueDrops(settings, nowMs.getAsLong());
+    ManifestPart newest = due.heldBackBy().orElse(null);
+    if (newest != null && !retentionHeldBack) {
+      LOG.warn(
+          "nothing is dropped: the newest block {} ends at {} ms, after the present by this node's"
+              + " clock",
+          newest.ulid(),
+          newest.endMs());
+    }
+    retentionHeldBack = newest != null;
+    return due.expired();
   }
 
   /** Proposes a command; true if it took effect, so that more may be due. */

@@ -2,27 +2,21 @@ package io.rafttsdb.raft.duty;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.raft.duty.LeaderDuties.OverdueCompactions;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange;
-import io.rafttsdb.storage.model.BlockPolicy;
-import io.rafttsdb.storage.model.HeadStats;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.storage.shard.compact.CompactionPlanner;
 import java.util.List;
-import java.util.Optional;
-import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 /** A compaction that can't be built holds up the others for a while only. */
 class OverdueCompactionsTest {
 
   private static final long RANGE_MS = Settings.BLOCK_RANGE_DEFAULT_MS;
-  private static final HeadStats EMPTY_HEAD =
-      new HeadStats(0, 0, 0, 0, Long.MAX_VALUE, Long.MIN_VALUE, Long.MIN_VALUE);
   private static final Settings SETTINGS =
       new Settings(RANGE_MS, 0, Settings.UNLIMITED, Settings.UNLIMITED, 2);
 
@@ -51,27 +45,12 @@ class OverdueCompactionsTest {
 
   /** What the leader proposes now; it is ordered, too. */
   private List<Ulid> order() {
-    LeaderPlan plan =
-        new LeaderPlan(
-            manifest,
-            EMPTY_HEAD,
-            SETTINGS,
-            0,
-            List.of(),
-            BlockPolicy.DEFAULT,
-            ulid -> 0,
-            overdue.in(manifest),
-            0,
-            false);
-    Optional<LogCommand> next =
-        plan.next(
-            new BlockVotes(3, List.of()), () -> new Ulid(1, ++lastName), OptionalLong.empty());
-    if (next.isPresent() && next.get() instanceof LogCommand.Compact(var result, var sources)) {
-      change(manifest.compact(result, sources));
-      return sources;
+    List<Ulid> sources =
+        CompactionPlanner.next(manifest, SETTINGS, _ -> 0, overdue.in(manifest), 0);
+    if (!sources.isEmpty()) {
+      change(manifest.compact(new Ulid(1, ++lastName), sources));
     }
-    assertThat(next).isEmpty();
-    return List.of();
+    return sources;
   }
 
   @Test

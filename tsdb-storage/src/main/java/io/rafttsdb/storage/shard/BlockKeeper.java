@@ -1,6 +1,5 @@
 package io.rafttsdb.storage.shard;
 
-import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.file.Leases.UsedAfterClose;
 import io.rafttsdb.storage.head.ImmutableHead;
@@ -52,7 +51,7 @@ public final class BlockKeeper {
 
   static final Duration RETRY = Duration.ofSeconds(30);
 
-  private final Shard shard;
+  private final ShardState state;
   private final PartStore store;
   private final PartBuilder builder;
   private final BlockFetcher fetcher;
@@ -82,13 +81,13 @@ public final class BlockKeeper {
   private final Map<Ulid, Long> forgottenAt = new HashMap<>();
 
   public BlockKeeper(
-      Shard shard,
+      ShardState state,
       PartStore store,
       PartBuilder builder,
       BlockFetcher fetcher,
       DiskRoom room,
       LongSupplier nanoTime) {
-    this.shard = shard;
+    this.state = state;
     this.store = store;
     this.builder = builder;
     this.fetcher = fetcher;
@@ -99,7 +98,7 @@ public final class BlockKeeper {
   /** This node's facts for the blocks that the manifest still waits for. Any thread. */
   public Map<Ulid, BlockFacts> pendingFacts() {
     Map<Ulid, BlockFacts> pending = new HashMap<>(known);
-    pending.keySet().retainAll(shard.manifest().pendingBlocks());
+    pending.keySet().retainAll(state.manifest().pendingBlocks());
     return Map.copyOf(pending);
   }
 
@@ -107,7 +106,7 @@ public final class BlockKeeper {
    * Does one unit of work and returns whether there was any. An interrupt leaves nothing half done.
    */
   public boolean step() throws InterruptedException {
-    Manifest manifest = shard.manifest();
+    Manifest manifest = state.manifest();
     for (ManifestPart part : manifest.parts()) {
       if (isDue(part.ulid()) && reconcile(part)) {
         return true;
@@ -163,15 +162,15 @@ public final class BlockKeeper {
   }
 
   private void forget(Ulid ulid) {
-    long index = shard.publishedIndex();
+    long index = state.published().publishedIndex();
     if (immutableHead(ulid).isPresent() && !Objects.equals(forgottenAt.put(ulid, index), index)) {
       LOG.info("part {} leaves the memory: its block, or what was made of it, is here", ulid);
-      shard.forget(ulid);
+      state.head().forget(ulid);
     }
   }
 
   private Optional<ImmutableHead> immutableHead(Ulid ulid) {
-    return shard.immutableHeads().stream()
+    return state.published().parts().stream()
         .filter(each -> each.range().ulid().equals(ulid))
         .findFirst();
   }

@@ -40,11 +40,11 @@ public final class BlockPuller {
   private static final String PARTIAL = ".partial";
   private static final long META_BYTES_MAX = 16 << 20;
 
-  // A SnapshotPull downloads the other files of a snapshot with the same means.
-  final Path incoming;
-  final PartStore store;
-  final FilePull files;
-  final Disk disk;
+  // The other files of a snapshot are downloaded with the same means.
+  public final Path incoming;
+  public final PartStore store;
+  public final FilePull files;
+  public final Disk disk;
   private final LongConsumer beforeRead;
   private final ConcurrentHashMap<Ulid, Thread> pulling = new ConcurrentHashMap<>();
 
@@ -72,7 +72,7 @@ public final class BlockPuller {
   }
 
   /** Moves a fetched block into the store. */
-  void adopt(Ulid ulid, Digest checksum) throws IOException {
+  public void adopt(Ulid ulid, Digest checksum) throws IOException {
     if (store.has(ulid)) {
       store.quarantine(ulid, "replaced");
     }
@@ -80,7 +80,7 @@ public final class BlockPuller {
   }
 
   /** Downloads, verifies and forces a block outside the store. The size excludes meta.json. */
-  void fetch(Ulid ulid, Digest checksum, long sizeBytes, List<RemoteShard> peers)
+  public void fetch(Ulid ulid, Digest checksum, long sizeBytes, List<RemoteShard> peers)
       throws IOException, InterruptedException {
     if (pulling.putIfAbsent(ulid, Thread.currentThread()) != null) {
       throw new IOException("block " + ulid + " is being pulled already");

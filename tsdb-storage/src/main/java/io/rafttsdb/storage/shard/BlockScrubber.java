@@ -1,6 +1,5 @@
 package io.rafttsdb.storage.shard;
 
-import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.CorruptFile;
@@ -26,7 +25,7 @@ public final class BlockScrubber {
 
   private static final Logger LOG = LoggerFactory.getLogger(BlockScrubber.class);
 
-  private final Shard shard;
+  private final ShardState state;
   private final PartStore store;
   private final PartBuilder reader;
   private final BlockKeeper keeper;
@@ -42,25 +41,33 @@ public final class BlockScrubber {
   public final LongAdder scrubbed = new LongAdder();
 
   /** The reader has the scrubber's own rate. */
-  public BlockScrubber(Shard shard, PartStore store, PartBuilder reader, BlockKeeper keeper) {
-    this.shard = shard;
+  public BlockScrubber(ShardState state, PartStore store, PartBuilder reader, BlockKeeper keeper) {
+    this.state = state;
     this.store = store;
     this.reader = reader;
     this.keeper = keeper;
   }
 
   /**
-   * Requests a new round, which is complete once {@link ScrubReport#done} reaches the returned
-   * number. Any thread.
+   * Requests a new round, which is complete once {@link #done} reaches the returned number. Any
+   * thread.
    */
   public long ask() {
     return asked.incrementAndGet();
   }
 
-  /** The current progress. Any thread. */
-  public ScrubReport report() {
-    long damaged = keeper.counts.differing.sum() + keeper.counts.quarantined.sum();
-    return new ScrubReport(asked.get(), done, readInRound.get(), damaged);
+  public long asked() {
+    return asked.get();
+  }
+
+  /** The last completed request. */
+  public long done() {
+    return done;
+  }
+
+  /** Blocks read in the current or last round. */
+  public long read() {
+    return readInRound.get();
   }
 
   /**
@@ -76,7 +83,7 @@ public final class BlockScrubber {
       readInRound.set(0);
     }
     Optional<ManifestPart> next =
-        shard.manifest().parts().stream()
+        state.manifest().parts().stream()
             .filter(part -> part.isBuilt() && store.has(part.ulid()))
             .filter(part -> last == null || part.ulid().compareTo(last) > 0)
             .min(Comparator.comparing(ManifestPart::ulid));
@@ -110,15 +117,4 @@ public final class BlockScrubber {
       }
     }
   }
-
-  /**
-   * The progress of scrubbing on a node.
-   *
-   * @param asked the number of rounds requested
-   * @param done the last completed request: all blocks were read after it was made
-   * @param read blocks read in the current or last round
-   * @param damaged blocks found damaged, unreadable or different from the majority's since the node
-   *     started
-   */
-  public record ScrubReport(long asked, long done, long read, long damaged) {}
 }

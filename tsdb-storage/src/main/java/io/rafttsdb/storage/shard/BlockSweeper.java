@@ -1,6 +1,5 @@
 package io.rafttsdb.storage.shard;
 
-import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.Manifest.OrderedCompaction;
@@ -37,6 +36,7 @@ public final class BlockSweeper {
   /** Longer than any node runs. */
   private static final Duration FOREVER = Duration.ofDays(36_500);
 
+  private final ShardState state;
   private final PartStore store;
   private final Path incoming;
   private final Disk disk;
@@ -57,7 +57,9 @@ public final class BlockSweeper {
   private @Nullable Seen done; // of the last sweep that found nothing to do
 
   /** Idle until {@link #replayTo}. {@code incoming} holds the downloads of {@link BlockPuller}. */
-  public BlockSweeper(PartStore store, Path incoming, Disk disk, LongSupplier nanoTime) {
+  public BlockSweeper(
+      ShardState state, PartStore store, Path incoming, Disk disk, LongSupplier nanoTime) {
+    this.state = state;
     this.store = store;
     this.incoming = incoming;
     this.disk = disk;
@@ -110,20 +112,20 @@ public final class BlockSweeper {
     return new HashSet<>(heldUntilNanos.keySet());
   }
 
-  public void sweep(Shard tsdb) throws IOException {
+  public void sweep() throws IOException {
     // The order matters: a block is kept or ordered before it appears in the store, and a
     // snapshot's blocks stop being kept when it is installed.
     List<Ulid> here = store.names();
     Kept present = kept;
     Set<Ulid> keptNow = heldNow();
-    if (tsdb.publishedIndex() < present.index) {
+    if (state.published().publishedIndex() < present.index) {
       keptNow.addAll(present.ulids);
     }
     // A shard without settings is empty, and may be about to install a snapshot.
-    if (tsdb.publishedIndex() < afterIndex || tsdb.settings() == null) {
+    if (state.published().publishedIndex() < afterIndex || state.published().settings() == null) {
       return;
     }
-    Manifest manifest = tsdb.manifest();
+    Manifest manifest = state.manifest();
     Seen seen = new Seen(manifest, keptNow, here);
     if (seen.equals(done)) {
       return;

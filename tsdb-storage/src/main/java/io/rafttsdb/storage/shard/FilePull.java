@@ -1,6 +1,7 @@
 package io.rafttsdb.storage.shard;
 
 import io.rafttsdb.storage.model.DiskRoom;
+import io.rafttsdb.storage.model.RateLimiter;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -29,7 +30,7 @@ public final class FilePull {
   }
 
   @FunctionalInterface
-  interface Opening {
+  public interface Opening {
     InputStream at(long offset) throws IOException, InterruptedException;
   }
 

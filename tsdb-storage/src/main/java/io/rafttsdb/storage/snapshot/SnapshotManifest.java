@@ -7,6 +7,7 @@ import io.rafttsdb.storage.model.BlockFile;
 import io.rafttsdb.storage.model.CorruptFile;
 import io.rafttsdb.storage.model.RemoteShard;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.storage.shard.ShardState;
 import io.rafttsdb.storage.shard.part.BlockFiles;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -48,7 +49,6 @@ public record SnapshotManifest(
     List<String> members) {
 
   public static final String FILE_NAME = "manifest";
-  public static final String IMAGE_NAME = "head";
 
   private static final int MAGIC = 0x5254534d; // RTSM
   private static final int VERSION = 2;
@@ -65,8 +65,8 @@ public record SnapshotManifest(
     Set<Object> names = new HashSet<>();
     files.forEach(file -> requireNew(names, file.path()));
     blocks.forEach(block -> requireNew(names, block.ulid()));
-    if (!names.contains(IMAGE_NAME)) {
-      throw new IllegalArgumentException("snapshot without the file " + IMAGE_NAME);
+    if (!names.contains(ShardState.IMAGE_NAME)) {
+      throw new IllegalArgumentException("snapshot without the file " + ShardState.IMAGE_NAME);
     }
   }
 
@@ -82,7 +82,7 @@ public record SnapshotManifest(
 
   /** Size of the image, the only file written for this snapshot; the others are links. */
   public long writtenBytes() {
-    return file(IMAGE_NAME).map(SnapshotFile::sizeBytes).orElse(0L);
+    return file(ShardState.IMAGE_NAME).map(SnapshotFile::sizeBytes).orElse(0L);
   }
 
   public Optional<SnapshotFile> file(String path) {
@@ -312,7 +312,7 @@ public record SnapshotManifest(
       }
     }
 
-    static int checksum(Path file) throws IOException {
+    public static int checksum(Path file) throws IOException {
       CRC32C crc = new CRC32C();
       byte[] buffer = new byte[1 << 18];
       try (var in = Files.newInputStream(file)) {

@@ -2,7 +2,6 @@ package io.rafttsdb.storage.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.storage.ChunksHead;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.block.BlockDirectory;
 import io.rafttsdb.storage.file.LocalDisk;
@@ -42,6 +41,7 @@ class BlockKeeperTest {
 
   @TempDir private Path directory;
   private PartStore store;
+  private ShardState state;
   private Shard tsdb;
   private PartBuilder builder;
   private BlockKeeper keeper;
@@ -71,7 +71,9 @@ class BlockKeeperTest {
     Path blocks = Files.createDirectories(directory.resolve("blocks"));
     LocalDisk disk = new LocalDisk();
     store = PartStore.open(new BlockDirectory(blocks, disk), Runnable::run, refused -> {});
-    tsdb = Shard.empty(new ChunksHead(directory.resolve("chunks_head"), Runnable::run), store);
+    state =
+        ShardState.empty(new ChunksHead(directory.resolve("chunks_head"), Runnable::run), store);
+    tsdb = new Shard(state);
     tsdb.configure(new Settings(RANGE_MS, 0));
     for (int i = 0; i < 1000; i++) {
       append(i * 15_000L);
@@ -98,7 +100,7 @@ class BlockKeeperTest {
 
   private BlockKeeper keeper(PartBuilder by) {
     return new BlockKeeper(
-        tsdb, store, by, (ulid, facts) -> !asked.add(ulid), room, () -> nowNanos);
+        state, store, by, (ulid, facts) -> !asked.add(ulid), room, () -> nowNanos);
   }
 
   @AfterEach
@@ -123,12 +125,12 @@ class BlockKeeperTest {
     workUntilNothingIsLeft();
     Map<Ulid, BlockFacts> found = keeper.pendingFacts();
     assertThat(found).containsOnlyKeys(PART);
-    assertThat(tsdb.immutableHeads()).hasSize(1);
+    assertThat(state.published().parts()).hasSize(1);
 
     certify(found.values().iterator().next());
     workUntilNothingIsLeft();
     tsdb.publish(1002);
-    assertThat(tsdb.immutableHeads()).isEmpty();
+    assertThat(state.published().parts()).isEmpty();
     assertThat(store.has(PART)).isTrue();
     assertThat(asked).isEmpty();
   }
@@ -212,7 +214,7 @@ class BlockKeeperTest {
 
   @Test
   void anImmutableHeadWaitsWhereOnlyTheLogsBytesAreLeft() throws Exception {
-    long needed = tsdb.immutableHeads().getFirst().bytes();
+    long needed = state.published().parts().getFirst().bytes();
     urgentBytes = needed - 1;
     workUntilNothingIsLeft();
     assertThat(store.has(PART)).isFalse();
@@ -234,7 +236,7 @@ class BlockKeeperTest {
     Files.delete(index);
     Files.createDirectory(index);
 
-    assertThat(new BlockScrubber(tsdb, store, builder, keeper).step()).isTrue();
+    assertThat(new BlockScrubber(state, store, builder, keeper).step()).isTrue();
     assertThat(store.has(PART)).isFalse();
     assertThat(keeper.counts.quarantined.sum()).isEqualTo(1);
     assertThat(keeper.step()).isTrue();

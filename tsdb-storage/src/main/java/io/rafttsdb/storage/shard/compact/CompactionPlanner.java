@@ -1,5 +1,8 @@
 package io.rafttsdb.storage.shard.compact;
 
+import io.rafttsdb.storage.manifest.Manifest;
+import io.rafttsdb.storage.manifest.ManifestPart;
+import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.compact.CompactionPlanner.CompactionPlan.Reason;
 import java.util.ArrayList;
@@ -7,6 +10,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.ToLongFunction;
 
 /**
  * Chooses the next compaction of a shard from its manifest: a pure function. The steps are those of
@@ -35,18 +39,60 @@ import java.util.Set;
  *   <li>Blocks with equal starts are ordered by ULID, not arbitrarily.
  *   <li>The ladder's factor is the caller's, and has no limit of ten ranges.
  * </ul>
- *
- * <p>One plan at a time: the caller either excludes the blocks of a running plan or waits for it to
- * finish.
  */
 public final class CompactionPlanner {
 
   /** Share of tombstones to series above which a block is rewritten. */
   private static final double TOMBSTONES_SHARE = 0.05;
 
+  /** Every query pays for pending deletes, so above this many the oldest is compacted away. */
+  private static final int DELETES_MANY = Manifest.DELETES_MAX / 2;
+
   private CompactionPlanner() {}
 
-  /** The next compaction, given all blocks in manifest order. */
+  /**
+   * The sources of the next compaction: a block whose deletes are to be cleaned, or else those of
+   * {@link #plan}. Empty while another compaction runs.
+   *
+   * @param tombstones the number of tombstone intervals of a built block
+   * @param overdue scheduled compactions that no longer block others
+   * @param cleanUpTo blocks with pending deletes up to this number are to be rewritten; 0 for none
+   */
+  public static List<Ulid> next(
+      Manifest manifest,
+      Settings settings,
+      ToLongFunction<Ulid> tombstones,
+      Set<Ulid> overdue,
+      long cleanUpTo) {
+    if (manifest.compactions().stream().anyMatch(each -> !overdue.contains(each.result()))) {
+      return List.of();
+    }
+    Optional<ManifestPart> unclean = toClean(manifest, cleanUpTo);
+    if (unclean.isPresent()) {
+      return List.of(unclean.get().ulid());
+    }
+    BlockRanges ranges =
+        BlockRanges.of(settings.blockRangeMs(), settings.rangeFactor(), settings.retentionMs());
+    return plan(BlockEntry.of(manifest, tombstones, Set.of()), ranges)
+        .map(CompactionPlan::sources)
+        .orElse(List.of());
+  }
+
+  private static Optional<ManifestPart> toClean(Manifest manifest, long cleanUpTo) {
+    if (manifest.deletes().isEmpty()) {
+      return Optional.empty();
+    }
+    long oldest = manifest.deletes().getFirst().number();
+    long upTo = manifest.deletes().size() > DELETES_MANY ? Math.max(oldest, cleanUpTo) : cleanUpTo;
+    return manifest.parts().stream()
+        .filter(ManifestPart::isBuilt)
+        .filter(part ->
+            manifest.compactions().stream().noneMatch(each -> each.sources().contains(part.ulid())))
+        .filter(part -> manifest.deletesOf(part).stream().anyMatch(each -> each.number() <= upTo))
+        .findFirst();
+  }
+
+  /** The next compaction by the steps above, given all blocks in manifest order. */
   public static Optional<CompactionPlan> plan(List<BlockEntry> manifest, BlockRanges ranges) {
     List<BlockEntry> byStart = manifest.stream().sorted(BlockEntry.BY_START).toList();
     List<List<BlockEntry>> runs = overlappingRuns(byStart);

@@ -1,7 +1,13 @@
 package io.rafttsdb.storage.shard.compact;
 
 import io.rafttsdb.storage.manifest.Manifest;
+import io.rafttsdb.storage.manifest.ManifestPart;
+import io.rafttsdb.storage.model.ImmutableHeadRange;
+import io.rafttsdb.storage.model.Ulid;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.OptionalLong;
+import java.util.function.Supplier;
 
 /**
  * Chooses where the Head is cut: a pure function. It is cut at the end of the aligned range that
@@ -46,5 +52,38 @@ public final class CutPlanner {
     return isBeyondLong || spanMs - blockRangeMs >= keptMs
         ? OptionalLong.of(rangeStartMs + blockRangeMs)
         : OptionalLong.empty();
+  }
+
+  /**
+   * The ranges whose out-of-order samples are to be cut: those already cut from the Head, once
+   * their window has passed.
+   *
+   * @param startsMs of the block ranges that have such samples, ascending
+   * @param overMs ranges that end after this time stay
+   */
+  public static List<ImmutableHeadRange> outOfOrder(
+      Manifest manifest,
+      List<Long> startsMs,
+      long blockRangeMs,
+      long overMs,
+      Supplier<Ulid> names) {
+    List<ImmutableHeadRange> ranges = new ArrayList<>();
+    for (long fromMs : startsMs) {
+      long upToMs = fromMs + blockRangeMs;
+      if (upToMs <= overMs && mayBeCut(manifest, fromMs, upToMs)) {
+        ranges.add(
+            new ImmutableHeadRange(
+                names.get(), ImmutableHeadRange.Kind.OUT_OF_ORDER, fromMs, upToMs));
+      }
+    }
+    return ranges;
+  }
+
+  /** Whether no unbuilt block is out-of-order or overlaps the range. */
+  private static boolean mayBeCut(Manifest manifest, long fromMs, long upToMs) {
+    return manifest.parts().stream()
+        .filter(part -> !part.isBuilt())
+        .noneMatch(part ->
+            part.origin() == ManifestPart.Origin.OUT_OF_ORDER || part.overlaps(fromMs, upToMs));
   }
 }

@@ -1,0 +1,247 @@
+package io.rafttsdb.storage;
+
+import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
+import io.rafttsdb.storage.block.Block;
+import io.rafttsdb.storage.file.Disk;
+import io.rafttsdb.storage.file.Disk.DiskFile;
+import io.rafttsdb.storage.manifest.BlockFacts.Digest;
+import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.storage.shard.part.BlockFiles;
+import io.rafttsdb.storage.snapshot.SnapshotManifest.SnapshotFile;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.channels.ClosedByInterruptException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongConsumer;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.zip.CRC32C;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The exclusive right to copy a backup into a {@link BackupDirectory}. A block's index and chunks
+ * never change, so they are hard-linked from an earlier backup or kept from an earlier attempt
+ * where possible. Every block is read back and verified, including linked ones, since a link shares
+ * its file's damage. Not thread-safe, except for {@link #beat} and {@link #copiedBytes}.
+ */
+public final class BackupTurn {
+
+  private static final Logger log = LoggerFactory.getLogger(BackupTurn.class);
+
+  /** The files of a block; nothing else is written, whatever the source lists. */
+  private static final Pattern FILE =
+      Pattern.compile("index|meta\\.json|tombstones|chunks/[0-9]{6}");
+
+  private static final int PIECE_BYTES = 1 << 18;
+
+  private final Path work;
+  private final Path left;
+  private final BackupDirectory backups;
+  private final Disk disk;
+  private final LongConsumer beforeRead;
+  private final AtomicLong copiedBytes = new AtomicLong();
+  private boolean hasLinks = true;
+
+  /** {@code left} is what the work directory is renamed to if the turn is given up. */
+  BackupTurn(Path work, Path left, BackupDirectory backups, Disk disk, LongConsumer beforeRead) {
+    this.work = work;
+    this.left = left;
+    this.backups = backups;
+    this.disk = disk;
+    this.beforeRead = beforeRead;
+  }
+
+  /** A heartbeat: sets the directory's modification time. The clocks of nodes may differ. */
+  public void beat(Instant now) throws IOException {
+    Files.setLastModifiedTime(work, FileTime.from(now));
+  }
+
+  public long copiedBytes() {
+    return copiedBytes.get();
+  }
+
+  /** Adds a block, forced and verified, linking to an earlier backup there if possible. */
+  public void add(BackupBlock block, BackupSource source, Optional<Path> earlier)
+      throws IOException {
+    Path target = work.resolve(block.ulid().toString());
+    Map<String, Long> files = source.files(block.ulid());
+    for (String name : files.keySet()) {
+      if (!FILE.matcher(name).matches()) {
+        throw new IOException(
+            "expected a file of block " + block.ulid() + ", got \"" + name + "\"");
+      }
+    }
+    Optional<Path> linkable = earlier.map(backup -> backup.resolve(block.ulid().toString()));
+    if (fill(target, block.ulid(), source, files, linkable)) {
+      String found = compare(target, block);
+      if (found.isEmpty()) {
+        return;
+      }
+      log.warn(
+          "block {} is damaged in {}, and is copied anew: {}",
+          block.ulid(),
+          earlier.map(Path::toString).orElse("what an earlier try has left"),
+          found);
+      disk.delete(target);
+      var _ = fill(target, block.ulid(), source, files, Optional.empty());
+    }
+    String found = compare(target, block);
+    if (!found.isEmpty()) {
+      disk.delete(target);
+      throw new IOException(
+          ("block " + block.ulid() + " was copied and read back, and is not as it should be: ")
+              + (found + ". Look at the disks of both sides"));
+    }
+  }
+
+  /** Fills a block's directory; returns whether any file was reused or linked instead of copied. */
+  private boolean fill(
+      Path target, Ulid block, BackupSource source, Map<String, Long> files, Optional<Path> earlier)
+      throws IOException {
+    boolean isReused = false;
+    disk.createIfMissing(target);
+    disk.createIfMissing(target.resolve(Block.CHUNKS));
+    for (Map.Entry<String, Long> file : files.entrySet()) {
+      String name = file.getKey();
+      Path to = target.resolve(name);
+      boolean isFixed = name.equals("index") || name.startsWith(Block.CHUNKS);
+      if (isFixed && hasSize(to, file.getValue())) {
+        isReused = true;
+        continue;
+      }
+      disk.delete(to);
+      Optional<Path> from = earlier.map(directory -> directory.resolve(name));
+      if (isFixed
+          && from.isPresent()
+          && hasSize(from.get(), file.getValue())
+          && link(from.get(), to)) {
+        isReused = true;
+        continue;
+      }
+      copy(block, name, source, to);
+    }
+    disk.forceDirectory(target.resolve(Block.CHUNKS));
+    disk.forceDirectory(target);
+    return isReused;
+  }
+
+  private static boolean hasSize(Path file, long sizeBytes) throws IOException {
+    return Files.isRegularFile(file) && Files.size(file) == sizeBytes;
+  }
+
+  private boolean link(Path from, Path to) {
+    if (!hasLinks) {
+      return false;
+    }
+    try {
+      disk.link(from, to);
+      return true;
+    } catch (IOException | UnsupportedOperationException e) {
+      hasLinks = false;
+      log.warn(
+          "{} takes no hard links, so each backup there is a whole copy: {}",
+          work.getParent(),
+          e.toString());
+      return false;
+    }
+  }
+
+  private void copy(Ulid block, String name, BackupSource source, Path to) throws IOException {
+    CRC32C written = new CRC32C();
+    byte[] piece = new byte[PIECE_BYTES];
+    try (InputStream in = source.open(block, name);
+        DiskFile out = disk.create(to)) {
+      for (int read = in.read(piece); read >= 0; read = in.read(piece)) {
+        beforeRead.accept(read);
+        out.write(piece, 0, read);
+        written.update(piece, 0, read);
+        copiedBytes.addAndGet(read);
+      }
+      out.force();
+    }
+    // The block's checksum does not cover the tombstones.
+    if (name.equals(Block.TOMBSTONES) && (int) written.getValue() != SnapshotFile.checksum(to)) {
+      throw new IOException(to + " was copied and read back, and has other bytes");
+    }
+  }
+
+  /** What is wrong with a copied block; empty if nothing is. */
+  private String compare(Path directory, BackupBlock block) throws ClosedByInterruptException {
+    try {
+      Digest found = BlockFiles.checksum(directory, beforeRead);
+      Digest expected = block.facts().checksum();
+      return found.equals(expected)
+          ? ""
+          : "its bytes have the SHA-256 " + found + ", expected " + expected;
+    } catch (ClosedByInterruptException e) {
+      throw e; // says nothing about the block
+    } catch (IOException e) {
+      return e.toString();
+    }
+  }
+
+  /** Durably publishes the backup, after deleting unneeded blocks of earlier attempts. */
+  public Path publish(String name, byte[] description, List<BackupBlock> blocks)
+      throws IOException {
+    Set<String> wanted =
+        blocks.stream().map(block -> block.ulid().toString()).collect(Collectors.toSet());
+    for (Path each : BlockFiles.list(work)) {
+      if (!wanted.contains(BackupDirectory.nameOf(each))) {
+        disk.delete(each);
+      }
+    }
+    return backups.publish(work, name, description);
+  }
+
+  /** Gives up the turn. What was copied is kept for the next attempt. */
+  public void breakOff() throws IOException {
+    try {
+      if (BlockFiles.list(work).isEmpty()) {
+        disk.delete(work);
+      } else {
+        disk.rename(work, left);
+      }
+    } catch (NoSuchFileException e) {
+      log.info("the turn in {} was taken over by another one", work.getParent());
+    }
+  }
+
+  /** The blocks of a backup that is being copied, wherever it is. */
+  public interface BackupSource {
+
+    /** The size of each file of a block, including tombstones, by name in the block's directory. */
+    Map<String, Long> files(Ulid block) throws IOException;
+
+    InputStream open(Ulid block, String file) throws IOException;
+
+    static BackupSource of(Path backup) {
+      return new BackupSource() {
+        @Override
+        public Map<String, Long> files(Ulid block) throws IOException {
+          Path directory = backup.resolve(block.toString());
+          Map<String, Long> sizes = new TreeMap<>();
+          for (Path file : BlockFiles.walk(directory, Files::isRegularFile)) {
+            sizes.put(directory.relativize(file).toString().replace('\\', '/'), Files.size(file));
+          }
+          return sizes;
+        }
+
+        @Override
+        public InputStream open(Ulid block, String file) throws IOException {
+          return Files.newInputStream(backup.resolve(block.toString()).resolve(file));
+        }
+      };
+    }
+  }
+}

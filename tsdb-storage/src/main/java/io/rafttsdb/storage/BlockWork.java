@@ -1,0 +1,260 @@
+package io.rafttsdb.storage;
+
+import io.rafttsdb.storage.head.HeadQuerier;
+import io.rafttsdb.storage.manifest.BlockFacts;
+import io.rafttsdb.storage.manifest.Manifest;
+import io.rafttsdb.storage.manifest.ManifestPart;
+import io.rafttsdb.storage.model.HeadStats;
+import io.rafttsdb.storage.model.ImmutableHeadRange;
+import io.rafttsdb.storage.model.RemoteShard;
+import io.rafttsdb.storage.model.Settings;
+import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.storage.shard.BlockKeeper.BlockCounts;
+import io.rafttsdb.storage.shard.BlockScrubber;
+import io.rafttsdb.storage.shard.ShardState;
+import io.rafttsdb.storage.shard.TombstoneCounts;
+import io.rafttsdb.storage.shard.compact.BlockEntry;
+import io.rafttsdb.storage.shard.compact.CompactionPlanner;
+import io.rafttsdb.storage.shard.compact.CutPlanner;
+import io.rafttsdb.storage.shard.compact.CutPlanner.HeadSpan;
+import io.rafttsdb.storage.shard.compact.RetentionPlanner;
+import io.rafttsdb.storage.shard.compact.RetentionPlanner.RetentionPlan;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/**
+ * The background work on a shard's blocks, as steps that the owner runs: each kind on one thread at
+ * a time. Keeping, scrubbing and sweeping concern this node's disk alone. What is <em>due</em> is
+ * for the leader to propose; it takes effect by a log entry, which apply validates again.
+ */
+public final class BlockWork {
+
+  private final ShardDirectory directory;
+  private final ShardState state;
+  private final TombstoneCounts tombstones;
+
+  BlockWork(ShardDirectory directory) {
+    this.directory = directory;
+    this.state = directory.state;
+    this.tombstones = new TombstoneCounts(directory.store);
+  }
+
+  // ---- this node's blocks
+
+  /**
+   * Builds, verifies or fetches one block that the manifest asks for; false if there was nothing to
+   * do. An interrupt leaves nothing half done.
+   */
+  public boolean keep() throws InterruptedException {
+    return directory.keeper.step();
+  }
+
+  /**
+   * Quarantines blocks that queries can't read from now on, and asks for a call of {@link #keep}.
+   */
+  public void watchReads(Runnable wake) {
+    directory.store.listenTo((block, problem) -> {
+      if (directory.keeper.setAsideUnreadable(block, problem)) {
+        wake.run();
+      }
+    });
+  }
+
+  /** Any thread. */
+  public boolean has(Ulid ulid) {
+    return directory.store.has(ulid);
+  }
+
+  /** This node's facts for the blocks that the manifest still waits for. Any thread. */
+  public Map<Ulid, BlockFacts> pendingFacts() {
+    return directory.keeper.pendingFacts();
+  }
+
+  /**
+   * Pulls a block that another node has imported, before it enters the manifest. A partial download
+   * is kept for the next attempt. One thread at a time per block.
+   */
+  public void stage(Ulid ulid, BlockFacts facts, RemoteShard from)
+      throws IOException, InterruptedException {
+    Optional<ManifestPart> part = state.manifest().part(ulid);
+    if (part.isPresent() && !facts.equals(part.get().facts())) {
+      throw new IOException("another block of the name " + ulid + " is there");
+    }
+    directory.sweeper.hold(ulid);
+    try {
+      if (!has(ulid) || !directory.builder.factsOf(ulid).equals(facts)) {
+        directory.puller.pull(ulid, facts, List.of(from));
+      }
+    } finally {
+      directory.sweeper.releaseAfter(ulid, BlockImport.STAGED_MAX);
+    }
+  }
+
+  /**
+   * Verifies the next block; false at the end of a round, after which the next call starts over.
+   */
+  public boolean scrub() throws InterruptedException {
+    return directory.scrubber.step();
+  }
+
+  /**
+   * Requests a new round, complete once {@link ScrubReport#done} reaches the result. Any thread.
+   */
+  public long requestScrub() {
+    return directory.scrubber.ask();
+  }
+
+  /** Any thread. */
+  public ScrubReport scrubReport() {
+    BlockScrubber scrubber = directory.scrubber;
+    Stats stats = stats();
+    return new ScrubReport(
+        scrubber.asked(), scrubber.done(), scrubber.read(), stats.differing + stats.quarantined);
+  }
+
+  /**
+   * Lets {@link #sweep} begin once this entry, the log's last at startup, is applied: until then a
+   * block may belong to an entry that is yet to be replayed.
+   */
+  public void replayTo(long lastIndex) {
+    directory.sweeper.replayTo(lastIndex);
+  }
+
+  /**
+   * Removes what nobody needs: expired pins, blocks, downloads and, if room is short, the older
+   * snapshot. Not on the apply thread.
+   */
+  public void sweep() throws IOException {
+    directory.served.pins().expire();
+    directory.sweeper.sweep();
+    if (directory.setup.room().bytes() <= 0) {
+      directory.taker.giveRoom();
+    }
+  }
+
+  // ---- what is due
+
+  /**
+   * Where to {@linkplain Shard#cut cut} the Head.
+   *
+   * @param isEarly whether the Head is so large that it is cut as early as apply allows, at the
+   *     cost of accepting fewer late samples
+   */
+  public OptionalLong dueCut(Settings settings, boolean isEarly) {
+    HeadQuerier published = state.published();
+    HeadStats head = published.stats();
+    if (head.minMs() > head.maxMs()) {
+      return OptionalLong.empty();
+    }
+    HeadSpan span =
+        new HeadSpan(
+            head.minMs(), head.maxMs(), published.cutUpToMs(), state.manifest().waitingCount());
+    long keptMs = isEarly ? settings.blockRangeMs() / 2 : settings.backlogMaxMs();
+    return CutPlanner.upToMs(span, settings.blockRangeMs(), keptMs);
+  }
+
+  /** The ranges for {@link Shard#cutOutOfOrder}; if early, without waiting for their window. */
+  public List<ImmutableHeadRange> dueOutOfOrder(
+      Settings settings, boolean isEarly, Supplier<Ulid> names) {
+    HeadQuerier published = state.published();
+    long windowMs =
+        isEarly ? Long.MAX_VALUE : published.stats().maxMs() - settings.outOfOrderWindowMs();
+    return CutPlanner.outOfOrder(
+        state.manifest(),
+        published.outOfOrderRanges(),
+        settings.blockRangeMs(),
+        Math.min(windowMs, published.cutUpToMs()),
+        names);
+  }
+
+  /** The blocks to {@linkplain Shard#drop drop}, by a time that other nodes agree with. */
+  public Retention dueDrops(Settings settings, long trustedNowMs) {
+    Manifest manifest = state.manifest();
+    long shareBytes = directory.setup.policy().shareOf(settings.retentionBytes());
+    RetentionPlanner.Limits limits =
+        new RetentionPlanner.Limits(settings.retentionMs(), shareBytes);
+    return switch (RetentionPlanner.plan(BlockEntry.built(manifest), limits, trustedNowMs)) {
+      case RetentionPlan.Drop drop -> new Retention(drop.blocks(), Optional.empty());
+      case RetentionPlan.HeldBack back -> new Retention(List.of(), manifest.part(back.newest()));
+    };
+  }
+
+  /**
+   * The sources to {@linkplain Shard#compact merge}; perhaps none.
+   *
+   * @param overdue scheduled compactions that no longer block others
+   * @param cleanUpTo blocks with pending deletes up to this number are to be rewritten; 0 for none
+   */
+  public List<Ulid> dueCompaction(Settings settings, Set<Ulid> overdue, long cleanUpTo) {
+    Manifest manifest = state.manifest();
+    return CompactionPlanner.next(
+        manifest, settings, ulid -> tombstones.of(manifest, ulid), overdue, cleanUpTo);
+  }
+
+  /** Any thread. */
+  public Stats stats() {
+    BlockCounts counts = directory.keeper.counts;
+    return new Stats(
+        counts.built.sum(),
+        counts.builtBytes.sum(),
+        counts.fetched.sum(),
+        counts.failed.sum(),
+        counts.differing.sum(),
+        counts.quarantined.sum(),
+        directory.scrubber.scrubbed.sum(),
+        directory.sweeper.swept.sum(),
+        directory.puller.pulled.sum(),
+        directory.puller.wrongBytes.sum(),
+        directory.puller.files.pulledBytes.sum(),
+        directory.pull.skippedBytes.sum());
+  }
+
+  /**
+   * What retention asks for.
+   *
+   * @param expired oldest first
+   * @param heldBackBy the newest block, if nothing is dropped because it ends in the future
+   */
+  public record Retention(List<Ulid> expired, Optional<ManifestPart> heldBackBy) {}
+
+  /**
+   * The progress of scrubbing on a node.
+   *
+   * @param asked the number of rounds requested
+   * @param done the last completed request: all blocks were read after it was made
+   * @param read blocks read in the current or last round
+   * @param damaged blocks found damaged, unreadable or different from the majority's since the node
+   *     started
+   */
+  public record ScrubReport(long asked, long done, long read, long damaged) {}
+
+  /**
+   * Blocks since the shard was opened.
+   *
+   * @param fetched because they could not be built here
+   * @param failed attempts; they are retried
+   * @param differing from the majority's bytes
+   * @param pulled for any reason
+   * @param pulledWrong that failed verification
+   * @param pulledBytes of blocks and snapshots
+   * @param skippedBytes of a received snapshot's blocks that were here already
+   */
+  public record Stats(
+      long built,
+      long builtBytes,
+      long fetched,
+      long failed,
+      long differing,
+      long quarantined,
+      long scrubbed,
+      long swept,
+      long pulled,
+      long pulledWrong,
+      long pulledBytes,
+      long skippedBytes) {}
+}

@@ -1,0 +1,198 @@
+package io.rafttsdb.storage;
+
+import io.rafttsdb.storage.block.BlockDirectory;
+import io.rafttsdb.storage.file.Disk;
+import io.rafttsdb.storage.file.LocalDisk;
+import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles;
+import io.rafttsdb.storage.manifest.BlockFacts;
+import io.rafttsdb.storage.model.RateLimiter;
+import io.rafttsdb.storage.model.RemoteShard;
+import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.storage.shard.BlockKeeper;
+import io.rafttsdb.storage.shard.BlockPuller;
+import io.rafttsdb.storage.shard.BlockScrubber;
+import io.rafttsdb.storage.shard.BlockSweeper;
+import io.rafttsdb.storage.shard.ChunksHead;
+import io.rafttsdb.storage.shard.FilePull;
+import io.rafttsdb.storage.shard.ShardState;
+import io.rafttsdb.storage.shard.compact.Compactor;
+import io.rafttsdb.storage.shard.compact.PacedDisk.Pace;
+import io.rafttsdb.storage.shard.part.PartBuilder;
+import io.rafttsdb.storage.shard.part.PartStore;
+import io.rafttsdb.storage.snapshot.LoadedSnapshot;
+import io.rafttsdb.storage.snapshot.SnapshotDirectory;
+import io.rafttsdb.storage.snapshot.SnapshotPull;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Opens everything that a shard has on disk except the Raft log, and wires up the work on it.
+ *
+ * <pre>
+ *   snapshots/&lt;term&gt;_&lt;index&gt;/
+ *   blocks/&lt;ULID&gt;/                the blocks that are read
+ *   chunks_head/&lt;number&gt;/       full chunks of the Head, of each state that is open
+ *   incoming/                     what is being pulled from other nodes; survives a restart
+ * </pre>
+ */
+final class ShardDirectory implements Closeable {
+
+  static final String SNAPSHOTS = "snapshots";
+  static final String BLOCKS = "blocks";
+  static final String CHUNKS_HEAD = "chunks_head";
+
+  private static final Logger LOG = LoggerFactory.getLogger(ShardDirectory.class);
+
+  /** Limit on blocks queued for unmapping; beyond it the closing thread unmaps the block itself. */
+  private static final int UNMAPPINGS_MAX = 1024;
+
+  /** Scrubbing reads at the background rate divided by this. */
+  private static final int SCRUB_RATE_DIVISOR = 8;
+
+  final Shard.Setup setup;
+  final ShardState state;
+  final PartStore store;
+  final SnapshotDirectory snapshots;
+  final PartBuilder builder;
+  final BlockPuller puller;
+  final BlockSweeper sweeper;
+  final BlockKeeper keeper;
+  final BlockScrubber scrubber;
+  final SnapshotPull pull;
+  final SnapshotTaker taker;
+  final ServedFiles served;
+
+  /**
+   * What a simulation replaces.
+   *
+   * @param building called before each write of a block that is built
+   */
+  record Machine(Disk disk, long chunkFileBytes, Executor unmapper, Pace building) {}
+
+  static ShardDirectory open(Shard.Setup setup) throws IOException {
+    Executor unmapper = unmapper(setup.threadName());
+    return open(
+        setup, new Machine(new LocalDisk(), HeadChunkFiles.FILE_BYTES, unmapper, Pace.UNBOUNDED));
+  }
+
+  static ShardDirectory open(Shard.Setup setup, Machine machine) throws IOException {
+    Path path = setup.path();
+    Disk disk = machine.disk;
+    SnapshotDirectory snapshots =
+        SnapshotDirectory.open(path.resolve(SNAPSHOTS), setup.id(), disk, setup.isOutOfFiles());
+    PartStore store = openBlocks(path, disk, machine.unmapper);
+    try {
+      ChunksHead chunks =
+          new ChunksHead(disk, path.resolve(CHUNKS_HEAD), machine.chunkFileBytes, machine.unmapper);
+      return new ShardDirectory(setup, machine, snapshots, store, chunks);
+    } catch (IOException | RuntimeException | Error e) {
+      store.close();
+      throw e;
+    }
+  }
+
+  private static PartStore openBlocks(Path path, Disk disk, Executor unmapper) throws IOException {
+    Path blocks = path.resolve(BLOCKS);
+    if (disk.createIfMissing(blocks)) {
+      disk.forceDirectory(path);
+    }
+    return PartStore.open(
+        new BlockDirectory(blocks, disk),
+        unmapper,
+        refused ->
+            LOG.error(
+                "block {} can't be opened; now in {}",
+                refused.ulid(),
+                refused.movedTo().map(Path::toString).orElse("its place"),
+                refused.reason()));
+  }
+
+  /**
+   * Unmapping briefly pauses all threads, so it is serialized on one thread that ends when idle.
+   */
+  private static Executor unmapper(String threadName) {
+    ThreadPoolExecutor unmapper =
+        new ThreadPoolExecutor(
+            1,
+            1,
+            1,
+            TimeUnit.SECONDS,
+            new ArrayBlockingQueue<>(UNMAPPINGS_MAX),
+            Thread.ofPlatform().name(threadName + "-unmapper").daemon().factory());
+    unmapper.allowCoreThreadTimeOut(true);
+    return unmapper;
+  }
+
+  private ShardDirectory(
+      Shard.Setup setup,
+      Machine machine,
+      SnapshotDirectory snapshots,
+      PartStore store,
+      ChunksHead chunks)
+      throws IOException {
+    this.setup = setup;
+    this.state = LoadedSnapshot.newest(snapshots, store, chunks).state();
+    this.store = store;
+    this.snapshots = snapshots;
+    LongSupplier nanoTime = setup.nanoTime();
+    Path incoming = setup.path().resolve("incoming");
+    long pullRate = setup.pulledBytesPerSecond();
+    FilePull files = new FilePull(new RateLimiter(pullRate, nanoTime), setup.room());
+    this.puller = new BlockPuller(incoming, store, files, reading(pullRate), machine.disk);
+    this.sweeper = new BlockSweeper(state, store, incoming, machine.disk, nanoTime);
+    this.pull = new SnapshotPull(state, snapshots, chunks, puller, sweeper);
+    this.taker = new SnapshotTaker(state, store, snapshots, setup);
+    this.served = new ServedFiles(snapshots, store, nanoTime);
+    long rate = setup.policy().bytesPerSecond();
+    Compactor compactor = compactor(machine, new RateLimiter(rate, nanoTime));
+    this.builder = new PartBuilder(store, compactor, reading(rate));
+    this.keeper = new BlockKeeper(state, store, builder, this::fetch, setup.room(), nanoTime);
+    PartBuilder slow =
+        new PartBuilder(store, compactor, reading(Math.max(1, rate / SCRUB_RATE_DIVISOR)));
+    this.scrubber = new BlockScrubber(state, store, slow, keeper);
+  }
+
+  /** Bounds background reading, so that the log and the queries get the disk first. */
+  private LongConsumer reading(long bytesPerSecond) {
+    return new RateLimiter(bytesPerSecond, setup.nanoTime())::beforeRead;
+  }
+
+  private Compactor compactor(Machine machine, RateLimiter writing) {
+    return new Compactor(
+        machine.disk,
+        setup.path().resolve(BLOCKS),
+        sizeBytes -> {
+          if (setup.room().urgentBytes() < sizeBytes) {
+            throw new IOException("the disk has no more room than the log needs");
+          }
+          writing.await(sizeBytes);
+          machine.building.beforeWrite(sizeBytes);
+        });
+  }
+
+  private boolean fetch(Ulid ulid, BlockFacts facts) throws IOException, InterruptedException {
+    List<RemoteShard> peers = setup.peers().get();
+    if (peers.isEmpty()) {
+      return false;
+    }
+    puller.pull(ulid, facts, peers);
+    return true;
+  }
+
+  @Override
+  public void close() throws IOException {
+    try (store) {
+      state.close();
+    }
+  }
+}

@@ -1,0 +1,172 @@
+package io.rafttsdb.storage;
+
+import io.rafttsdb.storage.block.Block;
+import io.rafttsdb.storage.block.BlockMeta;
+import io.rafttsdb.storage.file.Disk;
+import io.rafttsdb.storage.head.HeadSnapshot;
+import io.rafttsdb.storage.head.ImageWriter;
+import io.rafttsdb.storage.manifest.BlockFacts;
+import io.rafttsdb.storage.manifest.ManifestPart;
+import io.rafttsdb.storage.model.QueryFailure.MissingBlock;
+import io.rafttsdb.storage.model.RateLimiter;
+import io.rafttsdb.storage.model.Settings;
+import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.storage.shard.ShardState;
+import io.rafttsdb.storage.shard.compact.PacedDisk.Pace;
+import io.rafttsdb.storage.shard.part.BlockFiles;
+import io.rafttsdb.storage.shard.part.Blocks;
+import io.rafttsdb.storage.shard.part.PartStore;
+import io.rafttsdb.storage.snapshot.BlockExport;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A {@link Shard} as of one log entry. May be handed to another thread. It pins memory and files
+ * until it is closed and unreachable.
+ */
+public final class ShardSnapshot implements AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(ShardSnapshot.class);
+
+  final HeadSnapshot head;
+  final Disk disk;
+  private final Blocks blocks;
+
+  ShardSnapshot(ShardState state, Blocks blocks) {
+    this.head = state.head().snapshot();
+    this.disk = state.disk();
+    this.blocks = blocks;
+  }
+
+  public long index() {
+    return head.index();
+  }
+
+  /**
+   * SHA-256 of all state that apply depends on, except the entry's index. Equal histories give
+   * equal hashes, wherever their chunks are. Throws {@link java.io.UncheckedIOException} if a chunk
+   * on disk can't be read.
+   */
+  public byte[] stateHash() {
+    return ImageWriter.hash(head);
+  }
+
+  /**
+   * Writes and forces this state as blocks that Prometheus opens, into an existing directory, and
+   * returns their names. The Head becomes one block if it has samples.
+   */
+  public List<Ulid> writeBlocks(Path directory, Ulid headName)
+      throws IOException, InterruptedException {
+    return new BlockExport(head, blocks, disk, directory, Pace.UNBOUNDED)
+        .write(Optional.of(headName));
+  }
+
+  /**
+   * As {@link #writeBlocks}, at bounded rates, and describes what was written. Throws {@link
+   * MissingBlock} if a block is not on this node.
+   *
+   * @param term of the entry
+   * @param directory may have blocks of other shards. On the file system of the shard's blocks
+   *     these are linked, elsewhere copied
+   * @param headName empty to leave the Head out
+   */
+  public ShardBackup writeBackup(
+      long term, Path directory, Optional<Ulid> headName, RateLimiter writing, RateLimiter reading)
+      throws IOException, InterruptedException {
+    List<BackupBlock> written = new ArrayList<>();
+    for (Ulid ulid :
+        new BlockExport(head, blocks, disk, directory, writing::await).write(headName)) {
+      written.add(describe(directory.resolve(ulid.toString()), ulid, reading));
+    }
+    written.sort(Comparator.comparingLong(BackupBlock::minMs).thenComparing(BackupBlock::ulid));
+    long cutUpToMs = head.cutUpToMs();
+    long headMaxMs = head.stats().maxMs();
+    boolean hasHead = headName.isPresent() && headMaxMs >= cutUpToMs;
+    long writtenUpToMs = hasHead && headMaxMs != Long.MIN_VALUE ? headMaxMs + 1 : cutUpToMs;
+    // A block that was imported may end after the Head.
+    long upToMs = written.stream().mapToLong(BackupBlock::endMs).reduce(writtenUpToMs, Math::max);
+    return new ShardBackup(
+        term,
+        index(),
+        head.settings(),
+        upToMs,
+        upToMs == Long.MIN_VALUE ? upToMs : upToMs - 1,
+        written);
+  }
+
+  /** A linked block has the facts that a majority certified; others are read. */
+  private BackupBlock describe(Path directory, Ulid ulid, RateLimiter reading) throws IOException {
+    boolean isNew =
+        head.immutableHeads().stream().anyMatch(part -> part.range().ulid().equals(ulid));
+    Optional<BlockFacts> certified =
+        isNew ? Optional.empty() : head.manifest().part(ulid).map(ManifestPart::facts);
+    BlockFacts facts =
+        certified.isPresent() ? certified.get() : BlockFiles.verify(directory, reading::beforeRead);
+    try (Block block = Block.open(directory)) {
+      BlockMeta meta = block.meta();
+      return new BackupBlock(ulid, meta.minMs(), meta.endMs(), facts);
+    }
+  }
+
+  /** Idempotent. Files that can't be removed only cost space, until the next start. */
+  @Override
+  public void close() {
+    head.close();
+    if (blocks instanceof PartStore.Hold held) {
+      try {
+        held.close();
+      } catch (IOException e) {
+        LOG.warn("blocks that nothing needs any more could not be removed", e);
+      }
+    }
+  }
+
+  /**
+   * What a backup has of one shard: its state after one entry.
+   *
+   * @param settings null if the shard has none yet
+   * @param upToMs exclusive upper bound of the blocks' samples; {@link Long#MIN_VALUE} without any
+   * @param newestMs time of the newest sample, before {@code upToMs}; {@link Long#MIN_VALUE}
+   *     without any
+   * @param blocks oldest first
+   */
+  public record ShardBackup(
+      long term,
+      long index,
+      @Nullable Settings settings,
+      long upToMs,
+      long newestMs,
+      List<BackupBlock> blocks) {
+
+    public ShardBackup {
+      blocks = List.copyOf(blocks);
+      if (newestMs > upToMs || (newestMs == upToMs && upToMs != Long.MIN_VALUE)) {
+        throw new IllegalArgumentException(
+            "newest sample at " + newestMs + ", expected one before " + upToMs);
+      }
+    }
+  }
+
+  /** A block of a backup, or one that is to be imported, with samples in [minMs, endMs). */
+  public record BackupBlock(Ulid ulid, long minMs, long endMs, BlockFacts facts) {
+
+    /** Whether all its files exist in a backup with the right size. Reads none of them. */
+    public boolean isIn(Path backup) {
+      Path directory = backup.resolve(ulid.toString());
+      try {
+        return BlockFiles.countedBytes(BlockFiles.of(directory)) == facts.sizeBytes()
+            && Files.exists(directory.resolve(Block.TOMBSTONES));
+      } catch (IOException e) {
+        return false;
+      }
+    }
+  }
+}

@@ -1,0 +1,325 @@
+package io.rafttsdb.storage;
+
+import io.rafttsdb.storage.model.DiskRoom;
+import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.storage.shard.ShardState;
+import io.rafttsdb.storage.shard.part.PartStore;
+import io.rafttsdb.storage.snapshot.SnapshotDirectory;
+import io.rafttsdb.storage.snapshot.SnapshotManifest;
+import io.rafttsdb.storage.snapshot.SnapshotManifest.SnapshotBlock;
+import io.rafttsdb.storage.snapshot.SnapshotWriter;
+import io.rafttsdb.storage.snapshot.SnapshotWriter.Uncovered;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Takes this node's snapshots, independently of other nodes, after a certain amount of log or time.
+ * The apply thread only captures the state; the image is written and the blocks are linked in the
+ * background. The log may be purged up to the <em>older</em> of the two retained snapshots, so that
+ * either can be replayed from, or up to the only one if space is short. If this node could not
+ * rebuild the state from its own files, it takes no snapshot, purges nothing and retries later.
+ */
+public final class SnapshotTaker {
+  private static final Logger LOG = LoggerFactory.getLogger(SnapshotTaker.class);
+
+  /** An image this small is not worth replacing to free space. */
+  private static final long SMALL_IMAGE_BYTES = 4 << 20;
+
+  public static final long KEEP_LOG = -1;
+
+  private final ShardState state;
+  private final SnapshotDirectory snapshots;
+  private final PartStore store;
+  private final DiskRoom room;
+  private final Schedule schedule;
+  private final Executor executor;
+  private final LongSupplier nanoTime;
+
+  private final AtomicLong logBytes = new AtomicLong(); // applied since the last freeze
+  private volatile long lastNanos;
+  private volatile long notBeforeNanos;
+  private volatile long writtenBytes;
+  private volatile boolean wanted;
+  private volatile boolean ended;
+  private volatile boolean isRoomShort; // until there are two snapshots again
+
+  /** The last write in the background. Set by the apply thread. */
+  private volatile CompletableFuture<Void> writing = CompletableFuture.completedFuture(null);
+
+  private volatile List<String> members;
+  private volatile long reportedPurge;
+
+  private final LongAdder taken = new LongAdder();
+  private final LongAdder failed = new LongAdder();
+  private final LongAdder uncovered = new LongAdder();
+  private volatile double freezeSeconds;
+  private volatile double writeSeconds;
+
+  /**
+   * When snapshots are due.
+   *
+   * @param logBytes after this much log was applied, but at least the size of the last image
+   * @param interval after this long, if anything was applied
+   * @param retry how long to wait after one that failed
+   * @param stretch a factor of 1 or slightly more on the first two, so that nodes applying the same
+   *     log don't all write at the same moment
+   */
+  public record Schedule(long logBytes, Duration interval, Duration retry, double stretch) {}
+
+  SnapshotTaker(ShardState state, PartStore store, SnapshotDirectory snapshots, Shard.Setup setup) {
+    this.state = state;
+    this.snapshots = snapshots;
+    this.store = store;
+    this.room = setup.room();
+    this.executor = setup.snapshotWriter();
+    this.schedule = setup.schedule();
+    this.nanoTime = setup.nanoTime();
+    this.members = List.copyOf(setup.members());
+    this.lastNanos = nanoTime.getAsLong();
+    this.notBeforeNanos = lastNanos;
+    this.writtenBytes = snapshots.newest().map(SnapshotManifest::writtenBytes).orElse(0L);
+    setStart(newestIndex());
+  }
+
+  /** The last log entry that a snapshot includes. */
+  public record Position(long term, long index) {}
+
+  /** Of the newest snapshot on this node, taken or received. Any thread. */
+  public Optional<Position> newest() {
+    return snapshots.newest().map(manifest -> new Position(manifest.term(), manifest.index()));
+  }
+
+  /** Deletes all snapshots but one, even pinned ones, because they have turned out to be wrong. */
+  public void keepOnly(Position right) throws IOException {
+    snapshots.deleteOthers(right.term, right.index);
+  }
+
+  private long newestIndex() {
+    return snapshots.newest().map(SnapshotManifest::index).orElse(Shard.NOTHING_PUBLISHED);
+  }
+
+  /** Sets the index of the loaded snapshot: Ratis fails if told to purge to an earlier point. */
+  void setStart(long snapshotIndex) {
+    reportedPurge = Math.max(snapshotIndex - 1, KEEP_LOG);
+    logBytes.set(0);
+  }
+
+  /** Apply thread: the members as of the entry that is being applied. */
+  public void setMembers(List<String> current) {
+    members = List.copyOf(current);
+  }
+
+  /** Apply thread: an entry of this size was applied. */
+  public void applied(int entryBytes) {
+    logBytes.addAndGet(entryBytes);
+  }
+
+  /** Any thread: whether Ratis should call {@link #take}. It does so only after a new entry. */
+  public boolean isDue(long appliedIndex) {
+    if (ended || isWriting() || appliedIndex <= newestIndex()) {
+      return false;
+    }
+    if (purgeIndex() > reportedPurge) {
+      return true;
+    }
+    long nowNanos = nanoTime.getAsLong();
+    if (nowNanos - notBeforeNanos < 0) {
+      return false;
+    }
+    long bytes = logBytes.get();
+    double bytesDue = Math.max(schedule.logBytes, writtenBytes) * schedule.stretch;
+    double nanosDue = schedule.interval.toNanos() * schedule.stretch;
+    if (bytes > 0 && (bytes >= bytesDue || nowNanos - lastNanos >= nanosDue)) {
+      wanted = true;
+    }
+    return wanted;
+  }
+
+  /**
+   * Any thread: stops snapshots and purges because the state is wrong. Waits for a running write.
+   */
+  public void end() {
+    ended = true;
+    writing.join();
+  }
+
+  /**
+   * Apply thread, between two entries: starts a snapshot if one is due. Returns the index up to
+   * which the log may be purged, or {@link #KEEP_LOG}.
+   */
+  public long take(long term, long index) {
+    if (ended) {
+      return KEEP_LOG;
+    }
+    if (wanted && !isWriting()) {
+      wanted = false;
+      if (!hasRoom()) {
+        tryAgainLater(0);
+        return newPurgeIndex();
+      }
+      long bytes = logBytes.get();
+      SnapshotWriter snapshot = snapshot(term, index);
+      CompletableFuture<Void> done = new CompletableFuture<>();
+      writing = done;
+      executor.execute(() -> {
+        try {
+          writeAndClose(snapshot, bytes);
+        } finally {
+          done.complete(null);
+        }
+      });
+    }
+    return newPurgeIndex();
+  }
+
+  /**
+   * Apply thread, at a clean stop: writes synchronously. If that fails, the log still has the data.
+   */
+  public long takeLast(long term, long index) {
+    writing.join();
+    if (ended) {
+      return KEEP_LOG;
+    }
+    if (index > newestIndex() && hasRoom()) {
+      long bytes = logBytes.get();
+      writeAndClose(snapshot(term, index), bytes);
+    }
+    return newPurgeIndex();
+  }
+
+  /** A snapshot that fills the disk would leave no space for the log or for head chunks. */
+  private boolean hasRoom() {
+    long needed = state.published().stats().bytes();
+    boolean isEnough = room.urgentBytes() >= needed;
+    if (!isEnough) {
+      LOG.warn("no snapshot before the disk has {} bytes to spare; the log is kept", needed);
+    }
+    return isEnough;
+  }
+
+  /**
+   * Frees space on a nearly full disk; any thread but the apply thread. Snapshots retain blocks
+   * that were since dropped or merged, and images of a Head that was larger. So this requests a new
+   * snapshot if that would free space, and deletes the older one and with it the log in between;
+   * both only matter if the newer one gets damaged.
+   */
+  void giveRoom() throws IOException {
+    if (ended || isWriting()) {
+      return;
+    }
+    Set<Ulid> needed = state.manifest().blocks();
+    long imageBytesMax = 2 * state.published().stats().bytes() + SMALL_IMAGE_BYTES;
+    Predicate<SnapshotManifest> isHeavy =
+        each -> each.writtenBytes() > imageBytesMax || hasOthers(each, needed);
+    List<SnapshotManifest> kept = snapshots.list();
+    if (kept.stream().limit(1).anyMatch(isHeavy)) {
+      wanted = true;
+    }
+    if (kept.size() > 1 && snapshots.deleteOld(1)) {
+      LOG.info("the older snapshot goes, since room is short, and the log up to the newer one");
+    }
+    isRoomShort = true;
+  }
+
+  private static boolean hasOthers(SnapshotManifest snapshot, Set<Ulid> needed) {
+    return snapshot.blocks().stream().map(SnapshotBlock::ulid).anyMatch(u -> !needed.contains(u));
+  }
+
+  private SnapshotWriter snapshot(long term, long index) {
+    long start = nanoTime.getAsLong();
+    SnapshotWriter snapshot = SnapshotWriter.of(state, store, term, index, members);
+    logBytes.set(0);
+    lastNanos = start;
+    freezeSeconds = secondsSince(start);
+    return snapshot;
+  }
+
+  private void writeAndClose(SnapshotWriter snapshot, long bytes) {
+    try (snapshot) {
+      write(snapshot);
+    } catch (Uncovered e) {
+      uncovered.increment();
+      tryAgainLater(bytes);
+      LOG.warn("no snapshot after entry {}; the log is kept: {}", snapshot.index(), e.getMessage());
+    } catch (IOException e) {
+      failed.increment();
+      tryAgainLater(bytes);
+      LOG.error("the snapshot after entry {} failed; the log is kept", snapshot.index(), e);
+    }
+  }
+
+  private void tryAgainLater(long bytes) {
+    logBytes.addAndGet(bytes);
+    notBeforeNanos = nanoTime.getAsLong() + schedule.retry.toNanos();
+  }
+
+  private void write(SnapshotWriter snapshot) throws IOException {
+    long start = nanoTime.getAsLong();
+    SnapshotManifest manifest = snapshot.writeTo(snapshots);
+    snapshots.deleteOld();
+    isRoomShort = false;
+    writtenBytes = manifest.writtenBytes();
+    writeSeconds = secondsSince(start);
+    taken.increment();
+    LOG.info(
+        "snapshot {} of {} bytes and {} blocks in {} s",
+        manifest.name(),
+        writtenBytes,
+        manifest.blocks().size(),
+        writeSeconds);
+  }
+
+  private long newPurgeIndex() {
+    long index = purgeIndex();
+    if (index <= reportedPurge) {
+      return KEEP_LOG;
+    }
+    reportedPurge = index;
+    return index;
+  }
+
+  private long purgeIndex() {
+    List<SnapshotManifest> kept = snapshots.list();
+    int needed = isRoomShort ? 1 : SnapshotDirectory.KEPT;
+    return kept.size() < needed ? KEEP_LOG : kept.get(needed - 1).index();
+  }
+
+  private boolean isWriting() {
+    return !writing.isDone();
+  }
+
+  private double secondsSince(long startNanos) {
+    return (nanoTime.getAsLong() - startNanos) / 1e9;
+  }
+
+  public Stats stats() {
+    return new Stats(
+        taken.sum(), failed.sum(), uncovered.sum(), freezeSeconds, writeSeconds, logBytes.get());
+  }
+
+  /**
+   * Snapshots since the shard was opened, and the last one's cost.
+   *
+   * @param uncovered not taken because a part was missing
+   * @param freezeSeconds how long the last one blocked apply
+   * @param logBytes applied since the last one
+   */
+  public record Stats(
+      long taken,
+      long failed,
+      long uncovered,
+      double freezeSeconds,
+      double writeSeconds,
+      long logBytes) {}
+}

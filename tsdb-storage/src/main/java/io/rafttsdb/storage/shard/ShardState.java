@@ -1,0 +1,103 @@
+package io.rafttsdb.storage.shard;
+
+import io.rafttsdb.storage.file.Disk;
+import io.rafttsdb.storage.file.LocalDisk;
+import io.rafttsdb.storage.head.ChunkStore;
+import io.rafttsdb.storage.head.Head;
+import io.rafttsdb.storage.head.HeadQuerier;
+import io.rafttsdb.storage.head.ImageReader;
+import io.rafttsdb.storage.manifest.Manifest;
+import io.rafttsdb.storage.model.CorruptFile;
+import io.rafttsdb.storage.shard.part.Blocks;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+
+/**
+ * The replicated state of an open shard: its Head, with the blocks that queries read beside it. The
+ * door and the background work share one such object, whose content a snapshot replaces at once.
+ */
+public final class ShardState implements Closeable {
+
+  /** Names in a snapshot's directory. */
+  public static final String IMAGE_NAME = "head";
+
+  public static final String CHUNKS_NAME = "chunks_head";
+
+  private final Disk disk;
+  private volatile Content content;
+
+  private record Content(Head head, ShardQuerier queries) {}
+
+  private ShardState(Head head, Blocks blocks, Disk disk) {
+    this.content = new Content(head, new ShardQuerier(new HeadQuerier(head), blocks));
+    this.disk = disk;
+  }
+
+  /** An empty state that keeps its full chunks in memory. */
+  public static ShardState empty(Blocks blocks) {
+    return new ShardState(new Head(), blocks, new LocalDisk());
+  }
+
+  /** An empty state that flushes full chunks to disk. */
+  public static ShardState empty(ChunksHead chunks, Blocks blocks) throws IOException {
+    return new ShardState(new Head(chunks.empty()), blocks, chunks.disk());
+  }
+
+  /** Loads a self-contained image; all but the blocks stays in memory. */
+  public static ShardState load(Path imageFile, Blocks blocks) throws IOException {
+    return new ShardState(ImageReader.read(imageFile), blocks, new LocalDisk());
+  }
+
+  /**
+   * Loads a snapshot's directory. Its files stay; chunk files, if it has any, are hard-linked. On
+   * {@link CorruptFile} the snapshot is damaged: fetch another.
+   */
+  public static ShardState load(Path snapshot, ChunksHead chunks, Blocks blocks)
+      throws IOException {
+    ChunkStore store = chunks.restored(snapshot.resolve(CHUNKS_NAME));
+    try {
+      Head head = ImageReader.read(snapshot.resolve(IMAGE_NAME), store);
+      return new ShardState(head, blocks, chunks.disk());
+    } catch (Throwable e) {
+      store.close();
+      throw e;
+    }
+  }
+
+  /** For the apply thread, and for those methods of the Head that allow any thread. */
+  public Head head() {
+    return content.head;
+  }
+
+  /** The Head as of the last published entry. */
+  public HeadQuerier published() {
+    return content.queries.head();
+  }
+
+  public ShardQuerier queries() {
+    return content.queries;
+  }
+
+  /** As of the last published entry. */
+  public Manifest manifest() {
+    return published().state().manifest();
+  }
+
+  public Disk disk() {
+    return disk;
+  }
+
+  /** Takes over the content of another state, which must not be used or closed afterwards. */
+  public void install(ShardState loaded) throws IOException {
+    Content replaced = content;
+    content = loaded.content;
+    replaced.head.close();
+  }
+
+  /** Closes and deletes the head chunk files. Blocks are closed by their owner. Idempotent. */
+  @Override
+  public void close() throws IOException {
+    content.head.close();
+  }
+}

@@ -1,0 +1,121 @@
+package io.rafttsdb.storage.snapshot;
+
+import io.rafttsdb.storage.block.Block.Lease;
+import io.rafttsdb.storage.block.BlockReader;
+import io.rafttsdb.storage.file.Disk;
+import io.rafttsdb.storage.head.HeadSnapshot;
+import io.rafttsdb.storage.head.ImmutableHead;
+import io.rafttsdb.storage.manifest.Manifest.BlockDelete;
+import io.rafttsdb.storage.manifest.ManifestPart;
+import io.rafttsdb.storage.manifest.ManifestPart.Parent;
+import io.rafttsdb.storage.model.ImmutableHeadRange;
+import io.rafttsdb.storage.model.QueryFailure.MissingBlock;
+import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.storage.shard.compact.Compactor;
+import io.rafttsdb.storage.shard.compact.PacedDisk;
+import io.rafttsdb.storage.shard.compact.PacedDisk.Pace;
+import io.rafttsdb.storage.shard.part.BlockFiles;
+import io.rafttsdb.storage.shard.part.Blocks;
+import io.rafttsdb.storage.shard.part.PartDeletes;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.nio.channels.ClosedByInterruptException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Writes and forces a shard's state as blocks that Prometheus or promtool can open. Existing blocks
+ * are hard-linked (copied across file systems), with pending deletes as tombstones; data in memory
+ * becomes new blocks. For one use.
+ */
+public final class BlockExport {
+
+  private final HeadSnapshot head;
+  private final Disk disk; // paced, since blocks may have to be copied
+  private final Path directory;
+  private final Blocks blocks;
+  private final Compactor compactor;
+  private final List<Ulid> written = new ArrayList<>();
+
+  /**
+   * The blocks must be those of the same state: the export is slow, and blocks change meanwhile.
+   */
+  public BlockExport(HeadSnapshot head, Blocks blocks, Disk disk, Path directory, Pace pace) {
+    this.head = head;
+    this.disk = new PacedDisk(disk, pace);
+    this.directory = directory;
+    this.blocks = blocks;
+    this.compactor = new Compactor(disk, directory, pace);
+  }
+
+  /**
+   * Returns the names of the blocks, in manifest order.
+   *
+   * @param headName name for the Head's block; empty to leave the Head out
+   * @throws MissingBlock if a block is not on this node
+   * @throws InterruptedException if the pace or an interrupt stopped the export
+   */
+  public List<Ulid> write(Optional<Ulid> headName) throws IOException, InterruptedException {
+    for (ManifestPart part : head.manifest().parts()) {
+      List<BlockDelete> pending = head.manifest().deletesOf(part);
+      if (!export(part.ulid(), new PartDeletes(pending))) {
+        exportParents(part, pending);
+      }
+    }
+    if (headName.isPresent() && head.stats().sampleCount() > 0) {
+      build(headName.get(), head.samples(), head.oldestMs(), head.stats().maxMs() + 1);
+    }
+    return List.copyOf(written);
+  }
+
+  /** Exports a part from memory, or else from its block; false if neither is here. */
+  private boolean export(Ulid ulid, PartDeletes deletes) throws IOException, InterruptedException {
+    for (ImmutableHead each : head.immutableHeads()) {
+      ImmutableHeadRange range = each.range();
+      if (range.ulid().equals(ulid)) {
+        build(ulid, deletes.over(head.samples(each)), range.fromMs(), range.upToMs());
+        return true;
+      }
+    }
+    return link(ulid, deletes);
+  }
+
+  private void build(Ulid ulid, BlockReader source, long minMs, long endMs)
+      throws IOException, InterruptedException {
+    if (compactor.build(ulid, source, minMs, endMs, List.of()).isPresent()) {
+      written.add(ulid);
+    }
+  }
+
+  private boolean link(Ulid ulid, PartDeletes deletes) throws IOException, InterruptedException {
+    Optional<Lease> lease = blocks.acquire(ulid);
+    if (lease.isEmpty()) {
+      return false;
+    }
+    try (Lease held = lease.get()) {
+      BlockFiles.export(disk, held, deletes, directory);
+      written.add(ulid);
+      return true;
+    } catch (InterruptedIOException | ClosedByInterruptException e) {
+      boolean _ = Thread.interrupted(); // clear the flag so that cleanup can delete files
+      InterruptedException ended = new InterruptedException("block " + ulid + " was not exported");
+      ended.initCause(e);
+      throw ended;
+    }
+  }
+
+  /** Exports the sources of a block that this node has not built yet, in its place. */
+  private void exportParents(ManifestPart part, List<BlockDelete> pending)
+      throws IOException, InterruptedException {
+    if (part.parents().isEmpty()) {
+      throw new MissingBlock(part.ulid(), "it is not in the data directory");
+    }
+    for (Parent parent : part.parents()) {
+      if (!export(parent.ulid(), new PartDeletes(parent.deletesWith(pending)))) {
+        throw new MissingBlock(part.ulid(), "it is not built yet");
+      }
+    }
+  }
+}

@@ -1,0 +1,283 @@
+package io.rafttsdb.storage.snapshot;
+
+import io.rafttsdb.storage.file.Disk;
+import io.rafttsdb.storage.head.HeadSnapshot;
+import io.rafttsdb.storage.head.ImageWriter;
+import io.rafttsdb.storage.manifest.BlockFacts.Digest;
+import io.rafttsdb.storage.model.RemoteShard;
+import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.storage.shard.BlockPuller;
+import io.rafttsdb.storage.shard.BlockSweeper;
+import io.rafttsdb.storage.shard.ChunksHead;
+import io.rafttsdb.storage.shard.ShardState;
+import io.rafttsdb.storage.shard.part.BlockFiles;
+import io.rafttsdb.storage.shard.part.PartStore;
+import io.rafttsdb.storage.snapshot.SnapshotManifest.SnapshotBlock;
+import io.rafttsdb.storage.snapshot.SnapshotManifest.SnapshotFile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.locks.ReentrantLock;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Downloads the leader's snapshot. Only blocks that this node lacks are transferred, from any node
+ * that has them; the other files come from the leader. It takes two rounds, so that the leader has
+ * to pin a snapshot only briefly:
+ *
+ * <ol>
+ *   <li>fetch the blocks of the leader's newest snapshot, without pinning it;
+ *   <li>pin the newest snapshot, and fetch its other files and the few blocks that are new in it.
+ * </ol>
+ *
+ * <p>Downloads stay in {@code incoming/} until the snapshot is published, so that a pull resumes
+ * after a failure or a crash. One pull runs at a time; others wait.
+ *
+ * <p>The snapshot is published last: after a crash before that, the next start can use the blocks.
+ * The transfer of the image restarts when the leader has a newer one.
+ */
+public final class SnapshotPull {
+  private static final Logger LOG = LoggerFactory.getLogger(SnapshotPull.class);
+
+  private static final String TEMPORARY_NAME = "install";
+  private static final String FILES_PREFIX = "snapshot-";
+
+  private final ShardState state;
+  private final SnapshotDirectory snapshots;
+  private final ChunksHead chunks;
+  private final BlockPuller blocks;
+  private final BlockSweeper sweeper;
+  private final PartStore store;
+  private final Disk disk;
+
+  /** Checksums of the blocks that had to be read, so that later rounds don't read them again. */
+  private final Map<Ulid, Digest> read = new HashMap<>();
+
+  private final ReentrantLock pullLock = new ReentrantLock();
+  public final LongAdder skippedBytes = new LongAdder();
+
+  public SnapshotPull(
+      ShardState state,
+      SnapshotDirectory snapshots,
+      ChunksHead chunks,
+      BlockPuller blocks,
+      BlockSweeper sweeper) {
+    this.state = state;
+    this.snapshots = snapshots;
+    this.chunks = chunks;
+    this.blocks = blocks;
+    this.sweeper = sweeper;
+    this.store = blocks.store;
+    this.disk = blocks.disk;
+  }
+
+  /**
+   * Pulls and publishes the leader's newest snapshot, which must not end before its log begins.
+   * Peers are asked for blocks in their order.
+   */
+  public LoadedSnapshot pull(RemoteShard leader, List<RemoteShard> peers, long firstIndex)
+      throws IOException, InterruptedException {
+    pullLock.lockInterruptibly();
+    try {
+      return pullLocked(leader, peers, firstIndex);
+    } finally {
+      pullLock.unlock();
+    }
+  }
+
+  private LoadedSnapshot pullLocked(RemoteShard leader, List<RemoteShard> peers, long firstIndex)
+      throws IOException, InterruptedException {
+    prefetchBlocks(leader, peers);
+    SnapshotManifest manifest = snapshots.decodeOwn(leader.pinSnapshot());
+    if (manifest.index() + 1 < firstIndex) {
+      throw new IOException(
+          "snapshot " + manifest.name() + " ends before the leader's log begins at " + firstIndex);
+    }
+    sweeper.keep(manifest.blocks().stream().map(SnapshotBlock::ulid).toList(), manifest.index());
+    // Files before blocks: should the pin expire, only they are available nowhere else.
+    Path pulled = pullFiles(leader, manifest);
+    List<SnapshotBlock> missing = missing(manifest);
+    for (SnapshotBlock block : missing) {
+      blocks.fetch(block.ulid(), block.checksum(), block.sizeBytes(), peers);
+    }
+    skippedBytes.add(
+        manifest.blocks().stream()
+            .filter(block -> !missing.contains(block))
+            .mapToLong(SnapshotBlock::sizeBytes)
+            .sum());
+    LoadedSnapshot loaded = publish(manifest, pulled, missing);
+    deleteFilesBut(Optional.empty());
+    read.clear();
+    LOG.info(
+        "received snapshot {} from {}: {} of {} blocks came over the network",
+        manifest.name(),
+        leader.name(),
+        missing.size(),
+        manifest.blocks().size());
+    return loaded;
+  }
+
+  /** The first round. Blocks that fail now are left to the second. */
+  private void prefetchBlocks(RemoteShard leader, List<RemoteShard> peers)
+      throws IOException, InterruptedException {
+    SnapshotManifest manifest = snapshots.decodeOwn(leader.snapshotManifest());
+    sweeper.keep(manifest.blocks().stream().map(SnapshotBlock::ulid).toList(), manifest.index());
+    for (SnapshotBlock block : missing(manifest)) {
+      try {
+        blocks.fetch(block.ulid(), block.checksum(), block.sizeBytes(), peers);
+      } catch (IOException e) {
+        LOG.warn("block {} is not to be had ahead: {}", block.ulid(), e.toString());
+      }
+    }
+  }
+
+  private List<SnapshotBlock> missing(SnapshotManifest manifest) {
+    return manifest.blocks().stream().filter(block -> !isHere(block)).toList();
+  }
+
+  private boolean isHere(SnapshotBlock block) {
+    if (!store.has(block.ulid())) {
+      return false;
+    }
+    try {
+      return checksumHere(block).equals(block.checksum());
+    } catch (IOException e) {
+      LOG.warn("block {} can't be read here and is pulled anew", block.ulid(), e);
+      return false;
+    }
+  }
+
+  /** A local block's checksum: the recorded one if the size matches, otherwise computed. */
+  private Digest checksumHere(SnapshotBlock block) throws IOException {
+    Path directory = store.directory().of(block.ulid());
+    if (BlockFiles.countedBytes(BlockFiles.of(directory)) == block.sizeBytes()) {
+      Optional<Digest> known = snapshots.checksumOf(block.ulid(), state.manifest());
+      if (known.isPresent()) {
+        return known.get();
+      }
+    }
+    Digest known = read.get(block.ulid());
+    if (known == null) {
+      known = blocks.checksumOf(directory);
+      read.put(block.ulid(), known);
+    }
+    return known;
+  }
+
+  /** Pulls the files that belong to no block; deletes those of an older snapshot. */
+  private Path pullFiles(RemoteShard leader, SnapshotManifest manifest)
+      throws IOException, InterruptedException {
+    Path target = blocks.incoming.resolve(FILES_PREFIX + manifest.name());
+    deleteFilesBut(Optional.of(target));
+    Files.createDirectories(target);
+    for (SnapshotFile file : manifest.files()) {
+      blocks.files.pull(
+          target.resolve(file.path()),
+          file.sizeBytes(),
+          offset -> leader.openSnapshotFile(manifest.name(), file.path(), offset));
+      try {
+        file.check(target);
+      } catch (IOException e) {
+        disk.delete(target.resolve(file.path()));
+        throw e;
+      }
+    }
+    return target;
+  }
+
+  /** Deletes the files of other snapshots that were being pulled; blocks stay. */
+  private void deleteFilesBut(Optional<Path> kept) throws IOException {
+    for (Path entry : BlockFiles.listIfExists(blocks.incoming)) {
+      if (String.valueOf(entry.getFileName()).startsWith(FILES_PREFIX)
+          && !kept.equals(Optional.of(entry))) {
+        disk.delete(entry);
+      }
+    }
+  }
+
+  private LoadedSnapshot publish(
+      SnapshotManifest manifest, Path pulled, List<SnapshotBlock> missing) throws IOException {
+    for (SnapshotBlock block : missing) {
+      blocks.adopt(block.ulid(), block.checksum());
+      read.put(block.ulid(), block.checksum());
+    }
+    Path temporary = snapshots.temporary(TEMPORARY_NAME);
+    try (PartStore.Hold held = store.hold()) {
+      linkFiles(manifest, pulled, temporary);
+      linkBlocks(manifest, held, temporary);
+      return loadAndPublish(manifest, temporary);
+    } catch (IOException | RuntimeException e) {
+      disk.delete(temporary);
+      throw e;
+    }
+  }
+
+  private LoadedSnapshot loadAndPublish(SnapshotManifest manifest, Path temporary)
+      throws IOException {
+    LoadedSnapshot loaded = LoadedSnapshot.load(temporary, manifest, store, chunks);
+    try {
+      requireHash(manifest, loaded);
+      snapshots.publish(temporary, manifest);
+      return loaded;
+    } catch (IOException | RuntimeException e) {
+      loaded.state().close();
+      throw e;
+    }
+  }
+
+  private void linkFiles(SnapshotManifest manifest, Path pulled, Path temporary)
+      throws IOException {
+    for (SnapshotFile file : manifest.files()) {
+      Path to = temporary;
+      String[] names = file.path().split("/", -1);
+      for (int i = 0; i < names.length - 1; i++) {
+        to = to.resolve(names[i]);
+        disk.createIfMissing(to);
+      }
+      disk.link(pulled.resolve(file.path()), temporary.resolve(file.path()));
+    }
+    // Children before their parents.
+    for (Path directory : BlockFiles.walk(temporary, Files::isDirectory).reversed()) {
+      disk.forceDirectory(directory);
+    }
+  }
+
+  private void linkBlocks(SnapshotManifest manifest, PartStore.Hold held, Path temporary)
+      throws IOException {
+    Path directory = temporary.resolve(SnapshotBlock.DIRECTORY);
+    disk.createDirectory(directory);
+    for (SnapshotBlock block : manifest.blocks()) {
+      Path from =
+          held.directoryOf(block.ulid())
+              .orElseThrow(() -> new IOException("block " + block.ulid() + " has gone meanwhile"));
+      BlockFiles.link(disk, from, block.directory(temporary));
+      block.check(temporary);
+    }
+    disk.forceDirectory(directory);
+  }
+
+  private static void requireHash(SnapshotManifest manifest, LoadedSnapshot loaded)
+      throws IOException {
+    String hash;
+    try (HeadSnapshot head = loaded.state().head().snapshot()) {
+      hash = HexFormat.of().formatHex(ImageWriter.hash(head));
+    }
+    if (!hash.equals(manifest.stateHash())) {
+      throw new IOException(
+          manifest.name() + " gives state hash " + hash + ", expected " + manifest.stateHash());
+    }
+  }
+
+  /** Replaces the state with a pulled one, whose manifest protects its blocks from then on. */
+  public void install(LoadedSnapshot pulled) throws IOException {
+    state.install(pulled.state());
+    sweeper.keep(List.of(), 0);
+  }
+}

@@ -1,0 +1,60 @@
+package io.rafttsdb.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
+import io.rafttsdb.storage.ShardSnapshot.ShardBackup;
+import io.rafttsdb.storage.block.Block;
+import io.rafttsdb.storage.model.RateLimiter;
+import io.rafttsdb.storage.model.Ulid;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A backup is written later: when the other shards are, and at a bounded rate. */
+class ShardSnapshotTest {
+
+  @TempDir private Path root;
+  private final RateLimiter rate = new RateLimiter(Long.MAX_VALUE, System::nanoTime);
+
+  @Test
+  void aBlockThatIsRemovedMeanwhileIsInTheBackup() throws Exception {
+    Path backup = Files.createDirectory(root.resolve("backup"));
+    try (BlockShard shard = BlockShard.open(root.resolve("shard"))) {
+      Ulid first = shard.block(0);
+      Ulid second = shard.block(1);
+      try (ShardSnapshot snapshot = shard.tsdb().snapshotForBackup()) {
+        shard.drop(first);
+        shard.store.remove(first);
+        ShardBackup written = snapshot.writeBackup(1, backup, Optional.empty(), rate, rate);
+        assertThat(written.blocks()).extracting(BackupBlock::ulid).containsExactly(first, second);
+      }
+      try (Block block = Block.open(backup.resolve(first.toString()))) {
+        assertThat(block.meta().stats().samples()).isEqualTo(10);
+      }
+      assertThat(root.resolve("shard").resolve("blocks").resolve(first.toString())).doesNotExist();
+    }
+  }
+
+  /** Its block is built here while the backup is written; the samples are let go from memory. */
+  @Test
+  void anImmutableHeadThatIsForgottenMeanwhileIsInTheBackup() throws Exception {
+    Path backup = Files.createDirectory(root.resolve("backup"));
+    try (BlockShard shard = BlockShard.open(root.resolve("shard"))) {
+      Ulid part = shard.cutOff(0);
+      shard.built(part, shard.build(part));
+      try (ShardSnapshot snapshot = shard.tsdb().snapshotForBackup()) {
+        shard.forget(part);
+        shard.tick(); // sweeps what nobody needs
+        assertThat(shard.tsdb().hasImmutableHead()).isFalse();
+        ShardBackup written = snapshot.writeBackup(1, backup, Optional.empty(), rate, rate);
+        assertThat(written.blocks()).extracting(BackupBlock::ulid).containsExactly(part);
+      }
+      try (Block block = Block.open(backup.resolve(part.toString()))) {
+        assertThat(block.meta().stats().samples()).isEqualTo(10);
+      }
+    }
+  }
+}

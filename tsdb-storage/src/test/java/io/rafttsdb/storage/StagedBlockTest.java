@@ -1,0 +1,44 @@
+package io.rafttsdb.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rafttsdb.storage.manifest.BlockFacts;
+import io.rafttsdb.storage.model.Ulid;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Objects;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A block that another node has imported waits here for its entry. */
+class StagedBlockTest {
+
+  @TempDir private Path root;
+
+  /** Each file takes longer than a block stays that nobody works on, and the sweeper comes by. */
+  @Test
+  void aBlockStaysWhileItIsPulledAndForAWhileFromThen() throws Exception {
+    try (BlockShard other = BlockShard.open(root.resolve("other"));
+        BlockShard here = BlockShard.open(root.resolve("here"))) {
+      Ulid block = other.block(0);
+      BlockFacts facts =
+          Objects.requireNonNull(other.tsdb().manifest().part(block).orElseThrow().facts());
+      BlockWork work = here.tsdb().blocks();
+      work.replayTo(-1);
+      FaultySource slow = new FaultySource();
+      slow.delayFiles(() -> sweepAfter(here, BlockImport.STAGED_MAX));
+
+      work.stage(block, facts, slow.of("other", other.tsdb().servedFiles()));
+      sweepAfter(here, BlockImport.STAGED_MAX.minusSeconds(1));
+      assertThat(work.has(block)).isTrue();
+      sweepAfter(here, Duration.ofSeconds(1));
+      assertThat(work.has(block)).isFalse();
+    }
+  }
+
+  private static void sweepAfter(BlockShard shard, Duration time) throws IOException {
+    shard.nanos += time.toNanos();
+    shard.tsdb().blocks().sweep();
+  }
+}
