@@ -17,13 +17,13 @@ final class NewcomerTest {
 
   @ParameterizedTest(name = "Where {0}?")
   @CsvSource({
-    "is a sample appended,               tsdb-storage,      storage/head/MemSeries,           int append(",
-    "is a sample compressed,             tsdb-storage,      storage/chunk/XorWriter,          append(",
+    "is a sample appended,               tsdb-storage,      storage/head/MemSeries,                 int append(",
+    "is a sample compressed,             tsdb-storage,      storage/chunk/XorWriter,                append(",
     "are blocks merged,                  tsdb-storage,      storage/shard/compact/Compactor,        compact(",
     "is an old block chosen for removal, tsdb-storage,      storage/shard/compact/RetentionPlanner, RetentionPlan plan(",
-    "is a snapshot installed,            raft-statemachine, raft/SnapshotInstaller,           install(",
-    "is a torn log repaired,             raft-statemachine, raft/log/LogCheck,                record Repair(",
-    "is rate computed,                   promql,            promql/function/Rates,            extrapolated("
+    "is a snapshot installed,            raft-statemachine, raft/SnapshotInstaller,                 install(",
+    "is a torn log repaired,             raft-statemachine, raft/log/LogCheck,                      record Repair(",
+    "is rate computed,                   promql,            promql/function/Rates,                  extrapolated("
   })
   void theReadmeLinksTheAnswer(String question, String module, String type, String code) {
     String file = module + "/src/main/java/io/rafttsdb/" + type + ".java";

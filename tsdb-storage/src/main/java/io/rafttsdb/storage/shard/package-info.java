@@ -1,7 +1,7 @@
 /**
- * Everything that a shard has on disk except the Raft log, and the background work on it. Begin
- * with {@link io.rafttsdb.storage.ShardDirectory}. Independent of Raft; network and clock are
- * injected.
+ * An open shard's state ({@link io.rafttsdb.storage.shard.ShardState}), its queries, and the work
+ * that keeps this node's blocks as the manifest says: building, fetching, scrubbing and sweeping.
+ * Begin with {@link io.rafttsdb.storage.shard.BlockKeeper}.
  */
 @NullMarked
 package io.rafttsdb.storage.shard;

@@ -1,7 +1,8 @@
 /**
- * Directories that hold a whole state: snapshots ({@link
- * io.rafttsdb.storage.snapshot.SnapshotDirectory}), for restarts and for installing on other nodes,
- * and backups ({@link io.rafttsdb.storage.BackupDirectory}).
+ * A shard's whole state as files: written ({@link io.rafttsdb.storage.snapshot.SnapshotWriter}),
+ * listed ({@link io.rafttsdb.storage.snapshot.SnapshotDirectory}), fetched and installed ({@link
+ * io.rafttsdb.storage.snapshot.SnapshotPull}), and exported as the blocks of a backup ({@link
+ * io.rafttsdb.storage.snapshot.BlockExport}).
  */
 @NullMarked
 package io.rafttsdb.storage.snapshot;
