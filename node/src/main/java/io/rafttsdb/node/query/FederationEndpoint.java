@@ -24,8 +24,11 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.StringJoiner;
 import java.util.function.Predicate;
 
 /**
@@ -71,12 +74,7 @@ record FederationEndpoint(PromQl engine, Reads reads, Duration lookback, Instant
           HttpReply.streamed(
               200,
               ExpositionText.CONTENT_TYPE + (isAnyNameRead ? ANY_NAME : "underscores"),
-              out -> {
-                ExpositionText text = new ExpositionText(out, isAnyNameRead);
-                for (Newest sample : samples) {
-                  text.sample(sample.labels, sample.value, sample.timestampMs);
-                }
-              });
+              out -> new ExpositionText(out, isAnyNameRead).write(samples));
       return read.mark(reply, captured.indexes());
     }
   }
@@ -123,57 +121,63 @@ record FederationEndpoint(PromQl engine, Reads reads, Duration lookback, Instant
   }
 
   /**
-   * Writes timestamped samples in Prometheus's text format 0.0.4. The caller groups them by metric
-   * name. Not thread-safe.
+   * Writes timestamped samples in Prometheus's text format 0.0.4. Names that the scraper can't read
+   * get underscores, which can make different names equal.
    */
-  static final class ExpositionText {
+  private record ExpositionText(OutputStream out, boolean isAnyNameRead) {
 
     static final String CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8; escaping=";
 
-    private final OutputStream out;
-    private final boolean isAnyNameRead;
-    private String lastName = "";
+    /** Metrics whose names become equal are one family, since a name may have only one TYPE. */
+    void write(List<Newest> samples) throws IOException {
+      Map<String, List<Newest>> families = new LinkedHashMap<>();
+      for (Newest sample : samples) {
+        String name = escaped(sample.labels.metricName(), Quoting::isPlainMetricName);
+        families.computeIfAbsent(name, _ -> new ArrayList<>()).add(sample);
+      }
+      for (Map.Entry<String, List<Newest>> family : families.entrySet()) {
+        family(family.getKey(), family.getValue());
+      }
+    }
 
-    /** Names that the scraper can't read get underscores. */
-    ExpositionText(OutputStream out, boolean isAnyNameRead) {
-      this.out = out;
-      this.isAnyNameRead = isAnyNameRead;
+    private void family(String name, List<Newest> samples) throws IOException {
+      boolean isPlain = Quoting.isPlainMetricName(name);
+      String shown = isPlain ? name : Quoting.exposition(name);
+      out.write(("# TYPE " + shown + " untyped\n").getBytes(UTF_8));
+      String start = isPlain ? name + "{" : "{" + shown + ",";
+      for (Newest sample : samples) {
+        StringJoiner series = new StringJoiner(",", start, "} ");
+        labels(sample.labels).forEach((label, value) -> series.add(label(label, value)));
+        String line = series + NumberText.general(sample.value) + " " + sample.timestampMs + "\n";
+        out.write(line.getBytes(UTF_8));
+      }
     }
 
     /**
-     * Writes a sample. Adds {@code instance=""} if the series has no such label, so that the
-     * scraper does not attach its own.
+     * A scraper rejects the whole text if a series has a name twice, so the values of labels whose
+     * names become equal are joined by semicolons, as OTLP attributes are. Adds {@code instance=""}
+     * if the series has no such label, so that the scraper does not attach its own.
      */
-    void sample(Labels labels, double value, long timestampMs) throws IOException {
-      String name = escaped(labels.metricName(), Quoting::isPlainMetricName);
-      boolean isPlain = Quoting.isPlainMetricName(name);
-      String shown = isPlain ? name : Quoting.exposition(name);
-      StringBuilder line = new StringBuilder();
-      if (!name.equals(lastName)) {
-        line.append("# TYPE ").append(shown).append(" untyped\n");
-        lastName = name;
-      }
-      line.append(isPlain ? name + "{" : "{" + shown + ",");
-      labels.forEach((label, text) -> {
-        if (!label.equals(Labels.METRIC_NAME)) {
-          label(line, label, text);
-          line.append(',');
+    private Map<String, String> labels(Labels stored) {
+      Map<String, String> labels = new LinkedHashMap<>();
+      stored.forEach((name, value) -> {
+        if (!name.equals(Labels.METRIC_NAME)) {
+          labels.merge(labelName(name), value, (first, next) -> first + ";" + next);
         }
       });
-      if (labels.get("instance").isEmpty()) {
-        label(line, "instance", "");
-      } else {
-        line.setLength(line.length() - 1);
-      }
-      line.append("} ").append(NumberText.general(value));
-      line.append(' ').append(timestampMs).append('\n');
-      out.write(line.toString().getBytes(UTF_8));
+      labels.putIfAbsent("instance", "");
+      return labels;
     }
 
-    private void label(StringBuilder line, String name, String value) {
+    /** A label that would become the metric's name gets Prometheus's prefix for conflicts. */
+    private String labelName(String name) {
       String escaped = escaped(name, Quoting::isPlainLabelName);
-      line.append(Quoting.isPlainLabelName(escaped) ? escaped : Quoting.exposition(escaped));
-      line.append('=').append(Quoting.exposition(value));
+      return escaped.equals(Labels.METRIC_NAME) ? "exported_" + escaped : escaped;
+    }
+
+    private static String label(String name, String value) {
+      String shown = Quoting.isPlainLabelName(name) ? name : Quoting.exposition(name);
+      return shown + "=" + Quoting.exposition(value);
     }
 
     private String escaped(String name, Predicate<String> isPlain) {

@@ -11,6 +11,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -91,6 +92,41 @@ class FederationTest {
         .contains("\njob:up{a_b=\"x\",instance=\"\"} 1 ");
     assertThat(federate("match%5B%5D=job:up", "*/*;escaping=allow-utf-8").body())
         .contains("\njob:up{\"a:b\"=\"x\",instance=\"\"} 1 ");
+  }
+
+  @Test
+  void labelsThatGetTheSameNameAreJoined() throws Exception {
+    server.store(Labels.of("__name__", "m", "a.b", "1", "a:b", "2", "aZ", "3", "a_b", "4"), 1);
+
+    assertThat(federate("match%5B%5D=m", "*/*").body())
+        .contains("\nm{a_b=\"1;2;4\",aZ=\"3\",instance=\"\"} 1 ");
+    assertThat(federate("match%5B%5D=m", "*/*;escaping=allow-utf-8").body())
+        .contains("\nm{\"a.b\"=\"1\",\"a:b\"=\"2\",aZ=\"3\",a_b=\"4\",instance=\"\"} 1 ");
+  }
+
+  @Test
+  void noLabelBecomesASecondMetricName() throws Exception {
+    server.store(Labels.of("..name..", "x", "__name__", "m"), 1);
+
+    assertThat(federate("match%5B%5D=m", "*/*").body())
+        .contains("\nm{exported___name__=\"x\",instance=\"\"} 1 ");
+  }
+
+  @Test
+  void metricsThatGetTheSameNameAreOneFamily() throws Exception {
+    for (String name : List.of("a.b", "a:b", "a_b")) {
+      server.store(Labels.of("__name__", name, "instance", name), 1);
+    }
+
+    assertThat(federate("match%5B%5D=%7B__name__=~%22a.b%22%7D", "*/*").body())
+        .isEqualTo(
+            """
+            # TYPE a_b untyped
+            a_b{instance="a.b"} 1 1700000000000
+            a_b{instance="a_b"} 1 1700000000000
+            # TYPE a:b untyped
+            a:b{instance="a:b"} 1 1700000000000
+            """);
   }
 
   @Test
