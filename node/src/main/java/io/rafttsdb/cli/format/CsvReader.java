@@ -2,12 +2,12 @@ package io.rafttsdb.cli.format;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rafttsdb.node.text.TextInput;
 import io.rafttsdb.node.text.TextInput.UnreadableText;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.util.ArrayList;
 import java.util.List;
@@ -212,21 +212,16 @@ final class CsvReader {
   }
 
   private String text(byte[] bytes, int from, int length) throws IOException {
-    for (int i = from; i < from + length; i++) {
-      if (bytes[i] < 0) {
-        try {
-          return UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes, from, length)).toString();
-        } catch (CharacterCodingException e) {
-          throw new UnreadableText(
-              ("line " + line + ": expected UTF-8, found other bytes in \"")
-                  + new String(bytes, from, Math.min(length, 40), UTF_8)
-                  + "\". Save the file as \"CSV UTF-8\", or say its code page, as in --encoding"
-                  + " windows-1252",
-              e);
-        }
-      }
+    try {
+      return TextInput.decode(bytes, from, length);
+    } catch (CharacterCodingException e) {
+      throw new UnreadableText(
+          ("line " + line + ": expected UTF-8, found other bytes in \"")
+              + new String(bytes, from, Math.min(length, 40), UTF_8)
+              + "\". Save the file as \"CSV UTF-8\", or say its code page, as in --encoding"
+              + " windows-1252",
+          e);
     }
-    return new String(bytes, from, length, UTF_8);
   }
 
   long line() {

@@ -1,7 +1,5 @@
 package io.rafttsdb.node.config;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
@@ -15,7 +13,6 @@ import io.rafttsdb.node.text.Spelling;
 import io.rafttsdb.node.text.TextInput;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -57,7 +54,7 @@ final class ConfigFile {
       if (bytes.length > BYTES_MAX) {
         throw new IOException(file + ": expected at most " + BYTES_MAX + " bytes, found more");
       }
-      String text = UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
+      String text = TextInput.decode(bytes, 0, bytes.length);
       // HOCON does not end a line at CR, so the first comment would swallow the whole file.
       return text.replace("\r\n", "\n").replace('\r', '\n');
     }

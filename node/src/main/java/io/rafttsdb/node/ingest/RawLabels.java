@@ -3,6 +3,7 @@ package io.rafttsdb.node.ingest;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.ingest.Refusals.BadItem;
+import io.rafttsdb.node.text.TextInput;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.ShardRouting;
 import io.rafttsdb.wire.ProtoReader;
@@ -10,7 +11,6 @@ import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import io.rafttsdb.wire.SeriesMessage;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
-import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.CharacterCodingException;
 import java.util.Arrays;
@@ -30,9 +30,6 @@ final class RawLabels {
 
   /** Tag of a label that was {@link #setAside set aside}: field 15, which no protocol uses. */
   static final byte ASIDE = 0x7a;
-
-  /** Substituted for invalid UTF-8, but valid text may contain it too. */
-  private static final char REPLACEMENT = 0xfffd;
 
   private static final byte[] NONE = {};
 
@@ -403,15 +400,8 @@ final class RawLabels {
     int end = fields.lengthDelimitedEnd();
     int start = fields.position();
     fields.moveTo(end);
-    String text = new String(fields.bytes(), start, end - start, UTF_8);
-    if (text.indexOf(REPLACEMENT) < 0) {
-      return text;
-    }
     try {
-      return UTF_8
-          .newDecoder()
-          .decode(ByteBuffer.wrap(fields.bytes(), start, end - start))
-          .toString();
+      return TextInput.decode(fields.bytes(), start, end - start);
     } catch (CharacterCodingException e) {
       throw new BadItem("a text that is not UTF-8");
     }

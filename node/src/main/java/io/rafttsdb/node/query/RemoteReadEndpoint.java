@@ -1,13 +1,12 @@
 package io.rafttsdb.node.query;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.monitor.MemoryPool;
 import io.rafttsdb.node.monitor.MemoryPool.MemoryRefused;
 import io.rafttsdb.node.query.RemoteReadResponse.ChunkedReadStream;
+import io.rafttsdb.node.text.TextInput;
 import io.rafttsdb.storage.model.LiteralRegex;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.QueryFailure.MissingBlock;
@@ -19,7 +18,6 @@ import io.rafttsdb.wire.ProtoReader;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import io.rafttsdb.wire.Snappy;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -246,7 +244,8 @@ record RemoteReadEndpoint(Reads reads) {
 
     /** Rejects invalid UTF-8, since replacing it would change a matcher's meaning. */
     private static String text(ProtoReader in) throws IOException {
-      return UTF_8.newDecoder().decode(ByteBuffer.wrap(in.blob())).toString();
+      byte[] bytes = in.blob();
+      return TextInput.decode(bytes, 0, bytes.length);
     }
 
     private static Matcher matcher(ProtoReader in) throws IOException {

@@ -1,7 +1,5 @@
 package io.rafttsdb.node.rules;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.rafttsdb.node.cluster.ClusterStore.StoreUnavailable;
 import io.rafttsdb.node.cluster.Pause;
 import io.rafttsdb.node.config.ConfigReader.ConfigError;
@@ -10,7 +8,6 @@ import io.rafttsdb.node.rules.RuleStore.StoredGroup;
 import io.rafttsdb.node.text.TextInput;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -68,7 +65,7 @@ public final class RuleFiles {
       if (bytes.length > BYTES_MAX) {
         throw new IOException(file + ": expected at most " + BYTES_MAX + " bytes, got more");
       }
-      return UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
+      return TextInput.decode(bytes, 0, bytes.length);
     }
   }
 

@@ -27,6 +27,9 @@ public final class TextInput extends InputStream {
   private static final int MARK_BYTES_MAX = 3;
   private static final int CHARS = 1 << 13;
 
+  /** Substituted for invalid UTF-8, but valid text may contain it too. */
+  private static final char REPLACEMENT = 0xfffd;
+
   private final Charset charset;
   private final Reader text;
   private final CharsetEncoder encoder = UTF_8.newEncoder();
@@ -50,6 +53,15 @@ public final class TextInput extends InputStream {
   private TextInput(InputStream in, Charset charset) {
     this.charset = charset;
     this.text = new InputStreamReader(in, charset.newDecoder());
+  }
+
+  /** Decodes UTF-8, and throws where {@code new String} would replace invalid bytes. */
+  public static String decode(byte[] bytes, int offset, int length)
+      throws CharacterCodingException {
+    String text = new String(bytes, offset, length, UTF_8);
+    return text.indexOf(REPLACEMENT) < 0
+        ? text
+        : UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes, offset, length)).toString();
   }
 
   /** Returns the text as UTF-8; {@code stated} applies if the encoding can't be detected. */

@@ -4,11 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.ingest.Refusals.BadItem;
 import io.rafttsdb.node.text.EpochUnit;
+import io.rafttsdb.node.text.TextInput;
 import io.rafttsdb.promql.ast.NumberText;
 import java.io.IOException;
 import java.io.InputStream;
 import java.math.BigDecimal;
-import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.util.Arrays;
 import java.util.Locale;
@@ -200,7 +200,7 @@ final class LineReader {
 
   private static String text(byte[] bytes, int start, int end) throws BadItem {
     try {
-      return UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes, start, end - start)).toString();
+      return TextInput.decode(bytes, start, end - start);
     } catch (CharacterCodingException e) {
       throw new BadItem("expected UTF-8; another encoding has to be stated");
     }
