@@ -7,6 +7,7 @@ import io.rafttsdb.cli.format.SampleOutput.ExactText;
 import io.rafttsdb.cli.format.SampleReader;
 import io.rafttsdb.cli.format.SampleReader.ReadingReport;
 import io.rafttsdb.node.ingest.exposition.ExpositionParser.Family;
+import io.rafttsdb.promql.ast.Quoting;
 import io.rafttsdb.raft.log.DurableFiles;
 import io.rafttsdb.storage.model.BlockLabels;
 import java.io.FilterInputStream;
@@ -219,17 +220,14 @@ record TextImport(ClusterOptions cluster, Instant keptFrom, Instant newest, Path
   private static String text(List<Family> families) {
     StringBuilder text = new StringBuilder();
     for (Family family : families) {
-      String name = " \"" + escaped(family.name()) + "\" ";
+      String name = " " + Quoting.exposition(family.name()) + " ";
       text.append("# TYPE").append(name).append(family.type().text()).append('\n');
-      text.append("# HELP").append(name).append(escaped(family.help())).append('\n');
+      String help = Quoting.expositionEscaped(family.help());
+      text.append("# HELP").append(name).append(help).append('\n');
       if (!family.unit().isEmpty()) {
         text.append("# UNIT").append(name).append(family.unit()).append('\n');
       }
     }
     return text.append("# EOF\n").toString();
-  }
-
-  private static String escaped(String text) {
-    return text.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n");
   }
 }

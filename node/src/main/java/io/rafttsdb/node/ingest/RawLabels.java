@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.ingest.Refusals.BadItem;
 import io.rafttsdb.node.text.TextInput;
+import io.rafttsdb.promql.ast.Quoting;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.ShardRouting;
 import io.rafttsdb.wire.ProtoReader;
@@ -426,7 +427,8 @@ final class RawLabels {
           fields.skip(tag);
         }
       }
-      text.append(text.length() > 1 ? ", " : "").append(name).append('=').append(quoted(value));
+      text.append(text.length() > 1 ? ", " : "").append(name).append('=');
+      text.append(Quoting.exposition(value));
     }
     return text.append('}').toString();
   }
@@ -438,9 +440,5 @@ final class RawLabels {
     fields.moveTo(end);
     String text = new String(fields.bytes(), start, length, UTF_8);
     return length < end - start ? text + "..." : text;
-  }
-
-  private static String quoted(String value) {
-    return '"' + value.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n") + '"';
   }
 }

@@ -13,6 +13,7 @@ import io.rafttsdb.node.monitor.HeadGauge.HeadRoom.Level;
 import io.rafttsdb.node.monitor.MetricSink.MetricFamily;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.promql.ast.NumberText;
+import io.rafttsdb.promql.ast.Quoting;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -72,10 +73,8 @@ public final class NodeMetrics {
       }
       char before = '{';
       for (Map.Entry<String, String> label : labels.entrySet()) {
-        text.append(before).append(label.getKey()).append("=\"");
-        text.append(
-            label.getValue().replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n"));
-        text.append('"');
+        text.append(before).append(label.getKey()).append('=');
+        text.append(Quoting.exposition(label.getValue()));
         before = ',';
       }
       text.append('}');

@@ -37,7 +37,12 @@ public final class Quoting {
 
   /** In double quotes, with only the escapes that the exposition formats have. */
   public static String exposition(String text) {
-    return '"' + text.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n") + '"';
+    return '"' + expositionEscaped(text) + '"';
+  }
+
+  /** With the escapes of {@link #exposition}, but no quotes. */
+  public static String expositionEscaped(String text) {
+    return text.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n");
   }
 
   /** In double quotes, with the escapes that the lexer reads back. */
