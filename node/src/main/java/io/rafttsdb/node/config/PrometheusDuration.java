@@ -1,5 +1,6 @@
 package io.rafttsdb.node.config;
 
+import io.rafttsdb.promql.ast.DurationText;
 import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.List;
@@ -24,9 +25,6 @@ public final class PrometheusDuration {
           Pattern.compile("(?i)ms|milliseconds?"));
 
   private static final String[] UNITS = {"y", "w", "d", "h", "m", "s", "ms"};
-  private static final long[] UNIT_MS = {
-    365L * 86_400_000, 7L * 86_400_000, 86_400_000, 3_600_000, 60_000, 1_000, 1
-  };
 
   private PrometheusDuration() {}
 
@@ -42,7 +40,8 @@ public final class PrometheusDuration {
         break;
       }
       previous = unit;
-      ms = ms.add(new BigDecimal(part.group("count")).multiply(BigDecimal.valueOf(UNIT_MS[unit])));
+      BigDecimal unitMs = BigDecimal.valueOf(DurationText.unitMs(UNITS[unit]));
+      ms = ms.add(new BigDecimal(part.group("count")).multiply(unitMs));
     }
     if (text.isEmpty() || end < text.length()) {
       throw new IllegalArgumentException(
@@ -66,18 +65,6 @@ public final class PrometheusDuration {
 
   /** The shortest text that {@link #parse} reads as this duration, in whole milliseconds. */
   public static String format(Duration duration) {
-    long rest = duration.toMillis();
-    if (rest == 0) {
-      return "0s";
-    }
-    StringBuilder text = new StringBuilder();
-    for (int i = 2; i < UNITS.length; i++) { // days at most: easier to read
-      long count = rest / UNIT_MS[i];
-      rest -= count * UNIT_MS[i];
-      if (count > 0) {
-        text.append(count).append(UNITS[i]);
-      }
-    }
-    return text.toString();
+    return DurationText.formatInDays(duration.toMillis()); // easier to read than weeks
   }
 }

@@ -14,11 +14,17 @@ public final class DurationText {
   private static final Pattern PART = Pattern.compile("([0-9]*)([^0-9]*)");
 
   private static final List<String> UNITS = List.of("y", "w", "d", "h", "m", "s", "ms");
+  private static final int DAYS = UNITS.indexOf("d");
   private static final long[] UNIT_MS = {
     365L * 24 * 3600 * 1000, 7L * 24 * 3600 * 1000, 24L * 3600 * 1000, 3600_000, 60_000, 1000, 1
   };
 
   private DurationText() {}
+
+  /** The length of a unit, such as {@code h}. */
+  public static long unitMs(String unit) {
+    return UNIT_MS[UNITS.indexOf(unit)];
+  }
 
   /** Throws IllegalArgumentException with Prometheus's message if the text is invalid. */
   public static long parseMs(String text) {
@@ -62,13 +68,22 @@ public final class DurationText {
 
   /** Formats a non-negative duration; years and weeks are used only if they divide it evenly. */
   public static String format(long durationMs) {
+    return format(durationMs, 0);
+  }
+
+  /** Like {@link #format(long)}, but without years and weeks. */
+  public static String formatInDays(long durationMs) {
+    return format(durationMs, DAYS);
+  }
+
+  private static String format(long durationMs, int largestUnit) {
     if (durationMs == 0) {
       return "0s";
     }
     StringBuilder text = new StringBuilder();
     long rest = durationMs;
-    for (int unit = 0; unit < UNITS.size(); unit++) {
-      boolean wholeOnly = unit < 2;
+    for (int unit = largestUnit; unit < UNITS.size(); unit++) {
+      boolean wholeOnly = unit < DAYS;
       if (wholeOnly && rest % UNIT_MS[unit] != 0) {
         continue;
       }
