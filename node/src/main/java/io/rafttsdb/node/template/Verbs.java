@@ -189,18 +189,15 @@ record Verbs(String flags, int width, int precision, char verb, BoundedText text
     BigDecimal digits = value.round(new MathContext(places + 1, RoundingMode.HALF_EVEN));
     int exponent = value.signum() == 0 ? 0 : digits.precision() - digits.scale() - 1;
     return digits.movePointLeft(exponent).setScale(places, RoundingMode.UNNECESSARY).toPlainString()
-        + power('e', exponent);
-  }
-
-  private static String power(char letter, int exponent) {
-    return String.format(
-        Locale.ROOT, "%c%s%02d", letter, exponent < 0 ? "-" : "+", Math.abs(exponent));
+        + NumberText.exponent('e', exponent);
   }
 
   /** Go's %x of a float: a leading 1, a hexadecimal fraction and a binary exponent. */
   private String hexadecimal(double value) {
     if (value == 0) {
-      return "0x0" + (precision > 0 ? "." + "0".repeat(precision) : "") + power('p', 0);
+      return "0x0"
+          + (precision > 0 ? "." + "0".repeat(precision) : "")
+          + NumberText.exponent('p', 0);
     }
     int exponent =
         value < Double.MIN_NORMAL
@@ -216,7 +213,7 @@ record Verbs(String flags, int width, int precision, char verb, BoundedText text
             ? fraction.replaceAll("0+$", "")
             : (fraction + "0".repeat(Math.max(0, precision - fraction.length())))
                 .substring(0, precision);
-    return "0x1" + (fraction.isEmpty() ? "" : "." + fraction) + power('p', exponent);
+    return "0x1" + (fraction.isEmpty() ? "" : "." + fraction) + NumberText.exponent('p', exponent);
   }
 
   private void string(String value) {

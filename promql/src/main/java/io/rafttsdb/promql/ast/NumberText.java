@@ -51,10 +51,13 @@ public final class NumberText {
     if (exponent >= EXPONENT_MIN && exponent < exponentMax) {
       return digits.toPlainString();
     }
-    String mantissa = digits.movePointLeft(exponent).toPlainString();
-    String sign = exponent < 0 ? "-" : "+";
-    String power = String.valueOf(Math.abs(exponent));
-    return mantissa + "e" + sign + (power.length() < 2 ? "0" + power : power);
+    return digits.movePointLeft(exponent).toPlainString() + exponent('e', exponent);
+  }
+
+  /** The end of a number with an exponent: the letter, a sign and at least two digits. */
+  public static String exponent(char letter, int exponent) {
+    int size = Math.abs(exponent);
+    return letter + (exponent < 0 ? "-" : "+") + (size < 10 ? "0" : "") + size;
   }
 
   private static BigDecimal shortest(double value) {
