@@ -16,7 +16,6 @@ public final class Machine {
           .map(Path::of)
           .toList();
 
-  private final Sandbox sandbox;
   private final Map<Means, String> missing = new EnumMap<>(Means.class);
 
   /** The kind of namespaces that this process was started in. */
@@ -30,7 +29,6 @@ public final class Machine {
   }
 
   public Machine(Sandbox sandbox) {
-    this.sandbox = sandbox;
     if (sandbox == Sandbox.NONE) {
       missing.put(Means.NETWORK, "not started in a network namespace of its own");
     } else {
@@ -55,10 +53,6 @@ public final class Machine {
     }
     needPrograms(Means.CLOCKS, "cc");
     needPrograms(Means.TRACER, "strace");
-  }
-
-  public Sandbox sandbox() {
-    return sandbox;
   }
 
   /** The reason why a capability is missing, or empty if it is available. */

@@ -123,11 +123,6 @@ public sealed interface Action {
       return timesMs.length;
     }
 
-    /** The number of correct samples. */
-    public long samples() {
-      return Arrays.stream(series).asLongStream().sum();
-    }
-
     public List<String> wrong() {
       return wrong;
     }

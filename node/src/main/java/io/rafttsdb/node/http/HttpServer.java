@@ -147,10 +147,6 @@ public final class HttpServer implements AutoCloseable {
     return (int) Math.min(Integer.MAX_VALUE, limits.bodyBytesInFlight());
   }
 
-  public int openConnections() {
-    return connections.size();
-  }
-
   @Override
   public void close() {
     close(CLOSE_LIMIT);

@@ -40,10 +40,6 @@ public enum EpochUnit {
     return Stream.of(values()).filter(unit -> unit.word.equals(word)).findFirst();
   }
 
-  public String word() {
-    return word;
-  }
-
   @Override
   public String toString() {
     return plural;
