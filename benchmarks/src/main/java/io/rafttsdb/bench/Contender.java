@@ -42,30 +42,39 @@ sealed interface Contender {
   /**
    * Our own system, as {@code ./raft-tsdb demo} starts it. Requests go to the leader. A single node
    * is restarted directly, without the demo process.
+   *
+   * @param isBaseline whether it is the other version in {@code BASELINE_HOME}
    */
-  record RaftTsdb(int copies) implements Contender {
+  record RaftTsdb(int copies, boolean isBaseline) implements Contender {
 
     static final Path LAUNCHER = Arguments.HOME.resolve("raft-tsdb");
 
     @Override
     public String name() {
-      return "raft-tsdb x" + copies;
+      return (isBaseline ? "baseline x" : "raft-tsdb x") + copies;
     }
 
     @Override
     public Program program() {
-      return new Program(List.of(LAUNCHER), "no launcher " + LAUNCHER);
+      if (!isBaseline) {
+        return new Program(List.of(LAUNCHER), "no launcher " + LAUNCHER);
+      }
+      String home = System.getenv("BASELINE_HOME");
+      return new Program(
+          home == null ? List.of() : List.of(Path.of(home, "raft-tsdb")),
+          "no raft-tsdb in BASELINE_HOME");
     }
 
     @Override
     public List<List<String>> commands(Path data, int port) {
+      String launcher = program().path().orElseThrow().toString();
       Path only = data.resolve("node1").resolve("node.conf");
       if (copies == 1 && Files.exists(only)) {
-        return List.of(List.of(LAUNCHER.toString(), "server", "--config", only.toString()));
+        return List.of(List.of(launcher, "server", "--config", only.toString()));
       }
       return List.of(
           List.of(
-              LAUNCHER.toString(),
+              launcher,
               "demo",
               "--nodes",
               Integer.toString(copies),

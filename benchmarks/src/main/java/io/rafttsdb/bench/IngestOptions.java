@@ -22,11 +22,13 @@ record IngestOptions(
   /** The first three are the default. */
   private static final List<Contender> KNOWN =
       List.of(
-          new Contender.RaftTsdb(3),
+          new Contender.RaftTsdb(3, /* isBaseline= */ false),
           new Contender.Prometheus(),
           new Contender.VictoriaMetrics(1),
-          new Contender.RaftTsdb(1),
-          new Contender.VictoriaMetrics(3));
+          new Contender.RaftTsdb(1, /* isBaseline= */ false),
+          new Contender.VictoriaMetrics(3),
+          new Contender.RaftTsdb(3, /* isBaseline= */ true),
+          new Contender.RaftTsdb(1, /* isBaseline= */ true));
 
   static IngestOptions parse(String[] arguments) {
     return parse(arguments, "ingest.json", ROUNDS_DEFAULT);
@@ -91,7 +93,7 @@ record IngestOptions(
     throw new IllegalArgumentException(
         "system "
             + name
-            + ", expected raft-tsdb-x3, raft-tsdb-x1, prometheus,"
+            + ", expected raft-tsdb-x3, raft-tsdb-x1, baseline-x3, baseline-x1, prometheus,"
             + " victoria-metrics or victoria-metrics-x3");
   }
 }
