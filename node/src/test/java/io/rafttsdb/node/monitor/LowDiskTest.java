@@ -208,7 +208,11 @@ final class LowDiskTest {
     free.get(second).set(FULL);
     awaitRefused(first);
     assertThat(read(second)).isEqualTo(written);
-    assertThat(post(first, "/api/v1/cluster/settings?retention_time=5d")).contains("\"5d\"");
+    await("a leader, since one that is full first may hand over")
+        .atMost(LIMIT)
+        .untilAsserted(() ->
+            assertThat(post(first, "/api/v1/cluster/settings?retention_time=5d"))
+                .contains("\"5d\""));
     assertThat(get(second, "/api/v1/cluster/status")).contains("\"disk\" : \"full\"");
     free.get(first).set(ROOM);
     free.get(second).set(ROOM);
