@@ -59,8 +59,13 @@ final class ArchitectureTest {
           layer("storage.chunk", "storage.file"),
           layer("storage.index", "storage.file"),
           layer("storage.block", "storage.chunk", "storage.index"),
-          layer("storage.head", "storage.block", "storage.manifest"),
-          layer("storage.shard", "storage.head"),
+          layer("storage.block.merge", "storage.block"),
+          layer("storage.head.chunkfile", "storage.chunk"),
+          layer(
+              "storage.head", "storage.block.merge", "storage.head.chunkfile", "storage.manifest"),
+          layer("storage.shard.compact", "storage.block.merge", "storage.manifest"),
+          layer("storage.shard.part", "storage.shard.compact", "storage.head"),
+          layer("storage.shard", "storage.shard.part"),
           layer("storage.snapshot", "storage.shard"),
           layer("storage", "storage.snapshot"),
           layer("command", "storage.manifest"),
@@ -113,12 +118,12 @@ final class ArchitectureTest {
     assertThat(upwards).as("uses that LAYERS does not allow").isEmpty();
   }
 
-  /** The door is one package: a new one below it needs a layer of its own. */
+  /** Each package of the storage needs a line of its own. */
   private static String layerOf(JavaClass type) {
     String name = type.getPackageName().substring(ROOT.length());
     return LAYERS.keySet().stream()
         .filter(layer ->
-            name.equals(layer) || (!layer.equals("storage") && name.startsWith(layer + ".")))
+            name.equals(layer) || (!layer.startsWith("storage") && name.startsWith(layer + ".")))
         .max(Comparator.comparingInt(String::length))
         .orElseThrow(() -> new AssertionError("expected a line in LAYERS for " + name));
   }
@@ -143,17 +148,16 @@ final class ArchitectureTest {
   static void noSourceOfAnotherModuleNamesWhatIsInternal(JavaClasses unused) throws IOException {
     Path top = Path.of("..");
     List<Path> sources = new ArrayList<>();
-    try (DirectoryStream<Path> modules = Files.newDirectoryStream(top)) {
-      for (Path module : modules) {
-        Path main = module.resolve("src/main/java");
-        if (Files.isDirectory(main) && !module.endsWith("tsdb-storage")) {
-          try (Stream<Path> files = Files.walk(main)) {
-            files.filter(Files::isRegularFile).forEach(sources::add);
-          }
+    for (Path parent : List.of(top, top.resolve("examples"))) {
+      try (DirectoryStream<Path> modules = Files.newDirectoryStream(parent)) {
+        for (Path module : modules) {
+          sources.addAll(module.endsWith("tsdb-storage") ? List.of() : mainSources(module));
         }
       }
     }
-    assertThat(sources).anyMatch(source -> source.startsWith(top.resolve("benchmarks")));
+    assertThat(sources)
+        .anyMatch(source -> source.startsWith(top.resolve("benchmarks")))
+        .noneMatch(source -> source.toString().contains("io/rafttsdb/storage/"));
     List<String> named = new ArrayList<>();
     for (Path source : sources) {
       INTERNAL
@@ -164,12 +168,19 @@ final class ArchitectureTest {
     assertThat(named).isEmpty();
   }
 
-  /** So the other classes of its package are no further doors. */
+  private static List<Path> mainSources(Path module) throws IOException {
+    Path main = module.resolve("src/main/java");
+    try (Stream<Path> files = Files.isDirectory(main) ? Files.walk(main) : Stream.empty()) {
+      return files.filter(Files::isRegularFile).toList();
+    }
+  }
+
+  /** So the other classes of its package are no further doors. Records are values. */
   @ArchTest
   static void onlyTheShardHandsOutTheRestOfItsPackage(JavaClasses classes) {
     assertThat(publicCodeOfTheDoor(classes))
-        .filteredOn(code ->
-            code.getOwner().isTopLevelClass() && !code.getOwner().isEquivalentTo(Shard.class))
+        .filteredOn(
+            code -> !code.getOwner().isRecord() && !code.getOwner().isEquivalentTo(Shard.class))
         .isNotEmpty()
         .filteredOn(
             code -> code.isConstructor() || code.getModifiers().contains(JavaModifier.STATIC))
@@ -192,6 +203,16 @@ final class ArchitectureTest {
         .filter(code -> code.getModifiers().contains(JavaModifier.PUBLIC))
         .toList();
   }
+
+  @ArchTest
+  static final ArchRule theStorageHasNoNetwork =
+      noClasses()
+          .that()
+          .resideInAPackage(DOOR + "..")
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage("java.net..")
+          .because("its owner gives it other nodes as a RemoteShard");
 
   @ArchTest
   static final ArchRule theMessagesStandAlone =
