@@ -54,7 +54,9 @@ public final class BackupDirectory {
     this.disk = disk;
   }
 
-  /** Removes what a crash left unfinished. Must not run while a backup is being made. */
+  // ---- a node's own directory
+
+  /** Removes all that is unfinished, turns too: nobody may be making a backup here. */
   public void sweep() throws IOException {
     for (Path each : BlockFiles.listIfExists(root)) {
       if (each.toString().endsWith(TEMPORARY)) {
@@ -111,12 +113,22 @@ public final class BackupDirectory {
         .filter(path -> Files.exists(path.resolve(DESCRIPTION)));
   }
 
+  /** Removes a backup if it exists; a crash meanwhile leaves what {@link #sweep} removes. */
+  public void delete(String name) throws IOException {
+    if (find(name).isPresent()) {
+      disk.rename(root.resolve(name), temporary(name));
+      disk.delete(temporary(name));
+    }
+  }
+
   public void abandon(String name) throws IOException {
     disk.delete(temporary(name));
   }
 
+  // ---- a directory that nodes share
+
   /** The published backups of all clusters, newest first. */
-  public List<Path> backups() throws IOException {
+  public List<Path> copies() throws IOException {
     return list(path -> BACKUP.matcher(nameOf(path)).matches()).stream()
         .sorted(BY_TIME.reversed())
         .toList();
@@ -184,8 +196,8 @@ public final class BackupDirectory {
     disk.delete(left);
   }
 
-  /** Deletes a backup, and the leftovers of interrupted deletes. */
-  public synchronized void delete(Path backup) throws IOException {
+  /** Deletes one of the {@link #copies}, and what interrupted deletes of others have left. */
+  public void deleteCopy(Path backup) throws IOException {
     disk.rename(backup, backup.resolveSibling(nameOf(backup) + DELETED));
     disk.forceDirectory(root);
     for (Path deleted : list(path -> nameOf(path).endsWith(DELETED))) {

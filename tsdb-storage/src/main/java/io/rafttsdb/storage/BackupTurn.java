@@ -20,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 import java.util.regex.Pattern;
@@ -224,24 +223,5 @@ public final class BackupTurn {
     Map<String, Long> files(Ulid block) throws IOException;
 
     InputStream open(Ulid block, String file) throws IOException;
-
-    static BackupSource of(Path backup) {
-      return new BackupSource() {
-        @Override
-        public Map<String, Long> files(Ulid block) throws IOException {
-          Path directory = backup.resolve(block.toString());
-          Map<String, Long> sizes = new TreeMap<>();
-          for (Path file : BlockFiles.walk(directory, Files::isRegularFile)) {
-            sizes.put(directory.relativize(file).toString().replace('\\', '/'), Files.size(file));
-          }
-          return sizes;
-        }
-
-        @Override
-        public InputStream open(Ulid block, String file) throws IOException {
-          return Files.newInputStream(backup.resolve(block.toString()).resolve(file));
-        }
-      };
-    }
   }
 }

@@ -84,7 +84,7 @@ public final class BlockImport implements AutoCloseable {
 
   /**
    * Rewrites a shard's part: the same range, without deleted samples, and with every chunk
-   * verified.
+   * verified. It is held until {@link #release} or {@link #close}.
    */
   public Rewritten rewrite(int shard) throws IOException, InterruptedException {
     Optional<Rewritten> judged = judge(shard);

@@ -65,9 +65,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>One thread, the apply thread, calls {@link #configure}, {@link #raiseTo}, {@link #append},
  * {@link #commit}, {@link #cut}, {@link #cutOutOfOrder}, {@link #delete}, {@link #built}, {@link
- * #compact}, {@link #drop}, {@link #importBlock}, {@link #restore}, {@link #publish} and {@link
- * #snapshot}; no reader ever makes it wait. All other methods may be called on any thread, and
- * answer from the state after the last published entry, never from a partly applied one.
+ * #compact}, {@link #drop}, {@link #importBlock}, {@link #restore}, {@link #publish}, {@link
+ * #snapshot} and {@link #snapshotForBackup}; no reader ever makes it wait. All other methods may be
+ * called on any thread, and answer from the state after the last published entry, never from a
+ * partly applied one.
  *
  * <p>The apply thread reads from disk in only one case: a repeated sample older than its series'
  * open chunk is looked up in a full chunk, which may be on disk. If that read fails, {@link
@@ -115,7 +116,10 @@ public final class Shard implements Closeable {
     this(ShardState.empty(Blocks.NONE));
   }
 
-  /** A shard without a directory, and so without background work: for recovery and tests. */
+  /**
+   * A shard without a directory, for recovery and tests. Like one in memory it has no {@link
+   * #blocks}, {@link #snapshots} or {@link #servedFiles}, and can't {@link #pull}: these throw.
+   */
   public Shard(ShardState state) {
     this.state = state;
     this.directory = null;

@@ -70,8 +70,9 @@ public final class ShardSnapshot implements AutoCloseable {
   }
 
   /**
-   * As {@link #writeBlocks}, at bounded rates, and describes what was written. Throws {@link
-   * MissingBlock} if a block is not on this node.
+   * For a {@link Shard#snapshotForBackup}, whose blocks stay meanwhile: as {@link #writeBlocks}, at
+   * bounded rates, and describes what was written. Throws {@link MissingBlock} if a block is not on
+   * this node.
    *
    * @param term of the entry
    * @param directory may have blocks of other shards. On the file system of the shard's blocks

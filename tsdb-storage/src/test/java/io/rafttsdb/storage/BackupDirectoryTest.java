@@ -3,8 +3,11 @@ package io.rafttsdb.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.storage.file.StoppingDisk;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -39,6 +42,22 @@ class BackupDirectoryTest {
     directory.sweep();
     assertThat(crashed).doesNotExist();
     assertThat(done).isDirectory();
+  }
+
+  @Test
+  void aBackupThatCannotBeDeletedHoldsUpNoOther() throws Exception {
+    StoppingDisk disk = StoppingDisk.never();
+    BackupDirectory directory = new BackupDirectory(root, disk);
+    for (String name : List.of("a", "b")) {
+      Path _ = directory.begin(name);
+      Path _ = directory.publish(name, new byte[1]);
+    }
+    disk.refuseToDelete(root.resolve("a.tmp"));
+    assertThatThrownBy(() -> directory.delete("a")).isInstanceOf(IOException.class);
+    directory.delete("b");
+    directory.delete("b");
+    assertThat(root.toFile().list()).containsExactly("a.tmp");
+    assertThat(directory.names()).isEmpty();
   }
 
   @Test

@@ -5,7 +5,9 @@ import io.rafttsdb.storage.BackupTurn;
 import io.rafttsdb.storage.BackupTurn.BackupSource;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
+import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -45,7 +47,7 @@ public final class BackupCopies {
   private static final int BEATS = 10;
 
   private final Path directory;
-  private final BackupDirectory archive;
+  private final BackupDirectory shared;
   private final LongConsumer beforeRead;
   private final Duration silenceMax;
   private final InstantSource clock;
@@ -65,11 +67,27 @@ public final class BackupCopies {
       InstantSource clock,
       LongSupplier nanoTime) {
     this.directory = directory;
-    this.archive = Shard.backups(directory);
+    this.shared = Shard.backups(directory);
     this.beforeRead = beforeRead;
     this.silenceMax = silenceMax;
     this.clock = clock;
     this.nanoTime = nanoTime;
+  }
+
+  /** A backup on this machine, as the source of a copy. */
+  static BackupSource sourceOf(Path backup) {
+    return new BackupSource() {
+      @Override
+      public Map<String, Long> files(Ulid block) throws IOException {
+        Path root = backup.resolve(block.toString());
+        return Backups.sizes(root, path -> Files.isRegularFile(root.resolve(path)));
+      }
+
+      @Override
+      public InputStream open(Ulid block, String file) throws IOException {
+        return Files.newInputStream(backup.resolve(block.toString()).resolve(file));
+      }
+    };
   }
 
   public Optional<Instant> newest(String cluster) throws IOException {
@@ -82,7 +100,7 @@ public final class BackupCopies {
           "expected " + directory + " to be a directory. No node makes it. Is its volume mounted?");
     }
     Instant latest = clock.instant().plus(AHEAD_MAX);
-    for (Path path : archive.backups()) {
+    for (Path path : shared.copies()) {
       Copy copy = read(path, cluster);
       if (copy != null && !copy.time.isAfter(latest) && copy.description.isIn(path)) {
         return Optional.of(copy);
@@ -112,8 +130,7 @@ public final class BackupCopies {
    * Claims the exclusive right to copy a backup of the cluster; empty if another writer holds it.
    */
   public Optional<Turn> claim(String cluster) throws IOException {
-    Optional<BackupTurn> claimed =
-        archive.claim(cluster, silent(archive.turns(cluster)), beforeRead);
+    Optional<BackupTurn> claimed = shared.claim(cluster, silent(shared.turns(cluster)), beforeRead);
     return claimed.map(turn -> new Turn(cluster, turn));
   }
 
@@ -146,7 +163,7 @@ public final class BackupCopies {
   public void prune(String cluster, int keep, @Nullable Duration keepFor) throws IOException {
     Optional<Path> newest = newestCopy(cluster).map(Copy::path);
     List<Copy> copies = new ArrayList<>();
-    for (Path path : archive.backups()) {
+    for (Path path : shared.copies()) {
       Copy copy = read(path, cluster);
       if (copy != null) {
         copies.add(copy);
@@ -157,7 +174,7 @@ public final class BackupCopies {
       Copy copy = copies.get(i);
       boolean isOld = i >= keep || copy.time.isBefore(oldest);
       if (isOld && newest.isPresent() && !newest.get().equals(copy.path)) {
-        archive.delete(copy.path);
+        shared.deleteCopy(copy.path);
         log.info("deleted the old backup {}", copy.path);
       }
     }

@@ -12,7 +12,6 @@ import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.BackupDirectory;
-import io.rafttsdb.storage.BackupTurn.BackupSource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -215,7 +214,7 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
       Path staged = backups.stage(slot.shards());
       try {
         byte[] description = Files.readAllBytes(staged.resolve(BackupDirectory.DESCRIPTION));
-        Path copy = turn.copy(description, BackupSource.of(staged));
+        Path copy = turn.copy(description, BackupCopies.sourceOf(staged));
         log.info("backup {}, of which {} bytes are new", copy, turn.copiedBytes());
       } finally {
         copiedBytes.addAndGet(turn.copiedBytes());

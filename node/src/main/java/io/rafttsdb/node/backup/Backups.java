@@ -112,7 +112,7 @@ public final class Backups {
   }
 
   void unstage(Path backup) throws IOException {
-    staged.delete(backup);
+    staged.delete(String.valueOf(backup.getFileName()));
   }
 
   List<String> names() throws IOException {
@@ -172,10 +172,7 @@ public final class Backups {
   }
 
   void delete(String name) throws IOException {
-    Optional<Path> backup = directory.find(name);
-    if (backup.isPresent()) {
-      directory.delete(backup.get());
-    }
+    directory.delete(name);
   }
 
   static Instant timeOf(String name) {

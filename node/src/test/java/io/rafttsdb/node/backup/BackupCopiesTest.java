@@ -89,7 +89,7 @@ final class BackupCopiesTest {
   /** How many bytes that took. */
   private long copy(int day) throws IOException {
     try (Turn turn = copies.claim(description.clusterId()).orElseThrow()) {
-      assertThat(turn.copy(described(day), BackupSource.of(backup)))
+      assertThat(turn.copy(described(day), BackupCopies.sourceOf(backup)))
           .isEqualTo(archive.resolve(name(day)));
       return turn.copiedBytes();
     }
@@ -129,7 +129,7 @@ final class BackupCopiesTest {
                 later, description.clusterId(), description.node(), description.shards())
             .toBytes();
     try (Turn turn = copies.claim(description.clusterId()).orElseThrow()) {
-      turn.copy(described, BackupSource.of(backup));
+      turn.copy(described, BackupCopies.sourceOf(backup));
     }
 
     copies.prune(description.clusterId(), 1, null);
@@ -154,7 +154,7 @@ final class BackupCopiesTest {
 
   /** A source whose file of a name can't be read. */
   private BackupSource without(String lost) {
-    BackupSource source = BackupSource.of(backup);
+    BackupSource source = BackupCopies.sourceOf(backup);
     return new BackupSource() {
       @Override
       public Map<String, Long> files(Ulid ulid) throws IOException {
@@ -196,10 +196,10 @@ final class BackupCopiesTest {
     nanos.addAndGet(SILENCE_MAX.toNanos() + 1);
     try (Turn next = other.claim(cluster).orElseThrow()) {
       assertThat(copies.claim(cluster)).isEmpty();
-      assertThatThrownBy(() -> ended.copy(described(1), BackupSource.of(backup)))
+      assertThatThrownBy(() -> ended.copy(described(1), BackupCopies.sourceOf(backup)))
           .isInstanceOf(IOException.class);
       ended.close();
-      next.copy(described(2), BackupSource.of(backup));
+      next.copy(described(2), BackupCopies.sourceOf(backup));
     }
     assertThat(list(archive)).containsExactly(archive.resolve(name(2)));
   }

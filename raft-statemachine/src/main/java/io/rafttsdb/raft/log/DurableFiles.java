@@ -1,6 +1,7 @@
 package io.rafttsdb.raft.log;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -64,6 +65,8 @@ public final class DurableFiles {
         for (Path path : all.toList().reversed()) { // a directory after what is in it
           Files.deleteIfExists(path);
         }
+      } catch (UncheckedIOException e) {
+        throw new IOException(root + " can't be deleted", e);
       }
     }
   }

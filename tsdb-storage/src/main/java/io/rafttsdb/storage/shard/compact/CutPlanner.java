@@ -12,7 +12,8 @@ import java.util.function.Supplier;
 /**
  * Chooses where the Head is cut: a pure function. It is cut at the end of the aligned range that
  * its oldest sample is in, so that an immutable head becomes one block of the ladder's first range,
- * and only once no sample before that end would still be accepted.
+ * and only once no sample before that end would still be accepted. Samples that come out of order
+ * after that are cut separately.
  */
 public final class CutPlanner {
 
@@ -59,18 +60,18 @@ public final class CutPlanner {
    * their window has passed.
    *
    * @param startsMs of the block ranges that have such samples, ascending
-   * @param overMs ranges that end after this time stay
+   * @param endMaxMs ranges that end after this time stay
    */
   public static List<ImmutableHeadRange> outOfOrder(
       Manifest manifest,
       List<Long> startsMs,
       long blockRangeMs,
-      long overMs,
+      long endMaxMs,
       Supplier<Ulid> names) {
     List<ImmutableHeadRange> ranges = new ArrayList<>();
     for (long fromMs : startsMs) {
       long upToMs = fromMs + blockRangeMs;
-      if (upToMs <= overMs && mayBeCut(manifest, fromMs, upToMs)) {
+      if (upToMs <= endMaxMs && mayBeCut(manifest, fromMs, upToMs)) {
         ranges.add(
             new ImmutableHeadRange(
                 names.get(), ImmutableHeadRange.Kind.OUT_OF_ORDER, fromMs, upToMs));

@@ -3,7 +3,13 @@ package io.rafttsdb.storage.shard.compact;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.storage.manifest.Manifest;
+import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Accepted;
+import io.rafttsdb.storage.manifest.ManifestPart.Origin;
+import io.rafttsdb.storage.model.ImmutableHeadRange;
+import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.compact.CutPlanner.HeadSpan;
+import java.util.List;
 import java.util.OptionalLong;
 import java.util.SplittableRandom;
 import java.util.stream.LongStream;
@@ -47,6 +53,26 @@ class CutPlannerTest {
     assertThat(CutPlanner.upToMs(new HeadSpan(0, 1000, NEVER, 1), 100, 50)).hasValue(100);
     assertThat(CutPlanner.upToMs(new HeadSpan(0, 1000, NEVER, 2), 100, 50)).isEmpty();
     assertThat(CutPlanner.upToMs(new HeadSpan(0, 1000, NEVER, 3), 100, 50)).isEmpty();
+  }
+
+  @Test
+  void outOfOrderSamplesWaitForTheirWindowAndForTheBlockOfTheirRange() {
+    assertThat(dueStarts(Manifest.EMPTY, 299)).containsExactly(0L, 100L);
+    assertThat(dueStarts(Manifest.EMPTY, 300)).containsExactly(0L, 100L, 200L);
+    assertThat(dueStarts(waiting(Origin.HEAD), 300)).containsExactly(0L, 200L);
+    assertThat(dueStarts(waiting(Origin.OUT_OF_ORDER), 300)).isEmpty();
+  }
+
+  private static Manifest waiting(Origin origin) {
+    return ((Accepted) Manifest.EMPTY.cut(new Ulid(1, 1), origin, 100, 200)).manifest();
+  }
+
+  private static List<Long> dueStarts(Manifest manifest, long endMaxMs) {
+    return CutPlanner.outOfOrder(
+            manifest, List.of(0L, 100L, 200L), 100, endMaxMs, () -> new Ulid(2, 2))
+        .stream()
+        .map(ImmutableHeadRange::fromMs)
+        .toList();
   }
 
   static LongStream seeds() {
