@@ -21,6 +21,9 @@ import org.slf4j.LoggerFactory;
  * Pulls a snapshot from the leader when this node has fallen behind the start of the leader's log,
  * with back-off between attempts. The loaded state replaces the current one once Ratis has paused
  * the state machine.
+ *
+ * <p>A leader that has replaced its appender after an exception takes any follower for a new one,
+ * and asks it to install a snapshot. Ratis's log fails on one that it is already beyond.
  */
 final class SnapshotInstaller {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotInstaller.class);
@@ -36,6 +39,7 @@ final class SnapshotInstaller {
   private volatile @Nullable Thread puller; // null when its work is done
   private volatile String leaderId = ""; // of the last pull
   private volatile CountDownLatch leaderChange = new CountDownLatch(1); // since the last pull began
+  private volatile boolean isBeyondPulled; // lasts until the restart
   private int failuresInRow; // owned by the pulls, which come one after the other
 
   final LongAdder installed = new LongAdder();
@@ -59,7 +63,7 @@ final class SnapshotInstaller {
    * another, from whichever node leads by then.
    *
    * @param firstIndex of the leader's log: the snapshot must reach up to the entry before it
-   * @return the snapshot's last entry; null if there was no snapshot but the log is complete
+   * @return the snapshot's last entry; null if the leader's log is complete and serves instead
    */
   CompletableFuture<TermIndex> install(@Nullable Member leader, long firstIndex) {
     CompletableFuture<TermIndex> result = new CompletableFuture<>();
@@ -87,11 +91,17 @@ final class SnapshotInstaller {
 
   private @Nullable TermIndex pull(@Nullable Member leader, long firstIndex)
       throws IOException, InterruptedException {
+    if (firstIndex <= 0 && shard.publishedIndex() != Shard.NOTHING_PUBLISHED) {
+      return null;
+    }
     try {
       if (leader == null) {
         throw new IOException("the leader has no known address");
       }
       Shard.Pulled state = shard.pull(source.of(leader), source.of(blockPeers(leader)), firstIndex);
+      if (state.position().index() < shard.publishedIndex()) {
+        awaitRestart(state);
+      }
       loaded = state;
       installed.increment();
       failuresInRow = 0;
@@ -109,6 +119,19 @@ final class SnapshotInstaller {
   }
 
   /**
+   * The leader asks until this node has such a snapshot, so the replica restarts from it and its
+   * own log. Ends only by an interrupt.
+   */
+  private void awaitRestart(Shard.Pulled state) throws IOException, InterruptedException {
+    LOG.warn(
+        "the leader's snapshot ends at entry {}, before this node's state",
+        state.position().index());
+    isBeyondPulled = true;
+    state.close();
+    new CountDownLatch(1).await();
+  }
+
+  /**
    * Aborts a pull from a former leader: Ratis would accept its result only through a leader whose
    * log starts no earlier.
    */
@@ -123,10 +146,11 @@ final class SnapshotInstaller {
   }
 
   /**
-   * Whether a pull finished too late to be aborted, so that only a restart can use its snapshot.
+   * Whether a pull finished too late to be aborted, or brought an older state, so that only a
+   * restart can use its snapshot.
    */
   boolean isLeftOver() {
-    return leaderChange.getCount() == 0 && loaded != null;
+    return isBeyondPulled || (leaderChange.getCount() == 0 && loaded != null);
   }
 
   private Duration backOff() {

@@ -5,12 +5,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
+import java.lang.reflect.Method;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.apache.ratis.server.leader.LeaderState;
+import org.apache.ratis.server.leader.LogAppender;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A node that was away comes back to a leader whose log has gone. */
 class CatchUpTest {
@@ -124,5 +131,78 @@ class CatchUpTest {
 
     cluster.start(stopped);
     assertCaughtUp(stopped);
+  }
+
+  /**
+   * After an exception the leader replaces a follower's appender, and then takes it for a new node
+   * that needs a snapshot.
+   */
+  @ParameterizedTest(name = "log purged: {0}")
+  @ValueSource(booleans = {false, true})
+  void aFollowerInstallsNoSnapshotThatIsOlderThanItsState(boolean isPurged) throws Exception {
+    ReplicaLimits rare = TestLimits.withSnapshots(cluster.limits, 1L << 40, Duration.ofDays(1));
+    cluster.limits = isPurged ? cluster.limits : rare;
+    cluster.start(0);
+    cluster.limits = rare;
+    cluster.start(1);
+    cluster.start(2);
+    cluster.awaitReady();
+    writeUntilTheLogBeginsAt(0, isPurged ? 1 : 0);
+    cluster.stop(0); // its last snapshot
+    cluster.start(0);
+    write();
+    assertCaughtUp(0);
+    await()
+        .atMost(TestCluster.PATIENCE)
+        .ignoreExceptions()
+        .until(() -> {
+          if (cluster.leaderIndex() != 0) {
+            cluster.leader().membership().transfer(cluster.members.getFirst(), LIMIT);
+          }
+          write();
+          assertCaughtUp(2);
+          return restartAppender(0, 2);
+        });
+
+    write();
+    long last = cluster.replica(0).status().appliedIndex();
+    ShardReplica follower = cluster.replica(2);
+    await()
+        .atMost(TestCluster.PATIENCE)
+        .until(() ->
+            follower.status().appliedIndex() >= last
+                || follower.isReplaced()
+                || !cluster.failures.isEmpty());
+    assertThat(cluster.failures).isEmpty();
+    if (follower.isReplaced()) {
+      assertThat(isPurged).as("a complete log needs no restart").isTrue();
+      cluster.stop(2);
+      cluster.start(2);
+    }
+    assertCaughtUp(2);
+    cluster.assertEqualStates();
+  }
+
+  /**
+   * Does what Ratis does after an exception, which no public method can. False if it does not lead.
+   */
+  private boolean restartAppender(int leader, int follower) throws ReflectiveOperationException {
+    Object role = call(cluster.replica(leader).raft().division(), "getRole");
+    if (!(((Optional<?>) call(role, "getLeaderState")).orElse(null) instanceof LeaderState state)) {
+      return false;
+    }
+    String id = cluster.members.get(follower).id();
+    for (Object each : ((Stream<?>) call(state, "getLogAppenders")).toList()) {
+      if (each instanceof LogAppender appender && appender.getFollowerId().toString().equals(id)) {
+        state.restart(appender);
+      }
+    }
+    return true;
+  }
+
+  private static Object call(Object target, String name) throws ReflectiveOperationException {
+    Method method = target.getClass().getDeclaredMethod(name);
+    method.setAccessible(true);
+    return method.invoke(target);
   }
 }
