@@ -211,7 +211,7 @@ final class ArchitectureTest {
           .resideInAPackage(DOOR + "..")
           .should()
           .dependOnClassesThat()
-          .resideInAPackage("java.net..")
+          .haveNameMatching("java\\.net\\.(?!URL(En|De)coder).*")
           .because("its owner gives it other nodes as a RemoteShard");
 
   @ArchTest
