@@ -29,8 +29,14 @@ public final class ClusterVersions {
   /** A shard stores {@link KeyValue key-values} and accepts transactions. */
   public static final int KEY_VALUES = 5;
 
+  /**
+   * Replicas keep a digest of what apply decided, and entries carry the leader's. The corrections
+   * of apply in release 0.2.0 start here too.
+   */
+  public static final int DIGESTS = 6;
+
   /** The highest version that this release knows. Version 1 changed nothing. */
-  public static final int KNOWN = KEY_VALUES;
+  public static final int KNOWN = DIGESTS;
 
   private ClusterVersions() {}
 }
