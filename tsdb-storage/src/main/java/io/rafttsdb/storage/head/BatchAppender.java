@@ -6,11 +6,10 @@ import io.rafttsdb.storage.model.AppendResult;
 import io.rafttsdb.storage.model.AppendResult.Attached;
 import io.rafttsdb.storage.model.AppendResult.Reason;
 import io.rafttsdb.storage.model.AppendResult.Refused;
+import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram;
-import io.rafttsdb.storage.model.Replica;
 import io.rafttsdb.storage.model.Replica.ReplicaVerdict;
-import io.rafttsdb.storage.model.Replica.ReplicaVerdict.Takeover;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleBatch.RowExemplar;
 import io.rafttsdb.storage.model.SampleBatch.Sender;
@@ -28,10 +27,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class BatchAppender {
 
-  /** Value of {@code up} after a successful scrape; DOWN is that after a failed one. */
+  /** Value of {@code up} after a successful scrape. */
   private static final long UP = Double.doubleToRawLongBits(1);
-
-  private static final long DOWN = Double.doubleToRawLongBits(0);
 
   /** Rows whose series are prefetched into the CPU cache together. */
   private static final int TOUCH_ROWS = 64;
@@ -39,12 +36,16 @@ final class BatchAppender {
   private final HeadContents contents;
   private final SampleBatch batch;
   private final Settings settings;
+  private final Deduplicator deduplicator;
 
   /** Samples from this time on may create or extend a series. Fixed at the start of the request. */
   private final long minValidMs;
 
   /** Start of the out-of-order window, fixed likewise; meaningless without a window. */
   private final long windowStartMs;
+
+  /** An older sample of an HA replica can't take a series over. */
+  private final long takeoverFromMs;
 
   private int stored;
   private int repeated;
@@ -59,6 +60,16 @@ final class BatchAppender {
     this.batch = batch;
     minValidMs = contents.minValidMs();
     windowStartMs = contents.behindNewest(settings.outOfOrderWindowMs());
+    takeoverFromMs =
+        contents.clusterVersion >= ClusterVersions.HA_ANY_INTERVAL
+            ? Math.min(minValidMs, windowStartMs)
+            : minValidMs;
+    deduplicator =
+        new Deduplicator(
+            contents.replicas,
+            settings.ingest(),
+            contents.immutableHeads.cutUpToMs(),
+            contents.clusterVersion);
   }
 
   AppendResult append() {
@@ -116,7 +127,7 @@ final class BatchAppender {
       NativeHistogram histogram = batch.histogram(i);
       if (series != null
           && sender != null
-          && judge(series, sender, timestampMs) != ReplicaVerdict.TAKEN) {
+          && deduplicator.judge(series, sender.replica(), timestampMs) != ReplicaVerdict.TAKEN) {
         duplicates += batch.isStart(i) ? 0 : 1;
         continue;
       }
@@ -142,7 +153,7 @@ final class BatchAppender {
       }
       noted = true;
       if (sender != null) {
-        own(series, sender.replica(), i);
+        deduplicator.own(series, sender.replica(), timestampMs, isRegular(i));
       }
       if (isInOrder) {
         store(series, timestampMs, batch.valueBits(i), histogram, rangeMs);
@@ -156,76 +167,20 @@ final class BatchAppender {
 
   /** Makes the sender the owner of the series if its row justifies a takeover. */
   private void takeOver(MemSeries series, Sender sender, int row) {
-    Ownership present = series.ownership();
     int last = batch.sampleEnd(row) - 1;
-    if (present == null
-        || last < batch.sampleStart(row)
-        || batch.timestampMs(last) < minValidMs
-        || contents.replicas.isSame(present.owner(), sender.replica())) {
+    if (last < batch.sampleStart(row) || batch.timestampMs(last) < takeoverFromMs) {
       return;
     }
-    long newestMs = series.newestMs();
-    long timestampMs = batch.timestampMs(last);
-    Takeover reason = null;
-    if (judge(series, sender, timestampMs) == ReplicaVerdict.TAKES_OVER) {
-      reason = timestampMs - newestMs > present.lateMs() ? Takeover.LATE : Takeover.PREFERRED;
-    } else if (sender.standsIn() && timestampMs > newestMs - present.lateMs()) {
-      reason = Takeover.STALE;
-    } else if (timestampMs > newestMs && isUpAgain(series, last)) {
-      reason = Takeover.DOWN;
-    }
-    if (reason != null) {
-      int id = contents.replicas.enter(sender.replica());
-      Ownership changed =
-          reason == Takeover.DOWN
-              ? present.takenOverAtOnce(id, newestMs)
-              : present.takenOver(id, newestMs);
-      series.ownership(changed);
-      contents.replicas.takenOver(id, reason);
+    boolean isOne = batch.histogram(last) == null && batch.valueBits(last) == UP;
+    if (deduplicator.takeOver(series, sender, batch.timestampMs(last), isOne)) {
       contents.changedWithoutSamples();
     }
   }
 
-  /** Whether the owner failed to scrape the target and this replica succeeded. */
-  private boolean isUpAgain(MemSeries series, int sample) {
-    return batch.histogram(sample) == null
-        && batch.valueBits(sample) == UP
-        && series.endsWith(DOWN, null)
-        && series.labels().metricName().equals("up");
-  }
-
-  private ReplicaVerdict judge(MemSeries series, Sender sender, long timestampMs) {
-    return contents.replicas.judge(
-        series,
-        sender.replica(),
-        settings.ingest(),
-        contents.immutableHeads.cutUpToMs(),
-        timestampMs);
-  }
-
-  /** Updates the series' ownership before a sample of the replica is stored. */
-  private void own(MemSeries series, Replica replica, int sample) {
-    Ownership present = series.ownership();
-    if (present == null) {
-      int id = contents.replicas.enter(replica);
-      if (id == Replicas.NOBODY) {
-        return; // no free id: store it as if it had no replica
-      }
-      present = Ownership.begun(id, (int) settings.ingest().failoverTimeoutMs());
-    }
-    long timestampMs = batch.timestampMs(sample);
-    boolean isRegular =
-        !batch.isStart(sample)
-            && (batch.histogram(sample) != null || batch.valueBits(sample) != Samples.STALE);
-    Ownership changed =
-        timestampMs > series.newestMs()
-            ? present.stored(series.newestMs(), timestampMs, isRegular)
-            : present.storedOutOfOrder(
-                id -> contents.replicas.isSame(id, replica),
-                contents.replicas.enter(replica),
-                () -> series.oldestMs(contents.immutableHeads.cutUpToMs()),
-                timestampMs);
-    series.ownership(changed);
+  /** Whether a sample is neither a stale marker nor a start sample. */
+  private boolean isRegular(int sample) {
+    return !batch.isStart(sample)
+        && (batch.histogram(sample) != null || batch.valueBits(sample) != Samples.STALE);
   }
 
   private static boolean isAfterAll(@Nullable MemSeries series, long timestampMs) {
@@ -327,7 +282,10 @@ final class BatchAppender {
     int withoutSeries = 0;
     for (RowExemplar each : batch.exemplars()) {
       MemSeries series = find(each.row());
-      if (series != null && isOwnedByOther(series, batch.sender(each.row()))) {
+      Sender sender = batch.sender(each.row());
+      if (series != null
+          && sender != null
+          && deduplicator.isOwnedByOther(series, sender.replica())) {
         known++;
         continue;
       }
@@ -349,13 +307,5 @@ final class BatchAppender {
     }
     int metadataRefused = contents.addMetadata(batch.metadata());
     return new Attached(added, known, outOfOrder, tooLong, withoutSeries, metadataRefused);
-  }
-
-  /** Whether a series is owned by a replica other than the sender. */
-  private boolean isOwnedByOther(MemSeries series, @Nullable Sender sender) {
-    Ownership present = series.ownership();
-    return sender != null
-        && present != null
-        && !contents.replicas.isSame(present.owner(), sender.replica());
   }
 }

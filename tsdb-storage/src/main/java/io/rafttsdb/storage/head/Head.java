@@ -279,11 +279,14 @@ public final class Head implements Closeable {
    */
   public ReplicaVerdict judge(long ref, Replica replica, long timestampMs) {
     MemSeries series = contents.table.series(ref);
-    Settings settings = published.settings();
-    return series == null || settings == null
-        ? ReplicaVerdict.TAKEN
-        : contents.replicas.judge(
-            series, replica, settings.ingest(), published.cutUpToMs(), timestampMs);
+    HeadState state = published;
+    Settings settings = state.settings();
+    if (series == null || settings == null) {
+      return ReplicaVerdict.TAKEN;
+    }
+    return new Deduplicator(
+            contents.replicas, settings.ingest(), state.cutUpToMs(), state.clusterVersion())
+        .judge(series, replica, timestampMs);
   }
 
   /**

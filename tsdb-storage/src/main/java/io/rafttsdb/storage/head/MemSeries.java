@@ -31,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class MemSeries {
 
+  /** Stands for the timestamp of a sample that does not exist. Never subtract it. */
+  static final long NO_SAMPLE = Long.MIN_VALUE;
+
   /** Accounted memory of a series without labels and chunks: objects and table slots. */
   static final int SERIES_BYTES = 216;
 
@@ -127,7 +130,7 @@ final class MemSeries {
   }
 
   @SuppressWarnings("ReferenceEquality") // usually the same object
-  void ownership(Ownership changed) {
+  void ownership(@Nullable Ownership changed) {
     if (changed != ownership) {
       ownership = changed;
     }
@@ -283,9 +286,19 @@ final class MemSeries {
     return closed.length - before + openCapacityBytes();
   }
 
-  /** Timestamp of the newest in-order sample; {@link Long#MIN_VALUE} if there is none. */
+  /**
+   * Timestamp of the newest in-order sample, or {@link #NO_SAMPLE}. Whether a sample that was cut
+   * off still counts differs between nodes, so apply may only compare this with times from the cut
+   * on. For anything else it uses {@link #newestUncutMs}.
+   */
   long newestMs() {
     return page.newestMs(ref);
+  }
+
+  /** Timestamp of the newest in-order sample that is not cut off, or {@link #NO_SAMPLE}. */
+  long newestUncutMs(long cutUpToMs) {
+    long newestMs = newestMs();
+    return newestMs < cutUpToMs ? NO_SAMPLE : newestMs;
   }
 
   /** The out-of-order samples not yet cut off, or null. */

@@ -148,6 +148,10 @@ final class OutOfOrder {
     return mayReach(fromMs, upToMs) ? select(time -> time >= fromMs && time < upToMs) : NONE;
   }
 
+  long oldestMs() {
+    return oldestMs;
+  }
+
   long newestMs() {
     return newestMs;
   }

@@ -17,13 +17,30 @@ import org.jspecify.annotations.Nullable;
  * @param intervalMs estimated interval between the owner's samples
  * @param isMeasured whether the next interval updates the estimate; false after another replica's
  *     sample, a stale marker or a start sample
+ * @param doubt why the estimate may be wrong
  * @param startMs all samples after this time are the owner's
  * @param holes gaps before the newest sample, oldest first
  */
-record Ownership(int owner, int intervalMs, boolean isMeasured, long startMs, List<Hole> holes) {
+record Ownership(
+    int owner, int intervalMs, boolean isMeasured, Doubt doubt, long startMs, List<Hole> holes) {
 
   /** Beyond this many, a series' oldest hole is forgotten. */
   static final int HOLES_MAX = 4;
+
+  /** The most that one takeover multiplies the estimate by: 1 s becomes 1 h in four steps. */
+  private static final int LATE_GROWTH_MAX = 8;
+
+  /**
+   * One odd distance between samples is an accident, such as a late scrape or a failed server. A
+   * second one of the same kind shows that the interval has changed. Images store the ordinal.
+   */
+  enum Doubt {
+    NONE,
+    /** An owner was late, and no two samples of one owner have been measured since. */
+    TOO_SHORT,
+    /** The estimate is only assumed, or the last distance was under half of it. */
+    TOO_LONG
+  }
 
   /**
    * A gap without samples. A replica that was disconnected for longer may fill it later.
@@ -40,8 +57,8 @@ record Ownership(int owner, int intervalMs, boolean isMeasured, long startMs, Li
   }
 
   /** The given interval applies until it can be measured from two samples. */
-  static Ownership begun(int owner, int intervalMs) {
-    return new Ownership(owner, intervalMs, false, Long.MIN_VALUE, List.of());
+  static Ownership begun(int owner, int intervalMs, Doubt doubt) {
+    return new Ownership(owner, intervalMs, false, doubt, Long.MIN_VALUE, List.of());
   }
 
   /** Samples closer than nine tenths of the interval are the same scrape by two replicas. */
@@ -59,7 +76,7 @@ record Ownership(int owner, int intervalMs, boolean isMeasured, long startMs, Li
    *
    * @param isReplica tests whether an id is the sender's
    * @param isPreferred whether the sender takes over even if the owner is not late
-   * @param oldestMs timestamp of the oldest in-order sample
+   * @param oldestMs timestamp before which the series has a hole
    */
   ReplicaVerdict judge(
       IntPredicate isReplica,
@@ -120,40 +137,81 @@ record Ownership(int owner, int intervalMs, boolean isMeasured, long startMs, Li
    * Hands over to a replica, from its first sample of a later scrape than the newest stored one.
    */
   Ownership takenOver(int replica, long newestMs) {
-    return new Ownership(replica, intervalMs, false, newestMs + scrapeMs(), holes);
+    return new Ownership(replica, intervalMs, false, doubt, newestMs + scrapeMs(), holes);
   }
 
   /** Hands over to a replica from its next sample, however close that is. */
   Ownership takenOverAtOnce(int replica, long newestMs) {
-    return new Ownership(replica, intervalMs, false, newestMs, holes);
+    return new Ownership(replica, intervalMs, false, doubt, newestMs, holes);
   }
 
   /**
-   * Returns the ownership after the owner stored a new newest sample.
+   * Returns the ownership after a takeover because the owner was late. If the estimate is much too
+   * short, each replica finds the other late at every scrape, and no owner ever stores the two
+   * samples that would correct it. So the estimate grows from the second such takeover on.
    *
-   * @param beforeMs the previous newest timestamp, or {@link Long#MIN_VALUE}
+   * @param silentMs from the newest sample to the one that takes over
+   */
+  Ownership afterLate(long silentMs) {
+    int interval =
+        doubt == Doubt.TOO_SHORT
+            ? rounded(Math.min(silentMs, (long) LATE_GROWTH_MAX * intervalMs))
+            : intervalMs;
+    return new Ownership(owner, interval, isMeasured, Doubt.TOO_SHORT, startMs, holes);
+  }
+
+  /**
+   * Returns the ownership after the owner stored a new newest sample. The estimate at most doubles,
+   * since one long distance is a missed scrape. It at most halves at first, since one short
+   * distance follows a late scrape.
+   *
+   * @param beforeMs the previous newest timestamp, or {@link MemSeries#NO_SAMPLE}
    * @param isRegular whether the sample is neither a stale marker nor a start sample
    */
   Ownership stored(long beforeMs, long timestampMs, boolean isRegular) {
-    long distanceMs = beforeMs == Long.MIN_VALUE ? 0 : timestampMs - beforeMs;
-    int interval = isMeasured && isRegular ? estimateInterval(distanceMs) : intervalMs;
-    boolean isHole = distanceMs >= 2L * Math.max(interval, intervalMs);
-    if (interval == intervalMs && isRegular == isMeasured && !isHole) {
+    if (!isMeasured || !isRegular || beforeMs == MemSeries.NO_SAMPLE) {
+      // The silence after a stale marker says nothing about the interval.
+      Doubt left = !isRegular && doubt == Doubt.TOO_SHORT ? Doubt.NONE : doubt;
+      return advanced(beforeMs, timestampMs, isRegular, intervalMs, left);
+    }
+    long distanceMs = timestampMs - beforeMs;
+    if (distanceMs < intervalMs / 2 && doubt != Doubt.TOO_LONG) {
+      return advanced(beforeMs, timestampMs, true, intervalMs / 2, Doubt.TOO_LONG);
+    }
+    int interval = rounded(Math.min(distanceMs, 2L * intervalMs));
+    return advanced(beforeMs, timestampMs, true, interval, Doubt.NONE);
+  }
+
+  /**
+   * {@link #stored} as release 0.1.0 has it: the estimate shrinks at once, and is never doubted.
+   */
+  Ownership storedLegacy(long beforeMs, long timestampMs, boolean isRegular) {
+    long distanceMs = distanceMs(beforeMs, timestampMs);
+    int interval =
+        isMeasured && isRegular ? rounded(Math.min(distanceMs, 2L * intervalMs)) : intervalMs;
+    return advanced(beforeMs, timestampMs, isRegular, interval, Doubt.NONE);
+  }
+
+  private Ownership advanced(
+      long beforeMs, long timestampMs, boolean isRegular, int interval, Doubt left) {
+    boolean isHole = distanceMs(beforeMs, timestampMs) >= 2L * Math.max(interval, intervalMs);
+    if (interval == intervalMs && isRegular == isMeasured && left == doubt && !isHole) {
       return this;
     }
     List<Hole> present = holes;
     if (isHole) {
       present = with(new Hole(beforeMs, beforeMs, timestampMs, Replicas.NOBODY), holes);
     }
-    return new Ownership(owner, interval, isRegular, startMs, present);
+    return new Ownership(owner, interval, isRegular, left, startMs, present);
   }
 
-  /**
-   * Estimates the interval. It at most doubles, since one long gap is a missed scrape. It is
-   * rounded to a 64th to absorb jitter, so that this object can be reused from sample to sample.
-   */
-  private int estimateInterval(long distanceMs) {
-    int ms = (int) Math.min(Math.min(distanceMs, 2L * intervalMs), Integer.MAX_VALUE);
+  private static long distanceMs(long beforeMs, long timestampMs) {
+    return beforeMs == MemSeries.NO_SAMPLE ? 0 : timestampMs - beforeMs;
+  }
+
+  /** Rounds to a 64th to absorb jitter, so that this object can be reused from sample to sample. */
+  private static int rounded(long intervalMs) {
+    int ms = (int) Math.min(intervalMs, Integer.MAX_VALUE);
     return Math.max(1, ms - ms % Math.max(1, ms >>> 6));
   }
 
@@ -183,6 +241,7 @@ record Ownership(int owner, int intervalMs, boolean isMeasured, long startMs, Li
         owner,
         intervalMs,
         isMeasured,
+        doubt,
         startMs == Long.MIN_VALUE && isBeginning ? hole.endMs - 1 : startMs,
         with(filled, others));
   }
@@ -193,6 +252,6 @@ record Ownership(int owner, int intervalMs, boolean isMeasured, long startMs, Li
       return this;
     }
     List<Hole> left = holes.stream().filter(hole -> hole.endMs > cutUpToMs).toList();
-    return new Ownership(owner, intervalMs, isMeasured, startMs, left);
+    return new Ownership(owner, intervalMs, isMeasured, doubt, startMs, left);
   }
 }

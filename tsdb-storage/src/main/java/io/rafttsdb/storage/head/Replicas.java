@@ -4,14 +4,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.storage.file.DiskOutput;
 import io.rafttsdb.storage.file.FileScanner;
+import io.rafttsdb.storage.head.Ownership.Doubt;
 import io.rafttsdb.storage.head.Ownership.Hole;
-import io.rafttsdb.storage.model.IngestSettings;
 import io.rafttsdb.storage.model.Replica;
 import io.rafttsdb.storage.model.Replica.ReplicaStats;
-import io.rafttsdb.storage.model.Replica.ReplicaVerdict;
 import io.rafttsdb.storage.model.Replica.ReplicaVerdict.Takeover;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The HA replicas that own series, by two-byte id. A cut of the Head frees the ids that no series
@@ -42,8 +43,16 @@ final class Replicas {
 
   private record TakeoverKind(Replica replica, Takeover reason) {}
 
-  /** By id; replaced at each change. */
-  private volatile List<Replica> all = List.of(FREE);
+  /**
+   * By id, with spare room at the end. A free slot is filled in place: whoever learns its id does
+   * so from the volatile ownership of a series, which is written later.
+   */
+  private volatile Replica[] byId = {FREE};
+
+  private final BitSet used = new BitSet();
+
+  /** What {@link #all} returns; null after a change. */
+  private @Nullable List<Replica> listed;
 
   /** Returns a replica's id, assigning one if needed; {@link #NOBODY} if none is free. */
   int enter(Replica replica) {
@@ -51,68 +60,55 @@ final class Replicas {
     if (known != null) {
       return known;
     }
-    List<Replica> changed = new ArrayList<>(all);
-    int id = 1;
-    while (id < changed.size() && !changed.get(id).equals(FREE)) {
-      id++;
-    }
+    int id = used.nextClearBit(1);
     if (id > ID_MAX) {
       return NOBODY;
     }
-    if (id == changed.size()) {
-      changed.add(replica);
-    } else {
-      changed.set(id, replica);
+    Replica[] present = byId;
+    if (id == present.length) {
+      present = Arrays.copyOf(present, 2 * id);
+      Arrays.fill(present, id, present.length, FREE);
     }
+    present[id] = replica;
+    byId = present;
+    used.set(id);
     ids.put(replica, id);
-    all = List.copyOf(changed);
+    listed = null;
     return id;
-  }
-
-  /** Decides what happens to a replica's sample of an existing series. Thread-safe. */
-  ReplicaVerdict judge(
-      MemSeries series,
-      Replica replica,
-      IngestSettings settings,
-      long cutUpToMs,
-      long timestampMs) {
-    Ownership present = series.ownership();
-    return present == null
-        ? ReplicaVerdict.TAKEN
-        : present.judge(
-            id -> isSame(id, replica),
-            settings.prefers(replica, timestampMs),
-            series.newestMs(),
-            () -> series.oldestMs(cutUpToMs),
-            timestampMs);
   }
 
   /** Whether an id denotes the same sender as the replica. Thread-safe. */
   boolean isSame(int id, Replica replica) {
-    List<Replica> present = all;
-    return id != NOBODY && id < present.size() && present.get(id).isSame(replica);
+    Replica[] present = byId;
+    return id != NOBODY && id < present.length && present[id].isSame(replica);
   }
 
-  /** Indexed by id; id 0 and unused ids are {@link #FREE}. Thread-safe. */
+  /** Indexed by id, up to the last one in use; id 0 and unused ids are {@link #FREE}. */
   List<Replica> all() {
-    return all;
+    if (listed == null) {
+      listed = List.of(Arrays.copyOf(byId, Math.max(1, used.length())));
+    }
+    return listed;
   }
 
   /** Replaces all replicas, indexed by id. */
-  void restore(List<Replica> replicas) {
-    all = List.copyOf(replicas);
+  private void restore(List<Replica> replicas) {
+    byId = replicas.toArray(Replica[]::new);
+    listed = null;
     ids = new HashMap<>();
+    used.clear();
     for (int id = 1; id < replicas.size(); id++) {
       if (!replicas.get(id).equals(FREE)) {
         ids.put(replicas.get(id), id);
+        used.set(id);
       }
     }
   }
 
   /** Counts owned series and takeovers per replica. Thread-safe; scans all series. */
   List<ReplicaStats> stats(SeriesTable table, long nextRef) {
-    List<Replica> present = all;
-    if (present.size() == 1) {
+    Replica[] present = byId;
+    if (present.length == 1) {
       return List.of();
     }
     long[] owned = new long[ID_MAX + 1];
@@ -126,15 +122,16 @@ final class Replicas {
           }
         });
     List<ReplicaStats> stats = new ArrayList<>();
-    for (int id = 1; id < present.size(); id++) {
-      Replica replica = present.get(id);
+    for (int id = 1; id < present.length; id++) {
+      Replica replica = present[id];
       if (!replica.equals(FREE)) {
         Map<Takeover, Long> counts = new EnumMap<>(Takeover.class);
-        takeovers.forEach((kind, count) -> {
-          if (kind.replica.equals(replica)) {
-            counts.put(kind.reason, count.sum());
+        for (Takeover reason : Takeover.values()) {
+          LongAdder count = takeovers.get(new TakeoverKind(replica, reason));
+          if (count != null) {
+            counts.put(reason, count.sum());
           }
-        });
+        }
         stats.add(new ReplicaStats(replica, owned[id], counts));
       }
     }
@@ -144,13 +141,13 @@ final class Replicas {
   /** Counts a takeover. The count is node-local. */
   void takenOver(int replica, Takeover reason) {
     takeovers
-        .computeIfAbsent(new TakeoverKind(all.get(replica), reason), _ -> new LongAdder())
+        .computeIfAbsent(new TakeoverKind(byId[replica], reason), _ -> new LongAdder())
         .increment();
   }
 
   /** After a cut, drops the holes before it and frees the ids that are no longer used. */
   void collect(SeriesTable table, long cutUpToMs) {
-    if (all.size() == 1) {
+    if (used.isEmpty()) {
       return;
     }
     BitSet owners = new BitSet();
@@ -167,7 +164,7 @@ final class Replicas {
   }
 
   private void keep(BitSet owners) {
-    List<Replica> present = new ArrayList<>(all);
+    List<Replica> present = new ArrayList<>(all());
     for (int id = 1; id < present.size(); id++) {
       if (!owners.get(id)) {
         present.set(id, FREE);
@@ -177,6 +174,7 @@ final class Replicas {
       present.removeLast();
     }
     restore(present);
+    takeovers.keySet().removeIf(kind -> !ids.containsKey(kind.replica));
   }
 
   /** Writes the replicas and what they own, in the format of docs/format/head-image.md. */
@@ -199,10 +197,11 @@ final class Replicas {
     output.putUvarint(0);
   }
 
+  @SuppressWarnings("EnumOrdinal") // the format is defined by it
   private static void write(Ownership ownership, DiskOutput output) throws IOException {
     output.putUvarint(ownership.owner());
     output.putInt(ownership.intervalMs());
-    output.putByte(ownership.isMeasured() ? 1 : 0);
+    output.putByte(ownership.doubt().ordinal() << 1 | (ownership.isMeasured() ? 1 : 0));
     output.putLong(ownership.startMs());
     output.putUvarint(ownership.holes().size());
     for (Hole hole : ownership.holes()) {
@@ -239,7 +238,10 @@ final class Replicas {
   private static Ownership ownership(FileScanner input, int replicas) throws IOException {
     int owner = input.length(replicas, "an owner");
     int intervalMs = input.int32();
-    boolean isMeasured = input.uint8() != 0;
+    int flags = input.uint8();
+    if (flags >> 1 >= Doubt.values().length) {
+      throw input.corrupt("the state of an interval's estimate", Integer.toString(flags));
+    }
     long startMs = input.int64();
     List<Hole> holes = new ArrayList<>();
     for (int left = input.length(Ownership.HOLES_MAX, "holes"); left > 0; left--) {
@@ -247,6 +249,7 @@ final class Replicas {
           new Hole(
               input.int64(), input.int64(), input.int64(), input.length(replicas, "an owner")));
     }
-    return new Ownership(owner, intervalMs, isMeasured, startMs, holes);
+    return new Ownership(
+        owner, intervalMs, (flags & 1) != 0, Doubt.values()[flags >> 1], startMs, holes);
   }
 }

@@ -35,6 +35,12 @@ public final class ClusterVersions {
    */
   public static final int DIGESTS = 6;
 
+  /**
+   * Deduplication of HA pairs reads no sample that was cut off, and finds the scrape interval
+   * however long it is.
+   */
+  public static final int HA_ANY_INTERVAL = DIGESTS;
+
   /** The highest version that this release knows. Version 1 changed nothing. */
   public static final int KNOWN = DIGESTS;
 

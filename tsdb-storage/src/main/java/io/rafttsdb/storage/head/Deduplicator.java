@@ -1,0 +1,151 @@
+package io.rafttsdb.storage.head;
+
+import static io.rafttsdb.storage.head.MemSeries.NO_SAMPLE;
+
+import io.rafttsdb.storage.head.Ownership.Doubt;
+import io.rafttsdb.storage.model.ClusterVersions;
+import io.rafttsdb.storage.model.IngestSettings;
+import io.rafttsdb.storage.model.Replica;
+import io.rafttsdb.storage.model.Replica.ReplicaVerdict;
+import io.rafttsdb.storage.model.Replica.ReplicaVerdict.Takeover;
+import io.rafttsdb.storage.model.SampleBatch.Sender;
+
+/**
+ * Applies the rules of {@link Ownership} to the series of a Head. It alone reads a series' samples
+ * for them, and it reads only what an image holds, so that a restored node decides like the others.
+ *
+ * <p>Before {@link ClusterVersions#HA_ANY_INTERVAL} it also reads samples that were cut off,
+ * because nodes of release 0.1.0 apply the same entries and do so.
+ *
+ * <p>For one request. {@link #judge} is thread-safe; the rest is for the apply thread.
+ */
+final class Deduplicator {
+
+  private final Replicas replicas;
+  private final IngestSettings settings;
+  private final long cutUpToMs;
+  private final boolean isLegacy;
+
+  Deduplicator(Replicas replicas, IngestSettings settings, long cutUpToMs, int clusterVersion) {
+    this.replicas = replicas;
+    this.settings = settings;
+    this.cutUpToMs = cutUpToMs;
+    this.isLegacy = clusterVersion < ClusterVersions.HA_ANY_INTERVAL;
+  }
+
+  /** The newest in-order sample that apply may see, or {@link MemSeries#NO_SAMPLE}. */
+  private long newestInOrderMs(MemSeries series) {
+    return isLegacy ? series.newestMs() : series.newestUncutMs(cutUpToMs);
+  }
+
+  /** The newest sample, in order or not, or {@link MemSeries#NO_SAMPLE}. */
+  private long newestMs(MemSeries series) {
+    OutOfOrder others = isLegacy ? null : series.outOfOrder();
+    return Math.max(newestInOrderMs(series), others == null ? NO_SAMPLE : others.newestMs());
+  }
+
+  /** The oldest in-order sample; for a series that has none, the oldest of the others. */
+  private long oldestMs(MemSeries series) {
+    long inOrderMs = series.oldestMs(cutUpToMs);
+    OutOfOrder others = isLegacy ? null : series.outOfOrder();
+    return inOrderMs == Long.MAX_VALUE && others != null ? others.oldestMs() : inOrderMs;
+  }
+
+  /** Decides what happens to a replica's sample of an existing series. */
+  ReplicaVerdict judge(MemSeries series, Replica replica, long timestampMs) {
+    Ownership present = series.ownership();
+    if (present == null) {
+      return ReplicaVerdict.TAKEN;
+    }
+    long newestMs = newestMs(series);
+    if (newestMs == NO_SAMPLE && !isLegacy) {
+      return ReplicaVerdict.TAKEN; // the series was dropped just now, so nothing is a duplicate
+    }
+    return present.judge(
+        id -> replicas.isSame(id, replica),
+        settings.prefers(replica, timestampMs),
+        newestMs,
+        () -> oldestMs(series),
+        timestampMs);
+  }
+
+  /** Whether a series is owned by another replica. */
+  boolean isOwnedByOther(MemSeries series, Replica replica) {
+    Ownership present = series.ownership();
+    return present != null && !replicas.isSame(present.owner(), replica);
+  }
+
+  /**
+   * Makes the sender the owner of a series if its newest sample justifies that, and returns whether
+   * it did.
+   *
+   * @param isOne whether that sample is the float 1
+   */
+  boolean takeOver(MemSeries series, Sender sender, long timestampMs, boolean isOne) {
+    Ownership present = series.ownership();
+    if (present == null || replicas.isSame(present.owner(), sender.replica())) {
+      return false;
+    }
+    long newestMs = newestMs(series);
+    Takeover reason;
+    if (judge(series, sender.replica(), timestampMs) == ReplicaVerdict.TAKES_OVER) {
+      reason = timestampMs - newestMs > present.lateMs() ? Takeover.LATE : Takeover.PREFERRED;
+    } else if (sender.standsIn() && timestampMs > newestMs - present.lateMs()) {
+      reason = Takeover.STALE;
+    } else if (timestampMs > newestMs && isOne && isDown(series)) {
+      reason = Takeover.DOWN;
+    } else {
+      return false;
+    }
+    int id = replicas.enter(sender.replica());
+    if (id == Replicas.NOBODY && !isLegacy) {
+      series.ownership(null); // no free id: store its samples as if they had no replica
+      return true;
+    }
+    Ownership changed =
+        reason == Takeover.DOWN
+            ? present.takenOverAtOnce(id, newestMs)
+            : present.takenOver(id, newestMs);
+    series.ownership(
+        reason == Takeover.LATE && !isLegacy ? changed.afterLate(timestampMs - newestMs) : changed);
+    replicas.takenOver(id, reason);
+    return true;
+  }
+
+  /** Whether the series is {@code up}, and says that the last scrape failed. */
+  private boolean isDown(MemSeries series) {
+    return (isLegacy || newestInOrderMs(series) != NO_SAMPLE)
+        && series.endsWith(Double.doubleToRawLongBits(0), null)
+        && series.labels().metricName().equals("up");
+  }
+
+  /**
+   * Updates the series' ownership before a sample of the replica is stored.
+   *
+   * @param isRegular whether the sample is neither a stale marker nor a start sample
+   */
+  void own(MemSeries series, Replica replica, long timestampMs, boolean isRegular) {
+    Ownership present = series.ownership();
+    if (present == null) {
+      int id = replicas.enter(replica);
+      if (id == Replicas.NOBODY) {
+        return; // no free id: store it as if it had no replica
+      }
+      int assumedMs = (int) settings.failoverTimeoutMs();
+      present = Ownership.begun(id, assumedMs, isLegacy ? Doubt.NONE : Doubt.TOO_LONG);
+    }
+    long newestMs = newestMs(series);
+    if (timestampMs <= newestMs) {
+      series.ownership(
+          present.storedOutOfOrder(
+              id -> replicas.isSame(id, replica),
+              replicas.enter(replica),
+              () -> oldestMs(series),
+              timestampMs));
+    } else if (isLegacy) {
+      series.ownership(present.storedLegacy(newestMs, timestampMs, isRegular));
+    } else {
+      series.ownership(present.stored(newestMs, timestampMs, isRegular));
+    }
+  }
+}

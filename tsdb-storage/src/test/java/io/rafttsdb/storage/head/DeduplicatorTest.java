@@ -1,0 +1,198 @@
+package io.rafttsdb.storage.head;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rafttsdb.storage.file.Disk.DiskFile;
+import io.rafttsdb.storage.file.LocalDisk;
+import io.rafttsdb.storage.model.AppendResult.Judged;
+import io.rafttsdb.storage.model.ClusterVersions;
+import io.rafttsdb.storage.model.CutResult;
+import io.rafttsdb.storage.model.IngestSettings;
+import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.Replica;
+import io.rafttsdb.storage.model.SampleBatch;
+import io.rafttsdb.storage.model.SampleBatch.Sender;
+import io.rafttsdb.storage.model.Settings;
+import io.rafttsdb.storage.model.Ulid;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Function;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** HA pairs across cuts and restarts. Every entry goes to the Head and to its restored copies. */
+final class DeduplicatorTest {
+
+  private static final long HOUR = 3_600_000;
+  private static final long T0 = 472_000 * HOUR;
+  private static final long SCRAPE = 15_000;
+  private static final int LEGACY = ClusterVersions.HA_ANY_INTERVAL - 1;
+
+  @TempDir private Path directory;
+  private final List<Head> heads = new ArrayList<>(List.of(new Head()));
+  private long index;
+
+  private void begin(int clusterVersion) {
+    raiseTo(clusterVersion);
+    apply(head -> head.configure(new Settings(2 * HOUR, 12 * HOUR).with(IngestSettings.DEFAULT)));
+  }
+
+  private void raiseTo(int clusterVersion) {
+    for (int next = heads.getFirst().contents.clusterVersion + 1; next <= clusterVersion; next++) {
+      int version = next;
+      assertThat(this.<Boolean>apply(head -> head.raiseTo(version))).isTrue();
+    }
+  }
+
+  /** Applies an entry to all Heads, which must agree on its result and on their state. */
+  private <T> T apply(Function<Head, T> entry) {
+    List<T> results = heads.stream().map(entry).toList();
+    index++;
+    heads.forEach(head -> head.publish(index));
+    assertThat(results).containsOnly(results.getFirst());
+    assertThat(heads).allSatisfy(head -> assertThat(hash(head)).isEqualTo(hash(heads.getFirst())));
+    return results.getFirst();
+  }
+
+  private static byte[] hash(Head head) {
+    try (HeadSnapshot snapshot = head.snapshot()) {
+      return ImageWriter.hash(snapshot);
+    }
+  }
+
+  private void addRestoredCopy() throws IOException {
+    Path image = directory.resolve("image" + index);
+    try (HeadSnapshot snapshot = heads.getFirst().snapshot();
+        DiskFile file = new LocalDisk().create(image)) {
+      byte[] _ = ImageWriter.write(snapshot, file, Set.of());
+    }
+    heads.add(ImageReader.read(image));
+  }
+
+  /** Returns how many samples were stored: 0 or 1. */
+  private int write(String replica, String name, long timestampMs, double value) {
+    SampleBatch batch =
+        new SampleBatch.Builder()
+            .series(Labels.of("__name__", name))
+            .sender(new Sender(new Replica("c", replica), false))
+            .sample(timestampMs, Double.doubleToRawLongBits(value))
+            .build();
+    return apply(head -> (Judged) head.append(batch)).stored();
+  }
+
+  /** Leaves a series of replica "a" with nothing but an out-of-order sample in the Head. */
+  private void cutOffAllInOrder(String name, double value) {
+    for (int scrape : new int[] {1, 2, 3, 0}) {
+      assertThat(write("a", name, T0 + scrape * SCRAPE, value)).isEqualTo(1);
+    }
+    write("a", "other", T0 + 5 * HOUR, 1);
+    Ulid part = new Ulid(1, 1);
+    CutResult cut = apply(head -> head.cut(T0 + 2 * HOUR, part));
+    assertThat(cut).isInstanceOf(CutResult.Done.class);
+    apply(head -> {
+      head.forget(part);
+      return head.built(part);
+    });
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {LEGACY, ClusterVersions.HA_ANY_INTERVAL})
+  void aRestoredHeadTakesOverASeriesThatWasCutOff(int versionAtTheCut) throws IOException {
+    begin(versionAtTheCut);
+    cutOffAllInOrder("m", 1);
+    addRestoredCopy();
+    raiseTo(ClusterVersions.HA_ANY_INTERVAL);
+    for (int scrape = 0; scrape < 5; scrape++) {
+      assertThat(write("b", "m", T0 + 5 * HOUR + scrape * SCRAPE, 1)).isEqualTo(1);
+      assertThat(write("a", "m", T0 + 5 * HOUR + scrape * SCRAPE + 7_000, 1)).isZero();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"a", "b"})
+  void aRestoredHeadDecidesTheSameBelowTheCut(String replica) throws IOException {
+    begin(ClusterVersions.HA_ANY_INTERVAL);
+    cutOffAllInOrder("m", 1);
+    addRestoredCopy();
+    write(replica, "m", T0 + 2 * SCRAPE + 1, 1);
+    assertThat(write(replica, "m", T0 + HOUR, 1)).isEqualTo(1);
+  }
+
+  /** The idle writer of a restored series holds 0, which is no sample. */
+  @ParameterizedTest
+  @ValueSource(doubles = {0, 1})
+  void aValueOfUpThatWasCutOffCausesNoTakeover(double value) throws IOException {
+    begin(ClusterVersions.HA_ANY_INTERVAL);
+    cutOffAllInOrder("up", value);
+    addRestoredCopy();
+    assertThat(write("b", "up", T0 + 7_000, 1)).isZero();
+  }
+
+  @Test
+  void aSeriesThatBeginsInTheOutOfOrderWindowIsDeduplicatedAndTakenOver() {
+    begin(ClusterVersions.HA_ANY_INTERVAL);
+    write("a", "other", T0 + 8 * HOUR, 1);
+    for (int scrape = 0; scrape < 5; scrape++) {
+      assertThat(write("a", "m", T0 + scrape * SCRAPE, 1)).isEqualTo(1);
+    }
+    for (int scrape = 0; scrape < 10; scrape++) {
+      assertThat(write("b", "m", T0 + scrape * SCRAPE + 10_000, 1)).isEqualTo(scrape < 5 ? 0 : 1);
+    }
+    assertThat(write("a", "m", T0 + 8 * HOUR, 1)).isEqualTo(1);
+  }
+
+  /** Nodes of release 0.1.0 apply these entries too, so their wrong decisions must be repeated. */
+  @Test
+  void earlierClusterVersionsDecideAsTheyDidUntilTheRaise() {
+    begin(LEGACY);
+    write("a", "other", T0 + 8 * HOUR, 1);
+    write("a", "old", T0, 1);
+    assertThat(write("b", "old", T0 + 8 * HOUR, 1)).isZero();
+    assertThat(storedOfSlowScrapes(0)).isEqualTo(20);
+
+    raiseTo(ClusterVersions.HA_ANY_INTERVAL);
+    assertThat(write("b", "old", T0 + 8 * HOUR + SCRAPE, 1)).isEqualTo(1);
+    assertThat(storedOfSlowScrapes(10)).isBetween(10, 11);
+    assertThat(storedOfSlowScrapes(20)).isEqualTo(10);
+  }
+
+  /** Both replicas scrape ten times, every five minutes. */
+  private int storedOfSlowScrapes(int first) {
+    int stored = 0;
+    for (int scrape = first; scrape < first + 10; scrape++) {
+      long timestampMs = T0 + 8 * HOUR + scrape * 300_000L;
+      stored += write("a", "slow", timestampMs, 1) + write("b", "slow", timestampMs + 100_000, 1);
+    }
+    return stored;
+  }
+
+  @Test
+  void anImageKeepsTheDoubtsAboutAnInterval() throws IOException {
+    begin(ClusterVersions.HA_ANY_INTERVAL);
+    write("a", "fast", T0, 1);
+    write("a", "slow", T0, 1);
+    write("b", "slow", T0 + 100_000, 1);
+    addRestoredCopy();
+    assertThat(write("a", "fast", T0 + 1_000, 1)).isEqualTo(1);
+    assertThat(write("b", "fast", T0 + 3_000, 1)).isEqualTo(1);
+    assertThat(write("a", "slow", T0 + 300_000, 1)).isEqualTo(1);
+    assertThat(write("b", "slow", T0 + 400_000, 1)).isZero();
+  }
+
+  @Test
+  void aReplicaForWhichNoIdIsLeftLosesNoSample() {
+    begin(ClusterVersions.HA_ANY_INTERVAL);
+    write("a", "m", T0, 1);
+    for (int id = 2; id <= Replicas.ID_MAX; id++) {
+      assertThat(heads.getFirst().contents.replicas.enter(new Replica("c", "r" + id)))
+          .isEqualTo(id);
+    }
+    assertThat(write("b", "m", T0 + HOUR, 1)).isEqualTo(1);
+    assertThat(write("b", "m", T0 + HOUR + SCRAPE, 1)).isEqualTo(1);
+  }
+}
