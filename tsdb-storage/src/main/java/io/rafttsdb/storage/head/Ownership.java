@@ -32,7 +32,7 @@ record Ownership(
 
   /**
    * One odd distance between samples is an accident, such as a late scrape or a failed server. A
-   * second one of the same kind shows that the interval has changed. Images store the ordinal.
+   * second one of the same kind shows that the interval has changed.
    */
   enum Doubt {
     NONE,

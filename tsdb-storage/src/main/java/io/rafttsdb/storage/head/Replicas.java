@@ -38,6 +38,9 @@ final class Replicas {
   /** Placeholder for a free id. */
   static final Replica FREE = new Replica("", "");
 
+  /** In the order of their numbers in an image. */
+  private static final List<Doubt> DOUBTS = List.of(Doubt.NONE, Doubt.TOO_SHORT, Doubt.TOO_LONG);
+
   private Map<Replica, Integer> ids = new HashMap<>();
   private final ConcurrentMap<TakeoverKind, LongAdder> takeovers = new ConcurrentHashMap<>();
 
@@ -197,11 +200,10 @@ final class Replicas {
     output.putUvarint(0);
   }
 
-  @SuppressWarnings("EnumOrdinal") // the format is defined by it
   private static void write(Ownership ownership, DiskOutput output) throws IOException {
     output.putUvarint(ownership.owner());
     output.putInt(ownership.intervalMs());
-    output.putByte(ownership.doubt().ordinal() << 1 | (ownership.isMeasured() ? 1 : 0));
+    output.putByte(DOUBTS.indexOf(ownership.doubt()) << 1 | (ownership.isMeasured() ? 1 : 0));
     output.putLong(ownership.startMs());
     output.putUvarint(ownership.holes().size());
     for (Hole hole : ownership.holes()) {
@@ -239,7 +241,7 @@ final class Replicas {
     int owner = input.length(replicas, "an owner");
     int intervalMs = input.int32();
     int flags = input.uint8();
-    if (flags >> 1 >= Doubt.values().length) {
+    if (flags >> 1 >= DOUBTS.size()) {
       throw input.corrupt("the state of an interval's estimate", Integer.toString(flags));
     }
     long startMs = input.int64();
@@ -250,6 +252,6 @@ final class Replicas {
               input.int64(), input.int64(), input.int64(), input.length(replicas, "an owner")));
     }
     return new Ownership(
-        owner, intervalMs, (flags & 1) != 0, Doubt.values()[flags >> 1], startMs, holes);
+        owner, intervalMs, (flags & 1) != 0, DOUBTS.get(flags >> 1), startMs, holes);
   }
 }
