@@ -381,9 +381,7 @@ public final class SampleBatch {
               senders == null ? null : Arrays.copyOf(senders, rows));
       Arrays.fill(definitions, 0, rows, null);
       histograms = null;
-      if (!starts.isEmpty()) {
-        starts = new BitSet(0);
-      }
+      starts = new BitSet(0); // the batch owns the old one, even if it is empty
       senders = null;
       exemplars.clear();
       metadata.clear();
