@@ -6,6 +6,7 @@ import io.rafttsdb.storage.model.ImmutableHeadRange;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Settings;
+import io.rafttsdb.storage.model.Texts;
 import io.rafttsdb.storage.model.Transaction;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.List;
@@ -63,6 +64,10 @@ public sealed interface LogCommand {
       if (matchers.isEmpty() || minMs > maxMs) {
         throw new IllegalArgumentException(
             "delete of [" + minMs + ", " + maxMs + "] with " + matchers.size() + " matchers");
+      }
+      for (Matcher matcher : matchers) {
+        Texts.checkEncodable(matcher.name(), "the label name of a matcher");
+        Texts.checkEncodable(matcher.value(), "the value of a matcher");
       }
     }
   }

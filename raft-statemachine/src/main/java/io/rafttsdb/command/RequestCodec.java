@@ -13,7 +13,9 @@ import io.rafttsdb.storage.model.SampleBatch.Sender;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -168,24 +170,21 @@ final class RequestCodec {
 
   /** Writes the distinct senders, then runs of rows: length and 1-based sender (0 for none). */
   private static void encodeSenders(SampleBatch batch, ByteWriter out) {
-    List<Sender> senders = new ArrayList<>();
+    Map<Sender, Integer> senders = new LinkedHashMap<>();
     ByteWriter runs = new ByteWriter(64);
     int run = 0;
     for (int row = 0; row < batch.rowCount(); row++) {
       Sender sender = batch.sender(row);
       run++;
       if (row + 1 == batch.rowCount() || !Objects.equals(sender, batch.sender(row + 1))) {
-        if (sender != null && !senders.contains(sender)) {
-          senders.add(sender);
-        }
         runs.uvarint(run);
-        runs.uvarint(sender == null ? 0 : senders.indexOf(sender) + 1);
+        runs.uvarint(sender == null ? 0 : senders.computeIfAbsent(sender, _ -> senders.size() + 1));
         run = 0;
       }
     }
     ByteWriter section = new ByteWriter(64);
     section.uvarint(senders.size());
-    for (Sender sender : senders) {
+    for (Sender sender : senders.keySet()) {
       section.u8(sender.standsIn() ? STANDS_IN : 0);
       section.text(sender.replica().cluster());
       section.text(sender.replica().name());

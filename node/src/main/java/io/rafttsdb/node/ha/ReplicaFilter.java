@@ -150,8 +150,8 @@ public final class ReplicaFilter {
   /**
    * The last two dropped samples of each series. If their replica takes over, they turn out not to
    * have been duplicates, and are stored with the sample that triggers the takeover. Takes 42 bytes
-   * per series seen in the last minutes. Not replicated: if the leader and an owner die at the same
-   * moment, one scrape of the owner's series is missing.
+   * per series seen in the last two hours. Not replicated: if the leader and an owner die at the
+   * same moment, one scrape of the owner's series is missing.
    *
    * <p>Thread-safe.
    */
@@ -160,8 +160,11 @@ public final class ReplicaFilter {
     private static final int PAGE_BITS = 12;
     private static final int PAGE_SERIES = 1 << PAGE_BITS;
 
-    /** A page that has been idle this long is evicted when a new page is created. */
-    private static final long KEPT_MS = 10 * 60 * 1000L;
+    /**
+     * A page that has been idle this long is evicted when a new page is created. It covers a
+     * takeover at a scrape interval of an hour.
+     */
+    private static final long KEPT_MS = 2 * 60 * 60 * 1000L;
 
     private final ConcurrentMap<Long, Page> pages = new ConcurrentHashMap<>();
 

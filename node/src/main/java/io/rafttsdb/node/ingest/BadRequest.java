@@ -41,6 +41,13 @@ public final class BadRequest extends Exception {
         413, "the request has more than " + max + " " + what + ": send fewer samples at a time");
   }
 
+  static BadRequest tooManyReplicas(String label, int max) {
+    return new BadRequest(
+        413,
+        ("the request has more than " + max + " HA replicas: the label " + label)
+            + " must name the server that sent a series, not the series");
+  }
+
   /** For a part that another node routed by older or newer settings than this node's. */
   static BadRequest otherSettings() {
     return new BadRequest(503, "the settings are just being changed; the same may be sent again");

@@ -267,7 +267,7 @@ final class RequestDecoder {
    * Locates up to {@link #AHEAD} further series and returns their number. Metadata is decoded only
    * after all series before it.
    */
-  private int lookAhead(Terms terms) throws MalformedMessage {
+  private int lookAhead(Terms terms) throws MalformedMessage, BadRequest {
     int count = 0;
     long expected = terms.naming == Naming.BY_REF ? expectedRef : SampleBatch.NO_REF;
     byte[] @Nullable [][] known = labelsFrom(expected, terms.storage);
@@ -330,7 +330,7 @@ final class RequestDecoder {
 
   /** Finds where the labels of a series end, and whether they are those of the expected ref. */
   private boolean findLabels(int i, long expected, byte @Nullable [][] known, Terms terms)
-      throws MalformedMessage {
+      throws MalformedMessage, BadRequest {
     int start = starts[i];
     int end = ends[i];
 

@@ -10,6 +10,8 @@ import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.wire.ProtoReader;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import java.util.Arrays;
+import java.util.HashSet;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,9 +20,17 @@ import org.jspecify.annotations.Nullable;
  */
 final class SenderReader {
 
+  /**
+   * Limit on the replicas of one request, or of each log entry if it takes several. A Prometheus
+   * sends one, and a proxy one for each server behind it.
+   */
+  static final int REPLICAS_MAX = 1_000;
+
   private final byte[] replicaLabel;
   private final byte[] clusterLabel;
   private final ReplicaFilter replicas;
+
+  private final Set<Replica> seen = new HashSet<>();
 
   // The last replica label, as encoded in the message.
   private byte[] last = {};
@@ -48,7 +58,7 @@ final class SenderReader {
 
   /** The sender of a series; null if it has no replica label. */
   @Nullable Sender sender(byte[] message, int start, int labelsEnd, int end)
-      throws MalformedMessage {
+      throws MalformedMessage, BadRequest {
     if (replicaLabel.length == 0 || labelsEnd == end || message[labelsEnd] != RawLabels.ASIDE) {
       return null;
     }
@@ -71,15 +81,25 @@ final class SenderReader {
       lastSender = null; // an unrelated field with the same tag
     }
     last = Arrays.copyOfRange(message, labelsEnd, field.position());
-    if (lastSender != null) {
+    if (lastSender != null && seen.add(lastSender.replica())) {
+      if (seen.size() > REPLICAS_MAX) {
+        throw BadRequest.tooManyReplicas(new String(replicaLabel, UTF_8), REPLICAS_MAX);
+      }
       replicas.heard(lastSender.replica());
     }
     return lastSender;
   }
 
-  /** Truncates overlong names, so only their prefix distinguishes them. */
+  /**
+   * Truncates overlong names, so only their prefix distinguishes them. A character that is cut in
+   * half becomes "?", which is how logs and snapshots of release 0.1.0 name such a replica.
+   */
   private static String shortened(String text) {
     int max = Replica.TEXT_BYTES_MAX / 4; // UTF-8 has up to four bytes a character
-    return text.length() <= max ? text : text.substring(0, max);
+    if (text.length() <= max) {
+      return text;
+    }
+    char last = text.charAt(max - 1);
+    return text.substring(0, max - 1) + (Character.isHighSurrogate(last) ? '?' : last);
   }
 }

@@ -1,6 +1,7 @@
 package io.rafttsdb.node.ingest;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.command.CommandCodec;
 import io.rafttsdb.command.LogCommand;
@@ -28,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -68,6 +70,16 @@ final class HaPairTest {
 
   private void write(String cluster, String replica, String name, long timestampMs, long bits)
       throws Exception {
+    write(add(new RawRequest(), cluster, replica, name, timestampMs, bits));
+  }
+
+  private static RawRequest add(
+      RawRequest request,
+      String cluster,
+      String replica,
+      String name,
+      long timestampMs,
+      long bits) {
     byte[] labels =
         RawRequest.labels("__name__", name, "__replica__", replica, "cluster", cluster, "job", "a");
     byte[] series =
@@ -75,7 +87,11 @@ final class HaPairTest {
             .raw(labels)
             .field(RawRequest.SAMPLE, RawRequest.sample(timestampMs, Double.longBitsToDouble(bits)))
             .bytes();
-    RequestBody body = RequestBody.plain(new RawRequest().field(RawRequest.SERIES, series).bytes());
+    return request.field(RawRequest.SERIES, series);
+  }
+
+  private void write(RawRequest request) throws Exception {
+    RequestBody body = RequestBody.plain(request.bytes());
     Refusals refusals = new Refusals();
     RequestBody.Part part =
         decoder.decode(
@@ -277,6 +293,161 @@ final class HaPairTest {
     }
     assertThat(stored("requests_total").getLast().value).isEqualTo(19.5);
     assertThat(distances().shortest).isGreaterThan(0.85);
+  }
+
+  /** When one server scrapes a series. */
+  private record Scrapes(String replica, List<Long> timesMs) {}
+
+  /** Writes the scrapes of all servers in the order of their times. */
+  private void write(String name, Scrapes... servers) throws Exception {
+    List<Map.Entry<Long, String>> all = new ArrayList<>();
+    for (Scrapes server : servers) {
+      server.timesMs.forEach(timeMs -> all.add(Map.entry(timeMs, server.replica)));
+    }
+    all.sort(Map.Entry.comparingByKey());
+    for (Map.Entry<Long, String> each : all) {
+      write("c", each.getValue(), name, each.getKey(), Double.doubleToRawLongBits(each.getKey()));
+    }
+  }
+
+  /** Each scrape is up to a tenth of the interval late, unless {@code jitter} is null. */
+  private static Scrapes scrapes(
+      String replica, long fromMs, long intervalMs, int count, @Nullable SplittableRandom jitter) {
+    List<Long> timesMs = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      timesMs.add(
+          fromMs + i * intervalMs + (jitter == null ? 0 : jitter.nextLong(intervalMs / 10)));
+    }
+    return new Scrapes(replica, timesMs);
+  }
+
+  private List<Long> storedTimes(String name, long fromMs, long upToMs) {
+    return stored(name).stream()
+        .map(Stored::timestampMs)
+        .filter(timeMs -> timeMs >= fromMs && timeMs < upToMs)
+        .toList();
+  }
+
+  /**
+   * Both servers scrape 20 times; then the owner dies and the other goes on. Returns the time after
+   * that, since the Head accepts no series that is hours behind the others.
+   */
+  private long assertOneSamplePerScrape(
+      String name, long fromMs, long intervalMs, long offsetMs, @Nullable SplittableRandom jitter)
+      throws Exception {
+    Scrapes a = scrapes("a", fromMs, intervalMs, 20, jitter);
+    write(name, a, scrapes("b", fromMs + offsetMs, intervalMs, 20, jitter));
+    long endMs = fromMs + 20 * intervalMs;
+    List<Long> times = storedTimes(name, fromMs, Long.MAX_VALUE);
+    assertThat(times).as(name).hasSizeBetween(19, 23);
+    assertThat(storedTimes(name, fromMs + 4 * intervalMs, Long.MAX_VALUE))
+        .as("%s, once the interval is known", name)
+        .hasSizeBetween(15, 17);
+
+    boolean isOwnedByA = a.timesMs.contains(times.getLast());
+    long nextMs = isOwnedByA ? endMs + offsetMs : endMs;
+    write(name, scrapes(isOwnedByA ? "b" : "a", nextMs, intervalMs, 4, jitter));
+    List<Long> settled = storedTimes(name, fromMs + 4 * intervalMs, Long.MAX_VALUE);
+    assertThat(settled.getLast()).as(name).isGreaterThanOrEqualTo(nextMs + 3 * intervalMs);
+    for (int i = 1; i < settled.size(); i++) {
+      assertThat((double) (settled.get(i) - settled.get(i - 1)) / intervalMs)
+          .as("%s, scrapes before sample %s of %s", name, i, settled)
+          .isBetween(0.75, 2.2);
+    }
+    return endMs + 6 * intervalMs;
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 5, 15, 30, 45, 60, 120, 300, 900, 3600})
+  void oneSamplePerScrapeAtAnyIntervalAndOffset(long seconds) throws Exception {
+    begin(IngestSettings.DEFAULT);
+    long intervalMs = seconds * 1000;
+    SplittableRandom jitter = new SplittableRandom(seconds);
+    long nowMs = T0;
+    for (int percent = 0; percent < 100; percent++) {
+      long offsetMs = intervalMs * percent / 100;
+      nowMs = assertOneSamplePerScrape("exact_" + percent, nowMs, intervalMs, offsetMs, null);
+      nowMs = assertOneSamplePerScrape("jitter_" + percent, nowMs, intervalMs, offsetMs, jitter);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 15, 60, 300, 3600})
+  void oneSamplePerScrapeAfterTheIntervalChanges(long secondsBefore) throws Exception {
+    begin(IngestSettings.DEFAULT);
+    SplittableRandom random = new SplittableRandom(secondsBefore);
+    long beforeMs = secondsBefore * 1000;
+    long nowMs = T0;
+    for (long seconds : new long[] {1, 10, 15, 30, 60, 120, 300, 3600}) {
+      for (int percent = 0; percent < 100; percent += 5) {
+        String name = "then_" + seconds + "s_" + percent;
+        write(
+            name,
+            scrapes("a", nowMs, beforeMs, 12, null),
+            scrapes("b", nowMs + random.nextLong(beforeMs), beforeMs, 12, null));
+        nowMs =
+            assertOneSamplePerScrape(
+                name,
+                nowMs + 12 * beforeMs,
+                seconds * 1000,
+                seconds * 10 * percent,
+                random.nextBoolean() ? random : null);
+      }
+    }
+  }
+
+  @Test
+  void aLateScrapeDoesNotMakeBothServersWrite() throws Exception {
+    begin(IngestSettings.DEFAULT);
+    for (long lateMs = 1_000; lateMs < SCRAPE_MS; lateMs += 1_000) {
+      for (long offsetMs = 0; offsetMs < SCRAPE_MS; offsetMs += 500) {
+        String name = "late_" + lateMs + "_offset_" + offsetMs;
+        Scrapes a = scrapes("a", T0, SCRAPE_MS, 20, null);
+        a.timesMs.set(5, a.timesMs.get(5) + lateMs);
+        write(name, a, scrapes("b", T0 + offsetMs, SCRAPE_MS, 20, null));
+        assertThat(stored(name)).as(name).hasSizeBetween(19, 21);
+      }
+    }
+  }
+
+  @Test
+  void aPreferredReplicaBecomesTheOnlyWriterAtALongInterval() throws Exception {
+    begin(IngestSettings.DEFAULT.with(Map.of(IngestSettings.PREFERENCES, "c&b&" + 2 * T0)));
+    for (long offsetMs = 0; offsetMs < 300_000; offsetMs += 10_000) {
+      String name = "offset_" + offsetMs;
+      Scrapes b = scrapes("b", T0 + offsetMs, 300_000, 20, null);
+      write(name, scrapes("a", T0, 300_000, 20, null), b);
+      assertThat(storedTimes(name, T0 + 5 * 300_000, Long.MAX_VALUE))
+          .as(name)
+          .isEqualTo(b.timesMs.subList(5, 20));
+    }
+  }
+
+  /** Names are cut after 64 UTF-16 units, which is inside this emoji. */
+  @Test
+  void aLongNameIsTheSameInTheLogAsOnTheLeader() throws Exception {
+    begin(IngestSettings.DEFAULT);
+    String name = "x".repeat(63) + "😀";
+    for (int i = 0; i < 3; i++) {
+      write(name, name, "m", T0 + i * SCRAPE_MS, 0);
+    }
+    assertThat(stored("m")).hasSize(3);
+  }
+
+  @Test
+  void aRequestWithTooManyReplicasIsRefused() throws Exception {
+    begin(IngestSettings.DEFAULT);
+    RawRequest request = new RawRequest();
+    for (int i = 0; i < 2 * SenderReader.REPLICAS_MAX; i++) {
+      add(request, "c", "r" + i % SenderReader.REPLICAS_MAX, "m" + i, T0, 0);
+    }
+    write(request);
+    assertThat(storage.replicaStats()).hasSize(SenderReader.REPLICAS_MAX);
+
+    add(request, "c", "one more", "m", T0, 0);
+    assertThatThrownBy(() -> write(request))
+        .isInstanceOfSatisfying(BadRequest.class, e -> assertThat(e.status()).isEqualTo(413))
+        .hasMessageContaining("more than 1000 HA replicas");
   }
 
   @Test

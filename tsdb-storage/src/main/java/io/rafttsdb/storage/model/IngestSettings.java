@@ -66,6 +66,9 @@ public record IngestSettings(
 
   public IngestSettings {
     preferences = List.copyOf(preferences);
+    Texts.checkEncodable(replicaLabel, REPLICA_LABEL);
+    Texts.checkEncodable(clusterLabel, CLUSTER_LABEL);
+    Texts.checkEncodable(relabelConfigs, RELABEL_CONFIGS);
     check(
         failoverTimeoutMs >= 1 && failoverTimeoutMs <= Integer.MAX_VALUE / 4,
         "a timeout",

@@ -10,6 +10,12 @@ public record MetricMetadata(String family, MetricType type, String help, String
   /** Memory accounted in addition to the texts. */
   private static final int FIXED_BYTES = 128;
 
+  public MetricMetadata {
+    Texts.checkEncodable(family, "the name of a metric family");
+    Texts.checkEncodable(help, "a help text");
+    Texts.checkEncodable(unit, "a unit");
+  }
+
   public int bytes() {
     return FIXED_BYTES + utf8Bytes(family) + utf8Bytes(help) + utf8Bytes(unit);
   }

@@ -15,6 +15,11 @@ public record Replica(String cluster, String name) {
   /** Limit on the UTF-8 bytes of the cluster and of the name. */
   public static final int TEXT_BYTES_MAX = 256;
 
+  public Replica {
+    Texts.checkEncodable(cluster, "the name of an HA cluster");
+    Texts.checkEncodable(name, "the name of an HA replica");
+  }
+
   /** Whether both are the same sender. */
   public boolean isSame(Replica other) {
     return name.equals(other.name);

@@ -1,7 +1,5 @@
 package io.rafttsdb.storage.model;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -31,24 +29,15 @@ public record Transaction(
    */
   public record Condition(String key, long revision) {
     public Condition {
-      checkText(key);
+      Texts.checkEncodable(key, "a key");
     }
   }
 
   /** A new value of a key; null deletes the key. */
   public record Change(String key, @Nullable String value) {
     public Change {
-      checkText(key);
-      checkText(value == null ? "" : value);
-    }
-  }
-
-  /**
-   * An unpaired surrogate would become a different character on nodes that read it from the log.
-   */
-  private static void checkText(String text) {
-    if (!UTF_8.newEncoder().canEncode(text)) {
-      throw new IllegalArgumentException("a text that UTF-8 has not");
+      Texts.checkEncodable(key, "a key");
+      Texts.checkEncodable(value == null ? "" : value, "a value");
     }
   }
 
