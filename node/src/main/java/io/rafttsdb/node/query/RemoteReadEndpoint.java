@@ -58,7 +58,8 @@ record RemoteReadEndpoint(Reads reads) {
   private static HttpReply answer(RemoteReadRequest asked, Reads.Read read, Permits.Permit permit)
       throws ApiError {
     ShardedStorage.Querier captured = read.querier();
-    List<List<SeriesView>> series = captured.select(asked.selections());
+    List<List<SeriesView>> series =
+        captured.select(asked.selections(read.storage().replicaLabel()));
     HttpReply reply =
         switch (asked.responseType()) {
           case SAMPLES -> {
@@ -164,6 +165,9 @@ record RemoteReadEndpoint(Reads reads) {
     private static final int MATCHER_NAME = 0x12;
     private static final int MATCHER_VALUE = 0x1a;
 
+    /** A longer value is no server's name, and is not worth a regular expression. */
+    private static final int REPLICA_CHARS_MAX = 4096;
+
     /** The function hint with which Prometheus asks for label sets only. */
     private static final String SERIES = "series";
 
@@ -172,8 +176,33 @@ record RemoteReadEndpoint(Reads reads) {
         List.of(
             Matcher.Type.EQUAL, Matcher.Type.NOT_EQUAL, Matcher.Type.REGEX, Matcher.Type.NOT_REGEX);
 
-    List<Selection> selections() {
-      return queries.stream().map(Query::selection).toList();
+    /**
+     * Prometheus adds an equality matcher for each of its external labels, but the replica label is
+     * not stored. So its matcher is widened to the series without it. Dropping the matcher would
+     * also select what the other server wrote before deduplication was turned on.
+     */
+    List<Selection> selections(String replicaLabel) {
+      return queries.stream().map(query -> widened(replicaLabel, query.selection())).toList();
+    }
+
+    private static Selection widened(String replicaLabel, Selection all) {
+      List<Matcher> matchers =
+          all.matchers().stream()
+              .map(each -> isOfReplica(each, replicaLabel) ? orAbsent(each) : each)
+              .toList();
+      return new Selection(matchers, all.minMs(), all.maxMs());
+    }
+
+    private static boolean isOfReplica(Matcher matcher, String replicaLabel) {
+      return matcher.type() == Matcher.Type.EQUAL
+          && !replicaLabel.isEmpty()
+          && matcher.name().equals(replicaLabel)
+          && matcher.value().length() <= REPLICA_CHARS_MAX;
+    }
+
+    private static Matcher orAbsent(Matcher equal) {
+      String quoted = equal.value().replaceAll("[\\\\.+*?()|\\[\\]{}^$]", "\\\\$0");
+      return new Matcher(Matcher.Type.REGEX, equal.name(), quoted + "|");
     }
 
     /**

@@ -14,6 +14,7 @@ import io.rafttsdb.storage.model.SampleChanges.Mark;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;
 import io.rafttsdb.storage.model.SeriesView;
+import io.rafttsdb.storage.model.Settings;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -63,6 +64,12 @@ record ShardedStorage(List<Shard> shards, @Nullable Matcher only) {
       throw new IllegalStateException("expected to read series with " + only + ", not all");
     }
     return shards;
+  }
+
+  /** The label that is removed from the series of HA pairs; empty if there is none. */
+  String replicaLabel() {
+    Settings settings = shards.isEmpty() ? null : shards.getFirst().settings();
+    return settings == null ? "" : settings.ingest().replicaLabel();
   }
 
   private List<Selection> visible(List<Selection> selections) {

@@ -11,6 +11,7 @@ import io.rafttsdb.node.monitor.NodeMetrics;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.model.CutResult;
+import io.rafttsdb.storage.model.IngestSettings;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Settings;
@@ -112,6 +113,11 @@ final class ReadServer implements AutoCloseable {
           NOW_MS - 15_000L * (values.length - 1 - i), Double.doubleToRawLongBits(values[i]));
     }
     store(batch.build());
+  }
+
+  void configure(IngestSettings ingest) {
+    storage.configure(new Settings(Settings.BLOCK_RANGE_DEFAULT_MS, 0).with(ingest));
+    storage.publish(++index);
   }
 
   void store(SampleBatch batch) {

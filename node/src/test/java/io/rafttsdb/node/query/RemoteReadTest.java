@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import io.rafttsdb.storage.chunk.Encoding;
+import io.rafttsdb.storage.model.IngestSettings;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.wire.Snappy;
@@ -24,6 +25,8 @@ import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Remote read in both forms, down to the bytes of a frame. */
 class RemoteReadTest {
@@ -220,6 +223,31 @@ class RemoteReadTest {
 
     byte[] body = read(types(SAMPLES), query).body();
     assertThat(Snappy.length(body)).isLessThan(100);
+  }
+
+  /** Prometheus adds a matcher for each of its external labels. */
+  @ParameterizedTest
+  @ValueSource(strings = {"a", "prometheus-0.(é)|[x]{2}^$\\E.*+?"})
+  void aServerOfAnHaPairGetsTheDeduplicatedSeriesAndItsOwnEarlierOnes(String replica)
+      throws Exception {
+    server.store(Labels.of("__name__", "other", "__replica__", replica), 1);
+    server.store(Labels.of("__name__", "other", "__replica__", "b"), 1);
+    byte[] query =
+        message(out -> {
+          out.writeRawBytes(query("other", 0, ReadServer.NOW_MS, ""));
+          out.writeByteArray(
+              3,
+              message(matcher -> {
+                matcher.writeString(2, "__replica__");
+                matcher.writeString(3, replica);
+              }));
+        });
+    String earlier = "0__name__=other,__replica__=" + replica;
+    assertThat(decode(read(types(CHUNKS), query).body())).containsOnlyKeys(earlier);
+
+    server.configure(IngestSettings.DEFAULT);
+    assertThat(decode(read(types(CHUNKS), query).body()))
+        .containsOnlyKeys("0__name__=other", earlier);
   }
 
   @Test
