@@ -345,6 +345,23 @@ final class UserLabelTest {
     assertThat(ask(node, admin, "GET", left)).contains("theirs", "nobodys").doesNotContain("ours");
   }
 
+  /** The selector is printed and parsed again, here and on the leader that it is forwarded to. */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void aDeleteWithRareSyntaxSparesWhatItExcludes(int node) throws Exception {
+    String name = "spared" + node;
+    String text = name + "{v=\"x\"} 1\n" + name + "{v=\"{\"} 1\n" + name + "{v=\"8\"} 1\n";
+    write(node, "/api/v1/import/prometheus", text.getBytes(UTF_8), "text/plain");
+    String selector = name + "{v!~`1|2|3|4|5|6|7|\\pL+`,v!~`{*?`}";
+
+    assertThat(
+            ask(node, ofX, "POST", "/api/v1/admin/tsdb/delete_series?match[]=" + encoded(selector)))
+        .startsWith("204 ");
+    assertThat(ask(node, admin, "GET", "/api/v1/query?query=" + name))
+        .contains("\"v\":\"x\"", "\"v\":\"{\"")
+        .doesNotContain("\"v\":\"8\"");
+  }
+
   /** Whatever they say of it, by every protocol; the leader also hears of it from another node. */
   @ParameterizedTest
   @ValueSource(ints = {0, 1})

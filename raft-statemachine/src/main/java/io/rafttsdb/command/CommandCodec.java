@@ -367,7 +367,7 @@ public final class CommandCodec {
       matchers.add(
           valid(
               "matcher " + i + ": ",
-              () -> new Matcher(MATCHER_TYPES.get(type), in.text(), in.text())));
+              () -> Matcher.stored(MATCHER_TYPES.get(type), in.text(), in.text())));
     }
     return valid("", () -> new LogCommand.Delete(matchers, minMs, maxMs));
   }

@@ -60,7 +60,7 @@ public sealed interface LogCommand {
   /** Deletes the samples in [minMs, maxMs] of the series that match all matchers (at least one). */
   record Delete(List<Matcher> matchers, long minMs, long maxMs) implements LogCommand {
     public Delete {
-      matchers = List.copyOf(matchers);
+      matchers = matchers.stream().map(Matcher::toStored).toList();
       if (matchers.isEmpty() || minMs > maxMs) {
         throw new IllegalArgumentException(
             "delete of [" + minMs + ", " + maxMs + "] with " + matchers.size() + " matchers");

@@ -61,7 +61,7 @@ public final class AdminEndpoints {
 
   private HttpReply deleteSeries(HttpRequest sent) throws ApiError, InterruptedException {
     admin.requireEnabled();
-    HttpRequest request = restricted(sent);
+    HttpRequest request = rewritten(sent);
     ReadParameters parameters = new ReadParameters(request);
     List<List<Matcher>> matcherSets = parameters.matcherSets(parser);
     if (matcherSets.isEmpty()) {
@@ -87,22 +87,24 @@ public final class AdminEndpoints {
   }
 
   /**
-   * Adds the user's label to each selector: a leader that gets the forwarded request knows nothing
-   * else about the user.
+   * Rewrites the selectors for the leader that gets the forwarded request. It knows nothing about
+   * the user, so the user's label is added. It may run an older release, so regular expressions get
+   * the form that all releases evaluate correctly.
    */
-  private HttpRequest restricted(HttpRequest request) throws ApiError {
+  private HttpRequest rewritten(HttpRequest request) throws ApiError {
     UserLabel label = request.userLabel();
     List<List<Matcher>> matcherSets = new ReadParameters(request).matcherSets(parser);
-    if (label == null || matcherSets.isEmpty()) {
-      return request;
-    }
     List<String> selectors = new ArrayList<>();
+    boolean isChanged = false;
     for (List<Matcher> matchers : matcherSets) {
-      List<Matcher> all = new ArrayList<>(matchers);
-      all.add(ShardedStorage.matcher(label));
+      List<Matcher> all = new ArrayList<>(matchers.stream().map(Matcher::toStored).toList());
+      if (label != null) {
+        all.add(ShardedStorage.matcher(label));
+      }
+      isChanged |= !all.equals(matchers);
       selectors.add(Printer.print(new VectorSelector(all, Modifiers.NONE, new Span(0, 0))));
     }
-    return request.with(ReadParameters.SELECTORS, selectors);
+    return isChanged ? request.with(ReadParameters.SELECTORS, selectors) : request;
   }
 
   /**

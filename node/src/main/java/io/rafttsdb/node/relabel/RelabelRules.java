@@ -5,6 +5,7 @@ import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.RegexLimits;
+import io.rafttsdb.storage.model.RegexSyntax;
 import io.rafttsdb.storage.model.RegexTemplate;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -193,7 +194,7 @@ public final class RelabelRules {
   private static Pattern pattern(String regex) {
     try {
       RegexLimits.check(regex);
-      return Pattern.compile("^(?s:" + regex + ")$");
+      return RegexSyntax.compileAnchored(regex);
     } catch (PatternSyntaxException e) {
       throw new IllegalArgumentException(
           "regex " + regex + " can't be read: " + e.getDescription(), e);

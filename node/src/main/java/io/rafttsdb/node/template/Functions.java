@@ -15,6 +15,7 @@ import io.rafttsdb.node.template.Values.Arguments;
 import io.rafttsdb.node.template.Values.Nil;
 import io.rafttsdb.promql.ast.DurationText;
 import io.rafttsdb.storage.model.RegexLimits;
+import io.rafttsdb.storage.model.RegexSyntax;
 import io.rafttsdb.storage.model.RegexTemplate;
 import java.net.URI;
 import java.net.URLEncoder;
@@ -229,7 +230,7 @@ final class Functions {
   private static Pattern pattern(String regex) {
     try {
       RegexLimits.check(regex);
-      return Pattern.compile(regex);
+      return RegexSyntax.compile(regex);
     } catch (PatternSyntaxException e) {
       throw new IllegalArgumentException("regex " + regex + ": " + e.getDescription(), e);
     }

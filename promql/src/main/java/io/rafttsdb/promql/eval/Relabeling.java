@@ -13,6 +13,7 @@ import io.rafttsdb.promql.eval.Series.SeriesSink;
 import io.rafttsdb.promql.value.QueryException.EvaluationError;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.RegexLimits;
+import io.rafttsdb.storage.model.RegexSyntax;
 import io.rafttsdb.storage.model.RegexTemplate;
 import io.rafttsdb.storage.model.SeriesView;
 import java.util.ArrayList;
@@ -32,7 +33,7 @@ record Relabeling(Evaluator evaluator, Call call, Grid grid) {
     Pattern pattern;
     try {
       RegexLimits.check(text(4));
-      pattern = Pattern.compile("^(?s:" + text(4) + ")$");
+      pattern = RegexSyntax.compileAnchored(text(4));
     } catch (PatternSyntaxException | IllegalArgumentException e) {
       throw new EvaluationError("invalid regular expression in label_replace(): " + text(4), e);
     }

@@ -1,6 +1,5 @@
 package io.rafttsdb.promql.parse;
 
-import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
 import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.ast.Expr.MatrixSelector;
@@ -20,6 +19,7 @@ import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.LiteralRegex;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.RegexLimits;
+import io.rafttsdb.storage.model.RegexSyntax;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -111,7 +111,7 @@ final class Selectors {
   private void checkRegex(String text, Token label) {
     try {
       if (RegexLimits.checkAlternatives(text)) {
-        var _ = Pattern.compile(text);
+        var _ = RegexSyntax.compile(text);
       }
     } catch (PatternSyntaxException e) {
       String problem = String.valueOf(e.getMessage());

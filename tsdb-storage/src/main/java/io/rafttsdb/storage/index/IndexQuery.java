@@ -3,7 +3,6 @@ package io.rafttsdb.storage.index;
 import static java.util.Objects.requireNonNull;
 
 import io.rafttsdb.storage.model.Labels;
-import io.rafttsdb.storage.model.LiteralRegex;
 import io.rafttsdb.storage.model.Matcher;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -55,11 +54,10 @@ final class IndexQuery<E extends Exception> {
 
     static Condition of(Matcher matcher) {
       Matcher.Type type = matcher.type();
-      boolean isRegex = type == Matcher.Type.REGEX || type == Matcher.Type.NOT_REGEX;
       boolean isNegative = type == Matcher.Type.NOT_EQUAL || type == Matcher.Type.NOT_REGEX;
       String text = matcher.value();
-      Set<String> literals = isRegex ? LiteralRegex.values(text) : Set.of(text);
-      String prefix = literals == null ? LiteralRegex.prefix(text) : "";
+      Set<String> literals = matcher.literals();
+      String prefix = matcher.prefix();
       Predicate<String> positive;
       if (literals != null) {
         positive = literals::contains;

@@ -317,7 +317,7 @@ public record Manifest(
   /** A delete of samples in [minMs, maxMs] that is pending on some parts; numbered from 1. */
   public record BlockDelete(long number, List<Matcher> matchers, long minMs, long maxMs) {
     public BlockDelete {
-      matchers = List.copyOf(matchers);
+      matchers = matchers.stream().map(Matcher::toStored).toList();
       if (number < 1 || minMs > maxMs) {
         throw new IllegalArgumentException(
             "delete " + number + " of [" + minMs + ", " + maxMs + "]");

@@ -174,7 +174,7 @@ public final class ManifestCodec {
     long minMs = in.getLong();
     long maxMs = in.getLong();
     List<Matcher> matchers =
-        list(in, 1, () -> new Matcher(constant(in, TYPES, "matcher type"), text(in), text(in)));
+        list(in, 1, () -> Matcher.stored(constant(in, TYPES, "matcher type"), text(in), text(in)));
     return new BlockDelete(number, matchers, minMs, maxMs);
   }
 

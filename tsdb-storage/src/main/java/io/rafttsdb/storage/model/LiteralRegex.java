@@ -5,7 +5,10 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Extracts the literal text of a regular expression, so that no pattern has to be compiled. */
+/**
+ * Extracts the literal text of a regular expression, so that no pattern has to be compiled. {@link
+ * Matcher#stored Stored deletes} depend on every answer, so none may change.
+ */
 public final class LiteralRegex {
 
   /** Limit on the characters of all expanded values; larger expressions are compiled instead. */
@@ -67,8 +70,11 @@ public final class LiteralRegex {
     return expression;
   }
 
-  /** The literal prefix of every match; empty if there is no obvious one. */
-  public static String prefix(String expression) {
+  /**
+   * The literal prefix of every match; empty if there is no obvious one. Correct only within {@link
+   * RegexSubset}.
+   */
+  static String prefix(String expression) {
     if (expression.indexOf('|') >= 0) {
       return "";
     }

@@ -28,27 +28,80 @@ public final class Matcher {
     }
   }
 
+  /** Changes no match, and makes every release compile the expression after it as a whole. */
+  private static final String WHOLE = "(?s)";
+
+  /** How the text of a regular expression is evaluated. */
+  private enum Rules {
+    /** As in Prometheus. Shortcuts are taken only within {@link RegexSubset}. */
+    QUERY,
+    /**
+     * As in release 0.1.0, which takes shortcuts for any syntax and so gets some expressions wrong.
+     * This can't be corrected: replicas of all releases must agree on what a delete in a log or a
+     * manifest removes, and on whether it is valid.
+     */
+    STORED
+  }
+
   private final Type type;
   private final String name;
   private final String value;
   private final @Nullable Set<String> literals; // all matches, if the regex is literal
   private final @Nullable RegexAlternatives alternatives; // for a regex of many alternatives
   private final @Nullable Pattern pattern; // for any other regex
+  private final boolean takesShortcuts;
 
   public Matcher(Type type, String name, String value) {
+    this(type, name, value, Rules.QUERY);
+  }
+
+  private Matcher(Type type, String name, String value, Rules rules) {
     this.type = type;
     this.name = name;
     this.value = value;
     boolean isRegex = type == Type.REGEX || type == Type.NOT_REGEX;
     this.literals = isRegex ? LiteralRegex.values(value) : null;
     boolean isCompiled = isRegex && literals == null;
+    this.takesShortcuts = !isCompiled || rules == Rules.STORED || RegexSubset.contains(value);
     try {
-      this.alternatives = isCompiled ? RegexAlternatives.of(value) : null;
-      this.pattern = isCompiled && alternatives == null ? RegexAlternatives.compile(value) : null;
+      this.alternatives = isCompiled && takesShortcuts ? RegexAlternatives.of(value) : null;
+      this.pattern =
+          isCompiled && alternatives == null
+              ? RegexAlternatives.compile(takesShortcuts ? value : RegexSyntax.translate(value))
+              : null;
     } catch (PatternSyntaxException e) {
       throw new IllegalArgumentException(
           "error parsing regexp: " + e.getDescription() + ": `" + e.getPattern() + "`", e);
     }
+  }
+
+  /** The matcher of a delete that was read from a log or a manifest. */
+  public static Matcher stored(Type type, String name, String value) {
+    return new Matcher(type, name, value, Rules.STORED);
+  }
+
+  /**
+   * A matcher for the same values whose text can go into a log or a manifest: {@link #stored} and
+   * older releases evaluate that text correctly.
+   */
+  public Matcher toStored() {
+    if (takesShortcuts) {
+      return this; // either stored already, or evaluated alike under both rules
+    }
+    String translated = RegexSyntax.translate(value);
+    return stored(type, name, translated.startsWith(WHOLE) ? translated : WHOLE + translated);
+  }
+
+  /** All values that the text matches, ignoring negation; null if they can't be listed. */
+  public @Nullable Set<String> literals() {
+    return type == Type.EQUAL || type == Type.NOT_EQUAL ? Set.of(value) : literals;
+  }
+
+  /** What all values that a regular expression matches begin with; may be empty. */
+  public String prefix() {
+    return takesShortcuts && (pattern != null || alternatives != null)
+        ? LiteralRegex.prefix(value)
+        : "";
   }
 
   public Type type() {

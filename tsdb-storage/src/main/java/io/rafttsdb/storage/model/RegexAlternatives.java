@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  * Matches a regex of many alternatives, such as {@code web1.*|web2.*|...}. Each alternative is
  * compiled separately and tried only on values that contain its rarest literal substring. The cost
  * of a match thus depends on the value's length, not on the number of alternatives.
+ *
+ * <p>Correct only within {@link RegexSubset}. {@link Matcher#stored Stored deletes} depend on the
+ * answers for other expressions too, so even the wrong ones must not change.
  */
 final class RegexAlternatives {
 

@@ -102,7 +102,10 @@ public final class RegexLimits {
    * false if they are compiled separately.
    */
   public static boolean checkAlternatives(String expression) {
-    List<String> alternatives = RegexAlternatives.split(expression);
+    List<String> alternatives =
+        RegexSubset.contains(expression)
+            ? RegexAlternatives.split(expression)
+            : List.of(expression);
     long length = 0;
     for (String alternative : alternatives) {
       if (alternatives.size() > 1 && RegexAlternatives.hasOnlyDots(alternative)) {
@@ -221,7 +224,9 @@ public final class RegexLimits {
     if (expression.startsWith("\\Q", at)) {
       int end = expression.indexOf("\\E", at);
       int next = end < 0 ? expression.length() : end + 2;
-      group.add(next - at, 0);
+      if (end != at + 2) { // after an empty quote, an operator repeats what precedes it
+        group.add(next - at, 0);
+      }
       at = next;
       return;
     }
@@ -232,6 +237,9 @@ public final class RegexLimits {
       default -> group.add(1, 0);
     }
     at += 2;
+    if (escaped == 'x' && expression.startsWith("{", at)) {
+      at++; // a character's code follows, not a repeat count
+    }
   }
 
   /** Skips to the end of the class: the first closing bracket that is not its first character. */

@@ -64,16 +64,18 @@ public final class RegexTemplate {
   }
 
   private static String group(String name, Matcher match, Pattern pattern) {
-    int number = -1;
     if (name.length() <= GROUP_DIGITS_MAX && name.chars().allMatch(c -> c >= '0' && c <= '9')) {
-      number = Integer.parseInt(name);
-    } else if (pattern.namedGroups().containsKey(name)) {
-      number = pattern.namedGroups().get(name);
+      int number = Integer.parseInt(name);
+      String value = number > match.groupCount() ? null : match.group(number);
+      return value == null ? "" : value;
     }
-    if (number < 0 || number > match.groupCount()) {
-      return "";
+    // Of several groups with this name, the first that took part in the match counts.
+    for (int earlier = 0; ; earlier++) {
+      Integer number = pattern.namedGroups().get(RegexSyntax.groupName(name, earlier));
+      String value = number == null ? "" : match.group(number);
+      if (value != null) {
+        return value;
+      }
     }
-    String value = match.group(number);
-    return value == null ? "" : value;
   }
 }

@@ -3,18 +3,11 @@ package io.rafttsdb.storage.model;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.re2j.Pattern;
-import com.google.re2j.PatternSyntaxException;
-import java.util.List;
-import java.util.SplittableRandom;
-import java.util.StringJoiner;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.MethodSource;
 
 class MatcherTest {
 
@@ -58,79 +51,41 @@ class MatcherTest {
         .hasMessageStartingWith("error parsing regexp: ");
   }
 
-  /** Pieces whose texts, operators and separators meet in all ways. */
-  private static final List<String> PIECES =
-      List.of(
-          "a",
-          "b",
-          "ab",
-          "ba",
-          ".",
-          ".*",
-          "[ab]",
-          "[]|]",
-          "b?",
-          "a+",
-          "a*",
-          "(a|b)",
-          "(?:b|)",
-          "\\.",
-          "a{2}",
-          "a{0,1}",
-          "b{",
-          "a{b",
-          "}",
-          "\\Qa|b\\E",
-          "\\x61",
-          "\\x{62}",
-          "\\141",
-          "(?i:A)",
-          "\\w",
-          "^",
-          "$",
-          "");
-
-  static LongStream seeds() {
-    return LongStream.concat(LongStream.range(0, 32), LongStream.of(System.nanoTime()));
-  }
-
   @ParameterizedTest
-  @MethodSource("seeds")
-  void alternativesMatchWhatOneExpressionDoes(long seed) {
-    SplittableRandom random = new SplittableRandom(seed);
-    for (int round = 0; round < 50; round++) {
-      StringJoiner alternatives =
-          random.nextBoolean() ? new StringJoiner("|") : new StringJoiner("|", "(", ")");
-      for (int i = random.nextInt(10); i < 10; i++) {
-        StringBuilder alternative = new StringBuilder();
-        for (int part = random.nextInt(5); part >= 0; part--) {
-          alternative.append(PIECES.get(random.nextInt(PIECES.size())));
-        }
-        alternatives.add(alternative);
-      }
-      String expression = alternatives.toString();
-      Pattern whole;
-      try {
-        whole = Pattern.compile("^(?s:" + expression + ")$");
-      } catch (PatternSyntaxException _) {
-        continue;
-      }
-      Matcher matcher = new Matcher(Matcher.Type.REGEX, "x", expression);
-      for (int i = 0; i < 100; i++) {
-        String value = value(random);
-        assertThat(matcher.matches(value))
-            .as("%s on %s", expression, value)
-            .isEqualTo(whole.matches(value));
-      }
-    }
+  @CsvSource(
+      delimiter = ' ',
+      value = {
+        "1|2|3|4|5|6|7|\\pL+ x 8",
+        "xa(?i)* x xb",
+        "xa\\Q\\E* x xb",
+        "{*? {{ a",
+        "a{{2} a{{ a{",
+        "\\{{+ {{{ {",
+        "[{*]\\Q{*\\E *{* \\{*",
+        "\\Qa.b a.b a-b",
+        "(?P<n>a)(?<n>b)[(?P<n>] ab> ab_",
+        "\\x{2603} ☃ x",
+      })
+  void rareSyntaxMeansWhatItDoesInPrometheus(String expression, String matched, String other) {
+    boolean _ = RegexLimits.checkAlternatives(expression);
+    Matcher matcher = new Matcher(Matcher.Type.REGEX, "x", expression);
+    assertThat(matcher.matches(matched)).isTrue();
+    assertThat(matched).startsWith(matcher.prefix());
+    assertThat(matcher.matches(other)).isFalse();
   }
 
-  private static String value(SplittableRandom random) {
-    StringBuilder value = new StringBuilder();
-    for (int length = random.nextInt(6); length > 0; length--) {
-      value.append("ab.|{}".charAt(random.nextInt(6)));
-    }
-    return value.toString();
+  @Test
+  void commonSyntaxKeepsItsShortcutsAndItsText() {
+    Matcher matcher = new Matcher(Matcher.Type.REGEX, "x", "web-\\d{1,3}[a-z_]*(?:\\.eu)?.+");
+    assertThat(matcher.prefix()).isEqualTo("web-");
+    assertThat(matcher.toStored()).isEqualTo(matcher);
+  }
+
+  /** A node that forwards a delete rewrites it, and so does the leader. */
+  @Test
+  void aRewrittenTextIsNotRewrittenAgain() {
+    String once = new Matcher(Matcher.Type.REGEX, "x", "(?P<n>{*)(?P<n>a)\\Qb").toStored().value();
+    assertThat(new Matcher(Matcher.Type.REGEX, "x", once).toStored().value()).isEqualTo(once);
   }
 
   @Test

@@ -1,0 +1,107 @@
+package io.rafttsdb.storage.model;
+
+import com.google.re2j.Pattern;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.regex.Matcher;
+
+/**
+ * Compiles regular expressions as users write them for Prometheus. Go accepts three things that
+ * RE2/J refuses, so they are spelled differently first: a repeated literal brace, a {@code \Q}
+ * without its {@code \E}, and several groups of one name.
+ */
+public final class RegexSyntax {
+
+  private static final java.util.regex.Pattern NAMED_GROUP =
+      java.util.regex.Pattern.compile("\\(\\?P?<(\\w+)>");
+
+  private final String expression;
+  private final StringBuilder translated = new StringBuilder();
+  private final Map<String, Integer> groupCounts = new HashMap<>();
+  private int at;
+
+  private RegexSyntax(String expression) {
+    this.expression = expression;
+  }
+
+  /** A pattern that may match anywhere in a text. Check {@link RegexLimits} first. */
+  public static Pattern compile(String expression) {
+    return Pattern.compile(translate(expression));
+  }
+
+  /** A pattern for whole values, whose dot matches a newline. Check {@link RegexLimits} first. */
+  public static Pattern compileAnchored(String expression) {
+    return RegexAlternatives.compile(translate(expression));
+  }
+
+  /** The same expression in the syntax of RE2/J. */
+  static String translate(String expression) {
+    return new RegexSyntax(expression).translate();
+  }
+
+  /** The name in a compiled pattern of a group that follows {@code earlier} groups of its name. */
+  static String groupName(String name, int earlier) {
+    return earlier == 0 ? name : name + "__repeated_" + earlier;
+  }
+
+  private String translate() {
+    while (at < expression.length()) {
+      switch (expression.charAt(at)) {
+        case '\\' -> escape();
+        case '[' -> characterClass();
+        case '(' -> group();
+        case '{' -> brace();
+        default -> copyTo(at + 1);
+      }
+    }
+    return translated.toString();
+  }
+
+  private void escape() {
+    if (!expression.startsWith("\\Q", at)) {
+      copyTo(at + 2);
+      return;
+    }
+    int end = expression.indexOf("\\E", at);
+    copyTo(end < 0 ? expression.length() : end + 2);
+    if (end < 0) {
+      translated.append("\\E"); // otherwise the anchor that follows would be quoted too
+    }
+  }
+
+  /** A class ends at the first closing bracket that is not its first character. */
+  private void characterClass() {
+    int first = at + (expression.startsWith("[^", at) ? 2 : 1);
+    int end = first;
+    while (end < expression.length() && (end == first || expression.charAt(end) != ']')) {
+      int named = expression.startsWith("[:", end) ? expression.indexOf(":]", end + 2) : -1;
+      end = named >= 0 ? named + 2 : end + (expression.charAt(end) == '\\' ? 2 : 1);
+    }
+    copyTo(end + 1);
+  }
+
+  private void group() {
+    Matcher named = NAMED_GROUP.matcher(expression).region(at, expression.length());
+    if (!named.lookingAt()) {
+      copyTo(at + 1);
+      return;
+    }
+    String name = named.group(1);
+    copyTo(named.start(1));
+    translated.append(groupName(name, groupCounts.merge(name, 1, Integer::sum) - 1));
+    at = named.end(1);
+  }
+
+  /** RE2/J takes even a literal brace for a repetition operator, which no other may follow. */
+  private void brace() {
+    if (at + 1 < expression.length() && "*+?{".indexOf(expression.charAt(at + 1)) >= 0) {
+      translated.append('\\');
+    }
+    copyTo(at + 1);
+  }
+
+  private void copyTo(int end) {
+    translated.append(expression, at, Math.min(end, expression.length()));
+    at = end;
+  }
+}
