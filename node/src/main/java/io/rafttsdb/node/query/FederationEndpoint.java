@@ -70,6 +70,9 @@ record FederationEndpoint(PromQl engine, Reads reads, Duration lookback, Instant
       Reads.Read read, List<Selection> selections, boolean isAnyNameRead) {
     try (ShardedStorage.Querier captured = read.querier()) {
       List<Newest> samples = newest(captured.select(selections), read.memory());
+      if (!isAnyNameRead) {
+        removeRepeats(samples, read.memory());
+      }
       HttpReply reply =
           HttpReply.streamed(
               200,
@@ -121,12 +124,43 @@ record FederationEndpoint(PromQl engine, Reads reads, Duration lookback, Instant
   }
 
   /**
+   * Of series that become equal when their names are escaped, keeps the one that needs no escaping,
+   * or else the first. The choice ignores their samples, so that it is the same at every scrape.
+   */
+  private static void removeRepeats(List<Newest> samples, MemoryPool.Share share) {
+    Set<Labels> listed = new HashSet<>();
+    samples.forEach(sample -> listed.add(sample.labels));
+    samples.removeIf(sample -> {
+      if (hasPlainNames(sample.labels)) {
+        return false;
+      }
+      share.add(SAMPLE_BYTES + sample.labels.canonical().length);
+      return !listed.add(ExpositionText.escaped(sample.labels));
+    });
+  }
+
+  private static boolean hasPlainNames(Labels labels) {
+    boolean[] isPlain = {Quoting.isPlainMetricName(labels.metricName())};
+    labels.forEach((name, _) -> isPlain[0] &= Quoting.isPlainLabelName(name));
+    return isPlain[0];
+  }
+
+  /**
    * Writes timestamped samples in Prometheus's text format 0.0.4. Names that the scraper can't read
    * get underscores, which can make different names equal.
    */
   private record ExpositionText(OutputStream out, boolean isAnyNameRead) {
 
     static final String CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8; escaping=";
+
+    /** The series that a scraper reads if names are escaped. */
+    static Labels escaped(Labels stored) {
+      ExpositionText text = new ExpositionText(OutputStream.nullOutputStream(), false);
+      Labels.Builder escaped = new Labels.Builder();
+      text.labels(stored).forEach(escaped::set);
+      String name = text.escaped(stored.metricName(), Quoting::isPlainMetricName);
+      return escaped.set(Labels.METRIC_NAME, name).build();
+    }
 
     /** Metrics whose names become equal are one family, since a name may have only one TYPE. */
     void write(List<Newest> samples) throws IOException {

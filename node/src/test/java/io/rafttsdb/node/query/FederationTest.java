@@ -130,6 +130,26 @@ class FederationTest {
   }
 
   @Test
+  void seriesThatGetTheSameNamesAreListedOnce() throws Exception {
+    server.store(Labels.of("__name__", "a.b"), 1);
+    server.store(Labels.of("__name__", "a_b"), 2);
+    server.store(Labels.of("__name__", "a-b", "x.y", "1", "xZ", "2"), 3);
+    server.store(Labels.of("__name__", "a.b", "xZ", "2", "x_y", "1"), 4);
+    String all = "match%5B%5D=%7B__name__=~%22a.b%22%7D";
+
+    assertThat(federate(all, "*/*").body())
+        .isEqualTo(
+            """
+            # TYPE a_b untyped
+            a_b{x_y="1",xZ="2",instance=""} 3 1700000000000
+            a_b{instance=""} 2 1700000000000
+            """);
+    assertThat(federate(all, "*/*;escaping=allow-utf-8").body().lines())
+        .filteredOn(line -> !line.startsWith("#"))
+        .hasSize(4);
+  }
+
+  @Test
   void onlyWhatIsNotOlderThanFiveMinutes() throws Exception {
     double[] old = new double[25];
     old[3] = 3; // 315 s ago
