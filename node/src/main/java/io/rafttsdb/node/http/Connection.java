@@ -220,6 +220,12 @@ final class Connection extends ChannelInboundHandlerAdapter {
           ? new Refusal(503, refusal.reason())
           : refusal;
     }
+    if (server.access != null && !isNode) {
+      if (PeerFilter.isOnlyForNodes(path(request))) {
+        return new Refusal(403, "this path is only for nodes: it needs a node's certificate");
+      }
+      PeerFilter.removeNodeHeaders(request.headers());
+    }
     PeerFilter filter = server.node.filter();
     String stranger = filter == null ? null : filter.refusal(path(request), request.headers());
     if (stranger != null) {

@@ -23,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Older members send neither header, so both are optional before cluster version 2. From then on
  * a request that names no node counts as a user's, and routes meant only for nodes refuse it. Users
  * see {@link #FROM} too; it reveals no more than a read token.
+ *
+ * <p>With TLS, only a certificate shows that a request comes from a node. The headers of nodes are
+ * {@linkplain #removeNodeHeaders removed} from all other requests, so handlers can trust them.
  */
 public final class PeerFilter {
 
@@ -35,10 +38,13 @@ public final class PeerFilter {
   private static final List<String> MARKS =
       List.of("X-Raft-Tsdb-Forwarded-Ms-Left", "X-Raft-Tsdb-Hops");
 
+  /** The shard that a forwarded write is for. */
+  private static final String SHARD = "X-Raft-Tsdb-Shard";
+
   /**
-   * So do these paths, which change state and are used only by nodes. Not among them: {@code
-   * freeze}, which {@code raft-tsdb verify} asks for too, and {@code transaction}, which is newer
-   * than {@link #TO}.
+   * These paths identify them too. They change state and are used only by nodes. Not among them:
+   * {@code freeze}, which {@code raft-tsdb verify} asks for too, and {@code transaction}, which is
+   * newer than {@link #TO}.
    */
   private static final Set<String> COMMANDS =
       Set.of(
@@ -87,7 +93,17 @@ public final class PeerFilter {
   }
 
   private static boolean isOfNode(String path, HttpHeaders headers) {
-    return COMMANDS.contains(path) || isOfNode(headers);
+    return isOnlyForNodes(path) || isOfNode(headers);
+  }
+
+  static boolean isOnlyForNodes(String path) {
+    return COMMANDS.contains(path);
+  }
+
+  /** Makes a request that claims to come from a node an ordinary request of a user. */
+  static void removeNodeHeaders(HttpHeaders headers) {
+    headers.remove(TO).remove(SHARD);
+    MARKS.forEach(headers::remove);
   }
 
   /** Whether the headers claim that a node sent the request. Without TLS the claim is trusted. */

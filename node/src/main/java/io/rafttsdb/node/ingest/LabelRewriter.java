@@ -2,6 +2,8 @@ package io.rafttsdb.node.ingest;
 
 import io.rafttsdb.node.http.ServerSecurity.UserLabel;
 import io.rafttsdb.node.ingest.Refusals.BadItem;
+import io.rafttsdb.node.ingest.Refusals.ExemplarsAndMetadata;
+import io.rafttsdb.node.ingest.WriteReply.Written;
 import io.rafttsdb.node.relabel.RelabelRules;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.wire.ProtoReader;
@@ -19,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  * Applies the cluster's relabeling rules to a request's series and sets the sending user's enforced
  * label. Runs once, before anything depends on the labels. Results are cached, because senders
  * repeat the same series.
+ *
+ * <p>A series whose labels can't be parsed is refused here and never passed on: later steps remove
+ * the replica label first, and might accept the rest without the user's label.
  *
  * <p>Thread-safe.
  */
@@ -45,15 +50,25 @@ final class LabelRewriter {
   @SuppressWarnings("ArrayRecordComponent") // compared by content where it matters
   private record Rewritten(byte[] from, byte @Nullable [] to) {}
 
-  /** A request whose labels were changed. */
+  /**
+   * A request whose labels were changed.
+   *
+   * @param dropped what the rules dropped
+   * @param refusals the series that were left out because of invalid labels
+   */
   @SuppressWarnings("ArrayRecordComponent") // handed through, never compared
-  record Request(byte[] message, WriteReply.Written dropped) {}
+  record Request(byte[] message, Written dropped, Refusals refusals) {}
 
   /** The user's label is set after the rules, so that no rule can change it. */
   LabelRewriter(String text, @Nullable UserLabel user, AtomicLong allBytes) {
     this.rules = RelabelRules.parse(text);
     this.user = user;
     this.allBytes = allBytes;
+  }
+
+  /** Whether this is the name of the user's enforced label. */
+  boolean enforces(String name) {
+    return user != null && user.name().equals(name);
   }
 
   /** Clears the cache. */
@@ -71,8 +86,8 @@ final class LabelRewriter {
     ProtoWriter out = new ProtoWriter(MessageSink.MESSAGE_BYTES_MAX);
     ProtoReader request = new ProtoReader(message, 0, length);
     ProtoReader fields = new ProtoReader();
-    long floats = 0;
-    long histograms = 0;
+    Written dropped = Written.NOTHING;
+    Refusals refusals = new Refusals();
     while (request.hasMore()) {
       int start = request.position();
       int tag = request.tag();
@@ -84,43 +99,61 @@ final class LabelRewriter {
       int end = request.lengthDelimitedEnd();
       int labels = request.position();
       int labelsEnd = RawLabels.end(fields, message, labels, end);
-      byte[] changed = changed(message, labels, labelsEnd);
-      if (changed != null) {
-        out.varint(WriteMessage.SERIES, (long) changed.length + end - labelsEnd);
-        out.raw(changed, 0, changed.length);
-        out.raw(message, labelsEnd, end);
-      } else {
-        fields.reset(message, labelsEnd, end);
-        while (fields.hasMore()) {
-          int item = fields.tag();
-          floats += item == SeriesMessage.SAMPLE ? 1 : 0;
-          histograms += item == SeriesMessage.HISTOGRAM ? 1 : 0;
-          fields.skip(item);
+      fields.reset(message, labelsEnd, end);
+      try {
+        byte[] changed = changed(message, labels, labelsEnd);
+        if (changed != null) {
+          out.varint(WriteMessage.SERIES, (long) changed.length + end - labelsEnd);
+          out.raw(changed, 0, changed.length);
+          out.raw(message, labelsEnd, end);
+        } else {
+          Written items = count(fields);
+          dropped = dropped.plus(new Written(items.samples(), items.histograms(), 0));
+        }
+      } catch (BadItem e) {
+        Written items = count(fields);
+        if (items.samples() + items.histograms() > 0 && !refusals.isFull()) {
+          refusals.addBadSeries(
+              e.getMessage() + ": series=" + RawLabels.text(message, labels, labelsEnd));
+        }
+        refusals.addMore(items.samples() + items.histograms());
+        for (long i = 0; i < items.exemplars(); i++) {
+          refusals.attachments().addExemplar(ExemplarsAndMetadata.Reason.SERIES);
         }
       }
       request.moveTo(end);
     }
-    return new Request(out.copy(), new WriteReply.Written(floats, histograms, 0));
+    return new Request(out.copy(), dropped, refusals);
   }
 
-  private byte @Nullable [] changed(byte[] message, int start, int end) throws MalformedMessage {
+  /** Counts what follows the labels of a series. */
+  private static Written count(ProtoReader fields) throws MalformedMessage {
+    long floats = 0;
+    long histograms = 0;
+    long exemplars = 0;
+    while (fields.hasMore()) {
+      int tag = fields.tag();
+      floats += tag == SeriesMessage.SAMPLE ? 1 : 0;
+      histograms += tag == SeriesMessage.HISTOGRAM ? 1 : 0;
+      exemplars += tag == SeriesMessage.EXEMPLAR ? 1 : 0;
+      fields.skip(tag);
+    }
+    return new Written(floats, histograms, exemplars);
+  }
+
+  private byte @Nullable [] changed(byte[] message, int start, int end)
+      throws MalformedMessage, BadItem {
     long hash = RawLabels.hash(message, start, end);
     Rewritten known = kept.get(hash);
     if (known != null && Arrays.equals(known.from, 0, known.from.length, message, start, end)) {
       return known.to;
     }
     byte[] from = Arrays.copyOfRange(message, start, end);
-    byte[] to;
-    try {
-      Labels labels = rules.apply(RawLabels.parse(message, start, end));
-      if (labels != null && user != null) {
-        labels = labels.toBuilder().set(user.name(), user.value()).build();
-      }
-      to = labels == null ? null : bytes(labels);
-    } catch (BadItem e) {
-      // The decoder reports the error and refuses the series.
-      return from;
+    Labels labels = rules.apply(RawLabels.parse(message, start, end));
+    if (labels != null && user != null) {
+      labels = labels.toBuilder().set(user.name(), user.value()).build();
     }
+    byte[] to = labels == null ? null : bytes(labels);
     long bytes = ENTRY_BYTES + from.length + (to == null ? 0 : to.length);
     ownBytes.addAndGet(bytes);
     if (allBytes.addAndGet(bytes) > KEPT_BYTES_MAX) {

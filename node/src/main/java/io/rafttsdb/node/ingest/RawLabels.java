@@ -57,6 +57,7 @@ final class RawLabels {
       throws MalformedMessage {
     int at = start;
     int aside = -1;
+    int named = 0;
     while (at < end && message[at] == SeriesMessage.LABEL) {
       int run = runLength(message, at + 1, end);
       if (run < 0) {
@@ -67,6 +68,7 @@ final class RawLabels {
       }
       if (name.length > 0 && isNamed(message, at, at + 1 + run, name)) {
         aside = at;
+        named++;
       }
       at += 1 + run;
     }
@@ -79,7 +81,7 @@ final class RawLabels {
       }
       fields.skip(tag);
     }
-    return aside < 0 ? at : moveAside(message, aside, at);
+    return named == 1 ? moveAside(message, aside, at) : at;
   }
 
   /** Skips samples quickly: most series have nothing else after their labels. */
@@ -120,22 +122,26 @@ final class RawLabels {
   /**
    * Moves the named label after the others and gives it a tag that only nodes know. Later code sees
    * the series without it, while a log entry or another node can still tell the sender. Does
-   * nothing if the label is absent or already set aside.
+   * nothing if the label is absent or already set aside, or if it is repeated, which the parser
+   * then refuses.
    *
    * @return where the other labels end
    */
   private static int setAside(byte[] message, int start, int labelsEnd, byte[] name) {
+    int aside = -1;
+    int named = 0;
     for (int at = start; at < labelsEnd && name.length > 0; ) {
       int run = runLength(message, at + 1, labelsEnd);
-      if (run < 0) {
-        return labelsEnd; // the parser reports the error
+      if (run < 0 || message[at] != SeriesMessage.LABEL) {
+        return labelsEnd; // a padded length or tag, which only the parser reads
       }
       if (isNamed(message, at, at + 1 + run, name)) {
-        return moveAside(message, at, labelsEnd);
+        aside = at;
+        named++;
       }
       at += 1 + run;
     }
-    return labelsEnd;
+    return named == 1 ? moveAside(message, aside, labelsEnd) : labelsEnd;
   }
 
   /** Whether the label at this offset has the name, which must be shorter than 128 bytes. */

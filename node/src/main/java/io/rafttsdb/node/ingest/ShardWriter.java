@@ -23,6 +23,7 @@ import io.rafttsdb.raft.ReplicaFailure.NotLeader;
 import io.rafttsdb.raft.ReplicaFailure.TooLarge;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.model.AppendResult;
+import io.rafttsdb.storage.model.IngestSettings;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
@@ -237,10 +238,16 @@ public final class ShardWriter {
     if (shards.isEmpty()) {
       return WriteReply.unavailable(notReady());
     }
+    Settings settings = shards.getFirst().storage().settings();
+    if (labels != null && settings != null && labels.enforces(settings.ingest().replicaLabel())) {
+      return WriteReply.unavailable(
+          ("the setting " + IngestSettings.REPLICA_LABEL + " names the label that this user is")
+              + " restricted to, so it would be removed from every series; change one of the two");
+    }
     List<Part> parts;
+    Refusals refusals = new Refusals();
     Written dropped = Written.NOTHING; // samples that the rules drop count as written
     try {
-      Settings settings = shards.getFirst().storage().settings();
       RequestDecoder decoder = take(decoders, deadlineNanos);
       try {
         RequestBody relabelled = body;
@@ -248,6 +255,7 @@ public final class ShardWriter {
           LabelRewriter.Request request = decoder.rewrite(body, labels);
           relabelled = RequestBody.plain(request.message());
           dropped = request.dropped();
+          refusals = request.refusals();
         }
         parts = decoder.split(relabelled, shards.size(), settings);
       } finally {
@@ -259,8 +267,12 @@ public final class ShardWriter {
       return WriteReply.unavailable(e);
     }
     taken.accept(parts.stream().mapToLong(part -> part.message().length).sum());
-    return (parts.isEmpty() ? WriteReply.done() : write(parts, shards, deadlineNanos))
-        .plus(dropped);
+    refusals.attachments().count(instruments);
+    WriteReply reply =
+        (parts.isEmpty() ? WriteReply.done() : write(parts, shards, deadlineNanos)).plus(dropped);
+    return refusals.isEmpty()
+        ? reply
+        : WriteReply.joined(shards.getFirst().clusterId(), List.of(WriteReply.of(refusals), reply));
   }
 
   /** The rewriter for a user's writes; null if the labels stay as they are. */

@@ -115,7 +115,8 @@ public final class WriteEndpoint {
       checkEncoding(request.header("content-encoding"));
       UserLabel user = request.userLabel();
       String left = request.header(LeaderForwarder.LEFT_HEADER);
-      if (left != null && user == null) { // a user with an enforced label is never a node
+      // With TLS, PeerFilter has removed this header unless the sender has a node's certificate.
+      if (left != null && user == null) {
         long leftMs = Math.clamp(number(left), 0, DEADLINE.toMillis());
         long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(leftMs);
         String shard = request.header(LeaderForwarder.SHARD_HEADER);

@@ -1,10 +1,12 @@
 package io.rafttsdb.node.ingest;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.node.ingest.Refusals.BadItem;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.wire.ProtoReader;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -88,6 +90,19 @@ final class RawLabelsTest {
       } catch (MalformedMessage | BadItem e) {
         assertThat(e).hasMessageMatching("(?s).+");
       }
+    }
+  }
+
+  @Test
+  void aRepeatedReplicaLabelStaysForTheParserToRefuse() throws Exception {
+    byte[] name = "__replica__".getBytes(UTF_8);
+    byte[] labels = RawRequest.labels("__name__", "m", "__replica__", "a", "__replica__", "b");
+    byte[] afterSample =
+        new RawRequest().field(RawRequest.SAMPLE, RawRequest.sample(1, 1)).raw(labels).bytes();
+    for (byte[] series : List.of(labels.clone(), afterSample)) {
+      assertThat(RawLabels.end(new ProtoReader(), series, 0, series.length, name))
+          .isEqualTo(labels.length);
+      assertThat(series).startsWith(labels);
     }
   }
 

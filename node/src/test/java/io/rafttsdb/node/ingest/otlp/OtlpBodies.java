@@ -1,11 +1,23 @@
 package io.rafttsdb.node.ingest.otlp;
 
 import io.rafttsdb.node.ingest.RawRequest;
+import java.util.List;
 
 /** Whole OTLP requests. */
 public final class OtlpBodies {
 
   private OtlpBodies() {}
+
+  /** A gauge with a point for each set of attributes, given as keys and texts in turn. */
+  public static byte[] gauges(String name, List<String[]> attributes, long timestampMs) {
+    RawRequest[] points =
+        attributes.stream()
+            .map(each -> OtlpRequest.number(timestampMs, 1, each))
+            .toArray(RawRequest[]::new);
+    return OtlpRequest.of(
+        OtlpRequest.resource("service.name", "shop", "tenant", "y"),
+        OtlpRequest.gauge(name, "", points));
+  }
 
   /** Counters of one name and value that differ in the label n, of the service shop on h1. */
   public static byte[] counters(String name, int count, long timestampMs, double value) {
