@@ -174,6 +174,12 @@ groups:
         annotations:
           summary: No majority of the replicas has the same state
           description: No block is added or dropped until they agree. Back up each node, check memory and disks, and replace the faulty nodes.
+      - alert: RaftTsdbReplayDiffers
+        expr: raft_tsdb_state_replay_differs == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} got other results when it replayed its log"
+          description: It has no peer to repair itself from, and samples written shortly before its restart may be missing. Copy its data directory and report a bug.
       - alert: RaftTsdbStateUnchecked
         expr: increase(raft_tsdb_state_checks_agreed_total[2h]) == 0 and on (instance) raft_tsdb_ready == 1 and increase(raft_tsdb_samples_stored_total[2h]) > 0
         labels: { severity: warning }

@@ -159,6 +159,10 @@ final class MembersCommand implements Callable<Integer> {
     }
 
     private static String ready(Map<String, String> status) {
+      String warning = status.getOrDefault("warning", "");
+      if (!warning.isEmpty()) {
+        return "ready; " + warning;
+      }
       String filledBy = status.getOrDefault("headFilledBy", "");
       return filledBy.isEmpty() ? "ready" : "ready; the Head is large: " + filledBy;
     }

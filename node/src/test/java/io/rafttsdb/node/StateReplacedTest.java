@@ -27,8 +27,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Three nodes over HTTP, one of which has a sample that the log does not have: it is found, gets
- * the others' state, and starts anew by itself. Takes a minute, with {@code
- * -Drafttsdb.longer=true}; ConsistencyCheckTest shows what the replicas do.
+ * the others' state, and starts anew by itself. Runs with {@code -Drafttsdb.longer=true};
+ * DecisionCheckTest shows what the replicas do.
  */
 final class StateReplacedTest {
 
@@ -70,8 +70,7 @@ final class StateReplacedTest {
     Awaitility.await("found").atMost(PATIENCE).until(() -> status(wrong, ShardReplica::isDiverged));
     Awaitility.await("another replica, in the state of the others")
         .atMost(PATIENCE)
-        .until(() ->
-            status(wrong, r -> r.storage() != tsdb && r.status().ready() && r.agreedIndex() > 0));
+        .until(() -> status(wrong, r -> r.storage() != tsdb && r.status().ready()));
     assertThat(wrong.replica().orElseThrow().storage().refOf(Labels.of("__name__", "only_here")))
         .isEqualTo(SampleBatch.NO_REF);
   }

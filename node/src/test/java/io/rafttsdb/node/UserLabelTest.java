@@ -132,6 +132,7 @@ final class UserLabelTest {
           "/api/v1/cluster/bootstrap/prepare",
           "/api/v1/cluster/bootstrap/starts",
           "/api/v1/cluster/check",
+          "/api/v1/cluster/digest",
           "/api/v1/cluster/freeze",
           "/api/v1/cluster/ha",
           "/api/v1/cluster/leader",

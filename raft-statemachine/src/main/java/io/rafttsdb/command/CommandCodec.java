@@ -27,7 +27,7 @@ import java.util.function.Consumer;
  */
 public final class CommandCodec {
 
-  /** First byte of every entry. */
+  /** First byte of every command; a {@link Stamp} may precede it. */
   public static final int FORMAT_VERSION = 1;
 
   private static final int KIND_APPEND = 1;
@@ -183,7 +183,7 @@ public final class CommandCodec {
 
   /** Upper bound on the length of an entry whose requests add {@code joinedBytes}. */
   public static int entryBytesMax(int joinedBytes) {
-    return APPEND_HEADER_BYTES_MAX + joinedBytes;
+    return Stamp.BYTES_MAX + APPEND_HEADER_BYTES_MAX + joinedBytes;
   }
 
   /** Builds the entry of a {@link LogCommand.Append} from separately encoded requests. */
@@ -216,8 +216,12 @@ public final class CommandCodec {
     ByteReader in = new ByteReader(entry);
     try {
       int version = in.u8();
+      if (version == Stamp.FORMAT_VERSION) {
+        Stamp _ = Stamp.read(in);
+        version = in.u8();
+      }
       if (version != FORMAT_VERSION) {
-        throw new UnknownFormat("format version", version, "version " + FORMAT_VERSION);
+        throw new UnknownFormat("format version", version, "versions 1 and 2");
       }
       int kind = in.u8();
       LogCommand command =

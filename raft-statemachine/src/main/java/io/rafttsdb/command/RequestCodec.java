@@ -40,8 +40,11 @@ final class RequestCodec {
   /** Since {@link io.rafttsdb.storage.model.ClusterVersions#REPLICAS}. */
   private static final int SENDERS = 10;
 
+  /** Since {@link io.rafttsdb.storage.model.ClusterVersions#DIGESTS}. */
+  private static final int LABELS_CHECKSUM = 11;
+
   /** Ids from here to {@link #RESERVED_LAST} are reserved for later releases. */
-  private static final int RESERVED_FIRST = 11;
+  private static final int RESERVED_FIRST = 12;
 
   private static final int RESERVED_LAST = 31;
 
@@ -80,6 +83,11 @@ final class RequestCodec {
     }
     if (batch.hasSenders()) {
       encodeSenders(batch, out);
+    }
+    if (batch.labelsChecksum() != SampleBatch.NO_CHECKSUM) {
+      out.u8(LABELS_CHECKSUM);
+      out.uvarint(Long.BYTES);
+      out.fixed64(batch.labelsChecksum());
     }
     return out.toBytes();
   }
@@ -238,17 +246,24 @@ final class RequestCodec {
         sampleCount == 0 ? new long[0] : SectionCodec.timestamps(sections[TIMESTAMPS], sampleCount);
     long[] valueBits = values.fixed64s(floatCount);
     values.expectEnd("the values");
-    return new SampleBatch(
-        refs,
-        definitions,
-        sampleEnds,
-        timestampsMs,
-        histograms.spread(valueBits),
-        histograms.column(sampleCount),
-        decodeStarts(sections[STARTS], sampleCount),
-        SectionCodec.exemplars(sections[EXEMPLARS], refs.length),
-        SectionCodec.metadata(sections[METADATA]),
-        decodeSenders(sections[SENDERS], refs.length));
+    SampleBatch batch =
+        new SampleBatch(
+            refs,
+            definitions,
+            sampleEnds,
+            timestampsMs,
+            histograms.spread(valueBits),
+            histograms.column(sampleCount),
+            decodeStarts(sections[STARTS], sampleCount),
+            SectionCodec.exemplars(sections[EXEMPLARS], refs.length),
+            SectionCodec.metadata(sections[METADATA]),
+            decodeSenders(sections[SENDERS], refs.length));
+    ByteReader checksum = sections[LABELS_CHECKSUM];
+    if (checksum.remaining() > 0) {
+      batch = batch.withLabelsChecksum(checksum.fixed64());
+      checksum.expectEnd("the checksum of labels");
+    }
+    return batch;
   }
 
   private static BitSet decodeStarts(ByteReader in, int sampleCount) throws MalformedBytes {
@@ -332,7 +347,7 @@ final class RequestCodec {
 
   /** The sections of a request by id; one that was left out is empty. */
   private static ByteReader[] sections(ByteReader in) throws MalformedBytes, UnknownFormat {
-    ByteReader[] byId = new ByteReader[SENDERS + 1];
+    ByteReader[] byId = new ByteReader[RESERVED_FIRST];
     Arrays.fill(byId, EMPTY);
     int previous = 0;
     while (in.remaining() > 0) {
@@ -341,7 +356,7 @@ final class RequestCodec {
         throw new MalformedBytes("section " + id + " after section " + previous);
       }
       if (id >= RESERVED_FIRST && id <= RESERVED_LAST) {
-        throw new UnknownFormat("section", id, "sections 1 to " + SENDERS);
+        throw new UnknownFormat("section", id, "sections 1 to " + (RESERVED_FIRST - 1));
       }
       if (id > RESERVED_LAST) {
         throw new MalformedBytes("section " + id + ", expected 1 to " + RESERVED_LAST);

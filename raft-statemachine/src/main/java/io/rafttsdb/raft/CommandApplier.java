@@ -30,6 +30,7 @@ final class CommandApplier {
   final LongAdder malformed = new LongAdder();
   final LongAdder commandsRefused = new LongAdder();
   final LongAdder unknownRefs = new LongAdder();
+  final LongAdder wrongLabels = new LongAdder();
   final LongAdder samplesStored = new LongAdder();
   final LongAdder samplesRepeated = new LongAdder();
   final LongAdder samplesRefused = new LongAdder();
@@ -119,6 +120,7 @@ final class CommandApplier {
           attachments.add(judged.attached());
         }
         case AppendResult.UnknownRef unknown -> unknownRefs.increment();
+        case AppendResult.WrongLabels _ -> wrongLabels.increment();
         case AppendResult.NoSettings none -> samplesRefused.add(batch.sentCount());
       }
       results.add(result);
@@ -153,6 +155,10 @@ final class CommandApplier {
 
     AppliedEntry {
       appends = List.copyOf(appends);
+    }
+
+    boolean hasWrongLabels() {
+      return appends.contains(new AppendResult.WrongLabels());
     }
 
     static AppliedEntry of(List<AppendResult> appends) {

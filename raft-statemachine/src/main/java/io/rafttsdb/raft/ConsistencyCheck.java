@@ -88,8 +88,15 @@ final class ConsistencyCheck {
   private long askNanos; // when to poll the others next
 
   private boolean led;
-  private long proposeNanos;
-  private List<Member> majority = List.of();
+  private volatile long proposeNanos;
+
+  /** Set once, when this replica turns out to have diverged. */
+  private volatile List<Member> majority = List.of();
+
+  /** The majority's snapshot must include this entry, or replaying it could diverge again. */
+  private volatile long divergedIndex;
+
+  private volatile Runnable wake = () -> {};
 
   private volatile long agreedIndex = -1;
   final LongAdder agreed = new LongAdder();
@@ -105,7 +112,7 @@ final class ConsistencyCheck {
     this.membership = membership;
     this.storage = prepared.storage;
     this.names = prepared.names;
-    this.replacement = new StateReplacement(prepared, raft, interval.dividedBy(FIRST_FRACTION));
+    this.replacement = new StateReplacement(prepared, raft);
     this.intervalNanos = interval.toNanos();
   }
 
@@ -196,7 +203,7 @@ final class ConsistencyCheck {
       case ConsistencyVerdict.Agreed sound -> {
         agreed.increment();
         agreedIndex = own.index();
-        status.set(Status.CONSISTENT);
+        unlessDiverged(Status.CONSISTENT);
       }
       case ConsistencyVerdict.Undecided few -> {
         undecided.increment();
@@ -204,7 +211,7 @@ final class ConsistencyCheck {
       }
       case ConsistencyVerdict.NoMajority split -> {
         diverged.increment();
-        status.set(Status.SPLIT);
+        unlessDiverged(Status.SPLIT);
         retrySoon();
         LOG.error(
             "after entry {} the replicas have different states, and no majority has the same: no"
@@ -216,16 +223,55 @@ final class ConsistencyCheck {
         retrySoon();
         LOG.error("after entry {} {} have another state than {}", own.index(), wrong, right);
         if (wrong.contains(self.id())) {
-          majority = byApplied(reports, right);
-          status.set(Status.DIVERGED);
-          storage.servedFiles().withholdSnapshots();
-          storage.snapshots().end();
+          giveUpState(Shard.NOTHING_PUBLISHED, byApplied(reports, right));
         } else {
           agreedIndex = own.index();
-          status.set(Status.CONSISTENT);
+          unlessDiverged(Status.CONSISTENT);
         }
       }
     }
+  }
+
+  private void unlessDiverged(Status next) {
+    status.updateAndGet(present -> present.isDiverged() ? present : next);
+  }
+
+  /** The {@link DecisionCheck} found a member that differs: all are compared in full soon. */
+  void statesDiffer() {
+    diverged.increment();
+    retrySoon();
+  }
+
+  /** The {@link DecisionCheck} found that a majority had decided otherwise by this entry. */
+  void outvoted(long index, List<Member> others) {
+    diverged.increment();
+    LOG.error(
+        "by entry {} this node has decided differently from the majority, {}. It stops serving"
+            + " and replaces its state with theirs",
+        index,
+        others.stream().map(Member::name).toList());
+    giveUpState(index, others);
+  }
+
+  /** Thread-safe. */
+  private synchronized void giveUpState(long index, List<Member> others) {
+    if (!isDiverged()) {
+      majority = others;
+      divergedIndex = index;
+      status.set(Status.DIVERGED);
+      storage.servedFiles().withholdSnapshots();
+      storage.snapshots().end();
+      wake.run();
+    }
+  }
+
+  boolean isDiverged() {
+    return status.get().isDiverged();
+  }
+
+  void wakes(Runnable rounds) {
+    wake = rounds;
+    hashes.wakes(rounds);
   }
 
   private void retrySoon() {
@@ -246,7 +292,10 @@ final class ConsistencyCheck {
   private void replace() throws InterruptedException {
     if (raft.division().getInfo().isLeader()) {
       handOver();
-    } else if (replacement.step(majority)) {
+      return;
+    }
+    storage.snapshots().end(); // waits for a snapshot of the wrong state that is being written
+    if (replacement.step(majority, divergedIndex)) {
       status.set(Status.REPLACED);
       LOG.warn("a snapshot of the majority's state is here: the replica has to be started anew");
     }

@@ -94,6 +94,13 @@ record OfflineReplica(
         }
       }
     }
+    if (applier.wrongLabels.sum() > 0) {
+      progress.accept(
+          "warning: "
+              + applier.wrongLabels.sum()
+              + " requests were skipped, because this node's state differs from that of the leader"
+              + " that wrote them; use another node's directory if there is one");
+    }
     if (tsdb.publishedIndex() != log.lastIndex()) {
       throw new IOException(
           "expected the log to end at entry "

@@ -1,13 +1,14 @@
 package io.rafttsdb.raft;
 
+import io.rafttsdb.command.Stamp;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.util.Map;
 
 /**
- * Asks other members for their versions, built blocks and state hashes. Calls may be interrupted;
- * an IOException means that the peer does not answer.
+ * Asks other members for their versions, built blocks, digests and state hashes. Calls may be
+ * interrupted; an IOException means that the peer does not answer.
  */
 public interface PeerReports {
 
@@ -17,6 +18,9 @@ public interface PeerReports {
 
   /** The peer's {@link ShardReplica#builtBlocks}. */
   Map<Ulid, BlockFacts> builtBlocks(Member peer) throws IOException, InterruptedException;
+
+  /** The peer's {@link ShardReplica#digestReport}. */
+  DigestReport digestReport(Member peer, Stamp own) throws IOException, InterruptedException;
 
   /** The peer's {@link ShardReplica#checkReport}. */
   ConsistencyReport checkReport(Member peer) throws IOException, InterruptedException;

@@ -54,6 +54,7 @@ final class PreparedShard {
       new AtomicReference<>(ConsistencyCheck.Status.CONSISTENT);
   final CommandApplier applier = new CommandApplier();
   final StateHashes hashes = new StateHashes();
+  final StampWatch stamps;
   final SnapshotInstaller installer;
   final SnapshotRequests snapshotRequests;
   final TsdbStateMachine machine;
@@ -93,9 +94,10 @@ final class PreparedShard {
       this.installer =
           new SnapshotInstaller(config, storage, setup.source(), () -> peers.get(), fatal);
       this.snapshotRequests = new SnapshotRequests(hashes, storage, config.policy());
+      this.stamps = new StampWatch(storage);
       this.machine =
           new TsdbStateMachine(
-              storage, applier, installer, snapshotRequests, fatal, () -> wake.run());
+              storage, applier, stamps, installer, snapshotRequests, fatal, () -> wake.run());
       machine.replay(
           config.threadName(), CommittedEntries.open(logDirectory, start, mark, ENTRY_BYTES_MAX));
     } catch (IOException | DirectoryRefused | RuntimeException | Error e) {

@@ -2,14 +2,17 @@ package io.rafttsdb.raft;
 
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.LogCommand.CommandResult;
+import io.rafttsdb.command.Stamp;
 import io.rafttsdb.raft.ReplicaFailure.NotLeader;
 import io.rafttsdb.raft.ReplicaFailure.Outcome;
 import io.rafttsdb.raft.ReplicaFailure.Overloaded;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.raft.WriteBatcher.RaftEntry;
 import io.rafttsdb.raft.duty.Quorum;
+import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.model.ClusterVersions;
+import io.rafttsdb.storage.model.Decisions;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.time.Duration;
@@ -25,7 +28,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.protocol.ClientId;
@@ -65,15 +68,18 @@ final class RaftGroupClient implements WriteBatcher.Log, Quorum {
   private final ReadIndexQuorum readIndexQuorum;
   private final Member self;
   private final PeerReports peers;
-  private final AtomicReference<ConsistencyCheck.Status> status;
+  private final Shard storage;
+  private final BooleanSupplier isStateTrusted;
   private final ClientId clientId = ClientId.randomId();
   private final AtomicLong callIds = new AtomicLong();
 
-  /** The server must be started. */
-  RaftGroupClient(RaftServer server, PreparedShard shard) throws IOException {
+  /** The server must be started; {@code isStateTrusted} tells whether a majority has this state. */
+  RaftGroupClient(RaftServer server, PreparedShard shard, BooleanSupplier isStateTrusted)
+      throws IOException {
     this.self = shard.config.self();
     this.peers = shard.setup.reports();
-    this.status = shard.consistency;
+    this.storage = shard.storage;
+    this.isStateTrusted = isStateTrusted;
     this.server = server;
     this.groupId = shard.groupId();
     this.division = server.getDivision(groupId);
@@ -87,6 +93,10 @@ final class RaftGroupClient implements WriteBatcher.Log, Quorum {
 
   @Override
   public void submit(RaftEntry entry, WriteBatcher.Answer answer) {
+    Decisions decisions = storage.decisions();
+    if (decisions != null) {
+      entry.stamp(Stamp.of(decisions));
+    }
     RaftClientRequest request =
         request(RaftClientRequest.writeRequestType()).setMessage(entry).build();
     var _ =
@@ -209,7 +219,7 @@ final class RaftGroupClient implements WriteBatcher.Log, Quorum {
   public boolean leads() {
     return division.getInfo().isLeaderReady()
         && division.getRaftConf().getPreviousPeers().isEmpty()
-        && status.get() == ConsistencyCheck.Status.CONSISTENT;
+        && isStateTrusted.getAsBoolean();
   }
 
   @Override

@@ -36,12 +36,13 @@ public final class ReplicaMetrics {
       WriteBatcher batcher,
       LeaderDuties leader,
       ConsistencyCheck check,
+      DecisionCheck decisions,
       RaftServer.Division division) {
     ReplicaMetrics list = new ReplicaMetrics();
     list.addApply(batcher, shard.machine, shard.applier);
     list.addSnapshots(shard.storage, shard.installer);
     list.addBlocks(shard.storage, leader);
-    list.addCheck(check, shard.hashes, shard.consistency);
+    list.addCheck(check, decisions, shard.hashes, shard.consistency);
     list.addFsync(division);
     return List.copyOf(list.metrics);
   }
@@ -57,6 +58,10 @@ public final class ReplicaMetrics {
     counter("raft_entries_malformed_total", "Undecodable entries.", applier.malformed::sum);
     counter("raft_commands_refused_total", "Commands refused.", applier.commandsRefused::sum);
     counter("raft_unknown_refs_total", "Requests of unknown refs.", applier.unknownRefs::sum);
+    counter(
+        "raft_wrong_labels_total",
+        "Requests skipped because their refs stand for other labels on this node.",
+        applier.wrongLabels::sum);
     counter("samples_stored_total", "Samples stored.", applier.samplesStored::sum);
     counter("samples_repeated_total", "Exact repeats accepted.", applier.samplesRepeated::sum);
     counter("samples_refused_total", "Samples refused.", applier.samplesRefused::sum);
@@ -139,6 +144,7 @@ public final class ReplicaMetrics {
 
   private void addCheck(
       ConsistencyCheck check,
+      DecisionCheck decisions,
       StateHashes hashes,
       AtomicReference<ConsistencyCheck.Status> consistency) {
     counter("state_checks_agreed_total", "Checks in which all had one state.", check.agreed::sum);
@@ -157,7 +163,11 @@ public final class ReplicaMetrics {
     gauge(
         "state_split",
         "1 while no majority has the same state.",
-        () -> consistency.get() == ConsistencyCheck.Status.SPLIT ? 1 : 0);
+        () -> consistency.get() == ConsistencyCheck.Status.SPLIT || decisions.isSplit() ? 1 : 0);
+    gauge(
+        "state_replay_differs",
+        "1 if this node is the only voter and its replay of the log gave other results.",
+        () -> decisions.warning().isEmpty() ? 0 : 1);
   }
 
   private void addFsync(RaftServer.Division division) {

@@ -2,6 +2,7 @@ package io.rafttsdb.raft;
 
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.LogCommand.CommandResult;
+import io.rafttsdb.command.Stamp;
 import io.rafttsdb.raft.RaftNode.FaultHandler;
 import io.rafttsdb.raft.ReplicaFailure.NotLeader;
 import io.rafttsdb.raft.ReplicaFailure.Outcome;
@@ -60,6 +61,9 @@ public final class ShardReplica implements AutoCloseable {
   private static final String DIVERGED =
       "this node's state is not that of the majority, and is being replaced";
 
+  private static final String UNCONFIRMED =
+      "waiting for a majority to confirm that it has this node's state";
+
   private final RaftNode node;
   private final PreparedShard prepared;
   private final FaultHandler fatal;
@@ -74,6 +78,7 @@ public final class ShardReplica implements AutoCloseable {
   private final VersionDuty version;
   private final LeaderDuties leaderDuties;
   private final ConsistencyCheck check;
+  private final DecisionCheck decisions;
   private final PeriodicTask stallChecks;
   private final PeriodicTask scrubbing;
 
@@ -90,7 +95,7 @@ public final class ShardReplica implements AutoCloseable {
     this.prepared = prepared;
     this.fatal = prepared.fatal;
     this.storage = prepared.storage;
-    this.raft = new RaftGroupClient(server, prepared);
+    this.raft = new RaftGroupClient(server, prepared, this::hasMajorityState);
     this.membership = new RaftGroupAdmin(raft.division());
     List<Member> members = membership.present().all();
     storage.snapshots().setMembers(members.stream().map(Member::description).toList());
@@ -107,7 +112,11 @@ public final class ShardReplica implements AutoCloseable {
     this.stallDetector = new StallDetector(raft::progress, membership::handOver);
     this.leaderDuties = new LeaderDuties(storage, raft, prepared.names, System::nanoTime);
     this.check = new ConsistencyCheck(prepared, raft, membership);
-    this.metrics = ReplicaMetrics.of(prepared, batcher, leaderDuties, check, raft.division());
+    this.decisions =
+        new DecisionCheck(
+            prepared, raft, membership, check, () -> maintenance.isReady() || isReadyLeader());
+    this.metrics =
+        ReplicaMetrics.of(prepared, batcher, leaderDuties, check, decisions, raft.division());
     this.stallChecks = prepared.task("watch", StallDetector.INTERVAL, stallDetector::check);
     this.scrubbing = prepared.task("scrub", SCRUB_PAUSE, storage.blocks()::scrub);
     this.tasks = tasks();
@@ -123,14 +132,16 @@ public final class ShardReplica implements AutoCloseable {
     PeriodicTask versions = prepared.task("version", VERSION_PAUSE, this::raiseVersion);
     PeriodicTask keeping = prepared.task("blocks", BLOCKS_PAUSE, storage.blocks()::keep);
     PeriodicTask leading = prepared.task("leader", BLOCKS_PAUSE, this::leaderRound);
-    prepared.hashes.wakes(checks::wake);
+    PeriodicTask comparing = prepared.task("digests", Duration.ZERO, decisions::round);
+    check.wakes(checks::wake);
     storage.blocks().watchReads(keeping::wake);
     prepared.wake =
         () -> {
           versions.wake();
+          decisions.wake();
           maintenance.wake();
         };
-    return List.of(checks, versions, keeping, scrubbing, leading);
+    return List.of(comparing, checks, versions, keeping, scrubbing, leading);
   }
 
   private boolean leaderRound() throws InterruptedException {
@@ -165,7 +176,7 @@ public final class ShardReplica implements AutoCloseable {
     ReplicaFailure failure = whyNotLeading();
     return failure != null
         ? CompletableFuture.failedFuture(failure)
-        : batcher.append(batch, deadlineNanos);
+        : batcher.append(storage.forLog(batch, decisions.agreedNextRef()), deadlineNanos);
   }
 
   /**
@@ -185,7 +196,10 @@ public final class ShardReplica implements AutoCloseable {
       Unavailable failure;
       try {
         barrier.join().get(Math.max(0, deadline - System.nanoTime()), TimeUnit.NANOSECONDS);
-        return storage.publishedIndex();
+        if (whyNotAnswering().isEmpty()) {
+          return storage.publishedIndex();
+        }
+        failure = new Unavailable(UNCONFIRMED, Outcome.NOT_STORED);
       } catch (TimeoutException e) {
         throw new Unavailable("no majority confirmed the read in time", Outcome.NOT_STORED, e);
       } catch (ExecutionException e) {
@@ -246,7 +260,27 @@ public final class ShardReplica implements AutoCloseable {
     if (storage.settings() == null) {
       return "waiting for the first settings";
     }
-    return maintenance.isReady() ? "" : "waiting for a leader, and for the log to be applied";
+    if (!maintenance.isReady()) {
+      return "waiting for a leader, and for the log to be applied";
+    }
+    return decisions.isTrusted() ? "" : UNCONFIRMED;
+  }
+
+  /** Why not even a stale read may see this node's state; empty if it may. */
+  public String whyNotAnswering() {
+    return isDiverged() ? DIVERGED : decisions.isInDoubt() ? UNCONFIRMED : "";
+  }
+
+  /** What an operator should know about the state of a replica that serves; usually empty. */
+  public String warning() {
+    return decisions.warning();
+  }
+
+  /** Whether the leader's duties may rely on this node's state. */
+  private boolean hasMajorityState() {
+    return prepared.consistency.get() == ConsistencyCheck.Status.CONSISTENT
+        && decisions.isTrusted()
+        && !decisions.isSplit();
   }
 
   /** Whether this node leads, ready or not; another one may lead already. */
@@ -257,6 +291,11 @@ public final class ShardReplica implements AutoCloseable {
   /** Whether this node leads and has applied the entries of earlier terms. */
   public boolean isReadyLeader() {
     return raft.division().getInfo().isLeaderReady();
+  }
+
+  /** Whether this node is a ready leader whose state a majority has confirmed. */
+  public boolean takesWrites() {
+    return isReadyLeader() && !isDiverged() && decisions.isTrusted();
   }
 
   /** Which shard this is a replica of, from 0. */
@@ -283,6 +322,11 @@ public final class ShardReplica implements AutoCloseable {
   /** This node's state hashes at the most recent Freeze entries, for the other members. */
   public ConsistencyReport checkReport() {
     return check.report();
+  }
+
+  /** This node's digest at the entry at which another member has {@code theirs}. */
+  public DigestReport digestReport(Stamp theirs) {
+    return decisions.report(theirs);
   }
 
   /** Starts a scrub; {@link ScrubReport#done} reaches the returned number when it has finished. */
@@ -356,8 +400,12 @@ public final class ShardReplica implements AutoCloseable {
     return prepared.names.next();
   }
 
+  /** Changes nothing, so it also works while replicas differ, when backups are needed most. */
   public CompletableFuture<CommandResult> freeze(Ulid name) {
-    return propose(new LogCommand.Freeze(name));
+    LogCommand freeze = new LogCommand.Freeze(name);
+    return isReadyLeader() && stallDetector.reason().isEmpty()
+        ? raft.propose(freeze)
+        : propose(freeze);
   }
 
   public RemoteShard on(Member peer) {
@@ -405,9 +453,12 @@ public final class ShardReplica implements AutoCloseable {
     if (!stall.isEmpty()) {
       return new Unavailable(stall, Outcome.NOT_STORED);
     }
-    return info.isLeaderReady()
+    if (!info.isLeaderReady()) {
+      return new Unavailable("the leader is not ready yet", Outcome.NOT_STORED);
+    }
+    return takesWrites()
         ? null
-        : new Unavailable("the leader is not ready yet", Outcome.NOT_STORED);
+        : new Unavailable(isDiverged() ? DIVERGED : UNCONFIRMED, Outcome.NOT_STORED);
   }
 
   public Member self() {

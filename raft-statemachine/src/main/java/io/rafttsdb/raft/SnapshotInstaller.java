@@ -6,6 +6,7 @@ import io.rafttsdb.storage.SnapshotTaker.Position;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -202,26 +203,28 @@ final class SnapshotInstaller {
     private final Shard storage;
     private final RaftGroupClient raft;
     private final SnapshotSource source;
-    private final Duration retry; // of a step that failed
+    private Duration retry = BACK_OFF_MIN; // of a step that failed
     private @Nullable Position pulled;
     private long notBeforeNanos = System.nanoTime();
 
-    StateReplacement(PreparedShard prepared, RaftGroupClient raft, Duration retry) {
+    StateReplacement(PreparedShard prepared, RaftGroupClient raft) {
       this.storage = prepared.storage;
       this.raft = raft;
       this.source = prepared.setup.source();
-      this.retry = retry;
     }
 
-    /** Does the next step; true once a restart will load the correct state. May be repeated. */
-    boolean step(List<Member> majority) throws InterruptedException {
+    /**
+     * Does the next step; true once a restart will load the correct state. May be repeated. The
+     * snapshot must include the entry {@code index}.
+     */
+    boolean step(List<Member> majority, long index) throws InterruptedException {
       if (System.nanoTime() - notBeforeNanos < 0) {
         return false;
       }
       try {
         Position snapshot = pulled;
         if (snapshot == null) {
-          snapshot = pullFrom(majority);
+          snapshot = pullFrom(majority, Math.max(raft.firstLogIndex(), index + 1));
           pulled = snapshot;
         }
         if (raft.hasForced(TsdbStateMachine.entryOf(snapshot))) {
@@ -229,18 +232,22 @@ final class SnapshotInstaller {
           return true;
         }
       } catch (IOException e) {
-        LOG.warn("the state is not replaced yet", e);
+        LOG.warn(
+            "fetching the majority's state failed, retrying in {} s: {}",
+            retry.toSeconds(),
+            e.toString());
         notBeforeNanos = System.nanoTime() + retry.toNanos();
+        retry = Collections.min(List.of(retry.multipliedBy(2), BACK_OFF_MAX));
       }
       return false;
     }
 
-    private Position pullFrom(List<Member> majority) throws IOException, InterruptedException {
+    private Position pullFrom(List<Member> majority, long firstIndex)
+        throws IOException, InterruptedException {
       IOException failure = new IOException("no node of the majority is known");
       for (Member member : majority) {
         try {
-          Shard.Pulled state =
-              storage.pull(source.of(member), source.of(majority), raft.firstLogIndex());
+          Shard.Pulled state = storage.pull(source.of(member), source.of(majority), firstIndex);
           state.close(); // the next start loads it again, and then the log
           return state.position();
         } catch (IOException e) {

@@ -3,6 +3,7 @@ package io.rafttsdb.raft;
 import io.rafttsdb.command.CommandCodec;
 import io.rafttsdb.command.CommandCodec.UnknownFormat;
 import io.rafttsdb.command.LogCommand;
+import io.rafttsdb.command.Stamp;
 import io.rafttsdb.raft.CommandApplier.AppliedEntry;
 import io.rafttsdb.raft.RaftNode.FatalHandler;
 import io.rafttsdb.raft.RaftNode.FaultHandler;
@@ -52,6 +53,7 @@ final class TsdbStateMachine extends BaseStateMachine {
       CompletableFuture.completedFuture(Message.valueOf(ByteString.EMPTY));
 
   private final CommandApplier applier;
+  private final StampWatch stamps;
   private final SnapshotTaker taker;
   private final SnapshotInstaller installer;
   private final SnapshotStorage snapshots;
@@ -73,12 +75,14 @@ final class TsdbStateMachine extends BaseStateMachine {
   TsdbStateMachine(
       Shard shard,
       CommandApplier applier,
+      StampWatch stamps,
       SnapshotInstaller installer,
       SnapshotRequests snapshotRequests,
       FaultHandler fatal,
       Runnable leaderChanged) {
     this.shard = shard;
     this.applier = applier;
+    this.stamps = stamps;
     this.taker = shard.snapshots();
     this.installer = installer;
     this.snapshots = new SnapshotStorage(taker);
@@ -141,7 +145,9 @@ final class TsdbStateMachine extends BaseStateMachine {
       throw new IllegalStateException("no received snapshot");
     }
     setLastAppliedTermIndex(entryOf(state.position()));
+    stamps.stateChanges();
     shard.install(state);
+    stamps.stateChanges();
     getLifeCycle().transition(LifeCycle.State.RUNNING);
   }
 
@@ -203,6 +209,9 @@ final class TsdbStateMachine extends BaseStateMachine {
       ByteString bytes = entry.getStateMachineLogEntry().getLogData();
       LogCommand command = command(bytes, own);
       AppliedEntry result = applier.apply(shard, entry.getIndex(), command);
+      if (result.hasWrongLabels()) {
+        stamps.differed(entry.getIndex());
+      }
       if (own != null) {
         own.setApplied(result);
       }
@@ -220,11 +229,15 @@ final class TsdbStateMachine extends BaseStateMachine {
     applyNanos.add(System.nanoTime() - start);
   }
 
-  private static LogCommand command(ByteString bytes, @Nullable RaftEntry own)
-      throws UnknownFormat {
+  private LogCommand command(ByteString bytes, @Nullable RaftEntry own) throws UnknownFormat {
     LogCommand known = own == null ? null : own.command();
     if (known == null) {
-      return CommandCodec.decode(bytes.toByteArray());
+      byte[] entry = bytes.toByteArray();
+      Stamp stamp = Stamp.decode(entry);
+      if (stamp != null) {
+        stamps.compare(stamp);
+      }
+      return CommandCodec.decode(entry);
     }
     assert known.equals(CommandCodec.decode(bytes.toByteArray()))
         : "the entry's bytes say something else than the leader applies";

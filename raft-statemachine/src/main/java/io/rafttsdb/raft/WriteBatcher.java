@@ -2,6 +2,7 @@ package io.rafttsdb.raft;
 
 import io.rafttsdb.command.CommandCodec;
 import io.rafttsdb.command.LogCommand;
+import io.rafttsdb.command.Stamp;
 import io.rafttsdb.raft.CommandApplier.AppliedEntry;
 import io.rafttsdb.raft.ReplicaFailure.Outcome;
 import io.rafttsdb.raft.ReplicaFailure.Overloaded;
@@ -251,7 +252,7 @@ final class WriteBatcher implements AutoCloseable {
    * own result. The batches and bytes belong to it until it is applied.
    */
   static final class RaftEntry implements Message {
-    private final ByteString content;
+    private volatile ByteString content;
     private final @Nullable LogCommand command;
     private volatile boolean appended;
     private volatile @Nullable AppliedEntry applied;
@@ -274,6 +275,11 @@ final class WriteBatcher implements AutoCloseable {
     /** For tests: bytes that apply has to decode, as those of another leader. */
     static RaftEntry ofBytes(byte[] bytes) {
       return new RaftEntry(bytes, null);
+    }
+
+    /** Puts a stamp before the command, without copying it. Once, before it is submitted. */
+    void stamp(Stamp stamp) {
+      content = UnsafeByteOperations.unsafeWrap(stamp.encode()).concat(getContent());
     }
 
     @Override

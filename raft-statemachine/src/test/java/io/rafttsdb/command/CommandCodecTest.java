@@ -202,10 +202,27 @@ class CommandCodecTest {
 
   @Test
   void anUnknownVersionStopsTheNode() {
-    assertThatThrownBy(() -> CommandCodec.decode(new byte[] {2, 1, 0}))
+    assertThatThrownBy(() -> CommandCodec.decode(new byte[] {3, 1, 0}))
         .isInstanceOf(UnknownFormat.class)
-        .hasMessageContaining("format version 2")
+        .hasMessageContaining("format version 3")
         .hasMessageContaining("upgrade this node");
+  }
+
+  @Test
+  void aStampPrecedesTheCommandAndAChecksumEndsTheRequest() throws UnknownFormat {
+    String stamp = "02" + "ac02" + "0807060504030201";
+    String request = "0102010b" + "04020014" + "0508" + "0100000000000000" + "0b080300000000000000";
+    byte[] entry = HexFormat.of().parseHex(stamp + "0101" + "01" + "1c" + request);
+    SampleBatch batch = new SampleBatch.Builder().series(5).sample(5, 1).build();
+    LogCommand append = new LogCommand.Append(List.of(batch.withLabelsChecksum(3)));
+    assertThat(Stamp.decode(entry)).isEqualTo(new Stamp(300, 0x0102030405060708L));
+    assertThat(CommandCodec.decode(entry)).isEqualTo(append);
+    assertThat(new Stamp(300, 0x0102030405060708L).encode())
+        .asHexString()
+        .isEqualToIgnoringCase(stamp);
+    assertThat(entry).endsWith(CommandCodec.encode(append));
+    assertThat(Stamp.decode(CommandCodec.encode(append))).isNull();
+    assertThat(CommandCodec.decode(new byte[] {2, 1, 0})).isInstanceOf(LogCommand.Malformed.class);
   }
 
   @Test
@@ -217,10 +234,10 @@ class CommandCodecTest {
 
   @Test
   void aReservedSectionStopsTheNode() {
-    byte[] later = {1, 1, 1, 2, 11, 0};
+    byte[] later = {1, 1, 1, 2, 12, 0};
     assertThatThrownBy(() -> CommandCodec.decode(later))
         .isInstanceOf(UnknownFormat.class)
-        .hasMessageContaining("section 11");
+        .hasMessageContaining("section 12");
   }
 
   @Test

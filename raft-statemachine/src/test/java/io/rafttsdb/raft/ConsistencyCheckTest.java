@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.rafttsdb.storage.model.AppendResult;
+import io.rafttsdb.storage.model.Settings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -14,7 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Replicas that compare their states; some get a sample that the log does not have. */
+/** Replicas that compare their states; some get a change that no digest of decisions shows. */
 class ConsistencyCheckTest {
   @TempDir private Path root;
 
@@ -38,10 +38,10 @@ class ConsistencyCheckTest {
     }
   }
 
-  /** As though memory had lied: this replica alone gets a sample. */
-  private void diverge(int node, String series) {
-    assertThat(cluster.replica(node).storage().append(batch(series, 0, 1)))
-        .isInstanceOf(AppendResult.Judged.class);
+  /** As though memory had lied: this replica alone gets another setting. */
+  private void diverge(int node) {
+    Settings other = new Settings(Settings.BLOCK_RANGE_DEFAULT_MS, 1 + node);
+    assertThat(cluster.replica(node).storage().configure(other)).isTrue();
     write(1);
   }
 
@@ -98,7 +98,7 @@ class ConsistencyCheckTest {
   void aFollowerThatDivergedGetsTheMajoritysState() throws Exception {
     awaitAgreed();
     int wrong = (cluster.leaderIndex() + 1) % 3;
-    diverge(wrong, "only_here");
+    diverge(wrong);
     awaitReplacedAndRestart(wrong);
     cluster.awaitReady();
     cluster.assertEqualStates();
@@ -109,7 +109,7 @@ class ConsistencyCheckTest {
   void aLeaderThatDivergedHandsOverFirst() throws Exception {
     awaitAgreed();
     int wrong = cluster.leaderIndex();
-    diverge(wrong, "only_here");
+    diverge(wrong);
     awaitReplacedAndRestart(wrong);
     assertThat(cluster.leaderIndex()).isNotEqualTo(wrong);
     cluster.awaitReady();
@@ -120,8 +120,8 @@ class ConsistencyCheckTest {
   @Test
   void withoutAMajorityNobodyGivesUpItsState() {
     awaitAgreed();
-    diverge(0, "only_on_0");
-    diverge(1, "only_on_1");
+    diverge(0);
+    diverge(1);
     await()
         .atMost(TestCluster.PATIENCE)
         .untilAsserted(() ->

@@ -1,5 +1,6 @@
 package io.rafttsdb.raft;
 
+import io.rafttsdb.command.Stamp;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
@@ -23,6 +24,11 @@ class ReportsInProcess implements PeerReports {
   @Override
   public Map<Ulid, BlockFacts> builtBlocks(Member peer) throws IOException {
     return replicas.of(peer).builtBlocks();
+  }
+
+  @Override
+  public DigestReport digestReport(Member peer, Stamp own) throws IOException {
+    return replicas.of(peer).digestReport(own);
   }
 
   @Override

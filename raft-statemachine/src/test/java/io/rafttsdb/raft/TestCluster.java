@@ -3,6 +3,7 @@ package io.rafttsdb.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.rafttsdb.command.Stamp;
 import io.rafttsdb.raft.RaftNode.ShardSetup;
 import io.rafttsdb.raft.ReplicaConfig.FirstRole;
 import io.rafttsdb.raft.duty.UlidSource;
@@ -59,6 +60,7 @@ final class TestCluster implements AutoCloseable {
   ReplicaLimits limits = TestLimits.withCheckInterval(ReplicaLimits.DEFAULT, Duration.ofDays(1));
 
   volatile boolean withholdSnapshots;
+  volatile boolean withholdDigests;
 
   /** As long as a test has it, who asks another node for files waits. */
   final Semaphore answers = new Semaphore(1);
@@ -208,6 +210,14 @@ final class TestCluster implements AutoCloseable {
     }
 
     @Override
+    public DigestReport digestReport(Member member, Stamp own) throws IOException {
+      if (withholdDigests) {
+        throw new IOException("withheld by the test");
+      }
+      return super.digestReport(member, own);
+    }
+
+    @Override
     public int knownVersion(Member member) throws IOException {
       Integer known = knownVersion;
       if (known == null) {
@@ -238,7 +248,7 @@ final class TestCluster implements AutoCloseable {
     for (int i = 0; i < replicas.length; i++) {
       ShardReplica replica = replicas[i];
       if (replica != null) {
-        if (replica.status().ready() && replica.isReadyLeader()) {
+        if (replica.status().ready() && replica.takesWrites()) {
           return i;
         }
       }

@@ -13,6 +13,7 @@ import io.rafttsdb.storage.model.AppendResult;
 import io.rafttsdb.storage.model.BlockLabels;
 import io.rafttsdb.storage.model.BlockPolicy;
 import io.rafttsdb.storage.model.CutResult;
+import io.rafttsdb.storage.model.Decisions;
 import io.rafttsdb.storage.model.DiskRoom;
 import io.rafttsdb.storage.model.Exemplar.SelectedExemplars;
 import io.rafttsdb.storage.model.HeadStats;
@@ -198,7 +199,8 @@ public final class Shard implements Closeable {
    * series; cuts, deletes and retention do not affect them. The latest metadata of each metric
    * family is kept; a family that does not fit is rejected.
    *
-   * <p>Nothing is stored if there are no settings or the batch has an unknown ref.
+   * <p>Nothing is stored if there are no settings, the batch has an unknown ref, or its refs stand
+   * for other labels here than its checksum says.
    */
   public AppendResult append(SampleBatch batch) {
     return state.head().append(batch);
@@ -450,6 +452,29 @@ public final class Shard implements Closeable {
   }
 
   // ---- select
+
+  /**
+   * What apply has decided up to the last published entry; null before {@link
+   * io.rafttsdb.storage.model.ClusterVersions#DIGESTS}.
+   */
+  public @Nullable Decisions decisions() {
+    return state.head().decisions();
+  }
+
+  /** The same for a recent entry; null if it is not applied yet, long ago, or before a snapshot. */
+  public @Nullable Decisions decisionsAt(long index) {
+    return state.head().decisionsAt(index);
+  }
+
+  /**
+   * Prepares a leader's batch for replicas that may have handed out other refs. Refs from {@code
+   * agreedNextRef} on, which no majority has confirmed yet, are replaced by their labels. The
+   * others get a checksum of the labels that they stand for here, which {@link #append} verifies.
+   * Before {@link io.rafttsdb.storage.model.ClusterVersions#DIGESTS} the batch stays as it is.
+   */
+  public SampleBatch forLog(SampleBatch batch, long agreedNextRef) {
+    return state.head().forLog(batch, agreedNextRef);
+  }
 
   public long publishedIndex() {
     return state.published().publishedIndex();

@@ -125,6 +125,13 @@ public final class SnapshotTaker {
     logBytes.addAndGet(entryBytes);
   }
 
+  /** Any thread: makes a snapshot due, unless the newest one includes this entry. */
+  public void request(long index) {
+    if (index > newestIndex() && !isWriting()) {
+      wanted = true;
+    }
+  }
+
   /** Any thread: whether Ratis should call {@link #take}. It does so only after a new entry. */
   public boolean isDue(long appliedIndex) {
     if (ended || isWriting() || appliedIndex <= newestIndex()) {

@@ -2,29 +2,35 @@ package io.rafttsdb.node.cluster;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rafttsdb.command.Stamp;
 import io.rafttsdb.node.cluster.PeerMessage.PeerJson;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.raft.DigestReport;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.BlockWork.ScrubReport;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.ClusterVersions;
+import java.io.IOException;
 import java.util.Locale;
+import java.util.OptionalLong;
 
 /**
  * Reports this replica's state for comparison with the others, under {@code /api/v1/cluster}:
  * {@code blocks} lists the manifest and which blocks are on disk, {@code blocks/built} the built
- * blocks that no majority has yet, and {@code check} the state hashes at certain log entries. A
- * POST to {@code scrub} starts reading all blocks of a shard, and a GET reports the progress.
+ * blocks that no majority has yet, {@code digest} the digest of its decisions after a recent entry,
+ * and {@code check} the state hashes at certain log entries. A POST to {@code scrub} starts reading
+ * all blocks of a shard, and a GET reports the progress.
  */
 public record ConsistencyEndpoints(ReplicaSlot slot) {
 
   static final String BLOCKS_PATH = "/api/v1/cluster/blocks";
   static final String CHECK_PATH = "/api/v1/cluster/check";
+  static final String DIGEST_PATH = "/api/v1/cluster/digest";
   private static final String SCRUB_PATH = "/api/v1/cluster/scrub";
   static final String BUILT_PATH = "/api/v1/cluster/blocks/built";
 
@@ -36,6 +42,7 @@ public record ConsistencyEndpoints(ReplicaSlot slot) {
         .get(BLOCKS_PATH, slot.handler((replica, _) -> blocks(replica)))
         .get(BUILT_PATH, slot.handler(ConsistencyEndpoints::built))
         .get(CHECK_PATH, slot.handler(ConsistencyEndpoints::check))
+        .get(DIGEST_PATH, slot.handler(ConsistencyEndpoints::digest))
         .get(SCRUB_PATH, slot.handler((replica, _) -> json(replica.scrubReport())))
         .post(SCRUB_PATH, slot.handler((replica, _) -> scrub(replica)));
   }
@@ -76,6 +83,32 @@ public record ConsistencyEndpoints(ReplicaSlot slot) {
 
   private static HttpReply check(ShardReplica replica, HttpRequest request) {
     return PeerMessage.CONSISTENCY.reply(request, replica.checkReport());
+  }
+
+  private static HttpReply digest(ShardReplica replica, HttpRequest request) {
+    Stamp theirs;
+    try {
+      theirs =
+          new Stamp(
+              Long.parseLong(String.valueOf(request.parameter("index"))),
+              Long.parseLong(String.valueOf(request.parameter("digest"))));
+    } catch (NumberFormatException _) {
+      return HttpReply.text(400, "the parameters index and digest must be integers");
+    }
+    DigestReport report = replica.digestReport(theirs);
+    JsonObject json =
+        new JsonObject()
+            .with("appliedIndex", report.appliedIndex())
+            .with("verified", report.isVerified());
+    report.digest().ifPresent(digest -> json.with("digest", digest));
+    return HttpReply.json(json);
+  }
+
+  static DigestReport digestReport(JsonObject json) throws IOException {
+    return new DigestReport(
+        json.number("appliedIndex"),
+        json.has("digest") ? OptionalLong.of(json.number("digest")) : OptionalLong.empty(),
+        json.bool("verified"));
   }
 
   private static HttpReply scrub(ShardReplica replica) {

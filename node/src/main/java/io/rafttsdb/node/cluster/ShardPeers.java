@@ -2,10 +2,13 @@ package io.rafttsdb.node.cluster;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rafttsdb.command.Stamp;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.PeerName.PeerAddress;
 import io.rafttsdb.node.http.PeerTransport;
+import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.ConsistencyReport;
+import io.rafttsdb.raft.DigestReport;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.PeerReports;
 import io.rafttsdb.raft.SnapshotSource;
@@ -62,6 +65,15 @@ public record ShardPeers(PeerTransport transport, UUID cluster, int shard)
   @Override
   public ConsistencyReport checkReport(Member peer) throws IOException, InterruptedException {
     return ask(peer, ConsistencyEndpoints.CHECK_PATH, REPORT_LIMIT, PeerMessage.CONSISTENCY);
+  }
+
+  @Override
+  public DigestReport digestReport(Member peer, Stamp own)
+      throws IOException, InterruptedException {
+    String path =
+        ConsistencyEndpoints.DIGEST_PATH + "?index=" + own.index() + "&digest=" + own.digest();
+    return JsonObject.parse(
+        ask(peer, path, REPORT_LIMIT).body(), ConsistencyEndpoints::digestReport);
   }
 
   @Override
@@ -129,7 +141,8 @@ public record ShardPeers(PeerTransport transport, UUID cluster, int shard)
       throws IOException, InterruptedException {
     HttpRequest request =
         transport
-            .request(PeerAddress.of(cluster, peer), path + "?" + ofShard())
+            .request(
+                PeerAddress.of(cluster, peer), path + (path.contains("?") ? "&" : "?") + ofShard())
             .header("Accept", HttpReply.JSON)
             .timeout(limit)
             .build();

@@ -25,6 +25,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
 
 /**
  * {@code GET /api/v1/cluster/status}. The top-level Raft fields describe the first shard, or the
@@ -67,7 +68,8 @@ public record StatusEndpoint(
           .with("series", sum(shards, HeadStats::seriesCount))
           .with("samples", sum(shards, HeadStats::sampleCount))
           .with("blocks", blocks(shards))
-          .with("agreedIndex", replica.agreedIndex());
+          .with("agreedIndex", replica.agreedIndex())
+          .with("warning", warning(shards));
     }
     String version = StatusEndpoint.class.getPackage().getImplementationVersion();
     HeadRoom room = head.room();
@@ -91,6 +93,13 @@ public record StatusEndpoint(
         .with("shards", shards, shard -> raft(new JsonObject(), shard.status()))
         .with("members", replica == null ? members(identity) : members(replica));
     return HttpReply.json(status);
+  }
+
+  private static String warning(List<ShardReplica> shards) {
+    return shards.stream()
+        .filter(shard -> !shard.warning().isEmpty())
+        .map(shard -> "shard " + shard.shard() + ": " + shard.warning())
+        .collect(Collectors.joining("; "));
   }
 
   private static String name(Enum<?> value) {

@@ -350,15 +350,18 @@ public final class ShardWriter {
     }
   }
 
-  /** A new leader is ready once it has applied the earlier entries of the log. */
+  /**
+   * A new leader is ready once it has applied the earlier entries of the log, and a majority has
+   * confirmed its state.
+   */
   private static void awaitReady(ShardReplica replica, long deadlineNanos)
       throws InterruptedException {
-    if (replica.isReadyLeader()) {
+    if (replica.takesWrites()) {
       return;
     }
     long now = System.nanoTime();
     long endNanos = now + Math.min(READY_WAIT.toNanos(), deadlineNanos - now);
-    while (replica.isLeader() && !replica.isReadyLeader() && System.nanoTime() - endNanos < 0) {
+    while (replica.isLeader() && !replica.takesWrites() && System.nanoTime() - endNanos < 0) {
       Pause.of(READY_LOOK);
     }
   }
@@ -424,6 +427,8 @@ public final class ShardWriter {
             // A series was removed between lookup and apply. Recreate it from its labels.
             attempt = decode(write, attempt.place, Naming.BY_LABELS);
           }
+          case AppendResult.WrongLabels _ ->
+              throw new TimeoutException("this node's series changed during the request; retry it");
           case AppendResult.NoSettings _ ->
               throw new TimeoutException("the cluster has no settings yet");
         }

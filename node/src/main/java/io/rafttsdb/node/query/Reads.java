@@ -377,9 +377,6 @@ class Reads {
   /** Returns the replica's storage once it has what a read has to see. */
   private Shard await(ShardReplica replica, Demand demand, @Nullable ReadToken token, Duration wait)
       throws ApiError, InterruptedException {
-    if (replica.isDiverged()) { // even for a stale read
-      throw ApiError.unavailable(replica.status().reason());
-    }
     switch (demand.consistency()) {
       case LINEARIZABLE ->
           catchUp(
@@ -402,6 +399,10 @@ class Reads {
       if (replica.storage().publishedIndex() < seen) {
         throw ApiError.unavailable("the cluster has no entry " + seen + ", which the token names");
       }
+    }
+    String distrust = replica.whyNotAnswering(); // even for a stale read
+    if (!distrust.isEmpty()) {
+      throw ApiError.unavailable(distrust);
     }
     return replica.storage();
   }

@@ -1,6 +1,7 @@
 package io.rafttsdb.storage.head;
 
 import io.rafttsdb.storage.head.ChunkStore.ChunkLease;
+import io.rafttsdb.storage.head.DecisionDigest.Kind;
 import io.rafttsdb.storage.head.KeyValueTable.TableFull;
 import io.rafttsdb.storage.head.SeriesTable.SeriesPage;
 import io.rafttsdb.storage.index.Refs;
@@ -8,6 +9,7 @@ import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.model.AppendResult;
 import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.CutResult;
+import io.rafttsdb.storage.model.Decisions;
 import io.rafttsdb.storage.model.ImmutableHeadRange;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
@@ -23,6 +25,7 @@ import io.rafttsdb.storage.model.Ulid;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,18 +83,70 @@ public final class Head implements Closeable {
     }
     contents.changed();
     contents.clusterVersion = clusterVersion;
+    if (clusterVersion == ClusterVersions.DIGESTS) {
+      contents.digest.start();
+    }
     return true;
   }
 
   /**
-   * Stores samples one by one, or none if a ref is unknown or there are no settings. An {@link
-   * java.io.UncheckedIOException} means that the disk failed mid-batch, and the node must stop.
+   * Stores samples one by one, or none if a ref is unknown, the refs stand for other labels than
+   * the leader meant, or there are no settings. An {@link java.io.UncheckedIOException} means that
+   * the disk failed mid-batch, and the node must stop.
    */
   public AppendResult append(SampleBatch batch) {
     Settings settings = contents.settings();
-    return settings == null
-        ? new AppendResult.NoSettings()
-        : new BatchAppender(contents, settings, batch).append();
+    if (settings == null) {
+      return new AppendResult.NoSettings();
+    }
+    long firstNewRef = contents.table.nextRef();
+    AppendResult result =
+        hasWrongLabels(batch)
+            ? new AppendResult.WrongLabels()
+            : new BatchAppender(contents, settings, batch).append();
+    contents.digest.add(result, firstNewRef);
+    return result;
+  }
+
+  private boolean hasWrongLabels(SampleBatch batch) {
+    if (batch.labelsChecksum() == SampleBatch.NO_CHECKSUM
+        || batch.labelsChecksum() == contents.digest.labelsChecksum(batch)) {
+      return false;
+    }
+    // What is left of a dropped series differs between healthy replicas: that is an unknown ref.
+    for (int row = 0; row < batch.rowCount(); row++) {
+      if (batch.ref(row) != SampleBatch.NO_REF && !contents.table.isLive(batch.ref(row))) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** See {@link io.rafttsdb.storage.Shard#forLog}. Thread-safe. */
+  public SampleBatch forLog(SampleBatch batch, long agreedNextRef) {
+    if (published.clusterVersion() < ClusterVersions.DIGESTS) {
+      return batch;
+    }
+    SampleBatch named = batch.withLabelsFrom(agreedNextRef, this::labelsIfAny);
+    return named.withLabelsChecksum(contents.digest.labelsChecksum(named));
+  }
+
+  private @Nullable Labels labelsIfAny(long ref) {
+    MemSeries series = contents.table.series(ref);
+    return series == null ? null : series.labels();
+  }
+
+  /** The decisions up to the last published entry; null without digests. Thread-safe. */
+  public @Nullable Decisions decisions() {
+    HeadState state = published;
+    return state.clusterVersion() < ClusterVersions.DIGESTS
+        ? null
+        : new Decisions(state.index(), state.digest(), state.nextRef());
+  }
+
+  /** The decisions up to a recent entry; null for any other. Thread-safe. */
+  public @Nullable Decisions decisionsAt(long entryIndex) {
+    return contents.digest.at(entryIndex);
   }
 
   /** Applies all of a transaction, or nothing if a condition fails. */
@@ -111,6 +166,7 @@ public final class Head implements Closeable {
       KeyValueTable changed = contents.keyValues.with(transaction.changes());
       contents.changedWithoutSamples();
       contents.keyValues = changed;
+      contents.digest.add(Kind.TRANSACTION, changed.revision());
       return new Outcome.Taken(changed.revision(), samples == null ? null : append(samples));
     } catch (TableFull e) {
       return new Outcome.Refused(String.valueOf(e.getMessage()));
@@ -131,7 +187,7 @@ public final class Head implements Closeable {
    *     before
    */
   public CutResult cut(long upToMs, Ulid ulid) {
-    return contents.cut(upToMs, ulid);
+    return decided(contents.cut(upToMs, ulid));
   }
 
   /**
@@ -142,7 +198,14 @@ public final class Head implements Closeable {
    *     blocks are built
    */
   public CutResult cutOutOfOrder(List<ImmutableHeadRange> wanted) {
-    return contents.cutOutOfOrder(wanted);
+    return decided(contents.cutOutOfOrder(wanted));
+  }
+
+  private CutResult decided(CutResult result) {
+    if (result instanceof CutResult.Done) {
+      contents.digest.add(Kind.CUT, cutUpToMs(), contents.totals.seriesCount());
+    }
+    return result;
   }
 
   public long cutUpToMs() {
@@ -160,13 +223,14 @@ public final class Head implements Closeable {
 
   public void manifest(Manifest changed) {
     contents.changed();
-    contents.manifest = changed;
+    rearranged(changed);
   }
 
   /** Installs a manifest that has the same samples in different parts. */
   public void rearranged(Manifest changed) {
     contents.changedWithoutSamples();
     contents.manifest = changed;
+    contents.digest.add(Kind.MANIFEST, changed.parts().size(), changed.compactions().size());
   }
 
   /**
@@ -181,14 +245,17 @@ public final class Head implements Closeable {
     contents.changed();
     Refs unwanted = select(matchers, contents.table.nextRef());
     HeadDeletes.Rows inOrder = new HeadDeletes.Rows();
+    long liveCount = 0;
     for (int i = 0; i < unwanted.count(); i++) {
       long ref = unwanted.get(i);
+      liveCount += contents.table.isLive(ref) ? 1 : 0;
       SeriesPage page = contents.table.page(ref);
       long newestMs = page == null ? Long.MIN_VALUE : page.newestMs(ref);
       if (minMs <= newestMs) {
         inOrder.add(ref, minMs, Math.min(maxMs, newestMs));
       }
     }
+    contents.digest.add(Kind.DELETE, liveCount);
     contents.immutableHeads.delete(inOrder.build(), unwanted, minMs, maxMs);
     contents.outOfOrder.delete(unwanted, minMs, maxMs);
   }
@@ -199,8 +266,7 @@ public final class Head implements Closeable {
   }
 
   private Labels labelsOfAny(long ref) {
-    MemSeries series = contents.table.series(ref);
-    return series == null ? Labels.EMPTY : series.labels();
+    return Objects.requireNonNullElse(labelsIfAny(ref), Labels.EMPTY);
   }
 
   /** Marks a part as built. Returns whether it was waiting. */

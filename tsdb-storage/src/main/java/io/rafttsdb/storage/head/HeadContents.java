@@ -1,7 +1,6 @@
 package io.rafttsdb.storage.head;
 
 import io.rafttsdb.storage.head.HeadTotals.RangeTotals;
-import io.rafttsdb.storage.head.SeriesTable.SeriesLimits;
 import io.rafttsdb.storage.index.LabelIndex;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.model.ClusterVersions;
@@ -34,7 +33,8 @@ final class HeadContents {
   final OutOfOrderSeries outOfOrder;
   final ExemplarBuffer exemplars = new ExemplarBuffer();
   final Replicas replicas = new Replicas();
-  final SeriesLimits limits = new SeriesLimits(table);
+  final SeriesLimits limits = new SeriesLimits(table, () -> this.clusterVersion);
+  final DecisionDigest digest = new DecisionDigest(table);
 
   private @Nullable Settings settings;
 
@@ -312,11 +312,13 @@ final class HeadContents {
       changes = changes.with(entryIndex, changedFromMs);
       changedFromMs = Long.MAX_VALUE;
     }
+    digest.published(entryIndex);
     return new HeadState(
         entryIndex,
         changes,
         settings,
         clusterVersion,
+        digest.value(),
         table.nextRef(),
         ring.position(),
         totals.stats(maxMs, minValidMs()),

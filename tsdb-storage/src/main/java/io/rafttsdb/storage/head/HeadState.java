@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param index that entry, or {@link Head#NOTHING_PUBLISHED}
  * @param changes the oldest timestamps that recent entries changed
  * @param settings null before the first Configure
+ * @param digest of the {@link DecisionDigest}
  * @param nextRef series from this ref on were created later
  * @param ringPosition {@link Isolation} notes from this position on were written later
  * @param cutUpToMs chunks before this time are in immutable heads or blocks
@@ -37,6 +38,7 @@ record HeadState(
     SampleChanges changes,
     @Nullable Settings settings,
     int clusterVersion,
+    long digest,
     long nextRef,
     long ringPosition,
     HeadStats stats,

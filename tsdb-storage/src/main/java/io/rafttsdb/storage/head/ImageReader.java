@@ -102,10 +102,10 @@ public final class ImageReader {
           "magic " + Integer.toHexString(ImageFormat.MAGIC), Integer.toHexString(magic));
     }
     int version = input.int32();
-    if (version < ImageFormat.VERSION_FIRST || version > ImageFormat.VERSION_OF_KEY_VALUES) {
+    if (version < ImageFormat.VERSION_FIRST || version > ImageFormat.VERSION_OF_DIGESTS) {
       throw input.corrupt(
           ("format version " + ImageFormat.VERSION_FIRST)
-              + (" to " + ImageFormat.VERSION_OF_KEY_VALUES),
+              + (" to " + ImageFormat.VERSION_OF_DIGESTS),
           "version " + version + ": upgrade this node, or take an image of its version");
     }
     long index = input.int64();
@@ -140,6 +140,9 @@ public final class ImageReader {
     }
     if (version >= ImageFormat.VERSION_OF_KEY_VALUES) {
       head.keyValues = KeyValueTable.read(input);
+    }
+    if (version >= ImageFormat.VERSION_OF_DIGESTS) {
+      head.digest.restore(input.int64());
     }
     deletes = headDeletes.build();
     readParts();
@@ -356,6 +359,7 @@ public final class ImageReader {
 
     static final int VERSION_OF_REPLICAS = 6;
     static final int VERSION_OF_KEY_VALUES = 7;
+    static final int VERSION_OF_DIGESTS = 8;
 
     /** Offset of the index; the state hash begins with {@link #BODY}. */
     static final int INDEX = 8;
@@ -403,6 +407,9 @@ public final class ImageReader {
 
     /** Returns the newest image version that all members of a cluster can read. */
     static int version(int clusterVersion) {
+      if (clusterVersion >= ClusterVersions.DIGESTS) {
+        return VERSION_OF_DIGESTS;
+      }
       if (clusterVersion >= ClusterVersions.KEY_VALUES) {
         return VERSION_OF_KEY_VALUES;
       }

@@ -122,6 +122,9 @@ public final class ImageWriter {
     if (version >= ImageFormat.VERSION_OF_KEY_VALUES) {
       state.keyValues().write(output);
     }
+    if (version >= ImageFormat.VERSION_OF_DIGESTS) {
+      output.putLong(state.digest());
+    }
     output.pauseHash();
     byte[] hash = sha256.digest();
     if (what == What.HASH) {

@@ -1,17 +1,14 @@
 package io.rafttsdb.storage.head;
 
-import io.rafttsdb.storage.model.AppendResult.Reason;
-import io.rafttsdb.storage.model.IngestSettings;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.Arrays;
 import java.util.BitSet;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -94,6 +91,12 @@ final class SeriesTable {
   boolean isLive(long ref) {
     SeriesPage page = page(ref);
     return page != null && page.isLive(ref);
+  }
+
+  /** The CRC-32C of a series' canonical labels; meaningless if there is no such series. */
+  int labelsCrc(long ref) {
+    SeriesPage page = page(ref);
+    return page == null ? 0 : page.labelsCrc(ref);
   }
 
   /** Returns the page of a ref, or null if it was freed or never created. */
@@ -304,6 +307,7 @@ final class SeriesTable {
 
     private final @Nullable MemSeries[] series = new MemSeries[SERIES];
     private final long[] newestMs = new long[SERIES];
+    private final int[] labelsCrc = new int[SERIES];
 
     /** One bit per series: it has no samples after the last cut. */
     private final long[] dropped = new long[SERIES / Long.SIZE];
@@ -315,6 +319,11 @@ final class SeriesTable {
 
     @Nullable MemSeries series(long ref) {
       return series[(int) ref & MASK];
+    }
+
+    /** The CRC-32C of a series' canonical labels. */
+    int labelsCrc(long ref) {
+      return labelsCrc[(int) ref & MASK];
     }
 
     long newestMs(long ref) {
@@ -358,6 +367,11 @@ final class SeriesTable {
     }
 
     void put(long ref, MemSeries added) {
+      CRC32C crc = new CRC32C();
+      for (byte[] label : added.labelBytes()) {
+        crc.update(label);
+      }
+      labelsCrc[(int) ref & MASK] = (int) crc.getValue();
       series[(int) ref & MASK] = added;
       count++;
     }
@@ -400,59 +414,6 @@ final class SeriesTable {
 
     boolean isEmpty() {
       return count == 0;
-    }
-  }
-
-  /**
-   * Checks new series against this shard's share of the cluster's series limits. Existing series
-   * are never rejected. Series per metric are counted only if limited, and recounted after each
-   * cut, which drops some.
-   *
-   * <p>Owned by the apply thread.
-   */
-  static final class SeriesLimits {
-
-    private final SeriesTable table;
-    private @Nullable Map<String, Integer> byMetric;
-
-    SeriesLimits(SeriesTable table) {
-      this.table = table;
-    }
-
-    /** Returns why a new series is rejected; otherwise counts it and returns null. */
-    @Nullable Reason refusal(Labels labels, IngestSettings settings, long present) {
-      if (settings.seriesMax() > 0 && present >= settings.shareOf(settings.seriesMax())) {
-        return Reason.SERIES_LIMIT;
-      }
-      if (settings.seriesOfMetricMax() == 0) {
-        return null;
-      }
-      Map<String, Integer> counts = byMetric;
-      if (counts == null) {
-        counts = count();
-        byMetric = counts;
-      }
-      int known = counts.getOrDefault(labels.metricName(), 0);
-      if (known >= settings.shareOf(settings.seriesOfMetricMax())) {
-        return Reason.METRIC_LIMIT;
-      }
-      counts.put(labels.metricName(), known + 1);
-      return null;
-    }
-
-    private Map<String, Integer> count() {
-      Map<String, Integer> counts = new HashMap<>();
-      table.forEach(series -> {
-        if (series.page.isLive(series.ref)) {
-          counts.merge(series.labels().metricName(), 1, Integer::sum);
-        }
-      });
-      return counts;
-    }
-
-    /** Invalidates the counts after series were dropped or the limits changed. */
-    void changed() {
-      byMetric = null;
     }
   }
 }

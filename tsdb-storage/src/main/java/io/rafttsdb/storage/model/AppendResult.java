@@ -60,6 +60,12 @@ public sealed interface AppendResult {
   /** A row named a ref that no series has (any more): nothing of the batch was applied. */
   record UnknownRef(long ref) implements AppendResult {}
 
+  /**
+   * The batch's refs stand for other labels here than on the leader that sent it, so the two have
+   * diverged: nothing of the batch was applied.
+   */
+  record WrongLabels() implements AppendResult {}
+
   /** The engine has no settings yet: nothing of the batch was applied. */
   record NoSettings() implements AppendResult {}
 

@@ -5,6 +5,7 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,8 +28,12 @@ public final class SampleBatch {
   /** The ref of a row that names its series by labels. Refs handed out start at 1. */
   public static final long NO_REF = 0;
 
+  /** The {@link #labelsChecksum} of a batch that has none. */
+  public static final long NO_CHECKSUM = 0;
+
   private final long[] refs;
   private final @Nullable Labels[] definitions;
+  private final long labelsChecksum;
   private final int[] sampleEnds;
   private final long[] timestampsMs;
   private final long[] valueBits;
@@ -77,6 +82,52 @@ public final class SampleBatch {
     this.exemplars = List.copyOf(exemplars);
     this.metadata = List.copyOf(metadata);
     this.senders = senders;
+    this.labelsChecksum = NO_CHECKSUM;
+  }
+
+  /** The same samples, with their series named in another way. */
+  private SampleBatch(
+      SampleBatch batch, long[] refs, @Nullable Labels[] definitions, long labelsChecksum) {
+    this.refs = refs;
+    this.definitions = definitions;
+    this.labelsChecksum = labelsChecksum;
+    this.sampleEnds = batch.sampleEnds;
+    this.timestampsMs = batch.timestampsMs;
+    this.valueBits = batch.valueBits;
+    this.histograms = batch.histograms;
+    this.starts = batch.starts;
+    this.exemplars = batch.exemplars;
+    this.metadata = batch.metadata;
+    this.senders = batch.senders;
+  }
+
+  public SampleBatch withLabelsChecksum(long checksum) {
+    return new SampleBatch(this, refs, definitions, checksum);
+  }
+
+  /**
+   * Names the series from {@code firstRef} on by their labels; a ref without labels stays. Returns
+   * this batch if it has no such ref, else one without a checksum.
+   */
+  public SampleBatch withLabelsFrom(long firstRef, LongFunction<@Nullable Labels> labelsOf) {
+    SampleBatch named = null;
+    for (int row = 0; row < refs.length; row++) {
+      Labels labels =
+          refs[row] == NO_REF || refs[row] < firstRef ? null : labelsOf.apply(refs[row]);
+      if (labels != null) {
+        if (named == null) {
+          named = new SampleBatch(this, refs.clone(), definitions.clone(), NO_CHECKSUM);
+        }
+        named.refs[row] = NO_REF;
+        named.definitions[row] = labels;
+      }
+    }
+    return named == null ? this : named;
+  }
+
+  /** A checksum of the labels that the refs stand for on the leader, or {@link #NO_CHECKSUM}. */
+  public long labelsChecksum() {
+    return labelsChecksum;
   }
 
   public boolean isEmpty() {
@@ -186,6 +237,7 @@ public final class SampleBatch {
     return other instanceof SampleBatch batch
         && Arrays.equals(refs, batch.refs)
         && Arrays.equals(definitions, batch.definitions)
+        && labelsChecksum == batch.labelsChecksum
         && Arrays.equals(sampleEnds, batch.sampleEnds)
         && Arrays.equals(timestampsMs, batch.timestampsMs)
         && Arrays.equals(valueBits, batch.valueBits)

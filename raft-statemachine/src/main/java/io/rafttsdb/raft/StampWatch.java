@@ -1,0 +1,79 @@
+package io.rafttsdb.raft;
+
+import io.rafttsdb.command.Stamp;
+import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.model.Decisions;
+import java.util.concurrent.atomic.AtomicLong;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Notices, while the log is applied, that this replica decides differently from the leader that
+ * wrote it. Either of them may be wrong; {@link DecisionCheck} finds out which. Written by the
+ * apply thread, read by any.
+ */
+final class StampWatch {
+  private static final Logger LOG = LoggerFactory.getLogger(StampWatch.class);
+
+  static final long NEVER = -1;
+
+  private final Shard storage;
+  private final AtomicLong stateNumber = new AtomicLong();
+  private volatile long matchedIndex = NEVER;
+  private volatile long firstDifferedIndex = NEVER;
+  private volatile long differedIndex = NEVER;
+  private volatile Runnable wake = () -> {};
+
+  StampWatch(Shard storage) {
+    this.storage = storage;
+  }
+
+  void wakes(Runnable check) {
+    wake = check;
+  }
+
+  /** Compares an entry's stamp, unless it is of an entry before the snapshot that was loaded. */
+  void compare(Stamp stamp) {
+    Decisions own = storage.decisionsAt(stamp.index());
+    if (own == null) {
+      return;
+    }
+    if (own.digest() == stamp.digest()) {
+      matchedIndex = stamp.index();
+    } else {
+      differed(stamp.index());
+    }
+  }
+
+  /** Records that this replica and the leader had decided differently by this entry. */
+  void differed(long index) {
+    if (firstDifferedIndex == NEVER) {
+      firstDifferedIndex = index;
+      LOG.warn("by entry {} this node had decided differently from the writer of the log", index);
+    }
+    differedIndex = Math.max(differedIndex, index);
+    wake.run();
+  }
+
+  /** Call before and after a snapshot replaces the state: what was found of it no longer holds. */
+  void stateChanges() {
+    stateNumber.incrementAndGet();
+    wake.run();
+  }
+
+  long stateNumber() {
+    return stateNumber.get();
+  }
+
+  long matchedIndex() {
+    return matchedIndex;
+  }
+
+  long firstDifferedIndex() {
+    return firstDifferedIndex;
+  }
+
+  long differedIndex() {
+    return differedIndex;
+  }
+}
