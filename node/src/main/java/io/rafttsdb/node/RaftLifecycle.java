@@ -192,7 +192,8 @@ final class RaftLifecycle implements AutoCloseable {
   private List<ShardSetup> shards(Identity.Joined joined) {
     List<ShardSetup> setups = new ArrayList<>();
     for (int shard = 0; shard < joined.shape().shards(); shard++) {
-      ShardPeers replicas = new ShardPeers(transport, joined.clusterId(), shard);
+      ShardPeers replicas =
+          new ShardPeers(transport, joined.clusterId(), shard, joined.foundersVersion());
       setups.add(new ShardSetup(replicaConfig(joined, shard), replicas, replicas, resources.disk));
     }
     return setups;

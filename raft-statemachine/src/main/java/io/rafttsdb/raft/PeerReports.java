@@ -2,6 +2,7 @@ package io.rafttsdb.raft;
 
 import io.rafttsdb.command.Stamp;
 import io.rafttsdb.storage.manifest.BlockFacts;
+import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.util.Map;
@@ -14,6 +15,11 @@ public interface PeerReports {
 
   default int knownVersion(Member peer) throws IOException, InterruptedException {
     throw new IOException(peer.name() + " does not say which versions it knows");
+  }
+
+  /** The cluster version that all founders said they know when they formed the cluster. */
+  default int foundersVersion() {
+    return ClusterVersions.NONE;
   }
 
   /** The peer's {@link ShardReplica#builtBlocks}. */

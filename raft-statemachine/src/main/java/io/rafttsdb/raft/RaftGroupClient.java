@@ -246,6 +246,11 @@ final class RaftGroupClient implements WriteBatcher.Log, Quorum {
         : OptionalInt.of(known.values().stream().reduce(ClusterVersions.KNOWN, Math::min));
   }
 
+  @Override
+  public int foundersVersion() {
+    return peers.foundersVersion();
+  }
+
   @FunctionalInterface
   private interface Question<T> {
     T answer(Member other) throws IOException, InterruptedException;

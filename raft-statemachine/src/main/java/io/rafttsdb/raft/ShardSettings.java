@@ -54,7 +54,13 @@ final class ShardSettings {
       if (mayBegin.getAsBoolean()) {
         Settings first = prepared.config.firstSettings();
         boolean knowsReplicas = storage.clusterVersion() >= ClusterVersions.REPLICAS;
-        propose(knowsReplicas ? first.with(IngestSettings.DEFAULT) : first);
+        if (propose(knowsReplicas ? first.with(IngestSettings.DEFAULT) : first) && !knowsReplicas) {
+          LOG.warn(
+              "the cluster starts without deduplication of HA pairs, because a member runs an"
+                  + " earlier release; once all are upgraded, `raft-tsdb settings {}={}` turns it on",
+              IngestSettings.REPLICA_LABEL,
+              IngestSettings.REPLICA_LABEL_DEFAULT);
+        }
       }
     } else if (isCaughtUp && !compared) {
       compared = true;

@@ -137,6 +137,17 @@ class SettingsClusterTest {
     }
   }
 
+  @Test
+  void aFounderThatIsAwayChangesNeitherTheFirstVersionNorTheFirstSettings() throws Exception {
+    cluster.foundersVersion = ClusterVersions.KNOWN;
+    cluster.knownVersion = null;
+    cluster.start(0);
+    cluster.start(1);
+    cluster.awaitReady();
+    assertThat(cluster.leader().storage().clusterVersion()).isEqualTo(ClusterVersions.KNOWN);
+    awaitSettings(TestCluster.SETTINGS);
+  }
+
   @AfterEach
   void close() throws Exception {
     cluster.close();

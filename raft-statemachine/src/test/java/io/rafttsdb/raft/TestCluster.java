@@ -72,6 +72,8 @@ final class TestCluster implements AutoCloseable {
   /** The cluster version that others answer to know; null: they don't answer. */
   volatile @Nullable Integer knownVersion = ClusterVersions.KNOWN;
 
+  volatile int foundersVersion = ClusterVersions.NONE;
+
   TestCluster(Path root, int size) throws IOException {
     this.root = root;
     this.founders = size;
@@ -215,6 +217,11 @@ final class TestCluster implements AutoCloseable {
         throw new IOException("withheld by the test");
       }
       return super.digestReport(member, own);
+    }
+
+    @Override
+    public int foundersVersion() {
+      return foundersVersion;
     }
 
     @Override

@@ -10,6 +10,7 @@ import io.rafttsdb.node.config.ConfigReader.ConfigError;
 import io.rafttsdb.node.config.NodeConfig;
 import io.rafttsdb.node.config.NodeConfig.MemberAddress;
 import io.rafttsdb.node.http.PeerName;
+import io.rafttsdb.storage.model.ClusterVersions;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -28,6 +29,9 @@ import org.jspecify.annotations.Nullable;
  * coordinator generates the cluster id and persists the decision. From then on it is joined, and
  * the others join when they find their own incarnation in the member list of any joined member. So
  * nothing has to be resent, and the next round recovers from a crash at any step.
+ *
+ * <p>Each reply also states the cluster version that the member knows. The decision holds the
+ * lowest, so that the cluster starts at it even if a founder is away by then.
  *
  * <p>One configuration can't produce two clusters: a coordinator decides only after every other
  * member has prepared for its attempt. A joined member refuses to prepare, and any other gets a new
@@ -200,6 +204,7 @@ public final class Bootstrap {
     PrepareRequest request = new PrepareRequest(own.attempt(), plan.members(), plan.shape());
     List<ClusterMember> members = new ArrayList<>();
     members.add(new ClusterMember(plan.coordinator(), own.incarnation()));
+    int version = ClusterVersions.KNOWN;
     for (MemberAddress peer : plan.others()) {
       PrepareAnswer answer;
       try {
@@ -208,25 +213,32 @@ public final class Bootstrap {
         return new Outcome.Waiting(shown(peer) + " does not answer (" + e.getMessage() + ")");
       }
       switch (answer) {
-        case PrepareAnswer.Ready(String incarnation) ->
-            members.add(new ClusterMember(peer, incarnation));
+        case PrepareAnswer.Ready(String incarnation, int knownVersion) -> {
+          members.add(new ClusterMember(peer, incarnation));
+          version = Math.min(version, knownVersion);
+        }
         case PrepareAnswer.Refused(String reason) -> {
           return new Outcome.Waiting(shown(peer) + " can't take part: " + reason);
         }
       }
     }
-    return decide(own, members);
+    return decide(own, members, version);
   }
 
-  private synchronized Outcome decide(Identity.Prepared own, List<ClusterMember> members)
-      throws IOException {
+  private synchronized Outcome decide(
+      Identity.Prepared own, List<ClusterMember> members, int version) throws IOException {
     if (!identity.equals(own)) {
       throw new IllegalStateException("identity " + identity + " in the middle of attempt " + own);
     }
     return new Outcome.Done(
         save(
             new Identity.Joined(
-                Identity.newClusterId(random), plan.name(), plan.shape(), members)));
+                Identity.newClusterId(random),
+                plan.name(),
+                plan.shape(),
+                members,
+                Identity.Origin.FOUNDED,
+                version)));
   }
 
   /** The coordinator's own promise. An attempt interrupted by a crash resumes under the same id. */

@@ -9,6 +9,7 @@ import io.rafttsdb.node.config.NodeConfig.MemberAddress;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.storage.model.ClusterVersions;
 import java.io.IOException;
 import java.util.List;
 import java.util.UUID;
@@ -56,9 +57,10 @@ public record BootstrapEndpoints(Bootstrap bootstrap) {
     }
     return switch (bootstrap.prepare(asked)) {
       case PrepareAnswer.Refused(String reason) -> HttpReply.text(409, reason);
-      case PrepareAnswer.Ready(String incarnation) ->
-          PeerMessage.IDENTITY.reply(
-              request, new Identity.Prepared(bootstrap.name(), incarnation, asked.attempt()));
+      case PrepareAnswer.Ready(String incarnation, int knownVersion) ->
+          PeerMessage.IDENTITY
+              .reply(request, new Identity.Prepared(bootstrap.name(), incarnation, asked.attempt()))
+              .withHeader(ConsistencyEndpoints.VERSION_HEADER, Integer.toString(knownVersion));
     };
   }
 
@@ -76,7 +78,14 @@ public record BootstrapEndpoints(Bootstrap bootstrap) {
 
     sealed interface PrepareAnswer {
 
-      record Ready(String incarnation) implements PrepareAnswer {}
+      /** With the highest cluster version that the node has said it knows. */
+      record Ready(String incarnation, int knownVersion) implements PrepareAnswer {
+
+        /** This node's own answer. */
+        Ready(String incarnation) {
+          this(incarnation, ClusterVersions.KNOWN);
+        }
+      }
 
       record Refused(String reason) implements PrepareAnswer {}
     }

@@ -9,6 +9,7 @@ import io.rafttsdb.node.config.PrometheusDuration;
 import io.rafttsdb.node.http.PeerName;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaConfig;
+import io.rafttsdb.storage.model.ClusterVersions;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
@@ -51,10 +52,29 @@ public sealed interface Identity {
   /** Promised to an attempt, whose id is the coordinator's incarnation. Raft has not started. */
   record Prepared(String name, String incarnation, String attempt) implements Identity {}
 
-  /** A member. The list is from when it joined; the current members are in the log. */
+  /**
+   * A member. The list is from when it joined; the current members are in the log.
+   *
+   * @param foundersVersion the highest cluster version that all founders knew at the bootstrap;
+   *     {@link ClusterVersions#NONE} if one did not say, and on a node that was added
+   */
   record Joined(
-      UUID clusterId, String name, ClusterShape shape, List<ClusterMember> members, Origin origin)
+      UUID clusterId,
+      String name,
+      ClusterShape shape,
+      List<ClusterMember> members,
+      Origin origin,
+      int foundersVersion)
       implements Identity {
+
+    Joined(
+        UUID clusterId,
+        String name,
+        ClusterShape shape,
+        List<ClusterMember> members,
+        Origin origin) {
+      this(clusterId, name, shape, members, origin, ClusterVersions.NONE);
+    }
 
     Joined(UUID clusterId, String name, ClusterShape shape, List<ClusterMember> members) {
       this(clusterId, name, shape, members, Origin.FOUNDED);
@@ -81,7 +101,7 @@ public sealed interface Identity {
     }
 
     Joined seenBy(String memberName) {
-      return new Joined(clusterId, memberName, shape, members);
+      return new Joined(clusterId, memberName, shape, members, Origin.FOUNDED, foundersVersion);
     }
 
     private static Optional<ClusterMember> find(List<ClusterMember> members, String name) {
@@ -137,6 +157,7 @@ public sealed interface Identity {
 
     private static final String KIND = "identity";
     private static final String ADDED = "added";
+    private static final String FOUNDERS_VERSION = "founders-version";
 
     private IdentityText() {}
 
@@ -157,6 +178,9 @@ public sealed interface Identity {
           }
           if (joined.origin() == Identity.Origin.ADDED) {
             text.with("origin", ADDED);
+          }
+          if (joined.foundersVersion() != ClusterVersions.NONE) {
+            text.with(FOUNDERS_VERSION, joined.foundersVersion());
           }
         }
         case Identity.Removed removed ->
@@ -183,7 +207,10 @@ public sealed interface Identity {
                   name,
                   ClusterShape.from(text),
                   text.all("member", IdentityText::memberOf),
-                  origin(text));
+                  origin(text),
+                  text.all(FOUNDERS_VERSION).isEmpty()
+                      ? ClusterVersions.NONE
+                      : Integer.parseInt(text.one(FOUNDERS_VERSION)));
           case "removed" ->
               new Identity.Removed(
                   UUID.fromString(text.one("cluster")), name, text.one("incarnation"));

@@ -162,7 +162,7 @@ final class JoinJob {
             });
     MemberAddress node = goal.node();
     return switch (answer) {
-      case PrepareAnswer.Ready(String incarnation) ->
+      case PrepareAnswer.Ready(String incarnation, _) ->
           new Member(node.name(), incarnation, "" + node.raft(), "" + node.http());
       case PrepareAnswer.Refused(String reason) ->
           throw new Ended(

@@ -83,9 +83,20 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
     if (answer(PeerMessage.IDENTITY, response) instanceof Identity.Prepared prepared
         && prepared.attempt().equals(request.attempt())
         && prepared.name().equals(member.name())) {
-      return new PrepareAnswer.Ready(prepared.incarnation());
+      return new PrepareAnswer.Ready(prepared.incarnation(), knownVersion(response));
     }
     throw new IOException("answered with something else than its promise");
+  }
+
+  /** The cluster version that a reply says its sender knows; the lowest if it does not say. */
+  static int knownVersion(HttpResponse<?> response) throws IOException {
+    String version = response.headers().firstValue(ConsistencyEndpoints.VERSION_HEADER).orElse("0");
+    try {
+      return Integer.parseInt(version);
+    } catch (NumberFormatException e) {
+      throw new IOException(
+          response.uri().getAuthority() + " knows version \"" + version + "\"", e);
+    }
   }
 
   /** Retries for a while, since the node may be busy or not up yet. An invitation is idempotent. */
@@ -135,7 +146,7 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
     if (answer(PeerMessage.IDENTITY, response) instanceof Identity.Joined joined
         && joined.clusterId().equals(invitation.clusterId())
         && joined.name().equals(invitation.node().name())) {
-      return new PrepareAnswer.Ready(joined.self().incarnation());
+      return new PrepareAnswer.Ready(joined.self().incarnation(), knownVersion(response));
     }
     throw new IOException("answered with something else than its membership");
   }

@@ -21,6 +21,7 @@ import io.rafttsdb.raft.ConsistencyReport.StateHash;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.model.BlockFile;
+import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -267,7 +268,8 @@ public record PeerMessage<T>(
         case Identity.Joined joined ->
             with(joined.shape(), json.with("state", "joined").with("cluster", joined.clusterId()))
                 .with("members", joined.members(), PeerJson::json)
-                .with("origin", joined.origin());
+                .with("origin", joined.origin())
+                .with("foundersVersion", joined.foundersVersion());
         case Identity.Removed(UUID cluster, _, String incarnation) ->
             json.with("state", "removed").with("cluster", cluster).with("incarnation", incarnation);
       };
@@ -285,7 +287,10 @@ public record PeerMessage<T>(
                 name,
                 shape(json),
                 members(json),
-                Identity.Origin.valueOf(json.text("origin")));
+                Identity.Origin.valueOf(json.text("origin")),
+                json.has("foundersVersion")
+                    ? (int) json.number("foundersVersion")
+                    : ClusterVersions.NONE);
         case "removed" ->
             new Identity.Removed(
                 UUID.fromString(json.text("cluster")), name, json.text("incarnation"));

@@ -33,7 +33,7 @@ import java.util.function.Consumer;
 /**
  * Fetches reports, snapshots and blocks from a shard's other replicas. The caller verifies them.
  */
-public record ShardPeers(PeerTransport transport, UUID cluster, int shard)
+public record ShardPeers(PeerTransport transport, UUID cluster, int shard, int foundersVersion)
     implements PeerReports, SnapshotSource {
 
   private static final Duration REPORT_LIMIT = Duration.ofSeconds(2);
@@ -50,16 +50,7 @@ public record ShardPeers(PeerTransport transport, UUID cluster, int shard)
 
   @Override
   public int knownVersion(Member peer) throws IOException, InterruptedException {
-    String version =
-        ask(peer, ConsistencyEndpoints.BUILT_PATH, REPORT_LIMIT)
-            .headers()
-            .firstValue(ConsistencyEndpoints.VERSION_HEADER)
-            .orElse("0");
-    try {
-      return Integer.parseInt(version);
-    } catch (NumberFormatException e) {
-      throw new IOException(peer.name() + " knows version \"" + version + "\"", e);
-    }
+    return PeerClient.knownVersion(ask(peer, ConsistencyEndpoints.BUILT_PATH, REPORT_LIMIT));
   }
 
   @Override

@@ -25,6 +25,7 @@ import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.http.PlainServer;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.storage.model.BlockPolicy;
+import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.Settings.SettingsChange;
 import java.io.IOException;
 import java.net.http.HttpRequest.BodyPublishers;
@@ -79,6 +80,8 @@ final class PeerClientTest {
     List<Bootstrap> nodes = List.of(start(0, null), start(1, null), start(2, null));
 
     Outcome.Done decided = (Outcome.Done) nodes.get(0).round();
+    assertThat(decided.identity().seenBy("node2").foundersVersion())
+        .isEqualTo(ClusterVersions.KNOWN);
     for (Bootstrap node : nodes) {
       assertThat(node.round()).isEqualTo(new Outcome.Done(decided.identity().seenBy(node.name())));
     }
@@ -289,7 +292,8 @@ final class PeerClientTest {
                 r -> isText(r, "invitation") ? text(joined) : HttpReply.text(400, "no text")));
 
     assertThat(peers.identityOf(node)).isEqualTo(joined);
-    assertThat(incarnation(peers.prepare(node, request))).isEqualTo("0123456789abcdef");
+    assertThat(peers.prepare(node, request))
+        .isEqualTo(new PrepareAnswer.Ready("0123456789abcdef", ClusterVersions.NONE));
     assertThat(incarnation(peers.invite(invitation, why -> false))).isEqualTo("0123456789abcdef");
   }
 
@@ -319,7 +323,7 @@ final class PeerClientTest {
   }
 
   private static String incarnation(PrepareAnswer answer) {
-    return answer instanceof PrepareAnswer.Ready(String incarnation) ? incarnation : "";
+    return answer instanceof PrepareAnswer.Ready(String incarnation, _) ? incarnation : "";
   }
 
   private static String refusal(PrepareAnswer answer) {

@@ -64,6 +64,8 @@ final class PeerMessageTest {
             new Identity.Prepared("node1", "a1", "b2"),
             new Identity.Joined(cluster, "node1", SHAPE, List.of(MEMBER)),
             new Identity.Joined(cluster, "node1", SHAPE, List.of(MEMBER), Identity.Origin.ADDED),
+            new Identity.Joined(
+                cluster, "node1", SHAPE, List.of(MEMBER), Identity.Origin.FOUNDED, 6),
             new Identity.Removed(cluster, "node1", "a1"))) {
       assertIsReadAsWritten(PeerMessage.IDENTITY, identity);
     }

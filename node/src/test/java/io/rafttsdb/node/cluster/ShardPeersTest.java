@@ -49,7 +49,7 @@ class ShardPeersTest {
 
   @TempDir Path root;
   private final PeerTransport http = new PeerTransport(tls(), () -> false);
-  private final ShardPeers source = new ShardPeers(http, new UUID(1, 2), 1);
+  private final ShardPeers source = new ShardPeers(http, new UUID(1, 2), 1, 0);
   private SnapshotManifest manifest;
   private Shard shard;
   private HttpServer server;

@@ -175,7 +175,7 @@ final class ShardFanOutTest {
               BlockPolicy.DEFAULT,
               ReplicaLimits.DEFAULT,
               FirstRole.VOTER);
-      ShardPeers peers = new ShardPeers(client, new UUID(5, 6), shard);
+      ShardPeers peers = new ShardPeers(client, new UUID(5, 6), shard, 0);
       setups.add(new ShardSetup(config, peers, peers, () -> Long.MAX_VALUE));
     }
     return RaftNode.start(

@@ -3,6 +3,7 @@ package io.rafttsdb.raft.duty;
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.storage.manifest.BlockFacts;
+import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +24,11 @@ public interface Quorum {
 
   /** The highest cluster version that all members and listeners support; empty if one is silent. */
   OptionalInt knownVersion() throws InterruptedException;
+
+  /** The cluster version that all founders said they know when they formed the cluster. */
+  default int foundersVersion() {
+    return ClusterVersions.NONE;
+  }
 
   /** Appends a command to the log; the future gives the result of applying it here. */
   CompletableFuture<CommandResult> propose(LogCommand command);

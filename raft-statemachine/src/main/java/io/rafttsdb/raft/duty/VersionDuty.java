@@ -19,7 +19,7 @@ public final class VersionDuty {
   /** Interval between polls of the members, once the shard has settings. */
   static final Duration ASK_PAUSE = Duration.ofSeconds(5);
 
-  /** How long a new shard waits for a member that does not answer. */
+  /** How long a new shard waits for a silent founder that did not state its version. */
   static final Duration SILENCE_MAX = Duration.ofSeconds(3);
 
   private final Shard storage;
@@ -55,7 +55,9 @@ public final class VersionDuty {
       return false;
     }
     askedNanos = nowNanos;
-    OptionalInt known = quorum.knownVersion();
+    // A founder that is away now must not lower the version that the first settings are made for.
+    OptionalInt known =
+        isNew && next <= quorum.foundersVersion() ? OptionalInt.of(next) : quorum.knownVersion();
     if (known.isEmpty()) {
       settled |= isSilentForLong(nowNanos);
       return false;
