@@ -31,6 +31,9 @@ public final class PeerTransport implements AutoCloseable {
 
   private static final Duration CONNECT_LIMIT = Duration.ofSeconds(2);
 
+  /** For the reply to a request without a timeout. */
+  private static final Duration BODY_LIMIT = Duration.ofSeconds(30);
+
   private final @Nullable SSLContext tls;
   private final BooleanSupplier areAllNamed;
   private final HttpClient client;
@@ -74,7 +77,10 @@ public final class PeerTransport implements AutoCloseable {
     return HttpRequest.newBuilder(uri(to, path)).header(PeerFilter.TO, to.name().toString());
   }
 
-  /** Like {@link HttpClient#send}, for a request built with {@link #request}. */
+  /**
+   * Like {@link HttpClient#send}, for a request built with {@link #request}. Its timeout holds for
+   * the reply's headers, and once more for the body; the connection is dropped after either.
+   */
   public <T> HttpResponse<T> send(HttpRequest request, BodyHandler<T> body)
       throws IOException, InterruptedException {
     String to =
@@ -83,7 +89,9 @@ public final class PeerTransport implements AutoCloseable {
             .firstValue(PeerFilter.TO)
             .orElseThrow(() -> new IllegalArgumentException(request + " names no node"));
     PeerAddress asked = new PeerAddress(request.uri().getRawAuthority(), PeerName.parse(to));
-    HttpResponse<T> response = client.send(request, body);
+    Duration limit = request.timeout().orElse(BODY_LIMIT);
+    HttpResponse<T> response =
+        client.send(request, headers -> new TimedBody<>(body.apply(headers), limit));
     requireFrom(
         asked, response.headers().firstValue(PeerFilter.FROM).orElse(null), response.statusCode());
     return response;

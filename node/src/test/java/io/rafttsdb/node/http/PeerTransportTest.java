@@ -1,5 +1,6 @@
 package io.rafttsdb.node.http;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -7,9 +8,12 @@ import io.rafttsdb.node.http.PeerName.PeerAddress;
 import io.rafttsdb.node.http.PeerTransport.WrongNode;
 import java.io.IOException;
 import java.net.HttpURLConnection;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.ProxySelector;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.net.SocketAddress;
 import java.net.URI;
 import java.net.http.HttpRequest;
@@ -20,6 +24,8 @@ import java.util.List;
 import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -81,6 +87,27 @@ final class PeerTransportTest {
       return connection.getResponseCode();
     } finally {
       connection.disconnect();
+    }
+  }
+
+  @Test
+  void aConnectionThatGoesSilentWithinAReplyIsDropped() throws Exception {
+    try (ServerSocket peer = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      HttpRequest request =
+          http.request(new PeerAddress("127.0.0.1:" + peer.getLocalPort(), NODE), "/asked")
+              .timeout(Duration.ofSeconds(2))
+              .build();
+      FutureTask<?> reply = new FutureTask<>(() -> http.send(request, BodyHandlers.ofString()));
+      Thread.startVirtualThread(reply);
+      try (Socket connection = peer.accept()) {
+        connection.setSoTimeout(30_000);
+        assertThat(connection.getInputStream().read()).isEqualTo('G');
+        String begun = "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nhalf";
+        connection.getOutputStream().write(begun.getBytes(US_ASCII));
+        assertThatThrownBy(() -> reply.get(30, TimeUnit.SECONDS))
+            .hasCauseInstanceOf(IOException.class);
+        assertThat(connection.getInputStream().readAllBytes()).as("up to the close").isNotEmpty();
+      }
     }
   }
 
