@@ -20,6 +20,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
@@ -134,6 +135,7 @@ public final class RaftGroupAdmin {
   public void change(
       Membership from, List<Member> voters, List<Member> listeners, WaitPolicy waitPolicy)
       throws NotLeader, Unavailable, InterruptedException {
+    ReadIndexRpc.Quorums.of(division).appenders().forEach(ReadIndexRpc.Appender::endJoining);
     Arguments arguments =
         Arguments.newBuilder()
             .setMode(Mode.COMPARE_AND_SET)
@@ -156,10 +158,20 @@ public final class RaftGroupAdmin {
             return goesOn;
           },
           "the change of the members");
+    } catch (Unavailable e) {
+      // Ratis gives up on a silent newcomer before PeerWatch would reconnect to it.
+      Stream.concat(voters.stream(), listeners.stream())
+          .filter(member -> !from.contains(member.id()))
+          .forEach(this::reconnect);
+      throw e;
     } catch (InterruptedException e) {
       stepDown();
       throw e;
     }
+  }
+
+  private void reconnect(Member member) {
+    boolean _ = ReadIndexRpc.reconnects(server).replace(division, member);
   }
 
   /** Gives up leadership soon, without choosing a successor. */

@@ -73,6 +73,9 @@ final class RaftGroupClient implements WriteBatcher.Log, Quorum {
   private final ClientId clientId = ClientId.randomId();
   private final AtomicLong callIds = new AtomicLong();
 
+  /** Of this follower's requests for the read index. */
+  final Silence reads;
+
   /** The server must be started; {@code isStateTrusted} tells whether a majority has this state. */
   RaftGroupClient(RaftServer server, PreparedShard shard, BooleanSupplier isStateTrusted)
       throws IOException {
@@ -84,7 +87,8 @@ final class RaftGroupClient implements WriteBatcher.Log, Quorum {
     this.groupId = shard.groupId();
     this.division = server.getDivision(groupId);
     this.protocol = (RaftClientAsynchronousProtocol) division; // Ratis's division implements it
-    this.readIndexQuorum = ReadIndexRpc.Quorums.of(server).of(groupId);
+    this.readIndexQuorum = ReadIndexRpc.Quorums.of(division);
+    this.reads = Silence.ofSmallRequests(PeerWatch.silenceLimit(division));
   }
 
   RaftServer.Division division() {
@@ -121,7 +125,14 @@ final class RaftGroupClient implements WriteBatcher.Log, Quorum {
     // A follower asks its leader, which confirms its leadership in ReadIndexRpc.Interceptor.
     return division.getInfo().isLeader()
         ? readIndexQuorum.confirm().thenCompose(confirmed -> committedApplied())
-        : readIndexApplied();
+        : leadersIndexApplied();
+  }
+
+  private CompletableFuture<Void> leadersIndexApplied() {
+    reads.asked(System.nanoTime());
+    CompletableFuture<Void> applied = readIndexApplied();
+    var _ = applied.whenComplete((nothing, error) -> reads.answered(System.nanoTime()));
+    return applied;
   }
 
   /**

@@ -2,6 +2,7 @@ package io.rafttsdb.raft;
 
 import io.rafttsdb.raft.ReplicaFailure.Outcome;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -168,8 +169,22 @@ final class ReadIndexQuorum {
     }
   }
 
+  /** The appenders of this leader, one for each follower, listener and newcomer. */
+  synchronized List<ReadIndexRpc.Appender> appenders() {
+    return appenders.keySet().stream().map(ReadIndexRpc.Appender.class::cast).toList();
+  }
+
+  /** Drops each connection on which a question has been without an answer for so long. */
+  void reconnectSilent(Duration limit) {
+    List<TermCheck> checks;
+    synchronized (this) {
+      checks = List.copyOf(appenders.values());
+    }
+    checks.forEach(check -> check.reconnectIfSilent(limit));
+  }
+
   /** Registers a follower; a new {@code LeaderState} means a new term. */
-  void addFollower(LeaderState of, LogAppender appender, ManagedChannel channel) {
+  void addFollower(LeaderState of, ReadIndexRpc.Appender appender, ManagedChannel channel) {
     Round lost = null;
     List<TermCheck> former = List.of();
     TermCheck check =

@@ -1,5 +1,7 @@
 package io.rafttsdb.raft;
 
+import java.lang.reflect.Method;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -13,6 +15,7 @@ import org.apache.ratis.grpc.server.GrpcLogAppender;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.proto.RaftProtos.ReadIndexRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
@@ -37,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Ratis's gRPC transport, extended to report followers and their heartbeat replies to each group's
- * {@link ReadIndexQuorum}. Ratis creates it by reflection.
+ * {@link ReadIndexQuorum} and {@link PeerWatch}. Ratis creates it by reflection.
  */
 public final class ReadIndexRpc implements RpcType {
   private static final String QUORUMS = "rafttsdb.read-index.quorums";
@@ -45,8 +48,9 @@ public final class ReadIndexRpc implements RpcType {
   static final class Quorums {
     private final Map<RaftGroupId, ReadIndexQuorum> groups = new ConcurrentHashMap<>();
 
-    static Quorums of(RaftServer server) {
-      return ((Factory) server.getFactory()).quorums;
+    static ReadIndexQuorum of(RaftServer.Division division) {
+      Factory factory = (Factory) division.getRaftServer().getFactory();
+      return factory.quorums.of(division.getMemberId().getGroupId());
     }
 
     ReadIndexQuorum of(RaftGroupId group) {
@@ -60,6 +64,7 @@ public final class ReadIndexRpc implements RpcType {
 
   private static final class Factory extends GrpcFactory {
     final Quorums quorums;
+    final PeerWatch.Reconnects reconnects = new PeerWatch.Reconnects();
     private final @Nullable SslContext tls;
 
     Factory(Parameters parameters) {
@@ -79,7 +84,12 @@ public final class ReadIndexRpc implements RpcType {
     public LogAppender newLogAppender(
         RaftServer.Division division, LeaderState state, FollowerInfo follower) {
       ReadIndexQuorum quorum = quorums.of(division.getGroup().getGroupId());
-      return new Leader(state, quorum).appender(division, follower, channelTo(follower.getPeer()));
+      Duration limit = PeerWatch.silenceLimit(division);
+      Leader leader =
+          new Leader(state, quorum, Silence.ofSmallRequests(limit), Silence.ofLargeRequests(limit));
+      Appender appender = new Appender(division, leader, follower);
+      quorum.addFollower(state, appender, channelTo(follower.getPeer()));
+      return appender;
     }
   }
 
@@ -93,45 +103,96 @@ public final class ReadIndexRpc implements RpcType {
     return new Factory(parameters);
   }
 
-  /** Passes the followers' replies to Ratis's leader of one term, and to the quorum. */
-  record Leader(LeaderState leader, ReadIndexQuorum quorum) implements LeaderState {
+  static PeerWatch.Reconnects reconnects(RaftServer server) {
+    return ((Factory) server.getFactory()).reconnects;
+  }
 
-    private static final class Appender extends GrpcLogAppender {
-      private final ReadIndexQuorum quorum;
+  /** Sends the leader's log to one follower. */
+  static final class Appender extends GrpcLogAppender {
+    private final ReadIndexQuorum quorum;
 
-      Appender(RaftServer.Division division, Leader leader, FollowerInfo follower) {
-        super(division, leader, follower);
-        this.quorum = leader.quorum;
-      }
+    // Ratis has a connection for each, and either may go silent alone.
+    final Silence heartbeats;
+    final Silence entries;
 
-      /**
-       * A follower whose snapshot ends just before this log needs neither another one nor the entry
-       * before the log. Ratis 3.3.0 offers it a snapshot forever (RATIS-2500).
-       */
-      @Override
-      public boolean shouldInstallSnapshot(boolean hasSnapshot) {
-        long next = getFollower().getNextIndex();
-        return super.shouldInstallSnapshot(hasSnapshot)
-            && (next != getRaftLog().getStartIndex()
-                || next != getFollower().getSnapshotIndex() + 1);
-      }
+    /** Whether it replaces one that failed in this term. */
+    final boolean isRestarted;
 
-      @Override
-      public CompletableFuture<LifeCycle.State> stopAsync() {
-        quorum.removeFollower(this);
-        return super.stopAsync();
+    private Appender(RaftServer.Division division, Leader leader, FollowerInfo follower) {
+      super(division, leader, follower);
+      this.quorum = leader.quorum;
+      this.heartbeats = leader.heartbeats;
+      this.entries = leader.entries;
+      this.isRestarted = isMemberTakenForNewcomer(division, leader, follower);
+      if (isRestarted) {
+        // Search the follower's log backwards, as a new leader does, instead of sending a snapshot.
+        follower.setAttemptedToInstallSnapshot();
+        follower.setNextIndex(division.getRaftLog().getNextIndex());
       }
     }
 
-    LogAppender appender(
-        RaftServer.Division division, FollowerInfo follower, ManagedChannel channel) {
-      LogAppender appender = new Appender(division, this, follower);
-      quorum.addFollower(leader, appender, channel);
-      return appender;
+    private static boolean isMemberTakenForNewcomer(
+        RaftServer.Division division, LeaderState leader, FollowerInfo follower) {
+      RaftPeer member =
+          division
+              .getRaftConf()
+              .getPeer(follower.getId(), RaftPeerRole.FOLLOWER, RaftPeerRole.LISTENER);
+      return member != null && leader.isFollowerBootstrapping(follower);
+    }
+
+    /**
+     * Ratis 3.3.0 takes a member that joined as a listener for a newcomer until the term ends, and
+     * stops replicating to all newcomers when a later join times out. No public method clears that
+     * mark, and a new term after each join would interrupt writes.
+     */
+    void endJoining() {
+      synchronized (getServer()) { // Ratis's lock for checking the progress of newcomers
+        if (isMemberTakenForNewcomer(getServer(), getLeaderState(), getFollower())) {
+          try {
+            Method catchUp = getFollower().getClass().getDeclaredMethod("catchUp");
+            catchUp.setAccessible(true);
+            catchUp.invoke(getFollower());
+          } catch (ReflectiveOperationException e) {
+            throw new LinkageError("this version of Ratis can't mark a follower as caught up", e);
+          }
+        }
+      }
+    }
+
+    /**
+     * A follower whose snapshot ends just before this log needs neither another one nor the entry
+     * before the log. Ratis 3.3.0 offers it a snapshot forever (RATIS-2500).
+     */
+    @Override
+    public boolean shouldInstallSnapshot(boolean hasSnapshot) {
+      long next = getFollower().getNextIndex();
+      boolean should =
+          super.shouldInstallSnapshot(hasSnapshot)
+              && (next != getRaftLog().getStartIndex()
+                  || next != getFollower().getSnapshotIndex() + 1);
+      if (should) {
+        heartbeats.asked(System.nanoTime()); // the next one waits for the reply to this request
+      }
+      return should;
     }
 
     @Override
+    public CompletableFuture<LifeCycle.State> stopAsync() {
+      quorum.removeFollower(this);
+      return super.stopAsync();
+    }
+  }
+
+  /**
+   * Passes one follower's replies to Ratis's leader of a term and to the quorum, and times them.
+   */
+  private record Leader(
+      LeaderState leader, ReadIndexQuorum quorum, Silence heartbeats, Silence entries)
+      implements LeaderState {
+
+    @Override
     public void onAppendEntriesReply(LogAppender appender, AppendEntriesReplyProto reply) {
+      (reply.getIsHearbeat() ? heartbeats : entries).answered(System.nanoTime());
       leader.onAppendEntriesReply(appender, reply);
       quorum.onReply(appender, reply);
     }
@@ -143,8 +204,9 @@ public final class ReadIndexRpc implements RpcType {
 
     @Override
     public AppendEntriesRequestProto newAppendEntriesRequestProto(
-        FollowerInfo follower, List<LogEntryProto> entries, TermIndex previous, long callId) {
-      return leader.newAppendEntriesRequestProto(follower, entries, previous, callId);
+        FollowerInfo follower, List<LogEntryProto> sent, TermIndex previous, long callId) {
+      (sent.isEmpty() ? heartbeats : entries).asked(System.nanoTime());
+      return leader.newAppendEntriesRequestProto(follower, sent, previous, callId);
     }
 
     @Override

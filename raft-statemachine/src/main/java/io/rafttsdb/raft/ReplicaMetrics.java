@@ -37,6 +37,7 @@ public final class ReplicaMetrics {
       LeaderDuties leader,
       ConsistencyCheck check,
       DecisionCheck decisions,
+      PeerWatch peers,
       RaftServer.Division division) {
     ReplicaMetrics list = new ReplicaMetrics();
     list.addApply(batcher, shard.machine, shard.applier);
@@ -44,6 +45,8 @@ public final class ReplicaMetrics {
     list.addBlocks(shard.storage, leader);
     list.addCheck(check, decisions, shard.hashes, shard.consistency);
     list.addFsync(division);
+    list.counter(
+        "raft_reconnects_total", "Reconnects to members that were silent.", peers.reconnected::sum);
     return List.copyOf(list.metrics);
   }
 

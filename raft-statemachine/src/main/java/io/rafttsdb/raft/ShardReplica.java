@@ -74,6 +74,7 @@ public final class ShardReplica implements AutoCloseable {
   private final ReadBarrier barrier;
   private final ReplicaMaintenance maintenance;
   private final StallDetector stallDetector;
+  private final PeerWatch peerWatch;
   private final ShardSettings settings;
   private final VersionDuty version;
   private final LeaderDuties leaderDuties;
@@ -110,17 +111,20 @@ public final class ShardReplica implements AutoCloseable {
     this.settings = new ShardSettings(prepared, raft, version::isSettled);
     this.maintenance = new ReplicaMaintenance(prepared, raft, barrier, settings);
     this.stallDetector = new StallDetector(raft::progress, membership::handOver);
+    this.peerWatch = new PeerWatch(raft, membership);
     this.leaderDuties = new LeaderDuties(storage, raft, prepared.names, System::nanoTime);
     this.check = new ConsistencyCheck(prepared, raft, membership);
     this.decisions =
         new DecisionCheck(
             prepared, raft, membership, check, () -> maintenance.isReady() || isReadyLeader());
     this.metrics =
-        ReplicaMetrics.of(prepared, batcher, leaderDuties, check, decisions, raft.division());
-    this.stallChecks = prepared.task("watch", StallDetector.INTERVAL, stallDetector::check);
+        ReplicaMetrics.of(
+            prepared, batcher, leaderDuties, check, decisions, peerWatch, raft.division());
+    this.stallChecks = prepared.task("watch", StallDetector.INTERVAL, this::watch);
     this.scrubbing = prepared.task("scrub", SCRUB_PAUSE, storage.blocks()::scrub);
     this.tasks = tasks();
     prepared.peers = raft::otherMembers;
+    prepared.installer.attach(raft.division().getRaftLog());
     long lastIndex = raft.lastLogIndex();
     storage.blocks().replayTo(lastIndex);
     prepared.snapshotRequests.replayTo(lastIndex);
@@ -142,6 +146,11 @@ public final class ShardReplica implements AutoCloseable {
           maintenance.wake();
         };
     return List.of(comparing, checks, versions, keeping, scrubbing, leading);
+  }
+
+  private boolean watch() {
+    peerWatch.check();
+    return stallDetector.check();
   }
 
   private boolean leaderRound() throws InterruptedException {

@@ -10,10 +10,12 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,8 +25,9 @@ import org.slf4j.LoggerFactory;
  * with back-off between attempts. The loaded state replaces the current one once Ratis has paused
  * the state machine.
  *
- * <p>A leader that has replaced its appender after an exception takes any follower for a new one,
- * and asks it to install a snapshot. Ratis's log fails on one that it is already beyond.
+ * <p>Ratis's log fails after a snapshot that ends before the log does. That happens to a deposed
+ * leader with many uncommitted entries, and to any follower of a leader of release 0.1.0 or earlier
+ * that has restarted its appender.
  */
 final class SnapshotInstaller {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotInstaller.class);
@@ -36,6 +39,7 @@ final class SnapshotInstaller {
   private final Supplier<List<Member>> peers;
   private final String threadName;
   private final FaultHandler fatal;
+  private final CompletableFuture<RaftLog> log = new CompletableFuture<>();
   private volatile Shard.@Nullable Pulled loaded;
   private volatile @Nullable Thread puller; // null when its work is done
   private volatile String leaderId = ""; // of the last pull
@@ -100,7 +104,7 @@ final class SnapshotInstaller {
         throw new IOException("the leader has no known address");
       }
       Shard.Pulled state = shard.pull(source.of(leader), source.of(blockPeers(leader)), firstIndex);
-      if (state.position().index() < shard.publishedIndex()) {
+      if (isBeyond(state)) {
         awaitRestart(state);
       }
       loaded = state;
@@ -119,13 +123,44 @@ final class SnapshotInstaller {
     }
   }
 
+  /** Call once the group runs; a pull does not end before. */
+  void attach(RaftLog groupsLog) {
+    log.complete(groupsLog);
+  }
+
+  /**
+   * Whether this node has entries after the snapshot that must be kept. If its log has another term
+   * at the snapshot's last entry, the rest is a deposed leader's and is cut (Raft paper, section
+   * 7). Ratis appends nothing during a pull.
+   */
+  private boolean isBeyond(Shard.Pulled state) throws IOException, InterruptedException {
+    TermIndex last = TsdbStateMachine.entryOf(state.position());
+    try {
+      RaftLog own = log.get();
+      TermIndex same = own.getTermIndex(last.getIndex());
+      if (same != null && !same.equals(last)) {
+        LOG.info("dropping uncommitted entries of an earlier term, from {} on", last.getIndex());
+        long _ = own.truncate(last.getIndex()).get();
+      }
+      TermIndex end = own.getLastEntryTermIndex();
+      return last.getIndex() < shard.publishedIndex()
+          || (end != null && last.getIndex() < end.getIndex());
+    } catch (ExecutionException | IllegalStateException e) { // the latter if the log is closed
+      state.close();
+      throw new IOException("the log could not be prepared for the snapshot", e);
+    } catch (InterruptedException e) {
+      state.close();
+      throw e;
+    }
+  }
+
   /**
    * The leader asks until this node has such a snapshot, so the replica restarts from it and its
    * own log. Ends only by an interrupt.
    */
   private void awaitRestart(Shard.Pulled state) throws IOException, InterruptedException {
     LOG.warn(
-        "the leader's snapshot ends at entry {}, before this node's state",
+        "the leader's snapshot ends at entry {}, before this node's log; restarting the replica",
         state.position().index());
     isBeyondPulled = true;
     state.close();

@@ -1,6 +1,8 @@
 package io.rafttsdb.raft;
 
+import java.time.Duration;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeoutException;
 import java.util.function.LongConsumer;
 import java.util.function.ToLongFunction;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
@@ -35,7 +37,7 @@ final class TermCheck implements AutoCloseable {
   private static final String SERVICE = "rafttsdb.TermCheck";
   private static final long RETRY_NANOS = 1_000_000_000;
 
-  /** After a partition TCP may send nothing for long, while Ratis has made a new connection. */
+  /** This connection may be silent while that of the heartbeats works. */
   private static final long ANSWER_NANOS_MAX = 100_000_000;
 
   private static final MethodDescriptor<AppendEntriesRequestProto, AppendEntriesReplyProto> ASK =
@@ -101,6 +103,22 @@ final class TermCheck implements AutoCloseable {
     }
     open.onNext(asked);
     return true;
+  }
+
+  /** If a question has had no answer for so long, the next one goes over a new connection. */
+  void reconnectIfSilent(Duration limit) {
+    StreamObserver<AppendEntriesRequestProto> silent;
+    synchronized (this) {
+      silent = questions;
+      if (silent == null || !isAsked || System.nanoTime() - askedNanos < limit.toNanos()) {
+        return;
+      }
+      stream = null;
+      isAsked = false;
+      retryNanos = System.nanoTime() + RETRY_NANOS;
+    }
+    silent.onError(new TimeoutException("no answer within " + limit));
+    channel.enterIdle();
   }
 
   private synchronized boolean answered(Answers from, boolean isOver) {

@@ -134,12 +134,13 @@ class CatchUpTest {
   }
 
   /**
-   * After an exception the leader replaces a follower's appender, and then takes it for a new node
-   * that needs a snapshot.
+   * After an exception Ratis replaces a follower's appender, takes the follower for a new node that
+   * needs a snapshot, and no longer counts it for a majority.
    */
   @ParameterizedTest(name = "log purged: {0}")
   @ValueSource(booleans = {false, true})
-  void aFollowerInstallsNoSnapshotThatIsOlderThanItsState(boolean isPurged) throws Exception {
+  void aFollowerWhoseAppenderIsRestartedNeedsNoSnapshotAndStillCounts(boolean isPurged)
+      throws Exception {
     ReplicaLimits rare = TestLimits.withSnapshots(cluster.limits, 1L << 40, Duration.ofDays(1));
     cluster.limits = isPurged ? cluster.limits : rare;
     cluster.start(0);
@@ -174,11 +175,9 @@ class CatchUpTest {
                 || follower.isReplaced()
                 || !cluster.failures.isEmpty());
     assertThat(cluster.failures).isEmpty();
-    if (follower.isReplaced()) {
-      assertThat(isPurged).as("a complete log needs no restart").isTrue();
-      cluster.stop(2);
-      cluster.start(2);
-    }
+    assertThat(follower.isReplaced()).isFalse();
+    cluster.stop(1);
+    write();
     assertCaughtUp(2);
     cluster.assertEqualStates();
   }

@@ -9,6 +9,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.raft.RaftGroupAdmin.Membership;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -153,6 +155,28 @@ class MembershipTest {
     cluster.write(batch("afterwards", 1, 0));
     assertThat(cluster.replica(1).membership().present().voters())
         .containsExactlyElementsOf(cluster.members);
+  }
+
+  @Test
+  void aJoinThatStallsLeavesAnEarlierNewcomerConnected() throws Exception {
+    cluster = new TestCluster(root, 1);
+    cluster.startAll().awaitReady();
+    int second = cluster.startStranger();
+    // On a busy machine the first connection may take longer than Ratis waits.
+    await()
+        .atMost(PATIENCE)
+        .ignoreException(Unavailable.class)
+        .untilAsserted(() -> makeListener(second));
+    change(votersWith(second), List.of());
+    ShardReplica leader = cluster.leader();
+    try (ServerSocket mute = new ServerSocket(0, 50, InetAddress.getByName(TestCluster.HOST))) {
+      String address = TestCluster.HOST + ":" + mute.getLocalPort();
+      List<Member> stalled = List.of(new Member("stalled", "abc", address, address));
+      assertThatThrownBy(() -> change(leader.membership().present().voters(), stalled))
+          .hasMessageContaining("NOPROGRESS");
+    }
+    assertThat(leader.membership().contacts()).containsOnlyKeys(cluster.members.get(second).id());
+    cluster.write(batch("afterwards", 0, 0));
   }
 
   @Test

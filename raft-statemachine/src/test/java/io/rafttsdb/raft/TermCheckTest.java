@@ -6,6 +6,8 @@ import static org.awaitility.Awaitility.await;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.time.Duration;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -39,12 +41,14 @@ class TermCheckTest {
 
   private Asked ask(NettyServerBuilder builder, long round) throws IOException {
     Server member = builder.build().start();
+    return ask(member, member.getListenSockets().getFirst(), round);
+  }
+
+  private Asked ask(Server member, SocketAddress address, long round) {
     TermCheck check =
         new TermCheck(
             TermCheckTest::question,
-            NettyChannelBuilder.forAddress(member.getListenSockets().getFirst())
-                .usePlaintext()
-                .build(),
+            NettyChannelBuilder.forAddress(address).usePlaintext().build(),
             answers::add);
     assertThat(check.ask(round)).isTrue();
     return new Asked(member, check);
@@ -110,6 +114,21 @@ class TermCheckTest {
       assertThat(answer()).isEqualTo(1);
       assertThat(asked.check.ask(2)).isTrue();
       assertThat(answer()).isEqualTo(2);
+    }
+  }
+
+  @Test
+  void aSilentConnectionIsReplaced() throws Exception {
+    Server member = TermCheck.serve(listening(), group -> TERM).build().start();
+    InetSocketAddress target = (InetSocketAddress) member.getListenSockets().getFirst();
+    try (Relay relay = new Relay(new InetSocketAddress(target.getAddress(), 0), target);
+        Asked asked = ask(member, relay.address(), 1)) {
+      assertThat(answer()).isEqualTo(1);
+      relay.silenceOpenConnections();
+      assertThat(asked.check.ask(2)).isTrue();
+      asked.check.reconnectIfSilent(Duration.ZERO);
+      await().until(() -> asked.check.ask(3));
+      assertThat(answer()).isEqualTo(3);
     }
   }
 

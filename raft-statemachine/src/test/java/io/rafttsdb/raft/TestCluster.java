@@ -20,6 +20,7 @@ import io.rafttsdb.storage.model.Settings.SettingsChange;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -27,8 +28,10 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -53,6 +56,7 @@ final class TestCluster implements AutoCloseable {
   final Path root;
   final List<Member> members = new ArrayList<>();
   private final int founders;
+  private final Map<Integer, String> listenAddresses = new HashMap<>();
   @Nullable ShardReplica[] replicas;
   final ConcurrentLinkedQueue<String> failures = new ConcurrentLinkedQueue<>();
 
@@ -117,6 +121,24 @@ final class TestCluster implements AutoCloseable {
     return members.size() - 1;
   }
 
+  /** Before a member starts: the others reach it through the relay, which the caller closes. */
+  Relay putRelayBefore(int i) throws IOException {
+    InetSocketAddress target;
+    do {
+      try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getByName(HOST))) {
+        target = new InetSocketAddress(HOST, free.getLocalPort());
+      }
+    } while (isTaken(HOST + ":" + target.getPort()));
+    listenAddresses.put(i, HOST + ":" + target.getPort());
+    int port = Integer.parseInt(members.get(i).raftAddress().substring(HOST.length() + 1));
+    return new Relay(new InetSocketAddress(HOST, port), target);
+  }
+
+  private boolean isTaken(String address) {
+    return listenAddresses.containsValue(address)
+        || members.stream().anyMatch(member -> member.raftAddress().equals(address));
+  }
+
   TestCluster startAll() throws IOException, DirectoryRefused {
     for (int i = 0; i < replicas.length; i++) {
       start(i);
@@ -130,7 +152,7 @@ final class TestCluster implements AutoCloseable {
         clusterId,
         0,
         self,
-        self.raftAddress(),
+        listenAddresses.getOrDefault(i, self.raftAddress()),
         i < founders ? members.subList(0, founders) : List.of(self),
         directory(i),
         settings,
@@ -328,9 +350,18 @@ final class TestCluster implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    // Each takes a second or two, most of which it waits.
+    closeAtOnce(running());
+  }
+
+  void stopAtOnce(int... places) {
+    closeAtOnce(Arrays.stream(places).mapToObj(this::replica).toList());
+    Arrays.stream(places).forEach(i -> replicas[i] = null);
+  }
+
+  /** Each takes a second or two, most of which it waits. */
+  private static void closeAtOnce(List<ShardReplica> stopped) {
     CompletableFuture<?>[] closing =
-        running().stream()
+        stopped.stream()
             .map(replica ->
                 CompletableFuture.runAsync(
                     () -> {

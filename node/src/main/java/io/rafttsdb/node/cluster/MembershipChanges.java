@@ -289,6 +289,9 @@ final class MembershipChanges implements AutoCloseable {
     private static final Duration PAUSE = Duration.ofMillis(100);
     private static final int TRIES_MAX = 30;
 
+    /** Earlier failures are not logged: every new leader causes some. */
+    private static final Duration QUIET_TIME = Duration.ofSeconds(5);
+
     enum Role {
       /** Removes the lost voter of the same name in the same step. */
       VOTER,
@@ -303,6 +306,7 @@ final class MembershipChanges implements AutoCloseable {
      */
     void make(ShardReplica replica, RaftGroupAdmin.WaitPolicy policy)
         throws NotLeader, Unavailable, InterruptedException {
+      long startNanos = System.nanoTime();
       for (int tries = 1; ; tries++) {
         Membership from = replica.membership().present();
         if (from.settled() && isReached(from)) {
@@ -317,6 +321,14 @@ final class MembershipChanges implements AutoCloseable {
         } catch (Unavailable e) {
           if (tries == TRIES_MAX || !replica.isLeader() || !policy.keepWaiting()) {
             throw e;
+          }
+          if (System.nanoTime() - startNanos > QUIET_TIME.toNanos()) {
+            log.warn(
+                "changing the role of {} at {} in shard {} failed, retrying: {}",
+                member.name(),
+                member.raftAddress(),
+                replica.shard(),
+                e.getMessage());
           }
         }
         Pause.of(PAUSE);

@@ -1,0 +1,159 @@
+package io.rafttsdb.raft;
+
+import io.rafttsdb.raft.RaftGroupAdmin.Membership;
+import io.rafttsdb.raft.ReadIndexRpc.Appender;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.LongAdder;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.DivisionInfo;
+import org.apache.ratis.server.RaftServer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/**
+ * Repairs a replica's links to the other members where Ratis does not.
+ *
+ * <p>Ratis keeps a connection that has gone silent until TCP gives up, which takes about 15 minutes
+ * after a machine died or a firewall forgot the connection. This replaces it. And a leader that
+ * can't replicate properly to a member for the rest of its term hands over, since a new term starts
+ * afresh.
+ *
+ * <p>{@link #check} is for one thread.
+ */
+final class PeerWatch {
+  private static final Logger LOG = LoggerFactory.getLogger(PeerWatch.class);
+
+  private final RaftServer.Division division;
+  private final RaftGroupClient raft;
+  private final RaftGroupAdmin membership;
+  private final ReadIndexQuorum quorum;
+  private final Reconnects reconnects;
+  private final Duration limit;
+  private final Silence election;
+  private boolean wasImpaired;
+  private long nextHandOverNanos = System.nanoTime();
+
+  final LongAdder reconnected = new LongAdder();
+
+  PeerWatch(RaftGroupClient raft, RaftGroupAdmin membership) {
+    this.division = raft.division();
+    this.raft = raft;
+    this.membership = membership;
+    this.quorum = ReadIndexRpc.Quorums.of(division);
+    this.reconnects = ReadIndexRpc.reconnects(division.getRaftServer());
+    this.limit = silenceLimit(division);
+    this.election = Silence.ofSmallRequests(limit);
+  }
+
+  /** 9 s: longer than an election, and shorter than Ratis's time-out of a request. */
+  static Duration silenceLimit(RaftServer.Division division) {
+    return Duration.ofMillis(3L * division.properties().maxRpcTimeoutMs());
+  }
+
+  /** To be called about twice a second. */
+  void check() {
+    long now = System.nanoTime();
+    List<Appender> appenders = quorum.appenders();
+    for (Appender appender : appenders) {
+      Member follower = Member.of(appender.getFollower().getPeer());
+      check(appender.heartbeats, now, List.of(follower), "has not answered heartbeats");
+      check(appender.entries, now, List.of(follower), "has not answered log entries");
+    }
+    quorum.reconnectSilent(limit);
+    checkLeader(now);
+    checkAppenders(appenders, now);
+  }
+
+  private void checkLeader(long now) {
+    DivisionInfo info = division.getInfo();
+    RaftPeerId leader = info.getLeaderId();
+    List<Member> others = raft.otherMembers();
+    if (leader == null && info.isAlive()) {
+      election.asked(now);
+      check(election, now, others, "has not helped to elect a leader");
+    } else {
+      election.answered(now);
+      List<Member> asked = others.stream().filter(each -> each.peerId().equals(leader)).toList();
+      check(raft.reads, now, asked, "has not answered a request for the read index");
+    }
+  }
+
+  private void check(Silence silence, long now, List<Member> peers, String what) {
+    if (!silence.hasTimedOut(now)) {
+      return;
+    }
+    for (Member peer : peers) {
+      if (reconnects.replace(division, peer)) {
+        reconnected.increment();
+        LOG.atLevel(silence.isFirstTimeout() ? Level.WARN : Level.DEBUG)
+            .log(
+                "{} at {} {} for {} s; reconnecting until it does",
+                peer.name(),
+                peer.raftAddress(),
+                what,
+                limit.toSeconds());
+      }
+    }
+  }
+
+  /** Acts on the second finding in a row, because appenders and members change one by one. */
+  private void checkAppenders(List<Appender> appenders, long now) {
+    Optional<Member> impaired = impaired(appenders);
+    if (impaired.isPresent() && wasImpaired && now - nextHandOverNanos >= 0) {
+      LOG.warn(
+          "replication to {} failed; this node gives up leadership so that it starts afresh",
+          impaired.get().name());
+      nextHandOverNanos = now + limit.toNanos();
+      membership.handOver();
+    }
+    wasImpaired = impaired.isPresent();
+  }
+
+  /**
+   * A member without an appender gets no entries. One whose appender was restarted gets them, but
+   * Ratis goes on counting majorities by what the former appender knew.
+   */
+  private Optional<Member> impaired(List<Appender> appenders) {
+    Membership present = membership.present();
+    if (!division.getInfo().isLeader() || !present.settled()) {
+      return Optional.empty();
+    }
+    return present.all().stream()
+        .filter(member -> !member.peerId().equals(division.getId()))
+        .filter(member ->
+            appenders.stream()
+                .noneMatch(
+                    each -> each.getFollowerId().equals(member.peerId()) && !each.isRestarted))
+        .findFirst();
+  }
+
+  /** Replaces the connections of one Ratis server, which its shards share. Thread-safe. */
+  static final class Reconnects {
+    private final Map<RaftPeerId, Long> lastNanos = new HashMap<>(); // guarded by this
+
+    /** Does nothing, and returns false, if this peer's connections have just been replaced. */
+    synchronized boolean replace(RaftServer.Division division, Member peer) {
+      RaftServer server = division.getRaftServer();
+      long nowNanos = System.nanoTime();
+      Duration pause = silenceLimit(division).dividedBy(2);
+      lastNanos.values().removeIf(last -> nowNanos - last >= pause.toNanos());
+      if (lastNanos.putIfAbsent(peer.peerId(), nowNanos) != null) {
+        return false;
+      }
+      // Ratis waits seconds for the calls on the old connections to end.
+      Thread.ofVirtual()
+          .name("reconnect-" + peer.name())
+          .start(() ->
+              server
+                  .getServerRpc()
+                  .handleException(peer.peerId(), new IOException("no reply"), true));
+      return true;
+    }
+  }
+}

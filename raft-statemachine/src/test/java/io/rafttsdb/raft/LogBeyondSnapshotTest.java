@@ -1,0 +1,120 @@
+package io.rafttsdb.raft;
+
+import static io.rafttsdb.raft.TestCluster.PATIENCE;
+import static io.rafttsdb.raft.TestCluster.batch;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.rafttsdb.command.LogCommand;
+import io.rafttsdb.storage.model.ClusterVersions;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A follower is sent a snapshot that ends after what it has applied, but before its log ends. */
+class LogBeyondSnapshotTest {
+  @TempDir private Path root;
+  private TestCluster cluster;
+
+  @BeforeEach
+  void makeCluster() throws IOException {
+    cluster = new TestCluster(root, 3);
+  }
+
+  @AfterEach
+  void close() throws IOException {
+    cluster.close();
+    assertThat(cluster.failures).isEmpty();
+  }
+
+  /** Appends entries that change nothing, and does not wait for a majority. */
+  private static void propose(ShardReplica leader, int count) {
+    long last = leader.raft().lastLogIndex();
+    for (int i = 0; i < count; i++) {
+      var _ = leader.raft().propose(new LogCommand.ClusterVersion(ClusterVersions.KNOWN));
+    }
+    await().atMost(PATIENCE).until(() -> leader.raft().lastLogIndex() >= last + count);
+  }
+
+  /** With a snapshot after each write, and a leader that goes on for a while without a majority. */
+  private void start() throws Exception {
+    cluster.limits =
+        TestLimits.withElection(
+            TestLimits.withSnapshots(SnapshotTest.smallLimits(), 1, Duration.ofMillis(1)),
+            Duration.ofSeconds(1),
+            Duration.ofSeconds(8));
+    cluster.startAll().awaitReady();
+  }
+
+  private void writeAndAwaitSnapshot(String series) {
+    cluster.write(batch(series, 0, 0));
+    long index = cluster.leader().status().appliedIndex();
+    await().atMost(PATIENCE).until(() -> cluster.leader().status().snapshotIndex() >= index);
+  }
+
+  @Test
+  void theUncommittedEntriesOfADeposedLeaderAreDropped() throws Exception {
+    start();
+    int deposed = cluster.leaderIndex();
+    ShardReplica first = cluster.replica(deposed);
+    cluster.stopAtOnce((deposed + 1) % 3, (deposed + 2) % 3);
+    long common = first.raft().lastLogIndex();
+    propose(first, 60);
+    cluster.stop(deposed);
+
+    cluster.start((deposed + 1) % 3);
+    cluster.start((deposed + 2) % 3);
+    int written = 0;
+    while (cluster.leader().raft().firstLogIndex() <= common + 2) {
+      writeAndAwaitSnapshot("a".repeat(400) + written++);
+    }
+    assertThat(cluster.leader().raft().lastLogIndex()).isLessThan(common + 60);
+
+    ShardReplica back = cluster.start(deposed);
+    cluster.write(batch("b", 0, 0));
+    long samples = written + 1L;
+    await()
+        .atMost(PATIENCE)
+        .until(() -> TestCluster.samples(back) == samples || !cluster.failures.isEmpty());
+    assertThat(cluster.failures).isEmpty();
+    cluster.stop(deposed);
+    cluster.start(deposed);
+    cluster.assertEqualStates();
+  }
+
+  /** The leader may have counted them for a majority. */
+  @Test
+  void entriesThatContinueTheSnapshotAreKept() throws Exception {
+    cluster = new TestCluster(root, 4);
+    start();
+    writeAndAwaitSnapshot("a");
+    int leading = cluster.leaderIndex();
+    int following = (leading + 1) % 4;
+    ShardReplica leader = cluster.replica(leading);
+    ShardReplica follower = cluster.replica(following);
+    cluster.stopAtOnce((leading + 2) % 4, (leading + 3) % 4);
+    propose(leader, 1);
+    long last = leader.raft().lastLogIndex();
+    await().atMost(PATIENCE).until(() -> follower.raft().lastLogIndex() >= last);
+    RaftServer.Division division = follower.raft().division();
+    var role = division.getInfo().getRoleInfoProto();
+
+    // What a leader of an earlier release causes when it restarts its appender.
+    CompletableFuture<TermIndex> installed =
+        division
+            .getStateMachine()
+            .followerEvent()
+            .notifyInstallSnapshotFromLeader(role, TermIndex.valueOf(1, 1));
+    await().atMost(PATIENCE).until(() -> installed.isDone() || follower.isReplaced());
+    assertThat(installed).isNotDone();
+    cluster.stop(following);
+    assertThat(cluster.start(following).raft().lastLogIndex()).isGreaterThanOrEqualTo(last);
+  }
+}
