@@ -11,11 +11,21 @@ import java.util.stream.Stream;
 /** The capabilities that this machine offers the harness, probed once at startup. */
 public final class Machine {
 
-  private static final List<Path> PROGRAMS =
-      Stream.of("/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin")
-          .map(Path::of)
-          .toList();
+  /** Debian's package for each program, where the names differ. */
+  private static final Map<String, String> PACKAGES =
+      Map.of(
+          "ip", "iproute2",
+          "tc", "iproute2",
+          "ss", "iproute2",
+          "nft", "nftables",
+          "nsenter", "util-linux",
+          "fsfreeze", "util-linux",
+          "umount", "mount",
+          "mkfs.xfs", "xfsprogs",
+          "xfs_io", "xfsprogs",
+          "cc", "gcc");
 
+  private final List<Path> programs;
   private final Map<Means, String> missing = new EnumMap<>(Means.class);
 
   /** The kind of namespaces that this process was started in. */
@@ -29,13 +39,21 @@ public final class Machine {
   }
 
   public Machine(Sandbox sandbox) {
+    this(sandbox, System.getenv().getOrDefault("PATH", "") + ":/usr/sbin:/sbin");
+  }
+
+  /** Looks for programs in the directories of {@code path}, which are separated by colons. */
+  Machine(Sandbox sandbox, String path) {
+    this.programs = Stream.of(path.split(":")).map(Path::of).toList();
     if (sandbox == Sandbox.NONE) {
       missing.put(Means.NETWORK, "not started in a network namespace of its own");
     } else {
       needPrograms(Means.NETWORK, "ip", "nft", "nsenter", "tc", "ss");
     }
-    if (sandbox == Sandbox.ROOT && Files.isWritable(Path.of("/dev/net/tun"))) {
-      needPrograms(Means.DETOURS, "ip", "tc", "cc");
+    if (!has(Means.NETWORK)) {
+      missing.put(Means.DETOURS, missing.get(Means.NETWORK));
+    } else if (sandbox == Sandbox.ROOT && Files.isWritable(Path.of("/dev/net/tun"))) {
+      needPrograms(Means.DETOURS, "cc");
     } else {
       missing.put(Means.DETOURS, "needs root: /dev/net/tun");
     }
@@ -73,11 +91,15 @@ public final class Machine {
   }
 
   private void needPrograms(Means means, String... names) {
-    for (String name : names) {
-      if (PROGRAMS.stream().noneMatch(directory -> Files.exists(directory.resolve(name)))) {
-        missing.put(means, "no program " + name);
-        return;
-      }
+    List<String> absent =
+        Stream.of(names)
+            .filter(name -> programs.stream().noneMatch(at -> Files.isExecutable(at.resolve(name))))
+            .toList();
+    if (!absent.isEmpty()) {
+      List<String> packages =
+          absent.stream().map(name -> PACKAGES.getOrDefault(name, name)).distinct().toList();
+      missing.put(
+          means, "needs " + String.join(", ", absent) + ": install " + String.join(" ", packages));
     }
   }
 

@@ -5,11 +5,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -31,14 +34,22 @@ public final class Network {
       table bridge faults {
         set cut { type ifname . ifname; }
         set lossy { type ifname . ifname; }
+        set stalled { type ifname . ifname; }
+        set silent { type ipv4_addr . inet_service . ipv4_addr . inet_service; }
         chain forwarding {
           type filter hook forward priority 0; policy accept;
           iifname . oifname @cut counter drop
           iifname . oifname @lossy numgen random mod 100 < 25 counter drop
+          iifname . oifname @stalled tcp dport RAFT_PORT tcp flags & psh == psh counter drop
+          ip saddr . tcp sport . ip daddr . tcp dport @silent counter drop
         }
       }
-      """;
-  private static final Pattern DROPPED = Pattern.compile("@(cut|lossy) .*counter packets (\\d+)");
+      """
+          .replace("RAFT_PORT", Integer.toString(Site.RAFT_PORT));
+  private static final Pattern DROPPED = Pattern.compile("@(\\w+) .*counter packets (\\d+)");
+  private static final Pattern CONNECTION =
+      Pattern.compile("(10\\.77\\.0\\.\\d+)]?:(\\d+)\\s+\\S*?(10\\.77\\.0\\.\\d+)]?:(\\d+)");
+  private static final String SILENT = "silent";
 
   private final Map<String, String> ports = new HashMap<>();
 
@@ -47,7 +58,9 @@ public final class Network {
     /** Every frame is lost. */
     CUT,
     /** A quarter of the frames is lost. */
-    LOSSY;
+    LOSSY,
+    /** The Raft port accepts connections, but requests to it are lost. */
+    STALLED;
 
     private String set() {
       return name().toLowerCase(Locale.ROOT);
@@ -101,28 +114,61 @@ public final class Network {
 
   /** Replaces the set of links that fail in the given way. */
   public void set(Harm harm, Collection<Link> links) {
-    String script = "flush set bridge faults " + harm.set() + "\n";
-    if (!links.isEmpty()) {
-      List<String> pairs =
-          links.stream()
-              .map(link -> "\"" + port(link.from()) + "\" . \"" + port(link.to()) + "\"")
-              .toList();
-      script +=
-          "add element bridge faults " + harm.set() + " { " + String.join(", ", pairs) + " }\n";
+    replace(
+        harm.set(),
+        links.stream()
+            .map(link -> "\"" + port(link.from()) + "\" . \"" + port(link.to()) + "\"")
+            .toList());
+  }
+
+  /**
+   * From now on drops every frame of the connections that these nodes have open to and from other
+   * nodes. New connections work, and so do those that were silent before.
+   */
+  public void silenceConnectionsOf(Collection<String> nodes) {
+    Set<String> flows = new HashSet<>();
+    for (String node : nodes) {
+      List<String> command = new ArrayList<>(at(node));
+      command.addAll(List.of("ss", "-Htn", "state", "established"));
+      Matcher open = CONNECTION.matcher(Shell.run("", command));
+      while (open.find()) {
+        String local = open.group(1) + " . " + open.group(2);
+        String remote = open.group(3) + " . " + open.group(4);
+        if (!open.group(3).equals(SUBNET + CLIENTS_HOST)) {
+          flows.addAll(List.of(local + " . " + remote, remote + " . " + local));
+        }
+      }
+    }
+    replace(SILENT, flows);
+  }
+
+  private static void replace(String set, Collection<String> elements) {
+    String script = "flush set bridge faults " + set + "\n";
+    if (!elements.isEmpty()) {
+      script += "add element bridge faults " + set + " { " + String.join(", ", elements) + " }\n";
     }
     Shell.run(script, List.of("nft", "-f", "-"));
   }
 
+  /** The number of frames dropped so far on silent connections. */
+  public long droppedAsSilent() {
+    return dropped(SILENT);
+  }
+
   /** The number of frames dropped so far by this kind of failure. */
   public long dropped(Harm harm) {
+    return dropped(harm.set());
+  }
+
+  private static long dropped(String set) {
     Matcher rules =
         DROPPED.matcher(Shell.run("nft", "list", "chain", "bridge", "faults", "forwarding"));
     while (rules.find()) {
-      if (rules.group(1).equals(harm.set())) {
+      if (rules.group(1).equals(set)) {
         return Long.parseLong(rules.group(2));
       }
     }
-    throw new IllegalStateException("no rule for " + harm);
+    throw new IllegalStateException("no rule for " + set);
   }
 
   private String port(String place) {

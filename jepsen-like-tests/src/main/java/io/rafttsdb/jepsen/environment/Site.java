@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 public final class Site implements Ground, AutoCloseable {
 
   private static final int HTTP_PORT = 9090;
-  private static final int RAFT_PORT = 10090;
+  static final int RAFT_PORT = 10090;
 
   private final Machine machine;
   private final Program program;

@@ -2,11 +2,16 @@ package io.rafttsdb.jepsen.nemesis;
 
 import io.rafttsdb.jepsen.NodeProcess;
 import io.rafttsdb.jepsen.environment.Machine.Means;
+import io.rafttsdb.jepsen.environment.Network;
+import io.rafttsdb.jepsen.environment.Network.Harm;
+import io.rafttsdb.jepsen.environment.Network.Link;
 import io.rafttsdb.jepsen.environment.Shell;
 import io.rafttsdb.jepsen.nemesis.Fault.Group;
 import io.rafttsdb.jepsen.nemesis.Fault.Remedy;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
@@ -14,6 +19,11 @@ import java.util.random.RandomGenerator;
 final class Members {
 
   private static final int DONE = 200;
+  private static final int UNDER_WAY = 202;
+  private static final Duration SEEN_MAX = Duration.ofMinutes(2);
+
+  /** Longer than Ratis waits for a newcomer. */
+  private static final long STALL_MS = 10_000;
 
   private Members() {}
 
@@ -21,7 +31,8 @@ final class Members {
     return List.of(
         new Fault("move-leader", Group.MEMBERS, Means.PROCESSES, 3, Members::moveLeader),
         new Fault("wiped-disk", Group.MEMBERS, Means.PROCESSES, 3, Members::wipe),
-        new Fault("older-disk", Group.MEMBERS, Means.PROCESSES, 3, Members::putBack));
+        new Fault("older-disk", Group.MEMBERS, Means.PROCESSES, 3, Members::putBack),
+        new Fault("join-stalls", Group.MEMBERS, Means.NETWORK, 3, Members::stallJoin));
   }
 
   private static Remedy moveLeader(Scene scene, RandomGenerator random) {
@@ -57,17 +68,70 @@ final class Members {
     };
   }
 
+  /**
+   * One follower is replaced, and then the replacement of another stalls: its Raft port accepts
+   * connections and answers nothing. All other nodes must go on, the first newcomer too.
+   */
+  private static Remedy stallJoin(Scene scene, RandomGenerator random) {
+    NodeProcess earlier = scene.follower(random);
+    earlier.kill();
+    replaceWiped(scene, earlier);
+    earlier.awaitReady();
+
+    List<NodeProcess> candidates = new ArrayList<>(scene.cluster().others(earlier));
+    candidates.remove(scene.leader());
+    NodeProcess stalled = candidates.get(random.nextInt(candidates.size()));
+    List<NodeProcess> others = scene.cluster().others(stalled);
+    String path = "members/" + stalled.name() + "/replace";
+    Network network = scene.site().network();
+    stalled.kill();
+    startWiped(stalled);
+    try {
+      network.set(
+          Harm.STALLED,
+          others.stream().map(other -> new Link(other.name(), stalled.name())).toList());
+      awaitStall(earlier, path);
+      long before = network.dropped(Harm.STALLED);
+      Scene.pause(STALL_MS);
+      awaitStall(earlier, path);
+      Scene.await("requests are lost", SEEN_MAX, () -> network.dropped(Harm.STALLED) > before);
+      scene.demandProgress(others);
+    } catch (RuntimeException | Error e) {
+      network.set(Harm.STALLED, List.of()); // the runs that follow share the network
+      throw e;
+    }
+    return () -> {
+      network.set(Harm.STALLED, List.of());
+      change(earlier, "POST", path);
+    };
+  }
+
+  /** Starts the join unless it is under way, and waits until the leader tries to send its log. */
+  private static void awaitStall(NodeProcess asked, String path) {
+    Scene.await(
+        "the join is under way and the newcomer has not received the log",
+        SEEN_MAX,
+        () -> {
+          HttpResponse<String> answer = asked.post("/api/v1/cluster/" + path + "?wait=1s");
+          return answer.statusCode() == UNDER_WAY && answer.body().contains("receives the log");
+        });
+  }
+
   private static void empty(Path directory) {
     Shell.run("find", directory.toString(), "-mindepth", "1", "-delete");
   }
 
   /** Wipes the disk of a stopped node and has it replace itself as a new member. */
   static void replaceWiped(Scene scene, NodeProcess node) {
+    startWiped(node);
+    NodeProcess other = scene.cluster().others(node).getFirst();
+    change(other, "POST", "members/" + node.name() + "/replace");
+  }
+
+  private static void startWiped(NodeProcess node) {
     empty(node.data());
     node.start();
     node.awaitNotReady("replace-node " + node.name());
-    NodeProcess other = scene.cluster().others(node).getFirst();
-    change(other, "POST", "members/" + node.name() + "/replace");
   }
 
   private static void change(NodeProcess asked, String method, String path) {

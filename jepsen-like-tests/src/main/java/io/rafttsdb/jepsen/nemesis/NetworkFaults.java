@@ -53,6 +53,7 @@ final class NetworkFaults {
         link("link-of-leader-flaps", NetworkFaults::flap),
         link("narrow-link-of-leader", NetworkFaults::narrow),
         link("connections-reset", NetworkFaults::reset),
+        link("connections-go-silent", NetworkFaults::silence),
         new Fault("late-doubled-frames", Group.LINK, Means.DETOURS, 3, NetworkFaults::detour));
   }
 
@@ -169,6 +170,30 @@ final class NetworkFaults {
     Path directory = leader.data().resolveSibling("detour");
     return scene.site().network().detour(leader.name(), directory, random.nextLong(1L << 31))
         ::close;
+  }
+
+  /**
+   * The open connections of the leader, a follower or all nodes go silent, as when a firewall
+   * forgets them. The cluster must recover while they stay so.
+   */
+  private static Remedy silence(Scene scene, RandomGenerator random) {
+    Network network = scene.site().network();
+    List<NodeProcess> nodes =
+        switch (random.nextInt(3)) {
+          case 0 -> List.of(scene.leader());
+          case 1 -> List.of(scene.follower(random));
+          default -> scene.cluster().nodes();
+        };
+    long before = network.droppedAsSilent();
+    try {
+      network.silenceConnectionsOf(nodes.stream().map(NodeProcess::name).toList());
+      Scene.await("frames are lost", SEEN_MAX, () -> network.droppedAsSilent() > before);
+      scene.demandProgress(scene.cluster().nodes());
+    } catch (RuntimeException | Error e) {
+      network.silenceConnectionsOf(List.of()); // the runs that follow share the network
+      throw e;
+    }
+    return () -> network.silenceConnectionsOf(List.of());
   }
 
   /** Repeatedly resets all TCP connections of the leader. */

@@ -19,6 +19,11 @@ import org.awaitility.Awaitility;
 public record Scene(Site site, Cluster cluster, NodeWatch watch) {
 
   private static final Duration LEADER_MAX = Duration.ofSeconds(60);
+  private static final Duration PROGRESS_MAX = Duration.ofMinutes(3);
+
+  /** Until entries in flight are applied, and the nodes have been polled again. */
+  private static final long SETTLE_MS = 1_000;
+
   private static final Duration EXIT_MAX = Duration.ofSeconds(60);
 
   /** The current leader. Waits until there is one. */
@@ -56,6 +61,24 @@ public record Scene(Site site, Cluster cluster, NodeWatch watch) {
     others.remove(leader);
     others.addFirst(leader);
     return others.subList(0, cluster.nodes().size() / 2 + 1);
+  }
+
+  /** Fails unless each node applies entries that are written from now on, and answers a query. */
+  void demandProgress(List<NodeProcess> nodes) {
+    pause(SETTLE_MS);
+    long applied =
+        cluster.nodes().stream()
+            .mapToLong(node -> watch.latest(node).appliedIndex())
+            .max()
+            .orElse(0);
+    for (NodeProcess node : nodes) {
+      await(
+          node.name() + " applies new entries and answers a query while the fault lasts",
+          PROGRESS_MAX,
+          () ->
+              watch.latest(node).appliedIndex() > applied
+                  && node.get("/api/v1/query?query=up").statusCode() == 200);
+    }
   }
 
   /** Waits for a node to exit by itself, and fails unless it has the given exit code. */

@@ -107,8 +107,11 @@ final class Session implements Callable<Integer> {
   public Integer call() throws Exception {
     Files.createDirectories(out);
     Machine machine = new Machine(sandbox);
-    Network network = machine.has(Means.NETWORK) ? new Network() : null;
     print.println("environment: " + sandbox.name().toLowerCase(Locale.ROOT));
+    if (!reportMissing(machine)) {
+      return 2;
+    }
+    Network network = machine.has(Means.NETWORK) ? new Network() : null;
     Program started = Program.prepare(machine, program.toAbsolutePath(), out.toAbsolutePath());
     Duration duration = minutes == null ? mode.duration : Duration.ofMinutes(minutes);
     long endNs = System.nanoTime() + duration.toNanos();
@@ -139,6 +142,37 @@ final class Session implements Callable<Integer> {
     print.printf(
         "%d passed, %d failed%n", runs.stream().mapToLong(RunResult::passed).sum(), failed);
     return failed == 0 ? 0 : 1;
+  }
+
+  /** Says which faults this machine can't make, and why. False if there is nothing to run. */
+  private boolean reportMissing(Machine machine) throws IOException {
+    List<String> names =
+        schedule == null
+            ? faults
+            : Schedule.parse(Files.readString(schedule)).faults().stream()
+                .map(Schedule.Planned::fault)
+                .distinct()
+                .toList();
+    List<Fault> wanted =
+        names.isEmpty() ? Faults.all() : names.stream().map(Faults::named).toList();
+    Map<String, List<String>> byReason = new TreeMap<>();
+    for (Fault fault : wanted) {
+      machine
+          .lacks(fault.means())
+          .ifPresent(
+              why -> byReason.computeIfAbsent(why, _ -> new ArrayList<>()).add(fault.name()));
+    }
+    byReason.forEach(
+        (why, left) -> print.println("left out (" + why + "): " + String.join(", ", left)));
+    if (schedule != null && !byReason.isEmpty()) {
+      print.println("this machine can't follow the schedule");
+      return false;
+    }
+    if (wanted.stream().noneMatch(fault -> machine.has(fault.means()))) {
+      print.println("this machine can make none of the faults that were asked for");
+      return false;
+    }
+    return true;
   }
 
   /** What happens in a run. */

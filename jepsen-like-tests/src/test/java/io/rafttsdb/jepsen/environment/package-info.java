@@ -1,0 +1,4 @@
+@NullMarked
+package io.rafttsdb.jepsen.environment;
+
+import org.jspecify.annotations.NullMarked;
