@@ -9,6 +9,13 @@ final class Mutants {
   private static final String STORAGE = "tsdb-storage";
   private static final String NODE = "node";
 
+  /** More seeds than a build runs, since only about one in four finds the rarest mistake. */
+  private static final Detector MIXED_SIMULATION =
+      Detector.of(
+              "io.rafttsdb.node.simulation.MixedSimulationTest"
+                  + "#replicasAgreeAndKeepWhatWasAcknowledged")
+          .with("rafttsdb.mixed.seeds=36");
+
   private Mutants() {}
 
   static final List<Mutant> ALL =
@@ -143,7 +150,25 @@ final class Mutants {
                       refBefore = series.ref;
                       writeInOrder(i);
                   """),
-              Detector.of("io.rafttsdb.raft.DeterminismTest#aRestartFromASnapshotChangesNothing")),
+              MIXED_SIMULATION),
+          new Mutant(
+              "outdated-counts",
+              "dropped series count towards their metric's limit, until the node restarts",
+              new SourceEdit(
+                  STORAGE,
+                  "io.rafttsdb.storage.head.SeriesLimits",
+                  "counts == null || isOutdated(present)",
+                  "counts == null"),
+              MIXED_SIMULATION),
+          new Mutant(
+              "owner-below-the-cut",
+              "HA deduplication reads samples that were cut off, which a snapshot lacks",
+              new SourceEdit(
+                  STORAGE,
+                  "io.rafttsdb.storage.head.Deduplicator",
+                  "isLegacy ? series.newestMs() : series.newestUncutMs(cutUpToMs)",
+                  "series.newestMs()"),
+              MIXED_SIMULATION),
           new Mutant(
               "unforced-snapshot",
               "a snapshot is published before its bytes are on the disk",

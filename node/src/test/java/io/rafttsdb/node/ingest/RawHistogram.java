@@ -11,12 +11,12 @@ import java.util.SplittableRandom;
 import java.util.function.LongConsumer;
 
 /** The bytes of native histograms in a remote write request, as a sender writes them. */
-final class RawHistogram {
+public final class RawHistogram {
 
   private RawHistogram() {}
 
   /** A message; fields with their default values are left out, as in proto3. */
-  static byte[] of(long timestampMs, NativeHistogram histogram) {
+  public static byte[] of(long timestampMs, NativeHistogram histogram) {
     RawRequest message = new RawRequest();
     switch (histogram) {
       case IntegerHistogram integers -> {

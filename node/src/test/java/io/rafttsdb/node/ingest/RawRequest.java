@@ -8,12 +8,12 @@ import java.io.ByteArrayOutputStream;
 /** Builds the bytes of a remote write request by hand, wrong ones too. */
 public final class RawRequest {
 
-  static final int SERIES = 1;
-  static final int METADATA = 3;
-  static final int LABEL = 1;
-  static final int SAMPLE = 2;
-  static final int EXEMPLAR = 3;
-  static final int HISTOGRAM = 4;
+  public static final int SERIES = 1;
+  public static final int METADATA = 3;
+  public static final int LABEL = 1;
+  public static final int SAMPLE = 2;
+  public static final int EXEMPLAR = 3;
+  public static final int HISTOGRAM = 4;
 
   private final ByteArrayOutputStream out = new ByteArrayOutputStream();
 
@@ -39,7 +39,7 @@ public final class RawRequest {
   }
 
   /** An exemplar with its labels as names and values in turn. */
-  static byte[] exemplar(long timestampMs, double value, String... namesAndValues) {
+  public static byte[] exemplar(long timestampMs, double value, String... namesAndValues) {
     return new RawRequest()
         .raw(labels(namesAndValues))
         .fixed64(2, Double.doubleToRawLongBits(value))
@@ -47,7 +47,7 @@ public final class RawRequest {
         .bytes();
   }
 
-  static byte[] metadata(int type, String family, String help, String unit) {
+  public static byte[] metadata(int type, String family, String help, String unit) {
     return new RawRequest()
         .varint(1, type)
         .field(2, family.getBytes(UTF_8))

@@ -1,0 +1,71 @@
+package io.rafttsdb.node.ingest;
+
+import io.rafttsdb.node.ingest.RequestDecoder.Home;
+import io.rafttsdb.node.ingest.RequestDecoder.Naming;
+import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.model.SampleBatch;
+import io.rafttsdb.storage.model.Settings;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * The steps of {@link ShardWriter} between a request's bytes and the log, without Raft and threads:
+ * relabeling, splitting by shard, and decoding with a leader's caches.
+ */
+public final class WritePath {
+
+  /** One shard's part of a request. */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  public record Part(int shard, int shards, byte[] message) {}
+
+  /**
+   * What a part becomes in the log.
+   *
+   * @param duplicates samples left out because another HA replica owns their series
+   */
+  public record Decoded(SampleBatch batch, long duplicates) {}
+
+  private final RequestDecoder decoder = RequestDecoderTest.decoder(new SeriesCache(), () -> "");
+  private LabelRewriter rewriter = new LabelRewriter("", null, new AtomicLong());
+
+  public List<Part> split(byte[] message, Settings settings, int shards) throws BadRequest {
+    RequestBody body = RequestBody.plain(message);
+    String rules = settings.ingest().relabelConfigs();
+    if (!rules.isBlank()) {
+      if (!rewriter.isOf(rules)) {
+        rewriter = new LabelRewriter(rules, null, new AtomicLong());
+      }
+      body = RequestBody.plain(decoder.rewrite(body, rewriter).message());
+    }
+    return decoder.split(body, shards, settings).stream()
+        .map(part -> new Part(part.shard(), shards, part.message()))
+        .toList();
+  }
+
+  /** The first attempt, which names known series by their refs. */
+  public Decoded decodeByRef(Part part, Shard leader) throws BadRequest {
+    return decode(part, leader, Naming.BY_REF);
+  }
+
+  /** The retry after a ref turned out to be unknown. */
+  public Decoded decodeByLabels(Part part, Shard leader) throws BadRequest {
+    return decode(part, leader, Naming.BY_LABELS);
+  }
+
+  private Decoded decode(Part part, Shard leader, Naming naming) throws BadRequest {
+    Refusals refusals = new Refusals();
+    RequestBody.Part decoded =
+        decoder.decode(
+            RequestBody.plain(part.message),
+            RequestBody.Place.START,
+            leader,
+            Long.MAX_VALUE,
+            naming,
+            new Home(part.shard, part.shards),
+            refusals);
+    if (refusals.count() > 0 || decoded.next() != null) {
+      throw new AssertionError("expected a valid request for one entry: " + refusals.text());
+    }
+    return new Decoded(decoded.batch(), refusals.duplicates());
+  }
+}

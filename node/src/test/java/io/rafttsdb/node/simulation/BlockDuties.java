@@ -1,0 +1,67 @@
+package io.rafttsdb.node.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rafttsdb.command.LogCommand;
+import io.rafttsdb.command.LogCommand.CommandResult;
+import io.rafttsdb.raft.duty.LeaderDuties;
+import io.rafttsdb.raft.duty.Quorum;
+import io.rafttsdb.raft.duty.UlidSource;
+import io.rafttsdb.storage.manifest.BlockFacts;
+import io.rafttsdb.storage.manifest.Manifest;
+import io.rafttsdb.storage.model.ClusterVersions;
+import io.rafttsdb.storage.model.Ulid;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
+
+/** Lets the product's own planner cut, compact and drop the blocks of a {@link TwinShard}. */
+record BlockDuties(TwinShard shard, Chance chance, UlidSource names) implements Quorum {
+
+  void round() throws InterruptedException {
+    LeaderDuties duties = new LeaderDuties(shard.leader(), this, names, () -> 0);
+    duties.cutEarly(chance.oneIn(25, Feature.EARLY_CUTS));
+    if (chance.oneIn(10, Feature.DELETES)) {
+      var _ = duties.cleanTombstones();
+    }
+    duties.round();
+    assertThat(duties.splitBlocks()).as("blocks that the replicas built differently").isZero();
+  }
+
+  @Override
+  public CompletableFuture<CommandResult> propose(LogCommand command) {
+    if (command instanceof LogCommand.Compact && !chance.uses(Feature.COMPACTION)) {
+      return CompletableFuture.completedFuture(new CommandResult.Refused("not in this seed"));
+    }
+    Manifest before = shard.leader().manifest();
+    CommandResult result = shard.commit(command).command();
+    if (command instanceof LogCommand.DropBlocks(List<Ulid> dropped)) {
+      dropped.stream()
+          .flatMap(ulid -> before.part(ulid).stream())
+          .forEach(part -> shard.ledger.expired(part.minMs(), part.endMs()));
+      shard.checkAnswers(); // what is left of the range must stay from now on
+    }
+    return CompletableFuture.completedFuture(result);
+  }
+
+  @Override
+  public boolean leads() {
+    return true;
+  }
+
+  @Override
+  public int voters() {
+    return 2;
+  }
+
+  @Override
+  public List<Map<Ulid, BlockFacts>> reports() {
+    return List.of(shard.follower().storage().blocks().pendingFacts());
+  }
+
+  @Override
+  public OptionalInt knownVersion() {
+    return OptionalInt.of(ClusterVersions.KNOWN);
+  }
+}

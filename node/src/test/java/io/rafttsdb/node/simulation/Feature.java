@@ -1,0 +1,36 @@
+package io.rafttsdb.node.simulation;
+
+/**
+ * What a seed may use. To add a feature, add a constant here and ask {@link Chance#uses} where it
+ * acts: in {@link RandomSettings}, {@link Scrapers} or {@link Operator}.
+ */
+enum Feature {
+  SERIES_LIMIT,
+  METRIC_LIMIT,
+  HA_PAIRS,
+  RELABELING,
+  /** Senders that deliver late, and requests that are sent again. */
+  BACKLOG,
+  OUT_OF_ORDER_WINDOW,
+  START_TIMES,
+  HISTOGRAMS,
+  EXEMPLARS,
+  METADATA,
+  STALE_MARKERS,
+  DELETES,
+  IMPORTS,
+  /** The cluster begins with a backup. */
+  RESTORE,
+  /** Key-values and samples in one entry, as rules write them. */
+  TRANSACTIONS,
+  RETENTION_BY_TIME,
+  RETENTION_BY_SIZE,
+  COMPACTION,
+  /** Cuts as early as apply allows, as when the Head is large. */
+  EARLY_CUTS,
+  SEVERAL_SHARDS,
+  /** The cluster begins at an older cluster version, which is raised on the way. */
+  UPGRADE,
+  /** Commands of a former leader that arrive late, and entries that can't be decoded. */
+  STRAY_ENTRIES
+}

@@ -1,0 +1,148 @@
+package io.rafttsdb.node.simulation;
+
+import io.rafttsdb.node.simulation.Request.Sample;
+import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.model.Exemplar;
+import io.rafttsdb.storage.model.Exemplar.SelectedExemplars.SeriesExemplars;
+import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.NativeHistogram;
+import io.rafttsdb.storage.model.SampleCursor;
+import io.rafttsdb.storage.model.Samples;
+import io.rafttsdb.storage.model.Samples.SampleKind;
+import io.rafttsdb.storage.model.Selection;
+import io.rafttsdb.storage.model.Selection.SelectedSeries;
+import io.rafttsdb.storage.model.SeriesView;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What senders know about one shard, without a model of its storage. A read must return only what
+ * was sent under the same labels, and everything that was acknowledged or read before, unless a
+ * delete or the retention has removed it since.
+ */
+final class Ledger {
+
+  /** Where a sample belongs. */
+  record Place(Labels labels, long timestampMs) {}
+
+  /** A float, or the sum and the count of a histogram. Stale markers of all kinds are equal. */
+  record Value(SampleKind kind, long bits, long countBits) {
+
+    static Value of(long bits, @Nullable NativeHistogram histogram) {
+      return histogram == null || histogram.isStale()
+          ? new Value(SampleKind.FLOAT, histogram == null ? bits : Samples.STALE, 0)
+          : new Value(histogram.kind(), histogram.sumBits(), histogram.countBits());
+    }
+
+    @Override
+    public String toString() {
+      return kind + " " + (bits == Samples.STALE ? "stale" : (long) Double.longBitsToDouble(bits));
+    }
+  }
+
+  private final Map<Place, Set<Value>> sent = new HashMap<>();
+  private final Map<Labels, Set<Exemplar>> exemplars = new HashMap<>();
+  private final Set<Place> acknowledged = new HashSet<>();
+  private final Map<Place, Value> read = new HashMap<>();
+
+  /** A repeat of a deleted sample is acknowledged, and may stay deleted. */
+  private final Set<Place> deleted = new HashSet<>();
+
+  /** The sample, with the labels that it is to be stored under, may be stored from now on. */
+  void sent(Sample sample) {
+    NativeHistogram histogram = sample.histogram();
+    allow(sample.labels(), sample.timestampMs(), Value.of(sample.valueBits(), histogram));
+    if (sample.startMs() > 0) {
+      allow(
+          sample.labels(),
+          sample.startMs(),
+          Value.of(0, histogram == null ? null : histogram.empty()));
+    }
+    if (sample.hasExemplar()) {
+      exemplars
+          .computeIfAbsent(sample.labels(), _ -> new HashSet<>())
+          .add(new Exemplar(Request.TRACE, sample.timestampMs(), sample.valueBits()));
+    }
+  }
+
+  private void allow(Labels labels, long timestampMs, Value value) {
+    sent.computeIfAbsent(new Place(labels, timestampMs), _ -> new HashSet<>()).add(value);
+  }
+
+  void acknowledged(Place place) {
+    if (!deleted.contains(place)) {
+      acknowledged.add(place);
+    }
+  }
+
+  /** What the last {@link #check} has read of these places must be gone. */
+  void deleted(Predicate<Place> isDeleted) {
+    for (Place place : read.keySet().stream().filter(isDeleted).toList()) {
+      sent.remove(place);
+      acknowledged.remove(place);
+      read.remove(place);
+      deleted.add(place);
+    }
+  }
+
+  /** A block of [minMs, endMs) was dropped; other blocks and the Head may overlap it. */
+  void expired(long minMs, long endMs) {
+    Predicate<Place> isInside = place -> place.timestampMs >= minMs && place.timestampMs < endMs;
+    acknowledged.removeIf(isInside);
+    read.keySet().removeIf(isInside);
+  }
+
+  /** Reads everything and checks it; returns the samples. */
+  Map<Place, Value> check(Shard shard) {
+    Map<Place, Value> found = samples(shard);
+    found.forEach((place, value) -> {
+      if (!sent.getOrDefault(place, Set.of()).contains(value)) {
+        throw new AssertionError(place + " has " + value + ", which was not sent or was deleted");
+      }
+    });
+    for (Place place : acknowledged) {
+      if (!found.containsKey(place)) {
+        throw new AssertionError(place + " was acknowledged and is lost");
+      }
+    }
+    read.forEach((place, value) -> {
+      if (!value.equals(found.get(place))) {
+        throw new AssertionError(place + " had " + value + " and now has " + found.get(place));
+      }
+    });
+    read.putAll(found);
+    for (SeriesExemplars each :
+        shard.exemplars(List.of(List.of()), Long.MIN_VALUE, Long.MAX_VALUE).series()) {
+      if (!exemplars.getOrDefault(each.labels(), Set.of()).containsAll(each.exemplars())) {
+        throw new AssertionError("not all of these exemplars were sent: " + each);
+      }
+    }
+    return found;
+  }
+
+  static Map<Place, Value> samples(Shard shard) {
+    Map<Place, Value> found = new HashMap<>();
+    Selection all = new Selection(List.of(), Long.MIN_VALUE, Long.MAX_VALUE);
+    try (SelectedSeries selected = shard.select(List.of(all), Integer.MAX_VALUE)) {
+      for (SeriesView series : selected.series().getFirst()) {
+        Labels labels = series.labels();
+        for (SampleCursor cursor = series.samples(); cursor.next(); ) {
+          Place place = new Place(labels, cursor.timestampMs());
+          Value value =
+              cursor.kind() == SampleKind.FLOAT
+                  ? Value.of(cursor.valueBits(), null)
+                  : Value.of(0, cursor.histogram());
+          if (found.put(place, value) != null) {
+            throw new AssertionError(place + " has two samples");
+          }
+        }
+      }
+    }
+    return found;
+  }
+}

@@ -1,0 +1,110 @@
+package io.rafttsdb.node.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.DynamicTest.dynamicTest;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import io.rafttsdb.storage.file.LocalDisk;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Each seed mixes a random subset of all replicated {@link Feature features}, and changes the
+ * settings on the way. Requests take a leader's write path. A replica that restarts from snapshots
+ * must stay equal to one that never stops ({@link TwinShard}), and both must keep what was
+ * acknowledged under its own labels ({@link Ledger}).
+ *
+ * <p>More seeds: {@code -Drafttsdb.mixed.seeds=1000}; other ones: {@code
+ * -Drafttsdb.mixed.first=1000}.
+ */
+class MixedSimulationTest {
+
+  /** So many seeds reach everything that {@link Coverage} asks for. */
+  private static final int SEEDS_DEFAULT = 12;
+
+  private static final int STEPS = 180;
+
+  private static final int SEEDS = Integer.getInteger("rafttsdb.mixed.seeds", SEEDS_DEFAULT);
+  private static final long FIRST = Long.getLong("rafttsdb.mixed.first", 0);
+
+  private static final Logger LOG = (Logger) LoggerFactory.getLogger("io.rafttsdb");
+
+  /** Every cut, block and snapshot is logged, and every malformed entry as an error. */
+  @BeforeAll
+  static void silenceTheLog() {
+    LOG.setLevel(Level.OFF);
+  }
+
+  @AfterAll
+  static void restoreTheLog() {
+    LOG.setLevel(null);
+  }
+
+  @TestFactory
+  Stream<DynamicTest> replicasAgreeAndKeepWhatWasAcknowledged() {
+    Coverage coverage = new Coverage();
+    Stream<DynamicTest> seeds =
+        LongStream.range(FIRST, FIRST + SEEDS)
+            .mapToObj(seed -> dynamicTest("seed " + seed, () -> run(seed, STEPS, coverage)));
+    if (FIRST != 0 || SEEDS < SEEDS_DEFAULT) {
+      return seeds;
+    }
+    return Stream.concat(
+        seeds, Stream.of(dynamicTest("everything is drawn", () -> assertComplete(coverage))));
+  }
+
+  private static void assertComplete(Coverage coverage) {
+    System.out.println("the seeds reached " + coverage);
+    assertThat(coverage.missing())
+        .as("no seed draws these; add them to the simulation, as Feature describes")
+        .isEmpty();
+  }
+
+  @Test
+  void whatIsNotDrawnIsReported() {
+    assertThat(new Coverage().missing())
+        .contains(
+            "command Commit", "request section 10", "setting rangeFactor", "setting seriesMax")
+        .doesNotContain("request section 31");
+  }
+
+  @Test
+  void aSeedGivesTheSameHistoryAgain() throws IOException {
+    assertThat(run(FIRST, STEPS / 4, new Coverage()))
+        .isEqualTo(run(FIRST, STEPS / 4, new Coverage()));
+  }
+
+  private static List<String> run(long seed, int steps, Coverage coverage) throws IOException {
+    Chance chance = Chance.of(seed);
+    Path directory = temporaryDirectory();
+    try (Simulation simulation = new Simulation(chance, directory, coverage)) {
+      return simulation.run(steps);
+    } catch (Exception | AssertionError e) {
+      throw new AssertionError(
+          "seed %d fails with %s; run it alone with -Drafttsdb.mixed.seeds=1 -Drafttsdb.mixed.first=%d"
+              .formatted(seed, chance.features(), seed),
+          e);
+    } finally {
+      new LocalDisk().delete(directory);
+    }
+  }
+
+  /** In memory if possible, since every block and snapshot is forced to disk. */
+  private static Path temporaryDirectory() throws IOException {
+    Path memory = Path.of("/dev/shm");
+    return Files.isWritable(memory)
+        ? Files.createTempDirectory(memory, "raft-tsdb-mixed")
+        : Files.createTempDirectory("raft-tsdb-mixed");
+  }
+}

@@ -1,0 +1,213 @@
+package io.rafttsdb.node.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rafttsdb.command.LogCommand;
+import io.rafttsdb.command.LogCommand.CommandResult;
+import io.rafttsdb.node.ingest.WritePath.Decoded;
+import io.rafttsdb.node.simulation.Ledger.Place;
+import io.rafttsdb.node.simulation.Request.Sample;
+import io.rafttsdb.raft.duty.UlidSource;
+import io.rafttsdb.storage.BlockImport;
+import io.rafttsdb.storage.BlockImport.Rewritten;
+import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.ShardSnapshot;
+import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
+import io.rafttsdb.storage.model.AppendResult.Judged;
+import io.rafttsdb.storage.model.BlockLabels;
+import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.Matcher;
+import io.rafttsdb.storage.model.SampleBatch;
+import io.rafttsdb.storage.model.Settings;
+import io.rafttsdb.storage.model.ShardRouting;
+import io.rafttsdb.storage.model.Transaction;
+import io.rafttsdb.storage.model.Transaction.Change;
+import io.rafttsdb.storage.model.Transaction.Condition;
+import io.rafttsdb.storage.model.Transaction.KeyValue;
+import io.rafttsdb.storage.model.Transaction.Outcome;
+import io.rafttsdb.storage.model.Ulid;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Function;
+
+/** The commands that come neither from senders nor from the planner of blocks. */
+record Operator(
+    List<TwinShard> shards,
+    Chance chance,
+    Scrapers scrapers,
+    UlidSource names,
+    long rangeMs,
+    Path directory) {
+
+  /** Does at most a few things. */
+  void act() throws IOException, InterruptedException {
+    if (chance.oneIn(40, Feature.DELETES)) {
+      delete();
+    }
+    if (chance.oneIn(100, Feature.IMPORTS)) {
+      importBlock(scrapers.nowMs() - chance.between(0, 6 * rangeMs));
+    }
+    if (chance.oneIn(12, Feature.TRANSACTIONS)) {
+      evaluateRule();
+    }
+    if (chance.oneIn(25, Feature.STRAY_ENTRIES)) {
+      stray(chance.oneOf(shards));
+    }
+    if (chance.oneIn(100)) {
+      chance.oneOf(shards).commit(new LogCommand.Freeze(names.next()));
+    }
+  }
+
+  /** Restores a backup that ends now. */
+  void restore() throws IOException, InterruptedException {
+    long upToMs = scrapers.nowMs();
+    shards.forEach(shard -> shard.commit(new LogCommand.Restore(upToMs, upToMs - 1)));
+    importBlock(upToMs);
+  }
+
+  private void delete() {
+    Matcher.Type type = chance.oneOf(List.of(Matcher.Type.values()));
+    boolean isRegex = type.symbol().endsWith("~");
+    boolean isNegated = type.symbol().startsWith("!");
+    String value = isRegex ? chance.oneOf(List.of("i[01]", "i1|i2", ".*0")) : instance();
+    long minMs = scrapers.nowMs() - chance.between(0, 6 * rangeMs);
+    long maxMs = minMs + chance.between(0, 3 * rangeMs);
+    var delete = new LogCommand.Delete(List.of(new Matcher(type, "instance", value)), minMs, maxMs);
+    for (TwinShard shard : shards) {
+      shard.checkAnswers();
+      if (shard.commit(delete).command() instanceof CommandResult.Done) {
+        shard.ledger.deleted(place ->
+            place.labels().get("instance").matches(value) != isNegated
+                && place.timestampMs() >= minMs
+                && place.timestampMs() <= maxMs);
+      }
+    }
+  }
+
+  private String instance() {
+    return "i" + chance.below(Scrapers.TARGETS);
+  }
+
+  /** Imports a block with a few samples before a time, of series that scrapes may have too. */
+  private void importBlock(long endMs) throws IOException, InterruptedException {
+    List<Sample> samples = new ArrayList<>();
+    for (int i = 0; i < Scrapers.TARGETS; i++) {
+      Labels labels =
+          Labels.of(
+              Labels.METRIC_NAME,
+              "temperature",
+              "cluster",
+              Scrapers.CLUSTER,
+              "instance",
+              "i" + i,
+              "pod",
+              "p" + chance.below(4));
+      for (long ms = endMs - chance.between(3, 2 * rangeMs); ms < endMs - 2; ms += rangeMs / 3) {
+        samples.add(Sample.plain(labels, ms | 1, scrapers.valueOf(labels)));
+      }
+    }
+    Path block = writeBlock(samples);
+    List<Rewritten> parts = stage(block, shard -> shard.steady);
+    assertThat(stage(block, shard -> shard.twin)).isEqualTo(parts);
+    for (int i = 0; i < shards.size(); i++) {
+      TwinShard shard = shards.get(i);
+      if (parts.get(i) instanceof Rewritten.Staged(BackupBlock part)) {
+        var command =
+            new LogCommand.ImportBlock(part.ulid(), part.minMs(), part.endMs(), part.facts());
+        assertThat(shard.commit(command).command()).isEqualTo(new CommandResult.Done());
+      }
+    }
+    for (Sample sample : samples) {
+      Ledger ledger = shardOf(sample.labels()).ledger;
+      ledger.sent(sample);
+      ledger.acknowledged(new Place(sample.labels(), sample.timestampMs()));
+    }
+  }
+
+  private Path writeBlock(List<Sample> samples) throws IOException, InterruptedException {
+    Ulid name = names.next();
+    try (Shard other = new Shard()) {
+      other.configure(new Settings(Settings.BLOCK_RANGE_DEFAULT_MS, 0));
+      other.append(batch(samples));
+      other.publish(0);
+      try (ShardSnapshot snapshot = other.snapshot()) {
+        snapshot.writeBlocks(Files.createDirectories(directory), name);
+      }
+    }
+    return directory.resolve(name.toString());
+  }
+
+  /** Writes each shard's part of a block on one node. */
+  private List<Rewritten> stage(Path block, Function<TwinShard, SimulatedReplica> node)
+      throws IOException, InterruptedException {
+    List<Shard> storages = shards.stream().map(node).map(SimulatedReplica::storage).toList();
+    List<Rewritten> parts = new ArrayList<>();
+    try (BlockImport staging = Shard.beginImport(block, BlockLabels.NONE, storages)) {
+      for (int i = 0; i < shards.size(); i++) {
+        parts.add(staging.shards().contains(i) ? staging.rewrite(i) : new Rewritten.Empty());
+      }
+    }
+    return parts;
+  }
+
+  /** Commits a rule's result together with its state, if no other node has done so first. */
+  private void evaluateRule() {
+    Labels labels = Labels.of(Labels.METRIC_NAME, "recorded", "instance", instance());
+    TwinShard shard = shardOf(labels);
+    String key = "rules/" + chance.below(3);
+    long revision =
+        shard.leader().keyValues(key).stream()
+            .mapToLong(KeyValue::revision)
+            .findFirst()
+            .orElse(KeyValue.ABSENT);
+    long timestampMs = (scrapers.nowMs() - chance.between(0, rangeMs)) & ~1;
+    List<Sample> samples = List.of(Sample.plain(labels, timestampMs, scrapers.valueOf(labels)));
+    SampleBatch batch = batch(samples);
+    Transaction transaction =
+        new Transaction(
+            List.of(new Condition(key, chance.oneIn(5) ? revision + 1 : revision)),
+            List.of(new Change(key, chance.oneIn(5) ? null : "at " + timestampMs)),
+            batch);
+    if (shard.commit(new LogCommand.Commit(transaction)).command()
+        instanceof CommandResult.Committed(Outcome.Taken taken)) {
+      samples.forEach(shard.ledger::sent);
+      Judged judged = (Judged) Objects.requireNonNull(taken.samples());
+      Writes.acknowledge(shard, samples, new Decoded(batch, 0), judged);
+    }
+  }
+
+  /** Repeats an earlier command about blocks or versions, which must not change any answer. */
+  private void stray(TwinShard shard) {
+    List<LogCommand> earlier = shard.commands().stream().filter(Operator::mayComeTwice).toList();
+    if (earlier.isEmpty() || chance.oneIn(4)) {
+      shard.commitMalformed();
+    } else {
+      shard.commit(earlier.get(earlier.size() - 1 - chance.below(Math.min(earlier.size(), 8))));
+    }
+  }
+
+  private static boolean mayComeTwice(LogCommand command) {
+    return command instanceof LogCommand.CutHead
+        || command instanceof LogCommand.CutOutOfOrder
+        || command instanceof LogCommand.BlockBuilt
+        || command instanceof LogCommand.Compact
+        || command instanceof LogCommand.DropBlocks
+        || command instanceof LogCommand.Restore
+        || command instanceof LogCommand.ClusterVersion;
+  }
+
+  private TwinShard shardOf(Labels labels) {
+    return shards.get(ShardRouting.shardOf(labels, shards.size()));
+  }
+
+  private static SampleBatch batch(List<Sample> samples) {
+    SampleBatch.Builder batch = new SampleBatch.Builder();
+    samples.forEach(
+        each -> batch.series(each.labels()).sample(each.timestampMs(), each.valueBits()));
+    return batch.build();
+  }
+}

@@ -1,0 +1,59 @@
+package io.rafttsdb.node.simulation;
+
+import io.rafttsdb.storage.model.ClusterVersions;
+import io.rafttsdb.storage.model.IngestSettings;
+import io.rafttsdb.storage.model.IngestSettings.Preference;
+import io.rafttsdb.storage.model.Replica;
+import io.rafttsdb.storage.model.Settings;
+import java.util.List;
+
+/** Draws the replicated settings of a seed, with limits so low that its few series reach them. */
+final class RandomSettings {
+
+  final long blockRangeMs;
+  final int shards;
+  private final Chance chance;
+
+  RandomSettings(Chance chance) {
+    this.chance = chance;
+    this.blockRangeMs = chance.oneOf(List.of(30_000L, 40_000L));
+    this.shards = chance.uses(Feature.SEVERAL_SHARDS) ? chance.oneOf(List.of(2, 2, 3)) : 1;
+  }
+
+  Settings next(int clusterVersion, long nowMs) {
+    return new Settings(
+        blockRangeMs,
+        chance.mostly(Feature.OUT_OF_ORDER_WINDOW) ? windowMs() : 0,
+        chance.mostly(Feature.RETENTION_BY_TIME) ? ranges(3, 10) : Settings.UNLIMITED,
+        chance.mostly(Feature.RETENTION_BY_SIZE)
+            ? chance.between(4000, 20_000)
+            : Settings.UNLIMITED,
+        2 + chance.below(3),
+        clusterVersion < ClusterVersions.REPLICAS ? IngestSettings.OFF : ingest(nowMs));
+  }
+
+  /** Mostly so long that a series with a late sample stays in the Head through several cuts. */
+  private long windowMs() {
+    return chance.oneIn(4) ? ranges(1, 3) : ranges(5, 12);
+  }
+
+  private long ranges(int min, int end) {
+    return chance.between(min * blockRangeMs, end * blockRangeMs);
+  }
+
+  private IngestSettings ingest(long nowMs) {
+    Replica preferred = new Replica(Scrapers.CLUSTER, Scrapers.REPLICAS.getFirst());
+    return new IngestSettings(
+        chance.mostly(Feature.HA_PAIRS) ? IngestSettings.REPLICA_LABEL_DEFAULT : "",
+        chance.oneIn(4, Feature.HA_PAIRS) ? "instance" : "cluster",
+        chance.between(5000, 40_000),
+        chance.below(3),
+        chance.oneIn(3, Feature.HA_PAIRS)
+            ? List.of(new Preference(preferred, nowMs + ranges(0, 3)))
+            : List.of(),
+        chance.mostly(Feature.RELABELING) ? chance.oneOf(List.of(Relabeling.values())).rules : "",
+        chance.mostly(Feature.SERIES_LIMIT) ? chance.between(14, 40) : 0,
+        chance.mostly(Feature.METRIC_LIMIT) ? chance.between(3, 8) : 0,
+        shards);
+  }
+}

@@ -1,0 +1,177 @@
+package io.rafttsdb.node.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rafttsdb.command.LogCommand;
+import io.rafttsdb.command.LogCommand.CommandResult;
+import io.rafttsdb.node.ingest.BadRequest;
+import io.rafttsdb.raft.duty.UlidSource;
+import io.rafttsdb.storage.model.ClusterVersions;
+import io.rafttsdb.storage.model.Settings;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/** The history of one seed, in one thread. Each step is a write request and what else is drawn. */
+final class Simulation implements Closeable {
+
+  private static final long START_MS = 1_700_000_000_000L;
+
+  private final Chance chance;
+  private final Coverage coverage;
+  private final RandomSettings settings;
+  private final Scrapers scrapers;
+  private final UlidSource names;
+  private final List<TwinShard> shards = new ArrayList<>();
+  private final Writes writes;
+  private final Operator operator;
+  private int version = ClusterVersions.NONE;
+  private boolean twinLeads;
+
+  Simulation(Chance chance, Path directory, Coverage coverage) throws IOException {
+    this.chance = chance;
+    this.coverage = coverage;
+    this.writes = new Writes(chance, shards);
+    this.settings = new RandomSettings(chance);
+    this.scrapers = new Scrapers(chance, settings.blockRangeMs, START_MS);
+    this.names =
+        new UlidSource(() -> Instant.ofEpochMilli(scrapers.nowMs()), chance.random(), () -> true);
+    this.operator =
+        new Operator(
+            shards, chance, scrapers, names, settings.blockRangeMs, directory.resolve("imports"));
+    for (int i = 0; i < settings.shards; i++) {
+      shards.add(
+          new TwinShard(directory.resolve("shard" + i), settings.shards, this::nanos, coverage));
+    }
+  }
+
+  private long nanos() {
+    return TimeUnit.MILLISECONDS.toNanos(scrapers.nowMs() - START_MS);
+  }
+
+  /** Returns the last state hash of each shard. */
+  List<String> run(int steps) throws IOException, InterruptedException, BadRequest {
+    int first =
+        chance.uses(Feature.UPGRADE) ? chance.below(ClusterVersions.KNOWN) : ClusterVersions.KNOWN;
+    while (version < first) {
+      raiseVersion();
+    }
+    configure();
+    if (chance.uses(Feature.RESTORE)) {
+      operator.restore();
+    }
+    for (int step = 0; step < steps; step++) {
+      step();
+    }
+    writes.commit();
+    for (TwinShard shard : shards) {
+      shard.restartTwin();
+      shard.checkAnswers();
+    }
+    coverage.addFeatures(chance.features());
+    return shards.stream().map(shard -> shard.steady.stateHash()).toList();
+  }
+
+  private void step() throws IOException, InterruptedException, BadRequest {
+    writes.receive(scrapers.next());
+    operator.act();
+    if (version < ClusterVersions.KNOWN
+        && chance.oneIn(version < ClusterVersions.REPLICAS ? 10 : 30)) {
+      raiseVersion();
+      configure();
+    }
+    if (chance.oneIn(70)) {
+      configure();
+    }
+    for (TwinShard shard : shards) {
+      workInTheBackground(shard);
+    }
+    if (!chance.oneIn(4)) {
+      writes.commit();
+    }
+    if (chance.oneIn(40)) {
+      shards.forEach(TwinShard::changeLeader);
+      twinLeads = !twinLeads;
+      writes.loseLeader();
+    }
+    for (TwinShard shard : shards) {
+      // What a snapshot lacks shows most often right after samples have left the Head.
+      if (chance.oneIn(shard.takeHasMovedSamples() ? 2 : 20)) {
+        restoreTwin(shard);
+      }
+    }
+    if (chance.oneIn(15)) {
+      chance.oneOf(shards).checkAnswers();
+    }
+  }
+
+  private void raiseVersion() {
+    commitToAll(new LogCommand.ClusterVersion(++version));
+  }
+
+  private void configure() {
+    Settings before = shards.getFirst().leader().settings();
+    Settings next = settings.next(version, scrapers.nowMs());
+    commitToAll(new LogCommand.Configure(next));
+    coverage.addSettings(before, next);
+  }
+
+  private void commitToAll(LogCommand command) {
+    for (TwinShard shard : shards) {
+      assertThat(shard.commit(command).command()).isEqualTo(new CommandResult.Done());
+    }
+  }
+
+  /** Each replica builds blocks, forgets parts and flushes chunks at moments of its own. */
+  private void workInTheBackground(TwinShard shard) throws IOException, InterruptedException {
+    if (chance.oneIn(2)) {
+      new BlockDuties(shard, chance, names).round();
+    }
+    for (SimulatedReplica replica : List.of(shard.steady, shard.twin)) {
+      if (chance.oneIn(2)) {
+        replica.buildBlocks();
+      }
+      if (chance.oneIn(20) && replica.storage().flushChunks() > 0) {
+        coverage.add(Coverage.Event.CHUNKS_FLUSHED);
+      }
+      if (chance.oneIn(40)) {
+        replica.storage().blocks().sweep();
+      }
+    }
+  }
+
+  /** Takes a snapshot, restarts from the last one, or both. */
+  private void restoreTwin(TwinShard shard) throws IOException {
+    if (!chance.oneIn(4) && snapshotsAreExact()) {
+      shard.twin.takeSnapshot();
+    }
+    if (!chance.oneIn(4)) {
+      shard.restartTwin();
+      if (twinLeads) {
+        writes.loseLeader();
+      }
+    }
+  }
+
+  /**
+   * Older cluster versions keep two faults, so that their entries replay as they always did: with
+   * HA pairs or a limit per metric, apply reads state that a snapshot lacks. Such seeds take no
+   * snapshot until the version that corrects this, which has to cope with the state that it finds.
+   */
+  private boolean snapshotsAreExact() {
+    return version < ClusterVersions.REPLICAS
+        || version >= ClusterVersions.DIGESTS
+        || !(chance.uses(Feature.HA_PAIRS) || chance.uses(Feature.METRIC_LIMIT));
+  }
+
+  @Override
+  public void close() throws IOException {
+    for (TwinShard shard : shards) {
+      shard.close();
+    }
+  }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.rafttsdb.node.simulation;
+
+import org.jspecify.annotations.NullMarked;

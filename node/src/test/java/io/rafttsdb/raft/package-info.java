@@ -1,0 +1,4 @@
+@NullMarked
+package io.rafttsdb.raft;
+
+import org.jspecify.annotations.NullMarked;
