@@ -11,8 +11,10 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.LongStream;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -66,6 +68,7 @@ class LogBeyondSnapshotTest {
     ShardReplica first = cluster.replica(deposed);
     cluster.stopAtOnce((deposed + 1) % 3, (deposed + 2) % 3);
     long common = first.raft().lastLogIndex();
+    long term = first.status().term();
     propose(first, 60);
     cluster.stop(deposed);
 
@@ -84,6 +87,10 @@ class LogBeyondSnapshotTest {
         .atMost(PATIENCE)
         .until(() -> TestCluster.samples(back) == samples || !cluster.failures.isEmpty());
     assertThat(cluster.failures).isEmpty();
+    RaftLog log = back.raft().division().getRaftLog();
+    assertThat(LongStream.rangeClosed(common + 1, common + 60).mapToObj(log::getTermIndex))
+        .as("entries that it would send to others as their leader")
+        .noneMatch(entry -> entry != null && entry.getTerm() == term);
     cluster.stop(deposed);
     cluster.start(deposed);
     cluster.assertEqualStates();
