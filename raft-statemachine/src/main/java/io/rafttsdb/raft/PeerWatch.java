@@ -120,16 +120,19 @@ final class PeerWatch {
    * Ratis goes on counting majorities by what the former appender knew.
    */
   private Optional<Member> impaired(List<Appender> appenders) {
+    for (Appender each : appenders) {
+      if (each.isRestarted) {
+        return Optional.of(Member.of(each.getFollower().getPeer()));
+      }
+    }
     Membership present = membership.present();
-    if (!division.getInfo().isLeader() || !present.settled()) {
+    // A leader that is not ready may still be creating its appenders.
+    if (!division.getInfo().isLeaderReady() || !present.settled()) {
       return Optional.empty();
     }
+    List<RaftPeerId> served = appenders.stream().map(Appender::getFollowerId).toList();
     return present.all().stream()
-        .filter(member -> !member.peerId().equals(division.getId()))
-        .filter(member ->
-            appenders.stream()
-                .noneMatch(
-                    each -> each.getFollowerId().equals(member.peerId()) && !each.isRestarted))
+        .filter(each -> !each.peerId().equals(division.getId()) && !served.contains(each.peerId()))
         .findFirst();
   }
 

@@ -5,8 +5,9 @@ import java.time.Duration;
 /** How long requests of one kind to one peer have gone without any reply. Thread-safe. */
 final class Silence {
 
-  /** How often the limit for large requests doubles at most. */
-  private static final int DOUBLINGS_MAX = 5;
+  // How often the limit doubles at most.
+  private static final int SMALL_DOUBLINGS_MAX = 2;
+  private static final int LARGE_DOUBLINGS_MAX = 5;
 
   private final long limitNanos;
   private final int doublingsMax;
@@ -22,8 +23,9 @@ final class Silence {
     this.doublingsMax = doublingsMax;
   }
 
+  /** The limit doubles until the next reply, because reconnecting burdens a busy machine more. */
   static Silence ofSmallRequests(Duration limit) {
-    return new Silence(limit, 0);
+    return new Silence(limit, SMALL_DOUBLINGS_MAX);
   }
 
   /**
@@ -31,7 +33,7 @@ final class Silence {
    * the start. So the limit doubles with each time-out, until a reply comes in time again.
    */
   static Silence ofLargeRequests(Duration limit) {
-    return new Silence(limit, DOUBLINGS_MAX);
+    return new Silence(limit, LARGE_DOUBLINGS_MAX);
   }
 
   synchronized void asked(long nowNanos) {
@@ -42,7 +44,8 @@ final class Silence {
   }
 
   synchronized void answered(long nowNanos) {
-    if (isWaiting && nowNanos - sinceNanos < limitNanos) {
+    boolean isInTime = isWaiting && nowNanos - sinceNanos < limitNanos;
+    if (isInTime || doublingsMax == SMALL_DOUBLINGS_MAX) {
       doublings = 0;
     }
     isWaiting = false;

@@ -25,9 +25,9 @@ import org.slf4j.LoggerFactory;
  * with back-off between attempts. The loaded state replaces the current one once Ratis has paused
  * the state machine.
  *
- * <p>Ratis can't handle a snapshot that ends before the log does. That happens to a deposed
- * leader with many uncommitted entries, and to any follower of a leader of release 0.1.0 or earlier
- * that has restarted its appender.
+ * <p>Ratis can't handle a snapshot that ends before the log does. That happens to a deposed leader
+ * with many uncommitted entries, and to any follower of a leader of release 0.1.0 or earlier that
+ * has restarted its appender.
  */
 final class SnapshotInstaller {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotInstaller.class);

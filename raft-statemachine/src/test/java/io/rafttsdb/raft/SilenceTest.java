@@ -19,8 +19,12 @@ class SilenceTest {
     assertThat(silence.isFirstTimeout()).isTrue();
     assertThat(silence.hasTimedOut(200)).as("nothing was asked again").isFalse();
     silence.asked(200);
-    assertThat(silence.hasTimedOut(210)).isTrue();
+    assertThat(silence.hasTimedOut(219)).isFalse();
+    assertThat(silence.hasTimedOut(220)).isTrue();
     assertThat(silence.isFirstTimeout()).isFalse();
+    silence.answered(300);
+    silence.asked(400);
+    assertThat(silence.hasTimedOut(410)).isTrue();
   }
 
   @Test
