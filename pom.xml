@@ -49,29 +49,31 @@
          jackson-core   streams JSON; no reflection, no data binding
          micrometer, metrics  optional in client-metrics: an application has the one that it uses
          No public type of the client shows anything but java.*. -->
-    <airlift.compressor.version>3.8</airlift.compressor.version>
-    <archunit.version>1.5.0</archunit.version>
+    <airlift.compressor.version>3.16</airlift.compressor.version>
+    <archunit.version>1.5.1</archunit.version>
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.3.0</awaitility.version>
+    <awaitility.version>4.4.0</awaitility.version>
     <errorprone.version>2.50.0</errorprone.version>
-    <jackson.version>2.22.0</jackson.version>
+    <jackson.version>2.23.1</jackson.version>
     <jmh.version>1.37</jmh.version>
     <jspecify.version>1.0.1</jspecify.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <junit.version>6.1.3</junit.version>
-    <logback.version>1.5.18</logback.version>
-    <metrics.version>4.2.37</metrics.version>
-    <micrometer.version>1.16.9</micrometer.version>
-    <netty.version>4.2.16.Final</netty.version>
+    <logback.version>1.6.10</logback.version>
+    <metrics.version>4.2.40</metrics.version>
+    <micrometer.version>1.18.1</micrometer.version>
+    <netty.version>4.2.22.Final</netty.version>
     <nullaway.version>0.14.3</nullaway.version>
-    <opentelemetry.version>1.55.0</opentelemetry.version>
+    <opentelemetry.version>1.68.0</opentelemetry.version>
     <picocli.version>4.7.7</picocli.version>
-    <protobuf.version>4.35.1</protobuf.version>
+    <protobuf.version>4.37.1</protobuf.version>
     <ratis.version>3.3.0</ratis.version>
+    <!-- Apply matches deletes with it, so all nodes must agree. 1.9 refuses large expressions that logs may hold, and changes
+         its handling of letter case and surrogate pairs: taking it needs a new cluster version, and 1.8 for older entries. -->
     <re2j.version>1.8</re2j.version>
-    <slf4j.version>2.0.18</slf4j.version>
-    <snakeyaml.version>2.5</snakeyaml.version>
-    <typesafe.config.version>1.4.5</typesafe.config.version>
+    <slf4j.version>2.0.20</slf4j.version>
+    <snakeyaml.version>2.7</snakeyaml.version>
+    <typesafe.config.version>1.4.10</typesafe.config.version>
   </properties>
 
   <dependencyManagement>
@@ -254,7 +256,8 @@
           <artifactId>maven-jar-plugin</artifactId>
           <version>3.4.2</version>
         </plugin>
-        <!-- A program that was compiled with a released version runs with this one, and compiles. -->
+        <!-- A program that was compiled with a released version runs with this one, and compiles.
+             The baseline is the newest release, which passed this check against the one before. -->
         <plugin>
           <groupId>com.github.siom79.japicmp</groupId>
           <artifactId>japicmp-maven-plugin</artifactId>

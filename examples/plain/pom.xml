@@ -30,7 +30,7 @@
     <dependency>
       <groupId>io.dropwizard.metrics</groupId>
       <artifactId>metrics-core</artifactId>
-      <version>4.2.37</version>
+      <version>4.2.40</version>
     </dependency>
     <dependency>
       <groupId>io.rafttsdb</groupId>

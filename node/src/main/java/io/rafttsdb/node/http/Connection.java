@@ -197,6 +197,12 @@ final class Connection extends ChannelInboundHandlerAdapter {
       refuseMalformed(request.decoderResult().cause());
       return;
     }
+    if (!hasPlainFraming(request)) {
+      refuseMalformed(
+          new IllegalArgumentException(
+              "expected either a Content-Length or, in HTTP/1.1, Transfer-Encoding: chunked"));
+      return;
+    }
     state = State.READING;
     isIdle = false;
     var _ = request.setUri(withoutPrefix(request.uri())); // before any check uses the path
@@ -209,6 +215,18 @@ final class Connection extends ChannelInboundHandlerAdapter {
     } else if (HttpUtil.is100ContinueExpected(request)) {
       var _ = channel.writeAndFlush(response(100, Unpooled.EMPTY_BUFFER));
     }
+  }
+
+  /**
+   * Netty accepts transfer codings that it does not decode, and then guesses where the body ends. A
+   * proxy in front may guess otherwise (RFC 9112, section 6.3).
+   */
+  private static boolean hasPlainFraming(HttpRequest request) {
+    if (!request.headers().contains(HttpHeaderNames.TRANSFER_ENCODING)) {
+      return true;
+    }
+    List<String> codings = request.headers().getAll(HttpHeaderNames.TRANSFER_ENCODING);
+    return codings.size() == 1 && codings.getFirst().equalsIgnoreCase("chunked");
   }
 
   /** The checks of a request's head; null if it passes them all. */

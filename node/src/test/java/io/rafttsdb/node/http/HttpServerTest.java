@@ -456,6 +456,35 @@ class HttpServerTest {
     assertThat(server().bodyBytesInFlight()).isZero();
   }
 
+  /** A proxy in front might see the request end elsewhere, and pass on what follows unchecked. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "HTTP/1.1|Transfer-Encoding: chunked|Content-Length: 5",
+        "HTTP/1.1|Content-Length: 5|Transfer-Encoding: chunked",
+        "HTTP/1.1|Content-Length: 5|Content-Length: 0",
+        "HTTP/1.1|Content-Length: 5, 0",
+        "HTTP/1.1|Content-Length: +5",
+        "HTTP/1.1|Transfer-Encoding: chunked, identity",
+        "HTTP/1.1|Transfer-Encoding: chunked|Transfer-Encoding: identity",
+        "HTTP/1.1|Transfer-Encoding: chunked, chunked",
+        "HTTP/1.1|Transfer-Encoding: gzip, chunked",
+        "HTTP/1.1|Transfer-Encoding: identity|Content-Length: 5",
+        "HTTP/1.1|Transfer-Encoding: xchunked",
+        "HTTP/1.1|Transfer-Encoding:|Content-Length: 5",
+        "HTTP/1.1|Transfer-Encoding : chunked",
+        "HTTP/1.0|Connection: keep-alive|Transfer-Encoding: chunked",
+        "HTTP/1.0|Connection: keep-alive|Content-Length: 5|Content-Length: 0",
+      })
+  void aRequestWhoseLengthIsAmbiguousIsRefusedWithAllThatFollows(String lines) throws IOException {
+    try (RawClient client = start(HttpLimits.DEFAULT)) {
+      String head = "POST /echo " + lines.replace("|", "\r\n") + "\r\nHost: a\r\n\r\n";
+      RawClient.Reply reply = client.send(head + "0\r\n\r\n" + get("/hello")).reply();
+      assertThat(reply.status()).as(reply.text()).isEqualTo(400);
+      assertThat(client.isClosed()).isTrue();
+    }
+  }
+
   @Test
   void aBodyOfExactlyTheLimitIsTaken() throws IOException {
     try (RawClient client = start(SMALL)) {
