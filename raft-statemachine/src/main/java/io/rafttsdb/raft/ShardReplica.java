@@ -292,6 +292,11 @@ public final class ShardReplica implements AutoCloseable {
         && !decisions.isSplit();
   }
 
+  /** Whether this replica has applied what was committed when it started. */
+  public boolean hasCaughtUp() {
+    return maintenance.isReady();
+  }
+
   /** Whether this node leads, ready or not; another one may lead already. */
   public boolean isLeader() {
     return raft.division().getInfo().isLeader();

@@ -191,6 +191,9 @@ public final class ShardWriter {
       byte[] body, Map<String, String> headers, @Nullable UserLabel user, long deadlineNanos)
       throws InterruptedException {
     List<ShardReplica> shards = slot.shards();
+    if (!knowsSettings(shards)) {
+      return WriteReply.unavailable(notReady());
+    }
     RequestBody block = RequestBody.snappy(body);
     LabelRewriter labels = rewriter(shards, user);
     if (shards.size() == 1 && labels == null) {
@@ -220,6 +223,9 @@ public final class ShardWriter {
   WriteReply writeMessage(byte[] message, @Nullable UserLabel user, long deadlineNanos)
       throws InterruptedException {
     List<ShardReplica> shards = slot.shards();
+    if (!knowsSettings(shards)) {
+      return WriteReply.unavailable(notReady());
+    }
     LabelRewriter labels = rewriter(shards, user);
     if (shards.size() == 1 && labels == null) {
       return write(Write.of(new Part(0, message), shards.getFirst(), deadlineNanos));
@@ -273,6 +279,25 @@ public final class ShardWriter {
     return refusals.isEmpty()
         ? reply
         : WriteReply.joined(shards.getFirst().clusterId(), List.of(WriteReply.of(refusals), reply));
+  }
+
+  /**
+   * The node that receives a write relabels it. Until it has caught up after a start, it has no
+   * rules or outdated ones.
+   */
+  private static boolean knowsSettings(List<ShardReplica> shards) throws InterruptedException {
+    if (shards.isEmpty()) {
+      return false;
+    }
+    ShardReplica home = shards.getFirst();
+    if (home.hasCaughtUp()) {
+      return true;
+    }
+    try {
+      return home.leader() != null && home.awaitReadable(READY_WAIT) >= 0;
+    } catch (ReplicaFailure.Unavailable e) {
+      return false;
+    }
   }
 
   /** The rewriter for a user's writes; null if the labels stay as they are. */
