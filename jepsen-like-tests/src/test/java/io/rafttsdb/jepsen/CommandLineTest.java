@@ -124,6 +124,19 @@ class CommandLineTest {
     server.start();
     server.awaitOutput("node1 listens on", START_MAX);
     assertThat(server.terminate()).as(server.describe()).isZero();
+    assertNoMachineCodeIsCached(workshop, List.of(launcher()));
+  }
+
+  /** Such code may use instructions that another processor lacks, and the JVM does not check. */
+  static void assertNoMachineCodeIsCached(Workshop workshop, List<String> launcher) {
+    String options = "-XX:AOTMode=on -XX:+AOTAdapterCaching -Xlog:aot+codecache+init";
+    List<String> command = new ArrayList<>(List.of("env", "RAFT_TSDB_JAVA_OPTS=" + options));
+    command.addAll(launcher);
+    command.add("--version");
+    ServerProcess version = workshop.process("cache", command);
+    version.start();
+    assertThat(version.awaitExit()).as(version.describe()).isZero();
+    assertThat(version.output()).contains("AOT Code Cache is empty");
   }
 
   /** A node on a directory of its own, started through the launcher after these words. */

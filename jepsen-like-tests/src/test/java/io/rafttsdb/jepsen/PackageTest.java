@@ -47,6 +47,8 @@ class PackageTest {
           unpack(
               packed("present", Path.of(CommandLineTest.launcher())),
               Files.createDirectory(home.resolve("present")));
+      CommandLineTest.assertNoMachineCodeIsCached(
+          workshop, List.of("env", "-u", "RAFT_TSDB_JAVA_HOME", present.toString()));
       List<String> anybody = anybody(home);
       Path data = home.resolve("data");
       int port = workshop.ports().nextWith(1, 2, 1000, 1001, 1002);
