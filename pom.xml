@@ -273,7 +273,7 @@
           <configuration>
             <oldVersion>
               <file>
-                <path>${project.basedir}/src/test/released/${project.artifactId}-a08e595.jar</path>
+                <path>${project.basedir}/src/test/released/${project.artifactId}-0.1.0.jar</path>
               </file>
             </oldVersion>
             <newVersion>

@@ -22,7 +22,8 @@ import picocli.CommandLine.Model.OptionSpec;
 
 /**
  * Everything that had a name for users in a released version still has it. The lists beside this
- * test are of commit a08e595; lines are added with later releases, and none is taken away.
+ * test have the names of all releases up to 0.1.0; lines are added with later releases, and none is
+ * taken away.
  */
 class ReleasedNamesTest {
 
@@ -75,9 +76,8 @@ class ReleasedNamesTest {
             .as(route)
             .contains(route.substring(0, blank));
       }
-      assertThat(node.get(0, "/api/v1/cluster/settings").body())
-          .contains(
-              "block_range", "out_of_order_window", "retention_time", "retention_size", "factor");
+      Config answer = ConfigFactory.parseString(node.get(0, "/api/v1/cluster/settings").body());
+      assertThat(answer.getObject("settings").keySet()).containsAll(released("settings.txt"));
       node.write(0, "written", System.currentTimeMillis(), 1, Duration.ofSeconds(30));
       List<String> metrics = released("metrics.txt");
       Awaitility.await() // some come with the first round of the node's monitoring of itself
