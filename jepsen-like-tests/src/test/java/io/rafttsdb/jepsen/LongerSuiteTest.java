@@ -22,7 +22,9 @@ class LongerSuiteTest {
   void everyTestThatTheLongerSuitesNameIsThere() throws IOException {
     Set<String> named =
         SELECTION
-            .matcher(Files.readString(HOME.resolve(".ci/run")))
+            .matcher(
+                Files.readString(HOME.resolve(".ci/run"))
+                    + Files.readString(HOME.resolve(".ci/nightly")))
             .results()
             .flatMap(selection -> Stream.of(selection.group(1).split(",", -1)))
             .map(test -> test.replaceAll("#.*", "").replaceAll(".*\\.", ""))
