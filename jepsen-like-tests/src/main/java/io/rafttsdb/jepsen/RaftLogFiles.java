@@ -14,12 +14,17 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Locates the Raft log segments and the commit mark in a node's data directory. */
-public record RaftLogFiles(Path data) {
+/** Locates the Raft log segments and the commit mark of a shard in a node's data directory. */
+public record RaftLogFiles(Path data, int shard) {
 
   private static final Pattern SEGMENT = Pattern.compile("log_(?:inprogress_)?(\\d+)(?:-\\d+)?");
   private static final String COMMIT_MARK = "commit-mark";
   private static final int MARK_INDEX_OFFSET = 16;
+
+  /** Of the first shard. */
+  public RaftLogFiles(Path data) {
+    this(data, 0);
+  }
 
   /** Index of the first entry that the log still has. */
   public long firstIndex() throws IOException {
@@ -31,7 +36,7 @@ public record RaftLogFiles(Path data) {
 
   /** Index of the last entry that a stopped node has. */
   public long lastIndex() throws IOException {
-    RaftLogFile open = RaftLogFile.open(data);
+    RaftLogFile open = RaftLogFile.read(openSegment());
     if (!open.records().isEmpty()) {
       return open.records().getLast().index();
     }
@@ -77,7 +82,7 @@ public record RaftLogFiles(Path data) {
   private List<Path> files() throws IOException {
     List<Path> files = new ArrayList<>();
     Files.walkFileTree(
-        data,
+        data.resolve("shard-" + shard),
         new SimpleFileVisitor<>() {
           @Override
           public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
@@ -88,7 +93,7 @@ public record RaftLogFiles(Path data) {
           @Override
           public FileVisitResult visitFileFailed(Path file, IOException problem)
               throws IOException {
-            if (problem instanceof NoSuchFileException && !file.equals(data)) {
+            if (problem instanceof NoSuchFileException && Files.exists(data)) {
               return FileVisitResult.CONTINUE;
             }
             throw problem;

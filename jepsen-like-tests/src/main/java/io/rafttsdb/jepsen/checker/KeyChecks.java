@@ -15,9 +15,11 @@ import io.rafttsdb.jepsen.history.History.Operation;
 import io.rafttsdb.jepsen.history.History.Operation.Outcome;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 
 /** Checks of the workloads with one series per key: write-once cells, counters and deletes. */
@@ -87,11 +89,9 @@ public final class KeyChecks {
    */
   public static Verdict sessionOrder(History history) {
     Map<Session, Known> known = new HashMap<>();
-    Map<Integer, Long> newestSent = new HashMap<>();
+    Set<WriteCounter> sent = new HashSet<>();
     Findings findings = new Findings();
-    history.each(
-        WriteCounter.class,
-        (operation, write) -> newestSent.merge(write.key(), write.value(), Math::max));
+    history.each(WriteCounter.class, (_, write) -> sent.add(write));
     for (Operation operation : history.operations()) {
       if (!operation.isOk()) {
         continue;
@@ -111,7 +111,7 @@ public final class KeyChecks {
               operation.node(),
               last.since().action(),
               last.since().node());
-        } else if (value > newestSent.getOrDefault(key, 0L)) {
+        } else if (value != 0 && !sent.contains(new WriteCounter(key, value))) {
           findings.add(operation, "counter %d has %d, which nobody wrote", key, value);
         } else {
           known.put(new Session(operation.client(), key), new Known(value, operation));

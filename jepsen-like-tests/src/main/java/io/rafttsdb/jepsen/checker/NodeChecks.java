@@ -2,6 +2,7 @@ package io.rafttsdb.jepsen.checker;
 
 import io.rafttsdb.jepsen.checker.Checker.Findings;
 import io.rafttsdb.jepsen.checker.Checker.Verdict;
+import io.rafttsdb.jepsen.history.Action.DivergenceReports;
 import io.rafttsdb.jepsen.history.Action.Measured;
 import io.rafttsdb.jepsen.history.Action.Observed;
 import io.rafttsdb.jepsen.history.History;
@@ -42,6 +43,18 @@ public final class NodeChecks {
           }
         });
     return findings.verdict("nodes agree on states, blocks, log entries and answers to queries");
+  }
+
+  /** A diverged replica heals, so that its state at the end would hide the bug that caused it. */
+  public static Verdict noReplicaDiverges(History history) {
+    Findings findings = new Findings();
+    history.each(
+        DivergenceReports.class,
+        (operation, reports) -> {
+          findings.count(1);
+          reports.lines().forEach(line -> findings.addOnNode(operation, line));
+        });
+    return findings.verdict("no node reports a state that differs from the majority's");
   }
 
   /** No term has two leaders, judging by the status that the nodes reported. */

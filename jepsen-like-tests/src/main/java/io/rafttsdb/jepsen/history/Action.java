@@ -1,10 +1,12 @@
 package io.rafttsdb.jepsen.history;
 
+import io.rafttsdb.jepsen.history.TaggedSeries.Kind;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 
 /** A client's request together with the response. Each checker picks the kinds that it knows. */
 public sealed interface Action {
@@ -66,6 +68,45 @@ public sealed interface Action {
    * @param keys the series that were written before the read began
    */
   record ReadDeleted(Set<Integer> keys, View view, Set<Integer> present) implements Action {}
+
+  /** One sample for each of {@code count} series with consecutive keys, sent or imported. */
+  record WriteTagged(Kind kind, int firstKey, int count, long timeMs) implements Action {
+
+    public List<TaggedSeries> series() {
+      return IntStream.range(firstKey, firstKey + count)
+          .mapToObj(key -> new TaggedSeries(kind, key))
+          .toList();
+    }
+
+    public boolean has(int key) {
+      return key >= firstKey && key < firstKey + count;
+    }
+  }
+
+  /**
+   * A read of all series of a kind, from a time on.
+   *
+   * @param wrong a message for each sample of a series that should not exist
+   */
+  record ReadTagged(
+      Kind kind, long fromMs, View view, List<TaggedSample> samples, List<String> wrong)
+      implements Action {
+
+    @Override
+    public String toString() {
+      return ("ReadTagged[" + kind + " from " + fromMs + ", " + view + ": ")
+          + (samples.size() + " samples, " + wrong.size() + " in other series]");
+    }
+  }
+
+  /** A sample, and the key of the series that it was found in. */
+  record TaggedSample(int key, long timeMs, double value) {}
+
+  /** A change of one of the cluster's settings. */
+  record ChangeSetting(String name, String value) implements Action {}
+
+  /** What a node's log or metrics say about replicas whose state differs; empty if nothing. */
+  record DivergenceReports(List<String> lines) implements Action {}
 
   /** An observation that must be the same on every node. */
   record Observed(String subject, String value) implements Action {}

@@ -55,6 +55,8 @@ public final class Page {
         .with("name", run.name())
         .with("seed", Long.toString(run.seed()))
         .with("nodes", run.nodes())
+        .with("shards", run.shards())
+        .with("features", run.featuresText())
         .with("rounds", run.rounds().stream().map(Page::row).toList())
         .with("promises", run.verdicts().stream().map(Page::json).toList())
         .with("states", roleChanges(run.states()))

@@ -1,6 +1,7 @@
 package io.rafttsdb.jepsen.report;
 
 import io.rafttsdb.jepsen.checker.Checker.Verdict;
+import io.rafttsdb.jepsen.checker.FeatureUse;
 import io.rafttsdb.jepsen.history.Action.WriteBatch;
 import io.rafttsdb.jepsen.history.History;
 import io.rafttsdb.jepsen.history.History.NodeState;
@@ -8,12 +9,15 @@ import io.rafttsdb.jepsen.history.History.Operation;
 import io.rafttsdb.jepsen.history.History.Operation.Outcome;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableSet;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 /**
  * The result of a run after checking.
  *
+ * @param features those that took effect, and how often
  * @param shown a sample of the operations: one in {@code shownOneOf}, plus the unsuccessful ones up
  *     to a limit
  * @param shownOneOf the sampling interval
@@ -22,6 +26,8 @@ public record RunResult(
     String name,
     long seed,
     int nodes,
+    int shards,
+    Map<String, Long> features,
     List<Round> rounds,
     List<Verdict> verdicts,
     Totals totals,
@@ -36,6 +42,7 @@ public record RunResult(
       String name,
       long seed,
       int nodes,
+      int shards,
       List<Round> rounds,
       List<Verdict> verdicts,
       History history,
@@ -50,10 +57,14 @@ public record RunResult(
         shown.add(each);
       }
     }
+    Map<String, Long> features = FeatureUse.count(history);
+    features.values().removeIf(uses -> uses == 0);
     return new RunResult(
         name,
         seed,
         nodes,
+        shards,
+        features,
         rounds.stream().map(round -> round.withOutage(acknowledgedNs)).toList(),
         verdicts,
         Totals.of(history),
@@ -63,15 +74,33 @@ public record RunResult(
   }
 
   /** A run that was aborted before it could be checked. */
-  public static RunResult brokenOff(String name, long seed, int nodes, String failure) {
+  public static RunResult brokenOff(String name, long seed, int nodes, int shards, String failure) {
     Round round = new Round("the run as a whole", Round.END, 0, 0, 0, 0, failure);
-    return of(name, seed, nodes, List.of(round), List.of(), new History(List.of()), List.of());
+    return of(
+        name, seed, nodes, shards, List.of(round), List.of(), new History(List.of()), List.of());
   }
 
   /** Drops the operations and node states, to save memory when many runs have passed. */
   public RunResult withoutOperations() {
     return new RunResult(
-        name, seed, nodes, rounds, verdicts, totals, List.of(), List.of(), shownOneOf);
+        name,
+        seed,
+        nodes,
+        shards,
+        features,
+        rounds,
+        verdicts,
+        totals,
+        List.of(),
+        List.of(),
+        shownOneOf);
+  }
+
+  /** The features and their counts, in one line. */
+  public String featuresText() {
+    return features.entrySet().stream()
+        .map(each -> each.getKey() + " (" + each.getValue() + ")")
+        .collect(Collectors.joining(", "));
   }
 
   /** The number of rounds and verdicts that passed. */

@@ -63,10 +63,14 @@ public final class Summary {
   }
 
   private static JsonObject json(RunResult run) {
+    JsonObject features = new JsonObject();
+    run.features().forEach((feature, uses) -> features.with(feature, uses.longValue()));
     return new JsonObject()
         .with("name", run.name())
         .with("seed", run.seed())
         .with("nodes", run.nodes())
+        .with("shards", run.shards())
+        .with("features", features)
         .with("totals", json(run.totals()))
         .with("rounds", run.rounds().stream().map(Summary::json).toList())
         .with("promises", run.verdicts().stream().map(Summary::json).toList());

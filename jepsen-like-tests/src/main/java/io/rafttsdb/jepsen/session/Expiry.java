@@ -57,6 +57,7 @@ final class Expiry {
       stage.startNodes();
       load.lastReads().read();
       load.observations().states();
+      load.observations().divergenceInLogs();
       History history = stage.recorder().history();
       return run.result(
           stage,
@@ -64,7 +65,8 @@ final class Expiry {
               new Retained(RETENTION, LATE_MAX).check(history),
               BatchChecks.nothingIsInvented(history),
               BatchChecks.requestsAreWhole(history),
-              NodeChecks.nodesAgree(history)));
+              NodeChecks.nodesAgree(history),
+              NodeChecks.noReplicaDiverges(history)));
     }
   }
 }

@@ -27,7 +27,7 @@ final class LyingDisks {
 
   /** The nodes of the run must preload {@link Machine#lyingDisk}. */
   static RunResult execute(Run run) throws Exception {
-    try (Stage stage = Stage.start(run, Run.SETTINGS)) {
+    try (Stage stage = Stage.start(run, run.settings())) {
       for (NodeProcess node : stage.cluster().nodes()) { // the cluster's initial state must survive
         Shell.run("sync", "-f", node.data().toString());
       }

@@ -8,10 +8,12 @@ import io.rafttsdb.jepsen.ServerProcess;
 import io.rafttsdb.jepsen.checker.BatchChecks;
 import io.rafttsdb.jepsen.checker.Checker;
 import io.rafttsdb.jepsen.checker.Checker.Verdict;
+import io.rafttsdb.jepsen.checker.FeatureUse;
 import io.rafttsdb.jepsen.checker.KeyChecks;
 import io.rafttsdb.jepsen.checker.NodeChecks;
 import io.rafttsdb.jepsen.checker.OneOfReplicas;
 import io.rafttsdb.jepsen.checker.RegisterOrder;
+import io.rafttsdb.jepsen.checker.TaggedChecks;
 import io.rafttsdb.jepsen.environment.Site;
 import io.rafttsdb.jepsen.history.History;
 import io.rafttsdb.jepsen.history.History.NodeState;
@@ -30,15 +32,16 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.stream.Stream;
 
 /** One cluster under load: a sequence of faults, then the checks. */
-record Run(String name, long seed, int nodes, Path directory, Site site) {
+record Run(String name, long seed, int nodes, int shards, Path directory, Site site) {
 
   private static final long CALM_MS = 1_000;
   private static final int NUMBER_OF_RESTORED = 90;
 
   /** Small limits, so that cuts, merges, snapshots and purges happen all the time. */
-  static final List<String> SETTINGS =
+  private static final List<String> SETTINGS =
       List.of(
           "admin-api = true",
           "storage.min-block-duration = 1m",
@@ -50,16 +53,29 @@ record Run(String name, long seed, int nodes, Path directory, Site site) {
           BatchChecks::nothingIsLost,
           BatchChecks::nothingIsStale,
           BatchChecks::nothingIsInvented,
-          BatchChecks::requestsAreWhole,
-          BatchChecks::historyHasNoHoles,
           BatchChecks::nothingIsTooLate,
           new RegisterOrder(),
           KeyChecks::firstValueStays,
           KeyChecks::sessionOrder,
           new OneOfReplicas(),
           KeyChecks::deletesLast,
+          TaggedChecks::samplesAreInTheirSeries,
+          TaggedChecks::acknowledgedSamplesAreKept,
           NodeChecks::nodesAgree,
+          NodeChecks::noReplicaDiverges,
           NodeChecks::withinLimits);
+
+  /** A batch has series of all shards, and these guarantees hold only within one. */
+  private static final List<Checker> CHECKERS_OF_ONE_SHARD =
+      List.of(BatchChecks::requestsAreWhole, BatchChecks::historyHasNoHoles);
+
+  /** A run with fewer rounds may end before each feature has had its turn. */
+  private static final int ROUNDS_FOR_ALL_FEATURES = 15;
+
+  /** The configuration of the nodes. */
+  List<String> settings() {
+    return Stream.concat(SETTINGS.stream(), Stream.of("shards = " + shards)).toList();
+  }
 
   /**
    * Injects faults until the schedule or the time runs out.
@@ -69,26 +85,35 @@ record Run(String name, long seed, int nodes, Path directory, Site site) {
   RunResult execute(Schedule schedule, Duration time) throws Exception {
     Files.createDirectories(directory);
     Files.writeString(directory.resolve("schedule.txt"), schedule.toString());
-    try (Stage stage = Stage.start(this, SETTINGS);
+    try (Stage stage = Stage.start(this, settings());
         Workloads load = stage.load(new SplittableRandom(seed).nextLong())) {
+      load.addFeatures();
       List<Round> rounds = rounds(schedule, stage, time);
       load.stop();
       if (rounds.stream().allMatch(Round::isPassed)) {
         rounds.add(end(stage, load));
       }
+      load.observations().divergenceInLogs();
       History history = stage.recorder().history();
       List<NodeState> states = stage.watch().states();
       List<Verdict> verdicts = new ArrayList<>();
       CHECKERS.forEach(checker -> verdicts.add(checker.check(history)));
+      if (shards == 1) {
+        CHECKERS_OF_ONE_SHARD.forEach(checker -> verdicts.add(checker.check(history)));
+      }
+      if (rounds.size() >= ROUNDS_FOR_ALL_FEATURES && rounds.getLast().isPassed()) {
+        verdicts.add(FeatureUse.everyFeatureIsUsed(history));
+      }
       verdicts.add(NodeChecks.oneLeaderPerTerm(states));
-      return RunResult.of(name, seed, nodes, rounds, verdicts, history, states);
+      return RunResult.of(name, seed, nodes, shards, rounds, verdicts, history, states);
     }
   }
 
   /** The result of a run without a schedule of faults. */
   RunResult result(Stage stage, List<Verdict> verdicts) {
     History history = stage.recorder().history();
-    return RunResult.of(name, seed, nodes, List.of(), verdicts, history, stage.watch().states());
+    return RunResult.of(
+        name, seed, nodes, shards, List.of(), verdicts, history, stage.watch().states());
   }
 
   private List<Round> rounds(Schedule schedule, Stage stage, Duration time) {
@@ -171,6 +196,7 @@ record Run(String name, long seed, int nodes, Path directory, Site site) {
     load.lastReads().read();
     load.observations().queries();
     load.observations().states();
+    load.observations().divergenceInMetrics();
   }
 
   /** Restores a backup into a new single-node cluster and reads it back. */
@@ -187,7 +213,7 @@ record Run(String name, long seed, int nodes, Path directory, Site site) {
             return site.command(member, config);
           }
         };
-    try (Cluster restored = new Cluster(directory.resolve("restored"), 1, elsewhere, SETTINGS)) {
+    try (Cluster restored = new Cluster(directory.resolve("restored"), 1, elsewhere, settings())) {
       NodeProcess node = restored.start().node(1);
       String from = backup.directory().toString();
       List<String> command = site.tool("restore", "--from", from, "--url", node.http().toString());

@@ -81,6 +81,11 @@ final class Session implements Callable<Integer> {
       description = "of each cluster; left out: 3, in long modes 5 and 3 in turn")
   private @Nullable Integer nodes;
 
+  @Option(
+      names = "--shards",
+      description = "of each cluster; left out: 1, in long modes 1, 1, 2 and 2 in turn")
+  private @Nullable Integer shards;
+
   @Option(names = "--duration", paramLabel = "MINUTES", description = "instead of the mode's")
   private @Nullable Integer minutes;
 
@@ -121,19 +126,26 @@ final class Session implements Callable<Integer> {
       String name = "run" + (runs.size() + 1);
       long own = seed == null || runs.size() >= repeat ? seeds.nextLong() : seed;
       int size = nodes != null ? nodes : mode == Mode.QUICK || runs.size() % 2 == 1 ? 3 : 5;
+      int groups = shards != null ? shards : mode == Mode.QUICK || runs.size() % 4 < 2 ? 1 : 2;
       Schedule planned =
           schedule == null
               ? Schedule.draw(possible(machine, size), mode.faults, own)
               : Schedule.parse(Files.readString(schedule));
-      run(name, own, size, new Site(machine, network, started), run -> run.execute(planned, time));
+      run(
+          name,
+          own,
+          size,
+          groups,
+          new Site(machine, network, started),
+          run -> run.execute(planned, time));
     } while (runs.size() < repeat || (mode != Mode.QUICK && System.nanoTime() - endNs < 0));
     if (faults.isEmpty()) {
       Site site = new Site(machine, network, started);
-      run("expiry", seeds.nextLong(), Expiry.NODES, site, Expiry::execute);
+      run("expiry", seeds.nextLong(), Expiry.NODES, 1, site, Expiry::execute);
     }
     if (machine.has(Means.LYING_DISK) && machine.has(Means.DISKS)) {
       Site site = new Site(machine, network, started.with(Machine.lyingDisk().orElseThrow()));
-      run("lying-disks", seeds.nextLong(), LyingDisks.NODES, site, LyingDisks::execute);
+      run("lying-disks", seeds.nextLong(), LyingDisks.NODES, 1, site, LyingDisks::execute);
     } else {
       skipped.put("lying-disks", "needs root and libeatmydata");
     }
@@ -184,14 +196,16 @@ final class Session implements Callable<Integer> {
   /**
    * Executes a run and rewrites the reports of all runs so far. An aborted run counts as failed.
    */
-  private void run(String name, long own, int size, Site site, Work work) throws IOException {
-    print.printf("%s: %d nodes, seed %d%n", name, size, own);
+  private void run(String name, long own, int size, int groups, Site site, Work work)
+      throws IOException {
+    print.printf("%s: %d nodes, shards: %d, seed %d%n", name, size, groups, own);
     RunResult result;
     try {
-      result = work.execute(new Run(name, own, size, out.toAbsolutePath().resolve(name), site));
+      result =
+          work.execute(new Run(name, own, size, groups, out.toAbsolutePath().resolve(name), site));
     } catch (Exception | AssertionError e) {
       e.printStackTrace(print);
-      result = RunResult.brokenOff(name, own, size, e.toString());
+      result = RunResult.brokenOff(name, own, size, groups, e.toString());
     }
     runs.add(result);
     if (result.failed() == 0) {
@@ -232,6 +246,7 @@ final class Session implements Callable<Integer> {
   }
 
   private void printVerdicts(RunResult run) {
+    print.println("  features: " + run.featuresText());
     for (Verdict verdict : run.verdicts()) {
       print.printf(
           "%s %s (%d checked%s)%n",

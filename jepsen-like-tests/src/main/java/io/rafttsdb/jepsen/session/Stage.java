@@ -49,7 +49,7 @@ record Stage(Path directory, Site site, Cluster cluster, Recorder recorder, Node
     return new Scene(site, cluster, watch);
   }
 
-  /** Starts all clients. */
+  /** Starts the clients that need no particular settings. */
   Workloads load(long seed) {
     return new Workloads(cluster, recorder, InstantSource.system(), directory, seed);
   }

@@ -1,6 +1,7 @@
 package io.rafttsdb.jepsen.workload;
 
 import com.typesafe.config.Config;
+import io.rafttsdb.client.ReadToken;
 import io.rafttsdb.client.RemoteWriteRequest;
 import io.rafttsdb.client.Sample;
 import io.rafttsdb.jepsen.history.Action;
@@ -12,7 +13,7 @@ import java.util.List;
 
 /**
  * Writes its own counter and reads all counters with PromQL. Each read is a stale read on a random
- * node and carries the token from the last response.
+ * node and carries the token of all responses so far.
  */
 final class CounterClient implements Worker {
 
@@ -25,7 +26,7 @@ final class CounterClient implements Worker {
 
   private final Client client;
   private final int key;
-  private String token = "";
+  private ReadToken token = ReadToken.NONE;
   private long lastMs;
 
   CounterClient(Client client, int key) {
@@ -46,12 +47,13 @@ final class CounterClient implements Worker {
 
   private void write(NodeClient node) throws InterruptedException {
     lastMs = Math.max(lastMs + 1, client.clock().millis());
-    RemoteWriteRequest request = METRIC.request(key, List.of(Sample.of(lastMs, (double) lastMs)));
+    long value = lastMs * COUNTERS + key; // no other series has it
+    RemoteWriteRequest request = METRIC.request(key, List.of(Sample.of(lastMs, (double) value)));
     Written written =
         client.write(
-            node, new Action.WriteCounter(key, lastMs), () -> node.write(request, DEADLINE));
+            node, new Action.WriteCounter(key, value), () -> node.write(request, DEADLINE));
     if (written.outcome() == Outcome.OK) {
-      token = written.token();
+      token = token.with(ReadToken.parse(written.token())); // a write names only its shard
     }
   }
 
@@ -59,11 +61,14 @@ final class CounterClient implements Worker {
     String query =
         "time=" + (client.clock().millis() / 1000 + 60) + "&query=" + METRIC.selector(other);
     NodeClient.Answer answer =
-        node.get("/api/v1/query?consistency=stale&lookback_delta=1d&" + query, token, DEADLINE);
+        node.get(
+            "/api/v1/query?consistency=stale&lookback_delta=1d&" + query,
+            token.toString(),
+            DEADLINE);
     if (!answer.isOk()) {
       throw new IOException(answer.status() + " " + answer.body());
     }
-    token = answer.token();
+    token = token.with(ReadToken.parse(answer.token()));
     List<? extends Config> found = answer.json().getConfigList("data.result");
     long value =
         found.isEmpty()

@@ -1,23 +1,18 @@
 package io.rafttsdb.jepsen.workload;
 
-import io.rafttsdb.client.Sample;
 import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.jepsen.history.Action;
 import io.rafttsdb.jepsen.history.Action.View;
-import io.rafttsdb.jepsen.history.History.Operation.Outcome;
-import io.rafttsdb.jepsen.workload.WriteCall.Written;
+import io.rafttsdb.jepsen.history.TaggedSeries.Kind;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.IntStream;
 
 /** Writes a series, deletes it half of the time, and reads which series still exist. */
 final class DeleteClient implements Worker {
 
-  private static final Metric METRIC = new Metric("jepsen_deleted");
-  private static final int SAMPLES = 5;
+  private static final Metric METRIC = new Metric(Kind.DELETED.metric());
   private static final Duration DEADLINE = Duration.ofSeconds(3);
 
   private final Client client;
@@ -37,33 +32,22 @@ final class DeleteClient implements Worker {
   @Override
   public void step() throws InterruptedException {
     key++;
-    long nowMs = client.clock().millis();
-    List<Sample> samples =
-        IntStream.range(0, SAMPLES).mapToObj(i -> Sample.of(nowMs + i, i)).toList();
-    if (client.anyNode().write(METRIC.request(key, samples), DEADLINE).outcome() != Outcome.OK) {
+    Action.WriteTagged write =
+        new Action.WriteTagged(Kind.DELETED, key, 1, client.clock().millis());
+    if (!TaggedWriter.write(client, write).isOk()) {
       return; // it may still be stored later, also after a delete
     }
     written.add(key);
     if (client.random().nextBoolean()) {
       NodeClient node = client.anyNode();
-      client.write(node, new Action.Delete(key), () -> delete(node));
+      String path = "/api/v1/admin/tsdb/delete_series?match%5B%5D=" + METRIC.selector(key);
+      client.write(node, new Action.Delete(key), () -> node.change(path, DEADLINE));
     }
     NodeClient node = client.anyNode();
     client.read(
         node,
         new Action.ReadDeleted(Set.of(), View.LINEARIZABLE, Set.of()),
         () -> read(node, written, View.LINEARIZABLE, DEADLINE));
-  }
-
-  private Written delete(NodeClient node) throws InterruptedException {
-    try {
-      String path = "/api/v1/admin/tsdb/delete_series?match%5B%5D=" + METRIC.selector(key);
-      NodeClient.Answer answer = node.post(path, DEADLINE);
-      return new Written(
-          answer.isOk() ? Outcome.OK : Outcome.INFO, answer.status() + " " + answer.body(), "");
-    } catch (IOException e) {
-      return new Written(Outcome.INFO, e.toString(), "");
-    }
   }
 
   /** Reads which of the series exist. */

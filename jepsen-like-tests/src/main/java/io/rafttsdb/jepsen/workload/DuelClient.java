@@ -20,12 +20,12 @@ final class DuelClient implements Worker {
   private static final long PLACE_MS = 1_000;
 
   private final Client client;
-  private final long value;
+  private final int rival;
   private int written = -1;
 
-  DuelClient(Client client, long value) {
+  DuelClient(Client client, int rival) {
     this.client = client;
-    this.value = value;
+    this.rival = rival;
   }
 
   @Override
@@ -38,6 +38,7 @@ final class DuelClient implements Worker {
       return;
     }
     written = key;
+    long value = place * 10 + rival; // no other series has it
     RemoteWriteRequest request =
         METRIC.request(key, List.of(Sample.of(place * PLACE_MS, (double) value)));
     client.write(node, new Action.WriteOnce(key, value), () -> node.write(request, DEADLINE));

@@ -6,6 +6,7 @@ import io.rafttsdb.jepsen.history.Action.View;
 import io.rafttsdb.jepsen.history.History.Operation;
 import io.rafttsdb.jepsen.history.History.Operation.Outcome;
 import io.rafttsdb.jepsen.history.Recorder;
+import io.rafttsdb.jepsen.history.TaggedSeries.Kind;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -21,11 +22,13 @@ public final class LastReads {
   private final List<NodeClient> nodes;
   private final Recorder recorder;
   private final Set<Integer> deletable;
+  private final List<Kind> kinds;
 
-  LastReads(List<NodeClient> nodes, Recorder recorder, Set<Integer> deletable) {
+  LastReads(List<NodeClient> nodes, Recorder recorder, Set<Integer> deletable, List<Kind> kinds) {
     this.nodes = nodes;
     this.recorder = recorder;
     this.deletable = deletable;
+    this.kinds = kinds;
   }
 
   /** Reads one node after the other. Nothing may be written meanwhile. */
@@ -35,7 +38,7 @@ public final class LastReads {
       Awaitility.await(node.name() + " has applied " + committed)
           .atMost(DEADLINE)
           .until(() -> hasApplied(node, committed));
-      readAll(node, deletable, recorder.nowNs(), Long.MAX_VALUE);
+      readAll(node, deletable, kinds, recorder.nowNs(), Long.MAX_VALUE);
     }
   }
 
@@ -43,7 +46,9 @@ public final class LastReads {
   public void readBackup(NodeProcess restored, BackupClient.Backup backup)
       throws IOException, InterruptedException {
     try (NodeClient node = new NodeClient("backup", restored, nodes.getFirst().http())) {
-      readAll(node, backup.deletable(), backup.startNs(), backup.endNs());
+      // A backup has no exemplars.
+      List<Kind> saved = kinds.stream().filter(kind -> kind != Kind.EXEMPLAR).toList();
+      readAll(node, backup.deletable(), saved, backup.startNs(), backup.endNs());
     }
   }
 
@@ -51,11 +56,15 @@ public final class LastReads {
    * Records the reads as taking effect between {@code startNs} and the earlier of {@code endMaxNs}
    * and now.
    */
-  private void readAll(NodeClient node, Set<Integer> keys, long startNs, long endMaxNs)
+  private void readAll(
+      NodeClient node, Set<Integer> keys, List<Kind> tagged, long startNs, long endMaxNs)
       throws IOException, InterruptedException {
     for (int writer = 0; writer < Workloads.WRITERS; writer++) {
       Action read = new BatchSeries(writer).read(node, 0, Metric.END_MS, View.SETTLED, DEADLINE);
       add(read, node.name(), startNs, endMaxNs);
+    }
+    for (Kind kind : tagged) {
+      add(TaggedReader.read(node, kind, 0, View.SETTLED, DEADLINE), node.name(), startNs, endMaxNs);
     }
     add(ReplicaClient.read(node, DEADLINE), node.name(), startNs, endMaxNs);
     add(DeleteClient.read(node, keys, View.SETTLED, DEADLINE), node.name(), startNs, endMaxNs);

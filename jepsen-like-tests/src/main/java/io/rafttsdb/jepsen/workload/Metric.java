@@ -14,11 +14,13 @@ import java.util.Map;
 /** The series of one workload. The label {@code key} tells them apart. */
 record Metric(String name) {
 
+  static final String KEY = "key";
+
   /** Later than any sample. */
   static final long END_MS = Long.MAX_VALUE / 2;
 
   RemoteWriteRequest request(int key, List<Sample> samples) {
-    Map<String, String> labels = Map.of(TimeSeries.METRIC_NAME, name, "key", Integer.toString(key));
+    Map<String, String> labels = Map.of(TimeSeries.METRIC_NAME, name, KEY, Integer.toString(key));
     return RemoteWriteRequest.of(List.of(new TimeSeries(labels, samples)));
   }
 
@@ -29,8 +31,7 @@ record Metric(String name) {
 
   /** Selects all samples of one series. */
   ReadQuery query(int key) {
-    return new ReadQuery(
-        0, END_MS, List.of(matcher(), Matcher.equal("key", Integer.toString(key))));
+    return new ReadQuery(0, END_MS, List.of(matcher(), Matcher.equal(KEY, Integer.toString(key))));
   }
 
   Matcher matcher() {

@@ -10,6 +10,7 @@ import io.rafttsdb.client.RawSamples;
 import io.rafttsdb.client.ReadOptions;
 import io.rafttsdb.client.ReadQuery;
 import io.rafttsdb.client.RemoteWriteRequest;
+import io.rafttsdb.client.SampleStream;
 import io.rafttsdb.jepsen.NodeProcess;
 import io.rafttsdb.jepsen.history.Action.View;
 import io.rafttsdb.jepsen.history.History.Operation.Outcome;
@@ -55,20 +56,34 @@ record NodeClient(String name, NodeProcess process, HttpClient http, RaftTsdbCli
   /** Throws an IOException if the node refused or did not answer in time. */
   RawSamples read(ReadQuery query, View view, Duration deadline)
       throws IOException, InterruptedException {
-    Consistency consistency =
-        view == View.LINEARIZABLE ? Consistency.LINEARIZABLE : Consistency.STALE;
-    return library.remoteRead(query, new ReadOptions(consistency, deadline));
+    return library.remoteRead(query, options(view, deadline));
+  }
+
+  /** Like {@link #read}, but with native histograms. */
+  SampleStream stream(ReadQuery query, View view, Duration deadline)
+      throws IOException, InterruptedException {
+    return library.stream(query, options(view, deadline));
+  }
+
+  private static ReadOptions options(View view, Duration deadline) {
+    return new ReadOptions(
+        view == View.LINEARIZABLE ? Consistency.LINEARIZABLE : Consistency.STALE, deadline);
   }
 
   @Override
   public Written write(RemoteWriteRequest request, Duration deadline) throws InterruptedException {
+    return write(request.body(), deadline);
+  }
+
+  /** Sends the compressed body of a remote write request. */
+  Written write(byte[] body, Duration deadline) throws InterruptedException {
     try {
       Answer answer =
           send(
               request("/api/v1/write", deadline)
                   .header("Content-Type", RemoteWriteRequest.CONTENT_TYPE)
                   .header("Content-Encoding", RemoteWriteRequest.CONTENT_ENCODING)
-                  .POST(BodyPublishers.ofByteArray(request.body())));
+                  .POST(BodyPublishers.ofByteArray(body)));
       String note = answer.status() + " " + answer.body().strip();
       return switch (answer.status()) {
         case 204 -> new Written(Outcome.OK, "", answer.token());
@@ -91,6 +106,25 @@ record NodeClient(String name, NodeProcess process, HttpClient http, RaftTsdbCli
 
   Answer post(String path, Duration deadline) throws IOException, InterruptedException {
     return send(request(path, deadline).POST(BodyPublishers.noBody()));
+  }
+
+  /** Posts a change. Unless it succeeds, its outcome is unknown. */
+  Written change(String path, Duration deadline) throws InterruptedException {
+    try {
+      Answer answer = post(path, deadline);
+      return answer.isOk()
+          ? new Written(Outcome.OK, "", "")
+          : new Written(Outcome.INFO, answer.status() + " " + answer.body().strip(), "");
+    } catch (IOException e) {
+      return new Written(Outcome.INFO, e.toString(), "");
+    }
+  }
+
+  Answer put(String path, String yaml, Duration deadline) throws IOException, InterruptedException {
+    return send(
+        request(path, deadline)
+            .header("Content-Type", "application/yaml")
+            .PUT(BodyPublishers.ofString(yaml)));
   }
 
   private HttpRequest.Builder request(String path, Duration deadline) {

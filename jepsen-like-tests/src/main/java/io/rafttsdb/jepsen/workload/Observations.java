@@ -13,7 +13,9 @@ import io.rafttsdb.jepsen.history.History.Operation;
 import io.rafttsdb.jepsen.history.History.Operation.Outcome;
 import io.rafttsdb.jepsen.history.Recorder;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -29,6 +31,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.ToDoubleFunction;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
@@ -47,10 +50,22 @@ public final class Observations {
   private static final String ULID_LETTERS = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
   private static final int ENTRIES_TOGETHER = 100;
 
-  private final Client client;
+  /** The warnings and errors with which a node reports that replicas differ. */
+  private static final Pattern DIVERGENCE_LOGGED =
+      Pattern.compile(
+          " (WARN|ERROR) .*(diverged|decided differently|another state than|different states"
+              + "|snapshot of the majority's state|wrong labels)");
 
-  Observations(Client client) {
+  private static final Pattern DIVERGENCE_COUNTED =
+      Pattern.compile(
+          "^raft_tsdb_\\w*(diverged|replay_differs|blocks_differing)\\S* (?!0(\\.0)?$)");
+
+  private final Client client;
+  private final int shards;
+
+  Observations(Client client, int shards) {
     this.client = client;
+    this.shards = shards;
   }
 
   private void add(String node, Action action) {
@@ -64,23 +79,29 @@ public final class Observations {
 
   /** Has all nodes hash their state at the same log index. */
   public void states() throws IOException, InterruptedException {
-    String name = "01" + letters(24);
-    for (NodeClient node : client.nodes()) { // only the leader accepts it
-      node.post("/api/v1/cluster/freeze?name=" + name, DEADLINE);
-    }
-    for (NodeClient node : client.nodes()) {
-      try {
-        Awaitility.await().atMost(DEADLINE).until(() -> hash(node, name).isPresent());
-      } catch (ConditionTimeoutException e) {
-        continue; // it was still hashing another state, and skips this one
-      }
-      add(node.name(), "the state at " + name, hash(node, name).orElseThrow());
+    for (int shard = 0; shard < shards; shard++) {
+      states(shard);
     }
   }
 
-  private Optional<String> hash(NodeClient node, String name)
+  private void states(int shard) throws IOException, InterruptedException {
+    String name = "01" + letters(24);
+    for (NodeClient node : client.nodes()) { // only the leader accepts it
+      node.post("/api/v1/cluster/freeze?shard=" + shard + "&name=" + name, DEADLINE);
+    }
+    for (NodeClient node : client.nodes()) {
+      try {
+        Awaitility.await().atMost(DEADLINE).until(() -> hash(node, shard, name).isPresent());
+      } catch (ConditionTimeoutException e) {
+        continue; // it was still hashing another state, and skips this one
+      }
+      add(node.name(), "the state at " + name, hash(node, shard, name).orElseThrow());
+    }
+  }
+
+  private Optional<String> hash(NodeClient node, int shard, String name)
       throws IOException, InterruptedException {
-    return node.get("/api/v1/cluster/check", "", DEADLINE)
+    return node.get("/api/v1/cluster/check?shard=" + shard, "", DEADLINE)
         .body()
         .lines()
         .filter(line -> line.contains(name))
@@ -93,6 +114,28 @@ public final class Observations {
       text.append(ULID_LETTERS.charAt(client.random().nextInt(ULID_LETTERS.length())));
     }
     return text.toString();
+  }
+
+  /** Records what the nodes have logged about diverged replicas, in all their starts. */
+  public void divergenceInLogs() {
+    for (NodeClient node : client.nodes()) {
+      add(node.name(), divergence(node.process().output()));
+    }
+  }
+
+  /** Records what the nodes have counted of diverged replicas since their last start. */
+  public void divergenceInMetrics() throws IOException, InterruptedException {
+    for (NodeClient node : client.nodes()) {
+      add(node.name(), divergence(node.get("/metrics", "", DEADLINE).body()));
+    }
+  }
+
+  /** Picks the reports from a node's log or metrics. */
+  static Action.DivergenceReports divergence(String text) {
+    return new Action.DivergenceReports(
+        text.lines()
+            .filter(DIVERGENCE_LOGGED.asPredicate().or(DIVERGENCE_COUNTED.asPredicate()))
+            .toList());
   }
 
   /** Records the resource usage of the node processes. */
@@ -124,15 +167,37 @@ public final class Observations {
   /** Hashes the on-disk files of each block that a majority has certified. */
   public void blocks() throws IOException, InterruptedException {
     for (NodeClient node : client.nodes()) {
-      Config listed = node.get(BLOCKS, "", DEADLINE).json();
-      for (Config block : listed.getConfigList("blocks")) {
-        String ulid = block.getString("ulid");
-        Path directory = node.process().data().resolve("shard-0/blocks").resolve(ulid);
-        if (block.getBoolean("here") && block.hasPath("checksum") && Files.exists(directory)) {
-          add(node.name(), "block " + ulid, hash(directory));
-        }
+      for (int shard = 0; shard < shards; shard++) {
+        blocks(node, shard);
       }
     }
+  }
+
+  /** A block that is merged or dropped meanwhile may lose files, and is left out. */
+  private void blocks(NodeClient node, int shard) throws IOException, InterruptedException {
+    Path directory = node.process().data().resolve("shard-" + shard).resolve("blocks");
+    Map<String, String> hashes = new TreeMap<>();
+    for (String ulid : certifiedBlocks(node, shard)) {
+      try {
+        hashes.put(ulid, hash(directory.resolve(ulid)));
+      } catch (NoSuchFileException | UncheckedIOException e) {
+        hashes.put(ulid, e.toString());
+      }
+    }
+    hashes.keySet().retainAll(certifiedBlocks(node, shard));
+    hashes.forEach((ulid, hash) -> add(node.name(), "block " + ulid + " of shard " + shard, hash));
+  }
+
+  private static List<String> certifiedBlocks(NodeClient node, int shard)
+      throws IOException, InterruptedException {
+    return node
+        .get(BLOCKS + "?shard=" + shard, "", DEADLINE)
+        .json()
+        .getConfigList("blocks")
+        .stream()
+        .filter(block -> block.getBoolean("here") && block.hasPath("checksum"))
+        .map(block -> block.getString("ulid"))
+        .toList();
   }
 
   private static String hash(Path block) throws IOException {
@@ -150,27 +215,36 @@ public final class Observations {
   /** Hashes the committed entries in the logs of stopped nodes, in fixed-size groups. */
   public void logs() throws IOException {
     for (NodeClient node : client.nodes()) {
-      RaftLogFiles files = new RaftLogFiles(node.process().data());
-      long committed = files.commitMark();
-      Map<Long, List<byte[]>> groups = new TreeMap<>();
-      for (Path segment : files.segments()) {
-        RaftLogFile log = RaftLogFile.read(segment);
-        for (RaftLogFile.LogRecord each : log.records()) {
-          if (each.index() <= committed) {
-            long first = each.index() / ENTRIES_TOGETHER * ENTRIES_TOGETHER;
-            groups.computeIfAbsent(first, _ -> new ArrayList<>()).add(log.bytes(each));
-          }
+      for (int shard = 0; shard < shards; shard++) {
+        log(node, shard);
+      }
+    }
+  }
+
+  private void log(NodeClient node, int shard) throws IOException {
+    RaftLogFiles files = new RaftLogFiles(node.process().data(), shard);
+    long committed = files.commitMark();
+    Map<Long, List<byte[]>> groups = new TreeMap<>();
+    for (Path segment : files.segments()) {
+      RaftLogFile log = RaftLogFile.read(segment);
+      for (RaftLogFile.LogRecord each : log.records()) {
+        if (each.index() <= committed) {
+          long first = each.index() / ENTRIES_TOGETHER * ENTRIES_TOGETHER;
+          groups.computeIfAbsent(first, _ -> new ArrayList<>()).add(log.bytes(each));
         }
       }
-      groups.forEach((first, entries) -> {
-        if (entries.size() == ENTRIES_TOGETHER) {
-          MessageDigest digest = sha256();
-          entries.forEach(digest::update);
-          String hash = HexFormat.of().formatHex(digest.digest());
-          add(node.name(), ENTRIES_TOGETHER + " log entries from " + first, hash);
-        }
-      });
     }
+    groups.forEach((first, entries) -> {
+      if (entries.size() == ENTRIES_TOGETHER) {
+        MessageDigest digest = sha256();
+        entries.forEach(digest::update);
+        String hash = HexFormat.of().formatHex(digest.digest());
+        add(
+            node.name(),
+            ENTRIES_TOGETHER + " log entries of shard " + shard + " from " + first,
+            hash);
+      }
+    });
   }
 
   private static MessageDigest sha256() {

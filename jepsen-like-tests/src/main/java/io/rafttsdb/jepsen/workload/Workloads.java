@@ -3,6 +3,7 @@ package io.rafttsdb.jepsen.workload;
 import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.jepsen.Cluster;
 import io.rafttsdb.jepsen.history.Recorder;
+import io.rafttsdb.jepsen.history.TaggedSeries.Kind;
 import io.rafttsdb.jepsen.workload.BatchSeries.BatchReader;
 import io.rafttsdb.jepsen.workload.BatchSeries.BatchWriter;
 import io.rafttsdb.jepsen.workload.RegisterClient.Registers;
@@ -48,7 +49,15 @@ public final class Workloads implements AutoCloseable {
   private static final Duration BACKUP_PAUSE = Duration.ofSeconds(15);
   private static final Duration WRITE_PAUSE = Duration.ofMillis(40);
   private static final Duration READ_PAUSE = Duration.ofMillis(120);
+  private static final Duration TAGGED_PAUSE = Duration.ofMillis(150);
+  private static final Duration LIMITED_PAUSE = Duration.ofMillis(700);
+  private static final Duration IMPORT_PAUSE = Duration.ofSeconds(6);
 
+  /** Long, since a change of the limits resets their counts and could hide a wrong one. */
+  private static final Duration SETTINGS_PAUSE = Duration.ofSeconds(25);
+
+  private final Path directory;
+  private final int shards;
   private final Recorder recorder;
   private final InstantSource clock;
   private final SplittableRandom random;
@@ -65,14 +74,17 @@ public final class Workloads implements AutoCloseable {
   private final Set<Integer> deletable = ConcurrentHashMap.newKeySet();
   private final BackupClient backups;
   private final Observations observations;
+  private List<Kind> tagged = List.of();
 
   /**
-   * Starts all clients.
+   * Starts the clients that need no particular settings.
    *
-   * @param directory receives the copies of backups
+   * @param directory receives the copies of backups, and the blocks to import
    */
   public Workloads(
       Cluster cluster, Recorder recorder, InstantSource clock, Path directory, long seed) {
+    this.directory = directory;
+    this.shards = cluster.shards();
     this.recorder = recorder;
     this.clock = clock;
     this.random = new SplittableRandom(seed);
@@ -98,10 +110,30 @@ public final class Workloads implements AutoCloseable {
     start(new DeleteClient(client("deleter"), deletable), DUEL_PAUSE);
     backups = new BackupClient(client("backups"), directory, deletable);
     start(backups, BACKUP_PAUSE);
-    observations = new Observations(client("observer"));
+    observations = new Observations(client("observer"), shards);
     for (int i = 0; i < ReplicaClient.REPLICAS; i++) {
       start(new ReplicaClient(client("replica " + i), i), READ_PAUSE);
     }
+  }
+
+  /** Turns on the other replicated features, and starts their clients. Needs 1m blocks. */
+  public void addFeatures() {
+    SettingsClient settings = new SettingsClient(client("settings"));
+    settings.setUp(shards);
+    tagged = List.of(Kind.values());
+    List<Kind> mixed =
+        List.of(
+            Kind.OUT_OF_ORDER,
+            Kind.HISTOGRAM,
+            Kind.EXEMPLAR,
+            Kind.STARTED,
+            Kind.RELABELED,
+            Kind.DROPPED);
+    start(new TaggedWriter(client("feature writer"), mixed), TAGGED_PAUSE);
+    start(new TaggedWriter(client("limited writer"), List.of(Kind.LIMITED)), LIMITED_PAUSE);
+    start(new TaggedReader(client("feature reader")), DUEL_PAUSE);
+    start(new ImportClient(client("importer"), directory.resolve("imports")), IMPORT_PAUSE);
+    start(settings, SETTINGS_PAUSE);
   }
 
   private Client client(String name) {
@@ -133,7 +165,7 @@ public final class Workloads implements AutoCloseable {
 
   /** Reads of everything, for when the load has stopped. */
   public LastReads lastReads() {
-    return new LastReads(nodes, recorder, deletable);
+    return new LastReads(nodes, recorder, deletable, tagged);
   }
 
   public Observations observations() {

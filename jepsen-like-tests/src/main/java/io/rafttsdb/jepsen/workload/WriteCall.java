@@ -16,6 +16,10 @@ interface WriteCall {
    */
   record Written(Outcome outcome, String note, String token) {
 
+    boolean isOk() {
+      return outcome == Outcome.OK;
+    }
+
     /** Whether a node refused the write permanently, in which case senders drop it. */
     boolean isRefused() {
       return note.startsWith("400 ");

@@ -1,0 +1,119 @@
+package io.rafttsdb.jepsen.workload;
+
+import io.rafttsdb.jepsen.history.Action.ChangeSetting;
+import io.rafttsdb.jepsen.history.TaggedSeries;
+import io.rafttsdb.jepsen.history.TaggedSeries.Kind;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.awaitility.Awaitility;
+
+/**
+ * Turns the replicated features on, and then keeps changing their settings. The checkers hold under
+ * either value of each setting, so they need not know whether or when a change took effect.
+ */
+final class SettingsClient implements Worker {
+
+  private static final String PATH = "/api/v1/cluster/settings";
+  private static final Duration DEADLINE = Duration.ofSeconds(5);
+  private static final Duration SET_UP_MAX = Duration.ofMinutes(3);
+
+  private static final String RENAMING =
+      """
+      - {source_labels: [%1$s], regex: '(.+)', target_label: %2$s}
+      - {regex: %1$s, action: labeldrop}
+      """
+          .formatted(TaggedWriter.RAW_KEY, Metric.KEY);
+  private static final String DROPPING =
+      "- {source_labels: [__name__], regex: " + Kind.DROPPED.metric() + ", action: drop}\n";
+
+  private record Setting(String name, String first, String second) {}
+
+  private static final List<Setting> SETTINGS =
+      List.of(
+          // Only the limited kind has this many series; the batch workload has 1,324.
+          new Setting("max_global_series_per_metric", "2000", "2400"),
+          new Setting("max_global_series_per_user", "50000", "none"),
+          new Setting("receive_relabel_configs", RENAMING + DROPPING, DROPPING + RENAMING),
+          new Setting("out_of_order_window", "2m", "150s"),
+          new Setting("retention_time", "1h", "90m"),
+          new Setting("block_range_factor", "2", "3"),
+          new Setting("evaluation_interval", "2s", "3s"));
+
+  /** The alert fires for ten seconds in every twenty. */
+  private static final String RULES =
+      """
+      groups:
+        - name: jepsen
+          rules:
+            - record: %1$s
+              expr: %2$s + %3$d
+            - alert: JepsenFlapping
+              expr: %2$s %% 20000 < 10000
+              for: 2s
+      """
+          .formatted(
+              Kind.RECORDED.metric(),
+              Kind.EXEMPLAR.metric(),
+              (long)
+                  (new TaggedSeries(Kind.RECORDED, 0).valueAt(0)
+                      - new TaggedSeries(Kind.EXEMPLAR, 0).valueAt(0)));
+
+  private final Client client;
+  private final Set<Setting> atSecond = new HashSet<>();
+
+  SettingsClient(Client client) {
+    this.client = client;
+  }
+
+  /** Stores the first settings and the rules, and waits until every replica has the settings. */
+  void setUp(int shards) {
+    String all =
+        SETTINGS.stream()
+            .map(each -> each.name() + "=" + NodeClient.encoded(each.first()))
+            .collect(Collectors.joining("&"));
+    await("the settings are stored", () -> client.anyNode().post(PATH + "?" + all, DEADLINE), "");
+    await("the rules are stored", () -> client.anyNode().put("/rules/jepsen", RULES, DEADLINE), "");
+    for (NodeClient node : client.nodes()) {
+      for (int shard = 0; shard < shards; shard++) {
+        String path = PATH + "?shard=" + shard;
+        await(
+            node.name() + " has the settings",
+            () -> node.get(path, "", DEADLINE),
+            TaggedWriter.RAW_KEY);
+      }
+    }
+  }
+
+  @FunctionalInterface
+  private interface Request {
+    NodeClient.Answer send() throws IOException, InterruptedException;
+  }
+
+  private static void await(String what, Request request, String expected) {
+    Awaitility.await(what)
+        .atMost(SET_UP_MAX)
+        .pollDelay(Duration.ZERO)
+        .ignoreExceptionsInstanceOf(IOException.class)
+        .until(request::send, answer -> answer.isOk() && answer.body().contains(expected));
+  }
+
+  @Override
+  public void step() throws InterruptedException {
+    Setting setting = client.anyOf(SETTINGS);
+    boolean isSecond = atSecond.add(setting);
+    if (!isSecond) {
+      atSecond.remove(setting);
+    }
+    String value = isSecond ? setting.second() : setting.first();
+    String path = PATH + "?" + setting.name() + "=" + NodeClient.encoded(value);
+    NodeClient node = client.anyNode();
+    client.write(
+        node,
+        new ChangeSetting(setting.name(), value.replace('\n', ' ')),
+        () -> node.change(path, DEADLINE));
+  }
+}

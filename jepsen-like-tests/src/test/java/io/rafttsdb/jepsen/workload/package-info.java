@@ -1,0 +1,4 @@
+@NullMarked
+package io.rafttsdb.jepsen.workload;
+
+import org.jspecify.annotations.NullMarked;
