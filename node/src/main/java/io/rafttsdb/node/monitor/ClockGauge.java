@@ -24,11 +24,21 @@ public final class ClockGauge {
   public ClockGauge(InstantSource clock, LongSupplier nanos) {
     this.clock = clock;
     this.nanos = nanos;
-    this.judged = new Judged(ClockVerdict.NONE, 0);
+    this.judged = new Judged(ClockVerdict.NONE, wallLessSteadyMs());
   }
 
   public long timeMs() {
     return clock.millis();
+  }
+
+  /**
+   * The time on the majority's clocks. It runs on from the last verdict by the monotonic clock, so
+   * a step of this node's wall clock counts only once it has been compared with the others.
+   */
+  public long agreedTimeMs() {
+    Judged last = judged;
+    long steadyMs = TimeUnit.NANOSECONDS.toMillis(nanos.getAsLong());
+    return steadyMs + last.wallLessSteadyMs - last.verdict.offsetMs();
   }
 
   /**

@@ -13,7 +13,6 @@ import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.model.ClusterVersions;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -47,7 +46,6 @@ final class RuleScheduler implements AutoCloseable {
   private final ReplicaSlot slot;
   private final RuleStore store;
   private final GroupEvaluator evaluator;
-  private final InstantSource clock;
   private final ClockGauge clockGauge;
   private final Supplier<Set<String>> reachable;
   private final Set<GroupKey> inProgress = ConcurrentHashMap.newKeySet();
@@ -64,13 +62,11 @@ final class RuleScheduler implements AutoCloseable {
       ReplicaSlot slot,
       RuleStore store,
       GroupEvaluator evaluator,
-      InstantSource clock,
       ClockGauge clockGauge,
       Supplier<Set<String>> reachable) {
     this.slot = slot;
     this.store = store;
     this.evaluator = evaluator;
-    this.clock = clock;
     this.clockGauge = clockGauge;
     this.reachable = reachable;
   }
@@ -82,7 +78,7 @@ final class RuleScheduler implements AutoCloseable {
 
   /** The current time, corrected to the majority's clock in case the local one is wrong. */
   private long nowMs() {
-    return clock.millis() - clockGauge.verdict().offsetMs();
+    return clockGauge.agreedTimeMs();
   }
 
   /** Catches exceptions, since one that escaped would cancel the schedule. */

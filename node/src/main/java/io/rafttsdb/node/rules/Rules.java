@@ -46,7 +46,7 @@ public final class Rules implements MetricSource, AutoCloseable {
     RuleStore rules = new RuleStore(store);
     this.notifier = new Notifier(clock, ownUrl, access);
     this.evaluator = new GroupEvaluator(rules, queries, clock, notifier);
-    this.scheduler = new RuleScheduler(slot, rules, evaluator, clock, clockGauge, reachable);
+    this.scheduler = new RuleScheduler(slot, rules, evaluator, clockGauge, reachable);
     this.files = new RuleFileLoader(rules, places);
     this.endpoints = new RuleEndpoints(rules, new RuleListing(rules, engine));
   }

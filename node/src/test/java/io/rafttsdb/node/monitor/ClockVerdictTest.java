@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.node.monitor.ClockGauge.ClockVerdict;
 import io.rafttsdb.node.monitor.ClockGauge.ClockVerdict.Kind;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -50,6 +51,21 @@ final class ClockVerdictTest {
 
     assertThat(ClockVerdict.of(new ClockVerdict(before, 0), voters, aheadMs))
         .isEqualTo(new ClockVerdict(expected, 1000 * offsetS));
+  }
+
+  /** Rules go by this time, and one result from an hour ahead would shut out all other samples. */
+  @Test
+  void aStepOfTheWallClockDoesNotMoveTheAgreedTime() {
+    AtomicLong wallMs = new AtomicLong(5_000);
+    AtomicLong nanos = new AtomicLong();
+    ClockGauge gauge = new ClockGauge(() -> Instant.ofEpochMilli(wallMs.get()), nanos::get);
+    wallMs.addAndGet(-3_600_000);
+    assertThat(gauge.agreedTimeMs()).isEqualTo(5_000);
+
+    gauge.judged(new ClockVerdict(Kind.UNFIT, -3_600_000), gauge.wallLessSteadyMs());
+    wallMs.addAndGet(3_601_000);
+    nanos.addAndGet(1_000_000_000);
+    assertThat(gauge.agreedTimeMs()).isEqualTo(6_000);
   }
 
   @Test
