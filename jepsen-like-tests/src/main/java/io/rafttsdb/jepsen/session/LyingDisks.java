@@ -1,6 +1,7 @@
 package io.rafttsdb.jepsen.session;
 
 import io.rafttsdb.jepsen.NodeProcess;
+import io.rafttsdb.jepsen.RaftLogFiles;
 import io.rafttsdb.jepsen.checker.BatchChecks;
 import io.rafttsdb.jepsen.checker.Checker.Verdict;
 import io.rafttsdb.jepsen.environment.Machine;
@@ -10,6 +11,7 @@ import io.rafttsdb.jepsen.nemesis.Faults;
 import io.rafttsdb.jepsen.nemesis.Scene;
 import io.rafttsdb.jepsen.report.RunResult;
 import io.rafttsdb.jepsen.workload.Workloads;
+import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
 
@@ -22,6 +24,7 @@ final class LyingDisks {
   static final int NODES = 3;
 
   private static final int WRITE_MS = 8_000;
+  private static final Duration MARK_MAX = Duration.ofSeconds(60);
 
   private LyingDisks() {}
 
@@ -29,6 +32,12 @@ final class LyingDisks {
   static RunResult execute(Run run) throws Exception {
     try (Stage stage = Stage.start(run, run.settings())) {
       for (NodeProcess node : stage.cluster().nodes()) { // the cluster's initial state must survive
+        // A node writes its first commit mark some time after it is ready, and rejects an empty
+        // one.
+        Scene.await(
+            node.name() + " has a commit mark",
+            MARK_MAX,
+            () -> new RaftLogFiles(node.data()).commitMark() >= 0);
         Shell.run("sync", "-f", node.data().toString());
       }
       try (Workloads load = stage.load(run.seed())) {
