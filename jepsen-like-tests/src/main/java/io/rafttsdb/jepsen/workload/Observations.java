@@ -141,7 +141,8 @@ public final class Observations {
   /** Records the resource usage of the node processes. */
   public void hygiene() throws IOException {
     for (NodeClient node : client.nodes()) {
-      Usage.measure(node.process(), client.recorder()).forEach(each -> add(node.name(), each));
+      Usage.measure(node.process(), client.recorder(), shards)
+          .forEach(each -> add(node.name(), each));
     }
   }
 
@@ -181,7 +182,7 @@ public final class Observations {
       try {
         hashes.put(ulid, hash(directory.resolve(ulid)));
       } catch (NoSuchFileException | UncheckedIOException e) {
-        hashes.put(ulid, e.toString());
+        System.out.println(node.name() + " removed block " + ulid + " while it was read: " + e);
       }
     }
     hashes.keySet().retainAll(certifiedBlocks(node, shard));
@@ -331,7 +332,9 @@ public final class Observations {
   private static final class Usage {
 
     private static final int DESCRIPTORS_MAX = 600;
-    private static final int LINES_PER_MINUTE_MAX = 600;
+
+    /** For each shard: every delete, import, cut and merge is logged, and again in each replay. */
+    private static final int LINES_PER_MINUTE_MAX = 900;
 
     /** The nodes' heap and direct memory limits, plus 256 MiB for everything else. */
     private static final int MEMORY_MAX_MIB = 320 + 192 + 256;
@@ -343,14 +346,15 @@ public final class Observations {
 
     private Usage() {}
 
-    static List<Measured> measure(NodeProcess node, Recorder recorder) throws IOException {
+    static List<Measured> measure(NodeProcess node, Recorder recorder, int shards)
+        throws IOException {
       Path process = Path.of("/proc", Long.toString(node.pid()));
+      long linesMax = (long) LINES_PER_MINUTE_MAX * shards;
       return List.of(
           new Measured("deleted files still in use", awaitFewestDeleted(process), 0),
           new Measured("open files and connections", descriptors(process).size(), DESCRIPTORS_MAX),
           new Measured("MiB of memory", anonymousMib(process), MEMORY_MAX_MIB),
-          new Measured(
-              "lines logged a minute", linesPerMinute(node, recorder), LINES_PER_MINUTE_MAX));
+          new Measured("lines logged a minute", linesPerMinute(node, recorder), linesMax));
     }
 
     private static long linesPerMinute(NodeProcess node, Recorder recorder) {
@@ -361,6 +365,7 @@ public final class Observations {
     private static long awaitFewestDeleted(Path process) throws IOException {
       try {
         Awaitility.await().atMost(RELEASE_MAX).until(() -> deleted(process).isEmpty());
+        return 0; // rules and merges go on, so a second look could catch another file briefly
       } catch (ConditionTimeoutException e) {
         System.out.println("deleted, and still in use: " + deleted(process));
       }
