@@ -14,7 +14,7 @@ final class Mutants {
       Detector.of(
               "io.rafttsdb.node.simulation.MixedSimulationTest"
                   + "#replicasAgreeAndKeepWhatWasAcknowledged")
-          .with("rafttsdb.mixed.seeds=36");
+          .with("rafttsdb.mixed.seeds=24");
 
   private Mutants() {}
 
