@@ -174,6 +174,7 @@ public final class RaftTsdbMeterRegistry extends PushMeterRegistry {
   }
 
   @Override
+  @SuppressWarnings("NullAway") // Micrometer before 1.18 may pass null, which its gauge accepts
   protected <T> Gauge newGauge(Meter.Id id, @Nullable T of, ToDoubleFunction<T> value) {
     return new DefaultGauge<>(id, of, value);
   }
