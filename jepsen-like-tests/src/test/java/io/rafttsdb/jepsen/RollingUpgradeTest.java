@@ -15,7 +15,6 @@ import io.rafttsdb.promql.RandomData;
 import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram;
-import java.io.IOException;
 import java.net.URLEncoder;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -27,25 +26,32 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Three nodes of an earlier program become nodes of this one, one by one, while they are written to
- * and queried without pause. As long as one of them is left, all apply each entry as it does.
+ * Three nodes of the last release are upgraded one by one, by the steps in docs/operations.md,
+ * while they are written to and queried without pause. They have a series limit per metric and an
+ * HA pair, and start in a state in which a restart without those steps makes them diverge. As long
+ * as one old node is left, all apply each entry as it does.
  */
 class RollingUpgradeTest {
 
-  /** The last one that knows cluster version 1 alone. */
-  private static final String EARLIER = "a08e595";
+  /** Release 0.1.0. */
+  private static final String EARLIER = "fd57fb9b";
 
-  private static final int EARLIER_VERSION = 1;
+  private static final int EARLIER_VERSION = 5;
   private static final long SEED = 12_031;
   private static final int STEP = 100;
 
-  /** Refused by the earlier program, where another writes the present. */
-  private static final Duration LATE = Duration.ofMinutes(90);
+  private static final int SERIES_OF_METRIC_MAX = 1_000;
+  private static final long HOUR_MS = Duration.ofHours(1).toMillis();
+  private static final long SCRAPE_MS = 15_000;
+  private static final int SCRAPES_OF_ROUND = 5;
 
   /** A leader that is gone is missed and followed by another one, on a busy machine. */
   private static final Duration CHANGE_OF_LEADER_MAX = Duration.ofSeconds(15);
@@ -56,7 +62,9 @@ class RollingUpgradeTest {
 
   private final Launcher launcher = new Launcher(workshop);
   private final InstantSource clock = InstantSource.system();
+  private final long startMs = clock.millis();
   private int rounds;
+  private int fillers;
 
   @Test
   void nothingIsLostNorDifferentAndWhatIsNewBeginsWithTheLastNode() throws Exception {
@@ -65,12 +73,23 @@ class RollingUpgradeTest {
     Path present = Path.of(CommandLineTest.launcher());
     launcher.run(0, "--version"); // builds it, if need be, before anything waits for it
     LinkedGround ground = new LinkedGround(workshop.ports(), earlier);
-    Cluster cluster = workshop.cluster(ground, 3, "admin-api = true").start();
+    Cluster cluster =
+        workshop
+            .cluster(ground, 3, "admin-api = true", "storage.snapshot-log-bytes = 1MiB")
+            .start();
+    awaitVersion(cluster, EARLIER_VERSION);
+    String window = leaveStateThatSnapshotsLack(cluster);
     System.out.println("seed of the load: " + SEED);
     WriteLoad load = workshop.use(WriteLoad.start(cluster, 2, 5, SEED));
     QueryLoad queries = workshop.use(new QueryLoad(cluster, load));
     load.awaitAcknowledged(STEP);
-    awaitVersion(cluster, EARLIER_VERSION);
+    scrape(cluster, "steady", startMs - HOUR_MS, SCRAPE_MS);
+
+    // Step 2 need not wait for another cut: all out-of-order samples are in ranges that were cut.
+    settings(cluster, "max_global_series_per_metric=none", "out_of_order_window=0s");
+    awaitBlocks(cluster, 4);
+    assertSameState(cluster);
+    awaitSnapshots(cluster);
 
     List<NodeProcess> upgraded = new ArrayList<>();
     for (NodeProcess node : cluster.nodes()) {
@@ -88,7 +107,11 @@ class RollingUpgradeTest {
     }
     awaitVersion(cluster, ClusterVersions.KNOWN);
     assertThat(ClusterVersions.KNOWN).isGreaterThan(EARLIER_VERSION);
-    assertThat(writeLate(cluster)).isEqualTo(new WriteOutcome.Acknowledged());
+    settings(cluster, "max_global_series_per_metric=" + SERIES_OF_METRIC_MAX, window);
+    assertThat(write(cluster, pods("new", SERIES_OF_METRIC_MAX, clock.millis())))
+        .as("the limit holds again")
+        .isInstanceOf(WriteOutcome.Refused.class);
+    assertThat(storedOfSlowScrapes(cluster)).isEqualTo(SCRAPES_OF_ROUND + 1);
     change(cluster);
     load.awaitAcknowledged(STEP);
 
@@ -99,25 +122,110 @@ class RollingUpgradeTest {
     assertThat(ledger.longestPause()).isLessThan(CHANGE_OF_LEADER_MAX);
     Stored.assertHolds(cluster.nodes(), ledger, Ledger.METRIC);
     for (NodeProcess node : cluster.nodes()) {
-      assertThat(Stored.read(node, "late", Consistency.LINEARIZABLE).series()).hasSize(1);
-      assertOnlyTheLastBeganWithZero(node, rounds);
+      assertThat(samples(node, "steady")).isEqualTo((rounds + 1) * SCRAPES_OF_ROUND);
+      assertThat(samples(node, "resumed")).isEqualTo(rounds * SCRAPES_OF_ROUND);
+      assertThat(samples(node, "counted")).as("a zero and a sample each").isEqualTo(2 * rounds);
     }
     assertSameState(cluster);
     assertNoWayBack(cluster.node(2), earlier, present);
   }
 
+  /**
+   * Fills the limit of a metric with series that an out-of-order cut will drop without counting
+   * them off, once the present is written. And leaves a series of the HA pair with nothing but an
+   * out-of-order sample in the Head. Returns the setting of the window that does so.
+   */
+  private String leaveStateThatSnapshotsLack(Cluster cluster) throws Exception {
+    long cutMs = Math.floorDiv(startMs - 3 * HOUR_MS - 60_000, 2 * HOUR_MS) * 2 * HOUR_MS;
+    long windowMs = startMs - (cutMs - 2 * HOUR_MS);
+    String window = "out_of_order_window=" + (windowMs / 1000 - 30) + "s";
+    settings(cluster, "max_global_series_per_metric=" + SERIES_OF_METRIC_MAX, window);
+    for (long lateMs : new long[] {0, SCRAPE_MS}) {
+      store(cluster, pods("old", SERIES_OF_METRIC_MAX, cutMs - 3 * HOUR_MS - lateMs));
+    }
+    for (long lateMs : new long[] {0, SCRAPE_MS}) {
+      store(cluster, List.of(ofReplica("a", "resumed", cutMs - HOUR_MS - lateMs)));
+    }
+    store(cluster, List.of(ofReplica("a", "causes_cuts", cutMs + 3 * HOUR_MS)));
+    awaitBlocks(cluster, 2);
+    store(cluster, List.of(ofReplica("a", "causes_a_count", cutMs + 3 * HOUR_MS)));
+    store(cluster, List.of(ofReplica("a", "causes_cuts", startMs)));
+    awaitBlocks(cluster, 3);
+    return window;
+  }
+
+  /** Waits until that many blocks were cut and built; compaction may merge them later. */
+  private static void awaitBlocks(Cluster cluster, int count) {
+    for (NodeProcess node : cluster.nodes()) {
+      Awaitility.await(count + " blocks on " + node.name())
+          .atMost(LIMIT)
+          .until(() ->
+              node.output()
+                      .lines()
+                      .filter(line -> line.contains("leaves the memory"))
+                      .map(line -> line.replaceAll(".*part (\\S+) .*", "$1"))
+                      .distinct()
+                      .count()
+                  >= count);
+    }
+  }
+
+  /**
+   * Writes until every node has a snapshot of the present state, instead of waiting ten minutes.
+   */
+  private void awaitSnapshots(Cluster cluster) {
+    long appliedIndex = index(cluster.awaitLeader(), "appliedIndex");
+    Awaitility.await("snapshots from index " + appliedIndex + " on")
+        .atMost(LIMIT)
+        .until(() -> {
+          List<Sample> samples =
+              LongStream.range(0, 40_000)
+                  .mapToObj(i -> Sample.of(startMs - 40_000 + i, 1))
+                  .toList();
+          Map<String, String> labels = Map.of(TimeSeries.METRIC_NAME, "filler_" + fillers++);
+          store(cluster, List.of(new TimeSeries(labels, samples)));
+          return cluster.nodes().stream()
+              .allMatch(node -> index(node, "snapshotIndex") >= appliedIndex);
+        });
+  }
+
+  private static long index(NodeProcess node, String name) {
+    return Objects.requireNonNull(node.status(), node::describe).getLong(name);
+  }
+
   /** With this node as the leader, whatever version it has. */
   private void assertActsAsEarlier(Cluster cluster, NodeProcess leader) throws Exception {
     launcher.run(0, "move-leader", leader.name(), "--url", leader.http().toString());
-    assertThat(writeLate(cluster)).isInstanceOf(WriteOutcome.Refused.class);
+    store(cluster, pods("round" + rounds, 1, clock.millis()));
+    assertThat(storedOfSlowScrapes(cluster)).isEqualTo(2 * SCRAPES_OF_ROUND);
     change(cluster);
     assertSameState(cluster);
     awaitVersion(cluster, EARLIER_VERSION);
   }
 
-  /** Samples of all kinds, a delete and other settings. */
+  /** The earlier program stores the samples of both replicas at such an interval. */
+  private int storedOfSlowScrapes(Cluster cluster) throws Exception {
+    String name = "slow_" + rounds;
+    scrape(cluster, name, startMs - HOUR_MS, 300_000);
+    return samples(cluster.node(1), name);
+  }
+
+  /** Both replicas scrape a series a few times, "b" first. */
+  private static void scrape(Cluster cluster, String name, long fromMs, long intervalMs)
+      throws Exception {
+    for (int i = 0; i < SCRAPES_OF_ROUND; i++) {
+      long timestampMs = fromMs + i * intervalMs;
+      store(cluster, List.of(ofReplica("b", name, timestampMs)));
+      store(cluster, List.of(ofReplica("a", name, timestampMs + intervalMs / 3)));
+    }
+  }
+
+  /** Scrapes of the HA pair, samples of all kinds, a delete and other settings. */
   private void change(Cluster cluster) throws Exception {
     String round = "" + rounds++;
+    long scrapedMs = startMs - HOUR_MS + SCRAPE_MS * SCRAPES_OF_ROUND * rounds;
+    scrape(cluster, "steady", scrapedMs, SCRAPE_MS);
+    scrape(cluster, "resumed", scrapedMs, SCRAPE_MS);
     NodeProcess node = cluster.node(1 + rounds % cluster.nodes().size());
     RandomDataWriter writer = new RandomDataWriter(clock.millis() - RandomData.LENGTH_MS);
     RandomData.fill(
@@ -143,11 +251,11 @@ class RollingUpgradeTest {
     launcher.run(0, "settings", "--url", node.http().toString(), "retention_time=" + rounds + "y");
   }
 
-  /** A new counter that says when it began, for which the earlier program has no entries. */
-  private void countSince(long startMs, String round, HttpClient client, NodeProcess node)
+  /** A new counter that says when it began. */
+  private void countSince(long beganMs, String round, HttpClient client, NodeProcess node)
       throws Exception {
     byte[] sample =
-        new RawRequest().raw(RawRequest.sample(clock.millis(), 7)).varint(3, startMs).bytes();
+        new RawRequest().raw(RawRequest.sample(clock.millis(), 7)).varint(3, beganMs).bytes();
     byte[] series =
         new RawRequest()
             .raw(RawRequest.labels("__name__", "counted", "round", round))
@@ -160,11 +268,13 @@ class RollingUpgradeTest {
     assertThat(client.send(request, BodyHandlers.discarding()).statusCode()).isEqualTo(204);
   }
 
-  private static void assertOnlyTheLastBeganWithZero(NodeProcess node, int rounds)
-      throws IOException {
-    String query = "sum(count_over_time(counted[1d]))"; // a sample each, and one zero
-    assertThat(node.get("/api/v1/query?query=" + query).body())
-        .contains(",\"" + (rounds + 1) + "\"]");
+  /** How many samples the metric has from the last two hours. */
+  private int samples(NodeProcess node, String name) throws Exception {
+    return (int)
+        Stored.read(node, name, Consistency.LINEARIZABLE).series().stream()
+            .flatMap(series -> series.samples().stream())
+            .filter(sample -> sample.timestampMs() > startMs - 2 * HOUR_MS)
+            .count();
   }
 
   private static Labels of(String round, Labels labels) {
@@ -173,12 +283,33 @@ class RollingUpgradeTest {
     return more.set("round", round).build();
   }
 
-  private WriteOutcome writeLate(Cluster cluster) throws Exception {
-    Sample sample = Sample.of(clock.millis() - LATE.toMillis(), 1);
-    TimeSeries late = new TimeSeries(Map.of(TimeSeries.METRIC_NAME, "late"), List.of(sample));
+  private static List<TimeSeries> pods(String prefix, int count, long timestampMs) {
+    return IntStream.range(0, count)
+        .mapToObj(i ->
+            new TimeSeries(
+                Map.of(TimeSeries.METRIC_NAME, "pod_up", "pod", prefix + "-" + i),
+                List.of(Sample.of(timestampMs, 1))))
+        .toList();
+  }
+
+  private static TimeSeries ofReplica(String replica, String name, long timestampMs) {
+    return new TimeSeries(
+        Map.of(TimeSeries.METRIC_NAME, name, "cluster", "c", "__replica__", replica),
+        List.of(Sample.of(timestampMs, 1)));
+  }
+
+  private static void store(Cluster cluster, List<TimeSeries> series) throws Exception {
+    assertThat(write(cluster, series)).isEqualTo(new WriteOutcome.Acknowledged());
+  }
+
+  private static WriteOutcome write(Cluster cluster, List<TimeSeries> series) throws Exception {
     try (RaftTsdbClient client = cluster.client()) {
-      return client.write(RemoteWriteRequest.of(List.of(late)), LIMIT);
+      return client.write(RemoteWriteRequest.of(series), LIMIT);
     }
+  }
+
+  private void settings(Cluster cluster, String limit, String window) {
+    launcher.run(0, "settings", "--url", cluster.node(1).http().toString(), limit, window);
   }
 
   /** By the hashes of the same entry, on every node; which takes a leader that stays. */
