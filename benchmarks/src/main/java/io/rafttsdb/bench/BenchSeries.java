@@ -1,6 +1,7 @@
 package io.rafttsdb.bench;
 
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleCursor;
@@ -47,6 +48,9 @@ final class BenchSeries {
   /** An empty shard in memory. */
   static Shard inMemory() {
     Shard tsdb = new Shard();
+    for (int version = 1; version <= ClusterVersions.KNOWN; version++) {
+      tsdb.raiseTo(version);
+    }
     tsdb.configure(new Settings(Settings.BLOCK_RANGE_DEFAULT_MS, 0));
     return tsdb;
   }
