@@ -70,10 +70,12 @@ public final class ReplicaFilter {
       long valueBits,
       @Nullable NativeHistogram histogram) {
     boolean isStale = histogram == null ? valueBits == Samples.STALE : histogram.isStale();
+    boolean isZero = histogram == null && valueBits == DOWN;
     return switch (storage.judge(ref, replica, timestampMs)) {
       case TAKEN -> {
-        boolean isLost = isStale || (histogram == null && valueBits == DOWN && isUp(storage, ref));
-        yield isLost && standIn(storage, ref, replica, timestampMs) != null
+        boolean isLost = isStale || (isZero && isUp(storage, ref));
+        Sent other = isLost ? standIn(storage, ref, replica, timestampMs) : null;
+        yield other != null && (isStale || other.samples().getLast().valueBits() != DOWN)
             ? Step.USE_STAND_IN
             : Step.APPEND;
       }
@@ -87,6 +89,9 @@ public final class ReplicaFilter {
       case DUPLICATE -> {
         of(storage).add(ref, replica, new Sample(timestampMs, valueBits, histogram));
         activity.duplicate(replica);
+        if ((isStale || (isZero && isUp(storage, ref))) && timestampMs > storage.newestMsOf(ref)) {
+          yield Step.APPEND; // apply stores it if its replica is the owner by then
+        }
         yield histogram == null && valueBits == UP && isUp(storage, ref) && storage.isZero(ref)
             ? Step.APPEND
             : Step.DROP;
@@ -99,9 +104,17 @@ public final class ReplicaFilter {
     return labels != null && Arrays.stream(labels).anyMatch(each -> Arrays.equals(each, UP_NAME));
   }
 
-  /** Another replica's recent samples of the series; null if none, or if the last one is stale. */
+  /**
+   * Another replica's recent samples of the series; null if none, or if the last one is stale. They
+   * must be so recent that its next sample, which may be a marker too, follows the newest one.
+   */
   private @Nullable Sent standIn(Shard storage, long ref, Replica owner, long timestampMs) {
-    Sent sent = of(storage).after(ref, timestampMs - storage.lateMsOf(ref));
+    long afterMs = timestampMs - storage.lateMsOf(ref);
+    long newestMs = storage.newestMsOf(ref);
+    if (newestMs > afterMs && newestMs < timestampMs) {
+      afterMs = Math.max(afterMs, newestMs - (timestampMs - newestMs) / 2);
+    }
+    Sent sent = of(storage).after(ref, afterMs);
     if (sent == null || sent.samples().isEmpty() || sent.replica().isSame(owner)) {
       return null;
     }

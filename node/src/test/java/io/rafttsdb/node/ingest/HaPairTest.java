@@ -91,6 +91,13 @@ final class HaPairTest {
   }
 
   private void write(RawRequest request) throws Exception {
+    SampleBatch batch = filtered(request);
+    if (!batch.isEmpty()) {
+      append(batch);
+    }
+  }
+
+  private SampleBatch filtered(RawRequest request) throws Exception {
     RequestBody body = RequestBody.plain(request.bytes());
     Refusals refusals = new Refusals();
     RequestBody.Part part =
@@ -104,9 +111,7 @@ final class HaPairTest {
             refusals);
     assertThat(refusals.count()).isZero();
     duplicates += (int) refusals.duplicates();
-    if (!part.batch().isEmpty()) {
-      append(part.batch());
-    }
+    return part.batch();
   }
 
   private void append(SampleBatch batch) throws Exception {
@@ -262,6 +267,64 @@ final class HaPairTest {
     assertThat(distances().longest).isLessThan(2);
     write("c", "b", "requests_total", T0 + 20 * SCRAPE_MS + 7_000, Samples.STALE);
     assertThat(stored("requests_total").getLast().value).isNaN();
+  }
+
+  /** Each server sends some values and then a marker; the arrivals interleave in every order. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 3})
+  void aSeriesEndsStaleOnceBothServersHaveSentAMarker(int values) throws Exception {
+    begin(IngestSettings.DEFAULT);
+    int each = values + 1;
+    for (long offsetMs = -2 * SCRAPE_MS; offsetMs <= 2 * SCRAPE_MS; offsetMs += 1_500) {
+      for (int order = 0; order < 1 << (2 * each); order++) {
+        if (Integer.bitCount(order) != each) {
+          continue;
+        }
+        String name = "offset_" + offsetMs + "_order_" + Integer.toBinaryString(order);
+        int[] sent = new int[2];
+        for (int i = 0; i < 2 * each; i++) {
+          int server = (order >> i) & 1;
+          int scrape = sent[server]++;
+          long timeMs = T0 + scrape * SCRAPE_MS + server * offsetMs;
+          write("c", server == 0 ? "a" : "b", name, timeMs, scrape < values ? 0 : Samples.STALE);
+        }
+        assertThat(stored(name).getLast().value).as(name).isNaN();
+      }
+    }
+  }
+
+  /** Both scrape every 15 seconds: "a" up to second 75, and "b" up to second 72. */
+  private void writePairUpTo75(String name) throws Exception {
+    long one = Double.doubleToRawLongBits(1);
+    write("c", "a", name, T0, one);
+    for (int i = 1; i <= 5; i++) {
+      write("c", "b", name, T0 + i * SCRAPE_MS - 3_000, one);
+      write("c", "a", name, T0 + i * SCRAPE_MS, one);
+    }
+  }
+
+  @Test
+  void aMarkerIsStoredWhileTheTakeoverIsStillInFlight() throws Exception {
+    begin(IngestSettings.DEFAULT);
+    writePairUpTo75("m");
+    SampleBatch first = filtered(add(new RawRequest(), "c", "a", "m", T0 + 90_000, Samples.STALE));
+    SampleBatch second = filtered(add(new RawRequest(), "c", "b", "m", T0 + 87_000, Samples.STALE));
+    append(first);
+    append(second);
+    assertThat(stored("m").getLast().value).isNaN();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void upIsZeroWhereNeitherServerReachesTheTarget(boolean isOwnerFirst) throws Exception {
+    begin(IngestSettings.DEFAULT);
+    writePairUpTo75("up");
+    for (String replica : isOwnerFirst ? List.of("a", "b") : List.of("b", "a")) {
+      write("c", replica, "up", T0 + (replica.equals("a") ? 90_000 : 87_000), 0);
+    }
+    write("c", "b", "up", T0 + 102_000, Double.doubleToRawLongBits(1));
+    write("c", "a", "up", T0 + 105_000, Double.doubleToRawLongBits(1));
+    assertThat(stored("up")).extracting(Stored::value).endsWith(1.0, 0.0, 1.0);
   }
 
   @Test

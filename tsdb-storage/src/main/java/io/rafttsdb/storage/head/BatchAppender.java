@@ -125,9 +125,7 @@ final class BatchAppender {
     for (int i = batch.sampleStart(row); i < batch.sampleEnd(row); i++) {
       long timestampMs = batch.timestampMs(i);
       NativeHistogram histogram = batch.histogram(i);
-      if (series != null
-          && sender != null
-          && deduplicator.judge(series, sender.replica(), timestampMs) != ReplicaVerdict.TAKEN) {
+      if (series != null && sender != null && isDuplicate(series, sender, i)) {
         duplicates += batch.isStart(i) ? 0 : 1;
         continue;
       }
@@ -163,6 +161,14 @@ final class BatchAppender {
       contents.stored(timestampMs);
       stored++;
     }
+  }
+
+  private boolean isDuplicate(MemSeries series, Sender sender, int i) {
+    long timestampMs = batch.timestampMs(i);
+    return deduplicator.judge(series, sender.replica(), timestampMs) != ReplicaVerdict.TAKEN
+        && (batch.isStart(i)
+            || !deduplicator.isOwnersLoss(
+                series, sender.replica(), timestampMs, batch.valueBits(i), batch.histogram(i)));
   }
 
   /** Makes the sender the owner of the series if its row justifies a takeover. */

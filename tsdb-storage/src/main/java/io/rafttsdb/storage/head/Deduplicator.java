@@ -5,10 +5,13 @@ import static io.rafttsdb.storage.head.MemSeries.NO_SAMPLE;
 import io.rafttsdb.storage.head.Ownership.Doubt;
 import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.IngestSettings;
+import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.Replica;
 import io.rafttsdb.storage.model.Replica.ReplicaVerdict;
 import io.rafttsdb.storage.model.Replica.ReplicaVerdict.Takeover;
 import io.rafttsdb.storage.model.SampleBatch.Sender;
+import io.rafttsdb.storage.model.Samples;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Applies the rules of {@link Ownership} to the series of a Head. It alone reads a series' samples
@@ -20,6 +23,9 @@ import io.rafttsdb.storage.model.SampleBatch.Sender;
  * <p>For one request. {@link #judge} is thread-safe; the rest is for the apply thread.
  */
 final class Deduplicator {
+
+  /** Value of {@code up} after a failed scrape. */
+  private static final long DOWN = Double.doubleToRawLongBits(0);
 
   private final Replicas replicas;
   private final IngestSettings settings;
@@ -69,6 +75,27 @@ final class Deduplicator {
         timestampMs);
   }
 
+  /**
+   * Whether a sample is the owner's report that it lost the target: a stale marker, or {@code up}
+   * as 0. That is stored however soon after a takeover it comes, since the previous owner's report
+   * may have been dropped in favor of this replica.
+   *
+   * @param histogram null for a float
+   */
+  boolean isOwnersLoss(
+      MemSeries series,
+      Replica replica,
+      long timestampMs,
+      long valueBits,
+      @Nullable NativeHistogram histogram) {
+    if (isLegacy || isOwnedByOther(series, replica) || timestampMs <= newestMs(series)) {
+      return false;
+    }
+    return histogram == null
+        ? valueBits == Samples.STALE || (valueBits == DOWN && isUp(series))
+        : histogram.isStale();
+  }
+
   /** Whether a series is owned by another replica. */
   boolean isOwnedByOther(MemSeries series, Replica replica) {
     Ownership present = series.ownership();
@@ -115,8 +142,12 @@ final class Deduplicator {
   /** Whether the series is {@code up}, and says that the last scrape failed. */
   private boolean isDown(MemSeries series) {
     return (isLegacy || newestInOrderMs(series) != NO_SAMPLE)
-        && series.endsWith(Double.doubleToRawLongBits(0), null)
-        && series.labels().metricName().equals("up");
+        && series.endsWith(DOWN, null)
+        && isUp(series);
+  }
+
+  private static boolean isUp(MemSeries series) {
+    return series.labels().metricName().equals("up");
   }
 
   /**

@@ -12,6 +12,7 @@ import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Replica;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleBatch.Sender;
+import io.rafttsdb.storage.model.Samples;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
@@ -76,10 +77,14 @@ final class DeduplicatorTest {
 
   /** Returns how many samples were stored: 0 or 1. */
   private int write(String replica, String name, long timestampMs, double value) {
+    return write(new Sender(new Replica("c", replica), false), name, timestampMs, value);
+  }
+
+  private int write(Sender sender, String name, long timestampMs, double value) {
     SampleBatch batch =
         new SampleBatch.Builder()
             .series(Labels.of("__name__", name))
-            .sender(new Sender(new Replica("c", replica), false))
+            .sender(sender)
             .sample(timestampMs, Double.doubleToRawLongBits(value))
             .build();
     return apply(head -> (Judged) head.append(batch)).stored();
@@ -159,6 +164,22 @@ final class DeduplicatorTest {
     assertThat(write("b", "old", T0 + 8 * HOUR + SCRAPE, 1)).isEqualTo(1);
     assertThat(storedOfSlowScrapes(10)).isBetween(10, 11);
     assertThat(storedOfSlowScrapes(20)).isEqualTo(10);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {LEGACY, ClusterVersions.HA_ANY_INTERVAL})
+  void aNewOwnerReportsALostTargetAtOnceExceptInEarlierVersions(int version) {
+    begin(version);
+    for (String name : List.of("m", "up")) {
+      write("a", name, T0, 1);
+      write(new Sender(new Replica("c", "b"), true), name, T0 + 7_000, 1);
+    }
+    int expected = version == LEGACY ? 0 : 1;
+    assertThat(write("b", "m", T0 + 21_000, 0)).isZero();
+    assertThat(write("a", "up", T0 + 21_000, 0)).isZero();
+    assertThat(write("b", "up", T0 + 22_000, 0)).isEqualTo(expected);
+    assertThat(write("b", "m", T0 + 22_000, Double.longBitsToDouble(Samples.STALE)))
+        .isEqualTo(expected);
   }
 
   /** Both replicas scrape ten times, every five minutes. */
