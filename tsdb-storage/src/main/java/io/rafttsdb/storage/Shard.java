@@ -619,6 +619,11 @@ public final class Shard implements Closeable {
     return state.head().lateMsOf(ref);
   }
 
+  /** A series' scrape interval if it is only guessed from late owners, else 0. */
+  public long guessedIntervalMsOf(long ref) {
+    return state.head().guessedIntervalMsOf(ref);
+  }
+
   /** Whether the newest sample of a series is 0. May see an unpublished entry. */
   public boolean isZero(long ref) {
     return state.head().isZero(ref);

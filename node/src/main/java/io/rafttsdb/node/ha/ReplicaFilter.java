@@ -39,7 +39,7 @@ public final class ReplicaFilter {
   public enum Step {
     /** Append it to the log. */
     APPEND,
-    /** Its replica takes over: append it after those that {@link #addRecentDuplicates} adds. */
+    /** Its replica may take over: append it after those that {@link #addRecentDuplicates} adds. */
     TAKE_OVER,
     /** Drop it: another replica owns the series. */
     DROP,
@@ -88,6 +88,9 @@ public final class ReplicaFilter {
       }
       case DUPLICATE -> {
         of(storage).add(ref, replica, new Sample(timestampMs, valueBits, histogram));
+        if (disprovesGuess(storage, ref, timestampMs)) {
+          yield Step.TAKE_OVER;
+        }
         activity.duplicate(replica);
         if ((isStale || (isZero && isUp(storage, ref))) && timestampMs > storage.newestMsOf(ref)) {
           yield Step.APPEND; // apply stores it if its replica is the owner by then
@@ -97,6 +100,18 @@ public final class ReplicaFilter {
             : Step.DROP;
       }
     };
+  }
+
+  /**
+   * Whether the sample that was just remembered follows its replica's previous one sooner than the
+   * guessed scrape interval. Apply then corrects the interval by the two, and judges them again.
+   */
+  private boolean disprovesGuess(Shard storage, long ref, long timestampMs) {
+    long guessedMs = storage.guessedIntervalMsOf(ref);
+    Sent sent = guessedMs == 0 ? null : of(storage).after(ref, timestampMs - guessedMs);
+    return sent != null
+        && sent.samples().size() == 2
+        && sent.samples().getLast().timestampMs() == timestampMs;
   }
 
   private static boolean isUp(Shard storage, long ref) {
@@ -127,7 +142,8 @@ public final class ReplicaFilter {
   /** Adds to the current row the recently dropped samples of the replica that is taking over. */
   public void addRecentDuplicates(
       Shard storage, long ref, Replica replica, long beforeMs, SampleBatch.Builder batch) {
-    Sent sent = of(storage).after(ref, storage.newestMsOf(ref));
+    long afterMs = Math.min(storage.newestMsOf(ref), beforeMs - storage.guessedIntervalMsOf(ref));
+    Sent sent = of(storage).after(ref, afterMs);
     if (sent != null && sent.replica().equals(replica)) {
       for (Sample each : sent.samples()) {
         if (each.timestampMs() < beforeMs) {

@@ -33,6 +33,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -459,6 +460,49 @@ final class HaPairTest {
     }
   }
 
+  /** Outages in a row look like a longer interval. Returns the time of the last lone sample. */
+  private long writeLoneSamples(String name, int count, long silentMs) throws Exception {
+    writePairUpTo75(name);
+    long atMs = T0 + 75_000;
+    for (int i = 0; i < count; i++) {
+      atMs += silentMs;
+      write("c", i % 2 == 0 ? "b" : "a", name, atMs, 0);
+    }
+    return atMs;
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 2, 3})
+  void aBacklogFillsTheGapBetweenTwoOutages(int ownersScrapesSince) throws Exception {
+    begin(IngestSettings.DEFAULT);
+    for (long silentMs = 48_000; silentMs < 600_000; silentMs += SCRAPE_MS) {
+      String name = "silent_" + silentMs;
+      long endMs = writeLoneSamples(name, 2, silentMs);
+      write(name, scrapes("a", endMs + SCRAPE_MS, SCRAPE_MS, ownersScrapesSince, null));
+      long fromMs = endMs - silentMs + SCRAPE_MS;
+      Scrapes backlog = scrapes("b", fromMs, SCRAPE_MS, (int) (silentMs / SCRAPE_MS) - 1, null);
+      write(name, backlog);
+      assertThat(storedTimes(name, fromMs, endMs)).as(name).isEqualTo(backlog.timesMs);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2, 3, 4})
+  void aServerTakesOverInTimeAfterOutagesInARow(int outages) throws Exception {
+    begin(IngestSettings.DEFAULT);
+    for (long silentMs = 33_000; silentMs < 600_000; silentMs += SCRAPE_MS) {
+      for (long offsetMs = 1_000; offsetMs < SCRAPE_MS; offsetMs += 1_000) {
+        String name = "silent_" + silentMs + "_offset_" + offsetMs;
+        long endMs = writeLoneSamples(name, outages, silentMs);
+        Scrapes other = scrapes(outages % 2 == 0 ? "b" : "a", endMs + offsetMs, SCRAPE_MS, 8, null);
+        write(name, other);
+        assertThat(storedTimes(name, endMs + SCRAPE_MS, Long.MAX_VALUE))
+            .as(name)
+            .isEqualTo(other.timesMs.subList(1, 8));
+      }
+    }
+  }
+
   @Test
   void aLateScrapeDoesNotMakeBothServersWrite() throws Exception {
     begin(IngestSettings.DEFAULT);
@@ -471,6 +515,19 @@ final class HaPairTest {
         assertThat(stored(name)).as(name).hasSizeBetween(19, 21);
       }
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, 15, 7", "0, 120, 55", "0, 300, 100", "10, 60, 26"})
+  void slowScrapesCostThreeExtraSamplesAtMost(int fastScrapes, long seconds, long offsetSeconds)
+      throws Exception {
+    begin(IngestSettings.DEFAULT);
+    long offsetMs = offsetSeconds * 1000;
+    write(
+        "m",
+        scrapes("a", T0, SCRAPE_MS, fastScrapes, null),
+        scrapes("b", T0 + offsetMs % SCRAPE_MS, SCRAPE_MS, fastScrapes, null));
+    assertOneSamplePerScrape("m", T0 + fastScrapes * SCRAPE_MS, seconds * 1000, offsetMs, null);
   }
 
   @Test

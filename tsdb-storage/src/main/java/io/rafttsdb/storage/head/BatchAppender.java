@@ -177,8 +177,28 @@ final class BatchAppender {
     if (last < batch.sampleStart(row) || batch.timestampMs(last) < takeoverFromMs) {
       return;
     }
+    correctGuessedInterval(series, row);
     boolean isOne = batch.histogram(last) == null && batch.valueBits(last) == UP;
     if (deduplicator.takeOver(series, sender, batch.timestampMs(last), isOne)) {
+      contents.changedWithoutSamples();
+    }
+  }
+
+  /** Lowers a guessed scrape interval to the shortest distance between the row's samples. */
+  private void correctGuessedInterval(MemSeries series, int row) {
+    Ownership present = series.ownership();
+    if (present == null || present.guessedIntervalMs() == 0) {
+      return;
+    }
+    long shortestMs = Long.MAX_VALUE;
+    for (int i = batch.sampleStart(row) + 1; i < batch.sampleEnd(row); i++) {
+      long distanceMs = batch.timestampMs(i) - batch.timestampMs(i - 1);
+      if (distanceMs > 0 && isRegular(i - 1) && isRegular(i)) {
+        shortestMs = Math.min(shortestMs, distanceMs);
+      }
+    }
+    if (shortestMs < present.guessedIntervalMs()) {
+      series.ownership(present.corrected(shortestMs));
       contents.changedWithoutSamples();
     }
   }

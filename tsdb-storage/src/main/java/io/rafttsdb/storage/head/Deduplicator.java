@@ -134,16 +134,20 @@ final class Deduplicator {
             ? present.takenOverAtOnce(id, newestMs)
             : present.takenOver(id, newestMs);
     series.ownership(
-        reason == Takeover.LATE && !isLegacy ? changed.afterLate(timestampMs - newestMs) : changed);
+        reason == Takeover.LATE && !isLegacy
+            ? changed.afterLate(timestampMs - newestMs, endsWith(series, Samples.STALE))
+            : changed);
     replicas.takenOver(id, reason);
     return true;
   }
 
   /** Whether the series is {@code up}, and says that the last scrape failed. */
   private boolean isDown(MemSeries series) {
-    return (isLegacy || newestInOrderMs(series) != NO_SAMPLE)
-        && series.endsWith(DOWN, null)
-        && isUp(series);
+    return endsWith(series, DOWN) && isUp(series);
+  }
+
+  private boolean endsWith(MemSeries series, long valueBits) {
+    return (isLegacy || newestInOrderMs(series) != NO_SAMPLE) && series.endsWith(valueBits, null);
   }
 
   private static boolean isUp(MemSeries series) {

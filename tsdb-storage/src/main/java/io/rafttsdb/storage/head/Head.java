@@ -365,6 +365,13 @@ public final class Head implements Closeable {
     return ownership == null ? 0 : ownership.lateMs();
   }
 
+  /** A series' scrape interval if it is only guessed from late owners, else 0. Thread-safe. */
+  public long guessedIntervalMsOf(long ref) {
+    MemSeries series = contents.table.series(ref);
+    Ownership ownership = series == null ? null : series.ownership();
+    return ownership == null ? 0 : ownership.guessedIntervalMs();
+  }
+
   /** Whether the newest sample of a series is 0. May be stale off the apply thread. */
   public boolean isZero(long ref) {
     MemSeries series = contents.table.series(ref);

@@ -39,7 +39,12 @@ record Ownership(
     /** An owner was late, and no two samples of one owner have been measured since. */
     TOO_SHORT,
     /** The estimate is only assumed, or the last distance was under half of it. */
-    TOO_LONG
+    TOO_LONG,
+    /**
+     * The estimate grew because owners were late in a row. Outages look the same, so two
+     * consecutive samples of any replica that are closer together replace it.
+     */
+    GUESSED
   }
 
   /**
@@ -151,13 +156,30 @@ record Ownership(
    * samples that would correct it. So the estimate grows from the second such takeover on.
    *
    * @param silentMs from the newest sample to the one that takes over
+   * @param isAfterMarker whether the newest sample is a stale marker
    */
-  Ownership afterLate(long silentMs) {
-    int interval =
-        doubt == Doubt.TOO_SHORT
-            ? rounded(Math.min(silentMs, (long) LATE_GROWTH_MAX * intervalMs))
-            : intervalMs;
-    return new Ownership(owner, interval, isMeasured, Doubt.TOO_SHORT, startMs, holes);
+  Ownership afterLate(long silentMs, boolean isAfterMarker) {
+    if (doubt != Doubt.TOO_SHORT && doubt != Doubt.GUESSED) {
+      return new Ownership(owner, intervalMs, isMeasured, Doubt.TOO_SHORT, startMs, holes);
+    }
+    if (isAfterMarker) {
+      return this;
+    }
+    int interval = rounded(Math.min(silentMs, (long) LATE_GROWTH_MAX * intervalMs));
+    return new Ownership(owner, interval, isMeasured, Doubt.GUESSED, startMs, holes);
+  }
+
+  /** The estimate if it is {@link Doubt#GUESSED}, else 0. */
+  int guessedIntervalMs() {
+    return doubt == Doubt.GUESSED ? intervalMs : 0;
+  }
+
+  /**
+   * Lowers a guessed estimate to the distance between two consecutive samples of a replica. It
+   * stays a guess, since that replica may have missed scrapes too.
+   */
+  Ownership corrected(long distanceMs) {
+    return new Ownership(owner, rounded(distanceMs), isMeasured, doubt, startMs, holes);
   }
 
   /**
@@ -175,11 +197,13 @@ record Ownership(
       return advanced(beforeMs, timestampMs, isRegular, intervalMs, left);
     }
     long distanceMs = timestampMs - beforeMs;
-    if (distanceMs < intervalMs / 2 && doubt != Doubt.TOO_LONG) {
+    if (distanceMs < intervalMs / 2 && doubt != Doubt.TOO_LONG && doubt != Doubt.GUESSED) {
       return advanced(beforeMs, timestampMs, true, intervalMs / 2, Doubt.TOO_LONG);
     }
     int interval = rounded(Math.min(distanceMs, 2L * intervalMs));
-    return advanced(beforeMs, timestampMs, true, interval, Doubt.NONE);
+    // An even longer distance may be one more outage, so it does not confirm a guess.
+    Doubt left = doubt == Doubt.GUESSED && interval > intervalMs ? doubt : Doubt.NONE;
+    return advanced(beforeMs, timestampMs, true, interval, left);
   }
 
   /**
@@ -194,7 +218,11 @@ record Ownership(
 
   private Ownership advanced(
       long beforeMs, long timestampMs, boolean isRegular, int interval, Doubt left) {
-    boolean isHole = distanceMs(beforeMs, timestampMs) >= 2L * Math.max(interval, intervalMs);
+    long distanceMs = distanceMs(beforeMs, timestampMs);
+    // The silence that an estimate was guessed from may turn out to be an outage.
+    boolean isHole =
+        distanceMs >= 2L * Math.max(interval, intervalMs)
+            || (doubt == Doubt.GUESSED && !isMeasured && distanceMs > 0);
     if (interval == intervalMs && isRegular == isMeasured && left == doubt && !isHole) {
       return this;
     }

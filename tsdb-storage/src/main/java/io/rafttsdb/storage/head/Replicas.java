@@ -39,7 +39,8 @@ final class Replicas {
   static final Replica FREE = new Replica("", "");
 
   /** In the order of their numbers in an image. */
-  private static final List<Doubt> DOUBTS = List.of(Doubt.NONE, Doubt.TOO_SHORT, Doubt.TOO_LONG);
+  private static final List<Doubt> DOUBTS =
+      List.of(Doubt.NONE, Doubt.TOO_SHORT, Doubt.TOO_LONG, Doubt.GUESSED);
 
   private Map<Replica, Integer> ids = new HashMap<>();
   private final ConcurrentMap<TakeoverKind, LongAdder> takeovers = new ConcurrentHashMap<>();

@@ -206,6 +206,23 @@ final class DeduplicatorTest {
   }
 
   @Test
+  void anImageKeepsThatAnEstimateIsOnlyGuessed() throws IOException {
+    begin(ClusterVersions.HA_ANY_INTERVAL);
+    write("a", "m", T0, 1);
+    write("b", "m", T0 + 200_000, 1);
+    write("a", "m", T0 + 400_000, 1);
+    addRestoredCopy();
+    SampleBatch backlog =
+        new SampleBatch.Builder()
+            .series(Labels.of("__name__", "m"))
+            .sender(new Sender(new Replica("c", "b"), false))
+            .sample(T0 + 200_000 + SCRAPE, 0)
+            .sample(T0 + 200_000 + 2 * SCRAPE, 0)
+            .build();
+    assertThat(apply(head -> (Judged) head.append(backlog)).stored()).isEqualTo(2);
+  }
+
+  @Test
   void aReplicaForWhichNoIdIsLeftLosesNoSample() {
     begin(ClusterVersions.HA_ANY_INTERVAL);
     write("a", "m", T0, 1);
