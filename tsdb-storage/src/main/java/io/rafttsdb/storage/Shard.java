@@ -1,6 +1,7 @@
 package io.rafttsdb.storage;
 
 import io.rafttsdb.storage.SnapshotTaker.Position;
+import io.rafttsdb.storage.block.merge.JoinedSeries;
 import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.head.Head;
 import io.rafttsdb.storage.manifest.BlockFacts;
@@ -34,6 +35,7 @@ import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleChanges;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;
+import io.rafttsdb.storage.model.SeriesView;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Transaction;
 import io.rafttsdb.storage.model.Transaction.KeyValue;
@@ -153,6 +155,11 @@ public final class Shard implements Closeable {
   /** A directory for what {@link ShardSnapshot#writeBackup} writes of a node's shards. */
   public static BackupDirectory backups(Path root) {
     return new BackupDirectory(root, new LocalDisk());
+  }
+
+  /** Reads selected series as one, under the given labels. On equal timestamps the first wins. */
+  public static SeriesView joined(Labels labels, List<SeriesView> series) {
+    return new JoinedSeries(labels, series);
   }
 
   // ---- apply

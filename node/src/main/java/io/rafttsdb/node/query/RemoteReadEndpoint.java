@@ -47,7 +47,7 @@ record RemoteReadEndpoint(Reads reads) {
         read -> {
           Permits.Permit permit = read.permit();
           try {
-            return permit.call(() -> answer(asked, read, permit));
+            return permit.call(() -> answer(request, asked, read, permit));
           } catch (ApiError | InterruptedException | RuntimeException | Error e) {
             permit.close();
             throw e;
@@ -55,11 +55,13 @@ record RemoteReadEndpoint(Reads reads) {
         });
   }
 
-  private static HttpReply answer(RemoteReadRequest asked, Reads.Read read, Permits.Permit permit)
+  private static HttpReply answer(
+      HttpRequest request, RemoteReadRequest asked, Reads.Read read, Permits.Permit permit)
       throws ApiError {
     ShardedStorage.Querier captured = read.querier();
     List<List<SeriesView>> series =
-        captured.select(asked.selections(read.storage().replicaLabel()));
+        ReplicaReads.of(request, read.storage().replicaLabel())
+            .select(captured, asked.selections());
     HttpReply reply =
         switch (asked.responseType()) {
           case SAMPLES -> {
@@ -165,9 +167,6 @@ record RemoteReadEndpoint(Reads reads) {
     private static final int MATCHER_NAME = 0x12;
     private static final int MATCHER_VALUE = 0x1a;
 
-    /** A longer value is no server's name, and is not worth a regular expression. */
-    private static final int REPLICA_CHARS_MAX = 4096;
-
     /** The function hint with which Prometheus asks for label sets only. */
     private static final String SERIES = "series";
 
@@ -176,33 +175,8 @@ record RemoteReadEndpoint(Reads reads) {
         List.of(
             Matcher.Type.EQUAL, Matcher.Type.NOT_EQUAL, Matcher.Type.REGEX, Matcher.Type.NOT_REGEX);
 
-    /**
-     * Prometheus adds an equality matcher for each of its external labels, but the replica label is
-     * not stored. So its matcher is widened to the series without it. Dropping the matcher would
-     * also select what the other server wrote before deduplication was turned on.
-     */
-    List<Selection> selections(String replicaLabel) {
-      return queries.stream().map(query -> widened(replicaLabel, query.selection())).toList();
-    }
-
-    private static Selection widened(String replicaLabel, Selection all) {
-      List<Matcher> matchers =
-          all.matchers().stream()
-              .map(each -> isOfReplica(each, replicaLabel) ? orAbsent(each) : each)
-              .toList();
-      return new Selection(matchers, all.minMs(), all.maxMs());
-    }
-
-    private static boolean isOfReplica(Matcher matcher, String replicaLabel) {
-      return matcher.type() == Matcher.Type.EQUAL
-          && !replicaLabel.isEmpty()
-          && matcher.name().equals(replicaLabel)
-          && matcher.value().length() <= REPLICA_CHARS_MAX;
-    }
-
-    private static Matcher orAbsent(Matcher equal) {
-      String quoted = equal.value().replaceAll("[\\\\.+*?()|\\[\\]{}^$]", "\\\\$0");
-      return new Matcher(Matcher.Type.REGEX, equal.name(), quoted + "|");
+    List<Selection> selections() {
+      return queries.stream().map(Query::selection).toList();
     }
 
     /**

@@ -33,6 +33,7 @@ class RemoteReadTest {
 
   private static final int SAMPLES = 0;
   private static final int CHUNKS = 1;
+  private static final String PROMETHEUS = "Prometheus/3.5.0";
   private static final String CHUNKED_TYPE =
       "application/x-streamed-protobuf; proto=prometheus.ChunkedReadResponse";
 
@@ -90,6 +91,11 @@ class RemoteReadTest {
   }
 
   private HttpResponse<byte[]> read(byte[] types, byte[]... queries) throws Exception {
+    return read(PROMETHEUS, types, queries);
+  }
+
+  private HttpResponse<byte[]> read(String agent, byte[] types, byte[]... queries)
+      throws Exception {
     byte[] request =
         message(out -> {
           for (byte[] query : queries) {
@@ -102,6 +108,7 @@ class RemoteReadTest {
         server
             .request("read")
             .header("Accept-Encoding", "gzip")
+            .header("User-Agent", agent)
             .POST(BodyPublishers.ofByteArray(body)));
   }
 
@@ -226,15 +233,11 @@ class RemoteReadTest {
   }
 
   /** Prometheus adds a matcher for each of its external labels. */
-  @ParameterizedTest
-  @ValueSource(strings = {"a", "prometheus-0.(é)|[x]{2}^$\\E.*+?"})
-  void aServerOfAnHaPairGetsTheDeduplicatedSeriesAndItsOwnEarlierOnes(String replica)
+  private Map<String, Map<Long, Double>> readOfReplica(String agent, String metric, String replica)
       throws Exception {
-    server.store(Labels.of("__name__", "other", "__replica__", replica), 1);
-    server.store(Labels.of("__name__", "other", "__replica__", "b"), 1);
     byte[] query =
         message(out -> {
-          out.writeRawBytes(query("other", 0, ReadServer.NOW_MS, ""));
+          out.writeRawBytes(query(metric, 0, ReadServer.NOW_MS, ""));
           out.writeByteArray(
               3,
               message(matcher -> {
@@ -242,12 +245,37 @@ class RemoteReadTest {
                 matcher.writeString(3, replica);
               }));
         });
-    String earlier = "0__name__=other,__replica__=" + replica;
-    assertThat(decode(read(types(CHUNKS), query).body())).containsOnlyKeys(earlier);
+    return decode(read(agent, types(CHUNKS), query).body());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"a", "prometheus-0.(é)|[x]{2}^$\\E.*+?"})
+  void aServerOfAnHaPairGetsTheDeduplicatedSeriesJoinedWithItsOwnEarlierOnes(String replica)
+      throws Exception {
+    server.store(Labels.of("__name__", "m", "n", "c", "__replica__", replica), 3);
+    server.store(Labels.of("__name__", "m", "n", "d", "__replica__", "b"), 4);
+    server.store(Labels.of("__name__", "m", "n", "a", "__replica__", replica), 5, 6, 7, 8);
+    String earlier = "0__name__=m,__replica__=" + replica;
+    assertThat(readOfReplica(PROMETHEUS, "m", replica))
+        .containsOnlyKeys(earlier + ",n=a", earlier + ",n=c");
 
     server.configure(IngestSettings.DEFAULT);
-    assertThat(decode(read(types(CHUNKS), query).body()))
-        .containsOnlyKeys("0__name__=other", earlier);
+    Map<String, Map<Long, Double>> series = readOfReplica(PROMETHEUS, "m", replica);
+    assertThat(series.keySet())
+        .containsExactly("0__name__=m,n=a", "0__name__=m,n=b", "0__name__=m,n=c");
+    List<Map<Long, Double>> samples = List.copyOf(series.values());
+    assertThat(samples.getFirst().values()).containsExactly(5.0, 1.0, 2.0, Double.NaN);
+    assertThat(samples.getLast().values()).containsExactly(3.0);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"raft-tsdb-client", "curl/8.5.0"})
+  void otherClientsGetOnlyWhatMatchesTheReplicaLabel(String agent) throws Exception {
+    server.store(Labels.of("__name__", "other", "__replica__", "a"), 1);
+    server.configure(IngestSettings.DEFAULT);
+    assertThat(readOfReplica(agent, "other", "nobody")).isEmpty();
+    assertThat(readOfReplica(agent, "other", "a"))
+        .containsOnlyKeys("0__name__=other,__replica__=a");
   }
 
   @Test

@@ -1,0 +1,34 @@
+package io.rafttsdb.storage.block.merge;
+
+import io.rafttsdb.storage.chunk.Chunk;
+import io.rafttsdb.storage.chunk.ChunkEncoder;
+import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.SampleCursor;
+import io.rafttsdb.storage.model.SeriesView;
+import java.util.List;
+
+/** Selected series read as one, under the given labels. On equal timestamps the first wins. */
+public record JoinedSeries(Labels labels, List<SeriesView> series) implements SeriesView {
+
+  @Override
+  public SampleCursor samples() {
+    return MergeCursor.of(
+        series.stream()
+            .map(each -> new MergeCursor.Source(each.samples(), Long.MIN_VALUE))
+            .toList());
+  }
+
+  @Override
+  public ChunkStream chunks() {
+    if (series.size() == 1) {
+      return series.getFirst().chunks();
+    }
+    ChunkEncoder encoder = new ChunkEncoder(samples());
+    return () -> {
+      Chunk chunk = encoder.next();
+      return chunk == null
+          ? null
+          : new EncodedChunk(chunk.encoding().code(), chunk.minMs(), chunk.maxMs(), chunk.data());
+    };
+  }
+}
