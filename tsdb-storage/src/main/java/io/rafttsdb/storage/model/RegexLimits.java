@@ -142,6 +142,9 @@ public final class RegexLimits {
           group.hasAlternatives = true;
           group.add(0, 1);
           at++;
+          if (expression.startsWith(RegexSyntax.EMPTY_GROUP, at)) {
+            at += RegexSyntax.EMPTY_GROUP.length(); // a rewritten delete must still fit
+          }
         }
         case '^', '$' -> {
           group.add(0, 1);

@@ -16,6 +16,8 @@ import java.util.regex.Pattern;
  *   <li>{@code |}, {@code ^}, {@code $}, {@code \b} and {@code \B}
  * </ul>
  *
+ * <p>Expressions in which RE2/J itself goes wrong are excluded: see {@link RegexCases}.
+ *
  * <p>Deletes in this subset go into the log unchanged, so add only syntax that release 0.1.0
  * evaluates correctly too.
  */
@@ -46,7 +48,7 @@ final class RegexSubset {
     while (at != UNLISTED && at < expression.length()) {
       at = scan.endOfElement(at);
     }
-    return at != UNLISTED && scan.depth == 0;
+    return at != UNLISTED && scan.depth == 0 && !RegexCases.of(expression).mixesAlternatives();
   }
 
   private int endOfElement(int at) {

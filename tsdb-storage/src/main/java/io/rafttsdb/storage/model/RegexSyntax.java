@@ -8,20 +8,33 @@ import java.util.regex.Matcher;
 /**
  * Compiles regular expressions as users write them for Prometheus. Go accepts three things that
  * RE2/J refuses, so they are spelled differently first: a repeated literal brace, a {@code \Q}
- * without its {@code \E}, and several groups of one name.
+ * without its {@code \E}, and several groups of one name. Alternatives that RE2/J would merge
+ * wrongly are kept apart.
  */
 public final class RegexSyntax {
 
   private static final java.util.regex.Pattern NAMED_GROUP =
       java.util.regex.Pattern.compile("\\(\\?P?<(\\w+)>");
 
+  /** At the start of an alternative, this keeps RE2/J from looking for a common prefix. */
+  static final String EMPTY_GROUP = "(?:)";
+
+  /** Flags or an empty quote: an operator after them applies to what precedes them. */
+  private static final java.util.regex.Pattern NO_OPERAND =
+      java.util.regex.Pattern.compile("\\(\\?[a-zA-Z-]*\\)|\\\\Q\\\\E");
+
+  private static final java.util.regex.Pattern REPETITION =
+      java.util.regex.Pattern.compile("[*+?]|\\{(0|[1-9][0-9]*)(,(0|[1-9][0-9]*)?)?}");
+
   private final String expression;
+  private final RegexCases cases;
   private final StringBuilder translated = new StringBuilder();
   private final Map<String, Integer> groupCounts = new HashMap<>();
   private int at;
 
   private RegexSyntax(String expression) {
     this.expression = expression;
+    this.cases = RegexCases.of(expression);
   }
 
   /** A pattern that may match anywhere in a text. Check {@link RegexLimits} first. */
@@ -51,6 +64,7 @@ public final class RegexSyntax {
         case '[' -> characterClass();
         case '(' -> group();
         case '{' -> brace();
+        case '|' -> alternative();
         default -> copyTo(at + 1);
       }
     }
@@ -98,6 +112,23 @@ public final class RegexSyntax {
       translated.append('\\');
     }
     copyTo(at + 1);
+  }
+
+  private void alternative() {
+    copyTo(at + 1);
+    if (cases.mixesAlternatives() && !expression.startsWith(EMPTY_GROUP, at) && !repeatsNothing()) {
+      translated.append(EMPTY_GROUP);
+    }
+  }
+
+  /** Whether a repetition operator is next. That is an error, which an empty group would hide. */
+  private boolean repeatsNothing() {
+    int next = at;
+    Matcher skipped = NO_OPERAND.matcher(expression);
+    while (skipped.region(next, expression.length()).lookingAt()) {
+      next = skipped.end();
+    }
+    return REPETITION.matcher(expression).region(next, expression.length()).lookingAt();
   }
 
   private void copyTo(int end) {

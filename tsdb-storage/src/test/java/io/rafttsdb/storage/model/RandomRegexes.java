@@ -25,6 +25,12 @@ public final class RandomRegexes {
 
   private static final List<String> CHARACTERS = words("a a a b b B L é 🦊 1 - . | { } ) \n");
 
+  /** Syntax that means the same to RE2/J and the JDK. */
+  private static final List<String> MIXED_CASE =
+      words(
+          "A A a B b 1 . [Aa] [Aa] [bB] [A] [AB] [^a] A{2} [Aa]{2} A+ b? (?i:a) (?i:ab) (?i:[a])"
+              + " (?:A|a) (?:b|B) (?:A|B) (A|a) (?:A1|[Aa]b) (?i:a|(?-i:A)b) \\x41 [\\x41\\x61]");
+
   private final SplittableRandom random;
 
   public RandomRegexes(long seed) {
@@ -80,6 +86,26 @@ public final class RandomRegexes {
       value.append(pick(CHARACTERS));
     }
     return value.toString();
+  }
+
+  public String mixedCaseExpression() {
+    StringJoiner alternatives = new StringJoiner("|");
+    for (int count = List.of(2, 2, 3, 4, 9).get(random.nextInt(5)); count > 0; count--) {
+      alternatives.add(some(MIXED_CASE));
+    }
+    return pick(List.of("%s", "%s", "(%s)", "A(?:%s)+", "(?i)%s")).formatted(alternatives);
+  }
+
+  public String mixedCaseValue() {
+    return some(words("A a a B b 1"));
+  }
+
+  private String some(List<String> choices) {
+    StringBuilder text = new StringBuilder();
+    for (int count = random.nextInt(4); count > 0; count--) {
+      text.append(pick(choices));
+    }
+    return text.toString();
   }
 
   private String pick(List<String> choices) {

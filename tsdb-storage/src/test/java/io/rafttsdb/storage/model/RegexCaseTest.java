@@ -1,0 +1,113 @@
+package io.rafttsdb.storage.model;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.re2j.Pattern;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Expressions that ignore case, in which RE2/J has faults. The JDK's engine is the oracle. */
+class RegexCaseTest {
+
+  private static Matcher matcher(String expression) {
+    return new Matcher(Matcher.Type.REGEX, "x", expression);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = ' ',
+      value = {
+        "E[0-9]+|[Ee]rror error true",
+        "[Ee]rror|E[0-9]+ e5 false",
+        "W|[Ww]arn warn true",
+        "E\\d|(?:E|e)r+ er true",
+        "E\\d|(?:[E]|\\145)r+ er true",
+        "E\\d|(?:\\QE\\E|\\x65)r+ er true",
+        "E\\d|[^\\x00-DF-df-\\x{10FFFF}]r er true",
+        "E{2}a|[eE]{2}b eeb true",
+        "xE\\d|x[Ee]r xer true",
+        "A.|(?i:a)b ab true",
+        "A.|(?i)ab* ab true",
+        "(?i)a.|(?-i)A[bc]d abd false",
+        "Ā.|[Ā-ā]bc ābc true",
+        "a.|b.|c.|d.|f.|g.|h.|(E[0-9]+|[Ee]rror) error true",
+      })
+  void alternativesKeepTheirCase(String expression, String value, boolean matches) {
+    check(expression, List.of(value), List.of(matches));
+  }
+
+  static LongStream seeds() {
+    return LongStream.range(0, 4);
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void matchesWhatTheJdkDoes(long seed) {
+    RandomRegexes random = new RandomRegexes(seed);
+    for (int i = 0; i < 500; i++) {
+      String expression = random.mixedCaseExpression();
+      List<String> values = IntStream.range(0, 40).mapToObj(_ -> random.mixedCaseValue()).toList();
+      var jdk = java.util.regex.Pattern.compile(expression).asMatchPredicate();
+      check(expression, values, values.stream().map(jdk::test).toList());
+    }
+  }
+
+  private static void check(String expression, List<String> values, List<Boolean> expected) {
+    Matcher ofQuery = matcher(expression);
+    String logged = ofQuery.toStored().value();
+    Matcher ofDelete = Matcher.stored(Matcher.Type.REGEX, "x", logged);
+    Pattern ofRelabeling = RegexSyntax.compileAnchored(expression);
+    String what = expression + " on " + values;
+    assertThat(values.stream().map(ofQuery::matches).toList()).as(what).isEqualTo(expected);
+    assertThat(values.stream().map(ofDelete::matches).toList()).as(what).isEqualTo(expected);
+    assertThat(values.stream().map(ofRelabeling::matches).toList()).as(what).isEqualTo(expected);
+    assertThat(matcher(logged).toStored().value()).isEqualTo(logged);
+  }
+
+  @Test
+  void groupsKeepTheirNumbers() {
+    var match = RegexSyntax.compileAnchored("E(\\d+)|[Ee](rror)").matcher("error");
+    assertThat(match.matches()).isTrue();
+    assertThat(match.groupCount()).isEqualTo(2);
+    assertThat(match.group(2)).isEqualTo("rror");
+  }
+
+  @Test
+  void aDeleteOfAnOlderReleaseIsEvaluatedAsItWas() {
+    assertThat(Matcher.stored(Matcher.Type.REGEX, "x", "W|[Ww]arn").matches("warn")).isFalse();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"*", "{2}", "(?i)+", "\\Q\\E?"})
+  void aRepetitionOfNothingStaysInvalid(String alternative) {
+    assertThatThrownBy(() -> matcher("E|[Ee]r|" + alternative))
+        .hasMessageContaining("missing argument to repetition operator");
+  }
+
+  /** Common prefixes make long lists fast. */
+  @ParameterizedTest
+  @ValueSource(strings = {"(?i)web1|web2", "(?:web1|web2)[a-z]|db[^a]", "[Ww]eb.*"})
+  void otherExpressionsAreLeftAlone(String expression) {
+    assertThat(RegexSyntax.translate(expression)).isEqualTo(expression);
+  }
+
+  /** The leader checks the text that another node has rewritten. */
+  @Test
+  void aLongDeleteIsStillWithinTheLimitsOnceRewritten() {
+    String list =
+        IntStream.range(0, 2000)
+            .mapToObj(i -> "|E" + i)
+            .collect(Collectors.joining("", "[Ee]", ""));
+    Matcher stored = matcher(list).toStored();
+    RegexLimits.check(stored.value());
+    assertThat(stored.matches("E1999")).isTrue();
+  }
+}
