@@ -27,6 +27,16 @@ final class RegexCases {
   private static final String CONTROL_ESCAPES = "afnrtv";
   private static final String CONTROLS = "\007\f\n\r\t\013";
 
+  /** RE2/J follows the cases of a letter until it returns to it. For these it never does. */
+  private static final int ENDLESS_FIRST = 0x1C80;
+
+  private static final int ENDLESS_LAST = 0x1C88;
+
+  /** RE2/J does not fold a range that includes all of these. */
+  private static final int FOLDED_FIRST = 'A';
+
+  private static final int FOLDED_LAST = 0x1044F;
+
   private final String expression;
   private final Deque<Scope> outer = new ArrayDeque<>();
   private Scope scope = new Scope(false);
@@ -34,6 +44,7 @@ final class RegexCases {
   private boolean hasAlternatives;
   private boolean hasFoldedLetter;
   private boolean hasExactLetter;
+  private boolean foldsForever;
 
   /** A group or a class, as read so far. */
   private static final class Scope {
@@ -76,6 +87,11 @@ final class RegexCases {
    */
   boolean mixesAlternatives() {
     return hasAlternatives && hasFoldedLetter && hasExactLetter;
+  }
+
+  /** Whether RE2/J would never finish compiling the expression. */
+  boolean foldsForever() {
+    return foldsForever;
   }
 
   private void element() {
@@ -153,6 +169,8 @@ final class RegexCases {
   }
 
   private void range(int low, int high) {
+    boolean isFolded = scope.ignoresCase && (low > FOLDED_FIRST || high < FOLDED_LAST);
+    foldsForever |= isFolded && low <= ENDLESS_LAST && high >= ENDLESS_FIRST;
     scope.add(low);
     scope.add(Math.min(low + 1, high));
     scope.add(high);

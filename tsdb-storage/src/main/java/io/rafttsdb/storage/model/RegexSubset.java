@@ -48,7 +48,11 @@ final class RegexSubset {
     while (at != UNLISTED && at < expression.length()) {
       at = scan.endOfElement(at);
     }
-    return at != UNLISTED && scan.depth == 0 && !RegexCases.of(expression).mixesAlternatives();
+    if (at == UNLISTED || scan.depth != 0) {
+      return false;
+    }
+    RegexCases cases = RegexCases.of(expression);
+    return !cases.mixesAlternatives() && !cases.foldsForever();
   }
 
   private int endOfElement(int at) {

@@ -1,6 +1,7 @@
 package io.rafttsdb.storage.model;
 
 import com.google.re2j.Pattern;
+import com.google.re2j.PatternSyntaxException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.regex.Matcher;
@@ -58,6 +59,11 @@ public final class RegexSyntax {
   }
 
   private String translate() {
+    if (cases.foldsForever()) {
+      throw new PatternSyntaxException(
+          "cannot ignore the case of U+1C80 to U+1C88; put the character or class in (?-i:...)",
+          expression);
+    }
     while (at < expression.length()) {
       switch (expression.charAt(at)) {
         case '\\' -> escape();

@@ -4,11 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.re2j.Pattern;
+import java.lang.reflect.Method;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -109,5 +112,63 @@ class RegexCaseTest {
     Matcher stored = matcher(list).toStored();
     RegexLimits.check(stored.value());
     assertThat(stored.matches("E1999")).isTrue();
+  }
+
+  @ParameterizedTest
+  @Timeout(value = 30, threadMode = ThreadMode.SEPARATE_THREAD)
+  @ValueSource(
+      strings = {
+        "(?i)[\\x{80}-\\x{FFFF}]+",
+        "(?i)\u1c80",
+        "(?i:\u1c88)",
+        "(?si)a(\\\u1c81)",
+        "(?i)\\Q\u1c82\\E",
+        "(?i)[^\\x{0001c83}]",
+        "(?i)[]-\\x{10FFFF}]",
+        "(?i)(?-i:a)\u1c84",
+        "a.|b.|c.|d.|e.|f.|g.|(?i:[\u0400-\u2000])",
+      })
+  void whatWouldNeverFinishCompilingIsRefused(String expression) {
+    String problem = "cannot ignore the case of U+1C80 to U+1C88";
+    assertThatThrownBy(() -> matcher(expression))
+        .isInstanceOf(IllegalArgumentException.class)
+        .hasMessageContaining(problem);
+    assertThatThrownBy(() -> RegexSyntax.compile(expression)).hasMessageContaining(problem);
+    assertThatThrownBy(() -> RegexSyntax.compileAnchored(expression)).hasMessageContaining(problem);
+  }
+
+  @ParameterizedTest
+  @Timeout(value = 30, threadMode = ThreadMode.SEPARATE_THREAD)
+  @ValueSource(
+      strings = {
+        "[\\x{80}-\\x{FFFF}]",
+        "(?i:a)?\u1c80",
+        "(?i)(?-i:[\\x{80}-\\x{FFFF}])",
+        "(?i)[\\t-\\x{10FFFF}]",
+        "(?i)[^\\x00-\\x7f]",
+        "(?i)\\p{Any}",
+        "(?i)\u0432|.",
+      })
+  void otherUsesOfTheseLettersAreAccepted(String expression) {
+    assertThat(matcher(expression).matches("\u1c80")).isTrue();
+  }
+
+  /** RE2/J mixes its own tables with the JDK's, so a new JDK may add such letters. */
+  @Test
+  void allLettersWhoseCasesFormNoCycleAreKnown() throws ReflectiveOperationException {
+    Method nextCase =
+        Class.forName("com.google.re2j.Unicode").getDeclaredMethod("simpleFold", int.class);
+    nextCase.setAccessible(true);
+    for (int letter = 0; letter <= Character.MAX_CODE_POINT; letter++) {
+      int next = (int) nextCase.invoke(null, letter);
+      for (int steps = 0; next != letter && steps < 10; steps++) {
+        next = (int) nextCase.invoke(null, next);
+      }
+      if (next != letter) {
+        assertThat(RegexCases.of("(?i)" + Character.toString(letter)).foldsForever())
+            .as("U+%X", letter)
+            .isTrue();
+      }
+    }
   }
 }
