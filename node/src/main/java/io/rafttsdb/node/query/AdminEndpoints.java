@@ -67,9 +67,6 @@ public final class AdminEndpoints {
     if (matcherSets.isEmpty()) {
       throw ApiError.badData("no match[] parameter provided");
     }
-    for (List<Matcher> matchers : matcherSets) {
-      checkSizes(matchers);
-    }
     long startMs = parameters.timeMs("start", Long.MIN_VALUE);
     long endMs = parameters.timeMs("end", Long.MAX_VALUE);
     if (startMs > endMs) {
@@ -97,6 +94,7 @@ public final class AdminEndpoints {
     List<String> selectors = new ArrayList<>();
     boolean isChanged = false;
     for (List<Matcher> matchers : matcherSets) {
+      checkSizes(matchers); // before the stored form is compiled
       List<Matcher> all = new ArrayList<>(matchers.stream().map(Matcher::toStored).toList());
       if (label != null) {
         all.add(ShardedStorage.matcher(label));

@@ -33,7 +33,7 @@ public final class Matcher {
 
   /** How the text of a regular expression is evaluated. */
   private enum Rules {
-    /** As in Prometheus. Shortcuts are taken only within {@link RegexSubset}. */
+    /** As in Prometheus. Expressions outside {@link RegexSubset} are translated first. */
     QUERY,
     /**
      * As in release 0.1.0, which takes shortcuts for any syntax and so gets some expressions wrong.
@@ -64,7 +64,10 @@ public final class Matcher {
     boolean isCompiled = isRegex && literals == null;
     this.takesShortcuts = !isCompiled || rules == Rules.STORED || RegexSubset.contains(value);
     try {
-      this.alternatives = isCompiled && takesShortcuts ? RegexAlternatives.of(value) : null;
+      this.alternatives =
+          !isCompiled
+              ? null
+              : takesShortcuts ? RegexAlternatives.of(value) : RegexAlternatives.ofAnySyntax(value);
       this.pattern =
           isCompiled && alternatives == null
               ? RegexAlternatives.compile(takesShortcuts ? value : RegexSyntax.translate(value))

@@ -9,6 +9,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -17,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  * compiled separately and tried only on values that contain its rarest literal substring. The cost
  * of a match thus depends on the value's length, not on the number of alternatives.
  *
- * <p>Correct only within {@link RegexSubset}. {@link Matcher#stored Stored deletes} depend on the
- * answers for other expressions too, so even the wrong ones must not change.
+ * <p>{@link #of} is correct only within {@link RegexSubset}. {@link Matcher#stored Stored deletes}
+ * depend on its answers for other expressions too, so even the wrong ones must not change.
  */
 final class RegexAlternatives {
 
@@ -32,11 +33,11 @@ final class RegexAlternatives {
   private final int[] lengths; // of the keys of byText
   private final List<Predicate<String>> others = new ArrayList<>(); // no literal substring
 
-  private RegexAlternatives(List<String> alternatives) {
+  private RegexAlternatives(List<String> alternatives, Function<String, List<String>> textsOf) {
     List<List<String>> texts = new ArrayList<>();
     Map<String, Integer> counts = new HashMap<>();
     for (String alternative : alternatives) {
-      List<String> ofOne = texts(alternative);
+      List<String> ofOne = textsOf.apply(alternative);
       texts.add(ofOne);
       ofOne.forEach(text -> counts.merge(text, 1, Integer::sum));
     }
@@ -61,7 +62,41 @@ final class RegexAlternatives {
   /** Splits and compiles an expression; null if it has too few alternatives. */
   static @Nullable RegexAlternatives of(String expression) {
     List<String> alternatives = split(expression);
-    return alternatives.size() == 1 ? null : new RegexAlternatives(alternatives);
+    return alternatives.size() == 1
+        ? null
+        : new RegexAlternatives(alternatives, RegexAlternatives::texts);
+  }
+
+  /** Like {@link #of}, but correct for any syntax. */
+  static @Nullable RegexAlternatives ofAnySyntax(String expression) {
+    List<String> alternatives = split(expression);
+    return alternatives.size() == 1
+        ? null
+        : new RegexAlternatives(
+            alternatives.stream().map(RegexSyntax::translate).toList(),
+            RegexAlternatives::textsOfAnySyntax);
+  }
+
+  /**
+   * Avoids what {@link #texts} misreads: an empty quote, which hides an operator from its operand,
+   * and the one-letter name in {@code \pL}.
+   */
+  private static List<String> textsOfAnySyntax(String alternative) {
+    if (alternative.contains("\\Q\\E")) {
+      return List.of();
+    }
+    StringBuilder readable = new StringBuilder();
+    for (int at = 0; at < alternative.length(); ) {
+      int next = new RegexScan(alternative, at).next();
+      if (next < 0) {
+        return List.of(); // invalid, as compiling it will show
+      }
+      String element = alternative.substring(at, next);
+      boolean isNameNext = element.equalsIgnoreCase("\\p");
+      readable.append(isNameNext ? "." : element);
+      at = isNameNext ? next + 1 : next;
+    }
+    return texts(readable.toString());
   }
 
   static Pattern compile(String expression) {

@@ -102,10 +102,7 @@ public final class RegexLimits {
    * false if they are compiled separately.
    */
   public static boolean checkAlternatives(String expression) {
-    List<String> alternatives =
-        RegexSubset.contains(expression)
-            ? RegexAlternatives.split(expression)
-            : List.of(expression);
+    List<String> alternatives = RegexAlternatives.split(expression);
     long length = 0;
     for (String alternative : alternatives) {
       if (alternatives.size() > 1 && RegexAlternatives.hasOnlyDots(alternative)) {

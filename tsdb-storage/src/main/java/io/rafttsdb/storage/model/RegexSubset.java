@@ -4,8 +4,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The syntax for which {@link LiteralRegex#prefix} and {@link RegexAlternatives} are known to give
- * the same answers as RE2/J. An expression with anything else in it is compiled as a whole.
+ * The syntax for which {@link LiteralRegex#prefix} and {@link RegexAlternatives#of} are known to
+ * give the same answers as RE2/J. An expression with anything else in it is translated first.
  *
  * <ul>
  *   <li>characters other than {@code \.+*?()|[]{}^$}, escaped punctuation, {@code \n \r \t}

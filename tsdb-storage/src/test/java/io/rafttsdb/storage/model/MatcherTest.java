@@ -113,4 +113,23 @@ class MatcherTest {
     assertThatThrownBy(() -> RegexLimits.checkAlternatives(longer.repeat(10)))
         .hasMessageStartingWith("error parsing regexp: expression too large: `");
   }
+
+  /** As Grafana makes them of a variable with many values. */
+  @ParameterizedTest
+  @CsvSource({
+    "host\\ %d, host 3099",
+    "/v%d/{id}, /v3099/{id}",
+    "n%d-[[:digit:]], n3099-7",
+    "n%d\\pL, n3099x",
+    "n%dx+\\Q\\E*, n3099",
+    "[Nn]%d, n3099",
+  })
+  void longListsMayUseAnySyntax(String alternative, String value) {
+    String list =
+        IntStream.range(0, 3100).mapToObj(alternative::formatted).collect(Collectors.joining("|"));
+    assertThat(RegexLimits.checkAlternatives(list)).isFalse();
+    Matcher matcher = new Matcher(Matcher.Type.REGEX, "x", list);
+    assertThat(matcher.matches(value)).isTrue();
+    assertThat(matcher.matches(value.replace("3099", "3100"))).isFalse();
+  }
 }
