@@ -47,6 +47,14 @@ public final class RuleFile {
   }
 
   /**
+   * Reads a file that a cluster has accepted, perhaps under another release. Expressions and
+   * templates are not checked: an invalid one fails when its rule is evaluated.
+   */
+  static List<RuleGroup> parseStored(String yaml) {
+    return RuleReader.stored(yaml);
+  }
+
+  /**
    * Reads one group, as posted to the API.
    *
    * @throws RuleError with every fault found

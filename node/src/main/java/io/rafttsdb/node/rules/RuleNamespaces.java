@@ -67,7 +67,8 @@ public final class RuleNamespaces {
           throw new IllegalArgumentException("expected the name of a namespace before its groups");
         }
         namespaces.put(
-            namespace.getValue(), RuleFile.parse(file(reader, namespace, each.getValueNode())));
+            namespace.getValue(),
+            RuleFile.parseStored(file(reader, namespace, each.getValueNode())));
       }
     } catch (YAMLException e) {
       throw new IllegalArgumentException("expected groups by namespace, in YAML: " + e, e);

@@ -65,6 +65,7 @@ final class RuleReader {
 
   private final String[] lines;
   private final Set<Feature> features;
+  private final boolean checksSyntax; // of expressions and templates
   private final List<Fault> faults = new ArrayList<>();
   private final List<Fault> warnings = new ArrayList<>();
   private final Map<List<Object>, Integer> ruleLines = new HashMap<>();
@@ -74,19 +75,26 @@ final class RuleReader {
   private int characters;
   private int rules;
 
-  private RuleReader(String yaml, Set<Feature> features) {
+  private RuleReader(String yaml, Set<Feature> features, boolean checksSyntax) {
     this.lines = yaml.split("\r\n|[\n\r]", -1);
     this.features = features;
+    this.checksSyntax = checksSyntax;
   }
 
   static Checked file(String yaml, Set<Feature> features) {
-    RuleReader reader = new RuleReader(yaml, features);
-    Node root = compose(yaml);
-    return reader.end(root == null ? List.of() : reader.groups(root));
+    return new RuleReader(yaml, features, true).file(compose(yaml));
+  }
+
+  static List<RuleGroup> stored(String yaml) {
+    return new RuleReader(yaml, Feature.none(), false).file(compose(yaml)).groups();
+  }
+
+  private Checked file(@Nullable Node root) {
+    return end(root == null ? List.of() : groups(root));
   }
 
   static RuleGroup group(String yaml) {
-    RuleReader reader = new RuleReader(yaml, Feature.none());
+    RuleReader reader = new RuleReader(yaml, Feature.none(), true);
     Node root = compose(yaml);
     if (root == null) {
       throw unreadable(null, "a group with a name and rules", "nothing");
@@ -423,7 +431,7 @@ final class RuleReader {
     String expr = text(node, "an expression");
     if (expr.isEmpty()) {
       fault(node == null ? rule : node, "an expression as expr", "none");
-    } else if (node instanceof ScalarNode scalar) {
+    } else if (checksSyntax && node instanceof ScalarNode scalar) {
       try {
         Parser.parse(expr, features);
       } catch (InvalidQuery e) {
@@ -445,7 +453,7 @@ final class RuleReader {
       }
       String text = text(value, "one text as " + name);
       labels.put(name, text);
-      if (templates && value instanceof ScalarNode scalar) {
+      if (checksSyntax && templates && value instanceof ScalarNode scalar) {
         try {
           Template.parse(text);
         } catch (TemplateError e) {

@@ -112,6 +112,11 @@ final class RuleScheduler implements AutoCloseable {
     evaluator.retain(groups.stream().map(StoredGroup::key).toList());
     if (isLeading) {
       groups.forEach(group -> last.remove(group.key()));
+      for (StoredGroup group : groups) {
+        if (StoredNamespace.isUnreadable(group.group())) { // its groups were not deleted
+          last.keySet().removeIf(key -> key.namespace().equals(group.namespace()));
+        }
+      }
       last.forEach((key, slot) -> start(Job.END, key, () -> evaluator.end(key, slot)));
     }
   }

@@ -70,7 +70,7 @@ final class RuleStore {
   private record KnownSettings(List<KeyValue> values, RuleSettings read) {}
 
   private final ClusterStore store;
-  private final Parsed<List<RuleGroup>> parsed = new Parsed<>(each -> RuleFile.parse(each.value()));
+  private final Parsed<List<RuleGroup>> parsed = new Parsed<>(StoredNamespace::groups);
   private final Parsed<Slot> slots =
       new Parsed<>(
           each -> new Slot(json(each, "the state of rules", GroupStatus::of), each.revision()));
@@ -304,6 +304,10 @@ final class RuleStore {
       Map<String, RuleGroup> groups = new LinkedHashMap<>();
       present.map(parsed::of).orElse(List.of()).forEach(each -> groups.put(each.name(), each));
       edit.accept(groups);
+      if (groups.values().stream().anyMatch(StoredNamespace::isUnreadable)) {
+        throw new IllegalArgumentException(
+            "the stored rules of this namespace can't be read; replace or delete all of it");
+      }
       Condition unchanged =
           new Condition(key, present.map(KeyValue::revision).orElse(KeyValue.ABSENT));
       String text = groups.isEmpty() ? null : RuleFile.write(List.copyOf(groups.values()));
