@@ -5,7 +5,6 @@ import io.rafttsdb.raft.ConsistencyReport.ConsistencyVerdict;
 import io.rafttsdb.raft.ConsistencyReport.StateHash;
 import io.rafttsdb.raft.ReplicaFailure.NotLeader;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
-import io.rafttsdb.raft.SnapshotInstaller.StateReplacement;
 import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.ShardSnapshot;

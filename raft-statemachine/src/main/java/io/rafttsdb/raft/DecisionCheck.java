@@ -201,7 +201,8 @@ final class DecisionCheck {
     boolean leads = raft.division().getInfo().isLeader();
     boolean isNewLeader = leads && !led;
     led = leads;
-    if (poll != null && poll.state != state) {
+    if (poll != null
+        && (poll.state != state || !poll.votes.isAmong(membership.present().voters()))) {
       poll = null;
       isOpen = false;
     } else if (poll != null) {
@@ -285,6 +286,10 @@ final class DecisionCheck {
   /** Acts on the answers so far. Late ones can still name a member that differs. */
   private void count(Poll present) throws InterruptedException {
     DigestPoll votes = present.votes;
+    // Before the verdict, which then counts at least the answers that these do.
+    boolean isOver =
+        !votes.awaitsVoters() || System.nanoTime() - present.startNanos > PATIENCE.toNanos();
+    boolean hasDifferingVoters = votes.hasDifferingVoters();
     switch (votes.verdict()) {
       case Verdict.Agreed _ -> {
         if (isOpen) {
@@ -298,9 +303,7 @@ final class DecisionCheck {
         healing.outvoted(votes.own.index(), majority);
       }
       case Verdict.Undecided _ -> {
-        boolean isOver =
-            !votes.awaitsVoters() || System.nanoTime() - present.startNanos > PATIENCE.toNanos();
-        if (isOpen && isOver && votes.hasDifferingVoters()) {
+        if (isOpen && isOver && hasDifferingVoters) {
           split(present);
         } else if (isOver && votes.isTooOld()) {
           isOpen = false;

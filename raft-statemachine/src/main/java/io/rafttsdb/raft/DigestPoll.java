@@ -47,6 +47,10 @@ final class DigestPoll {
     return !isSelf(member) && !answers.containsKey(member);
   }
 
+  boolean isAmong(List<Member> presentVoters) {
+    return voters.equals(presentVoters);
+  }
+
   boolean awaitsVoters() {
     return voters.stream().anyMatch(this::awaits);
   }

@@ -27,6 +27,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -86,7 +87,9 @@ final class PreparedShard {
       long start = storage.publishedIndex();
       Optional<CommitMark> found = CommitMark.read(directory);
       this.mark = found.orElse(CommitMark.NONE);
-      this.log = LogCheck.run(logDirectory, found.orElse(null), start, ENTRY_BYTES_MAX);
+      long term = storage.snapshots().newest().map(SnapshotTaker.Position::term).orElse(0L);
+      TermIndex snapshot = TermIndex.valueOf(term, start);
+      this.log = LogCheck.run(logDirectory, found.orElse(null), snapshot, ENTRY_BYTES_MAX);
       log.repairs().forEach(repair -> LOG.warn("log repaired: {}", repair));
       if (found.isEmpty()) {
         mark.write(directory);

@@ -200,13 +200,6 @@ final class RaftGroupClient implements WriteBatcher.Log, Quorum {
     return division.getRaftLog().getStartIndex();
   }
 
-  /** Whether the log has exactly this entry, on disk. */
-  boolean hasForced(TermIndex entry) {
-    RaftLog log = division.getRaftLog();
-    return log.getFlushIndex() >= entry.getIndex()
-        && entry.equals(log.getTermIndex(entry.getIndex()));
-  }
-
   /** Whether this node is the only voter; listeners may follow it. */
   boolean isAlone() {
     RaftConfiguration present = division.getRaftConf();

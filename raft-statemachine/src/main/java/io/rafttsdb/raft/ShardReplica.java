@@ -34,6 +34,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
@@ -193,6 +194,19 @@ public final class ShardReplica implements AutoCloseable {
    * applied index. Retries until the timeout, so that a leader change only delays it.
    */
   public long awaitReadable(Duration timeout) throws Unavailable, InterruptedException {
+    return awaitApplied(timeout, () -> whyNotAnswering().isEmpty());
+  }
+
+  /**
+   * The same for the members, which come from the log alone. So they can be changed while this
+   * node's state is in doubt, as it is when faulty nodes have to be replaced.
+   */
+  public void awaitMembers(Duration timeout) throws Unavailable, InterruptedException {
+    long _ = awaitApplied(timeout, () -> true);
+  }
+
+  private long awaitApplied(Duration timeout, BooleanSupplier mayAnswer)
+      throws Unavailable, InterruptedException {
     long deadline = System.nanoTime() + timeout.toNanos();
     while (true) {
       if (isDiverged()) {
@@ -205,7 +219,7 @@ public final class ShardReplica implements AutoCloseable {
       Unavailable failure;
       try {
         barrier.join().get(Math.max(0, deadline - System.nanoTime()), TimeUnit.NANOSECONDS);
-        if (whyNotAnswering().isEmpty()) {
+        if (mayAnswer.getAsBoolean()) {
           return storage.publishedIndex();
         }
         failure = new Unavailable(UNCONFIRMED, Outcome.NOT_STORED);

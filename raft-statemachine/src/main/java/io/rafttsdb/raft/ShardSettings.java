@@ -64,7 +64,19 @@ final class ShardSettings {
       }
     } else if (isCaughtUp && !compared) {
       compared = true;
+      warnOfUpgrade(present);
       compare(present);
+    }
+  }
+
+  private void warnOfUpgrade(Settings present) {
+    if (storage.clusterVersion() < ClusterVersions.DIGESTS
+        && present.ingest().seriesOfMetricMax() > 0) {
+      LOG.warn(
+          "until all nodes run release 0.2.0, restarting one while {} is set can put samples into"
+              + " other series. Restart no further node before you have followed the steps under"
+              + " \"Upgrading\" in docs/operations.md",
+          IngestSettings.SERIES_OF_METRIC_MAX);
     }
   }
 

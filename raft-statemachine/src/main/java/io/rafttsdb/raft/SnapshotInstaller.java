@@ -2,11 +2,9 @@ package io.rafttsdb.raft;
 
 import io.rafttsdb.raft.RaftNode.FaultHandler;
 import io.rafttsdb.storage.Shard;
-import io.rafttsdb.storage.SnapshotTaker.Position;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -216,81 +214,6 @@ final class SnapshotInstaller {
     if (thread != null) {
       thread.interrupt();
       PeriodicTask.awaitEnd(thread);
-    }
-  }
-
-  /**
-   * Replaces the state of a replica that has diverged from the majority. Its log is correct, so a
-   * majority's snapshot plus the rest of the local log give the correct state at the next start.
-   *
-   * <ol>
-   *   <li>The newest snapshot of a node of the majority is pulled, checked and published here.
-   *   <li>Once the local log has that snapshot's last entry, the other local snapshots are deleted.
-   * </ol>
-   *
-   * <p>Until the log reaches that entry, the node purges nothing and retries. After a crash in
-   * between it starts from the newest snapshot; if that is its own, the next check detects the
-   * divergence again. Single-threaded.
-   */
-  static final class StateReplacement {
-    private static final Logger LOG = LoggerFactory.getLogger(StateReplacement.class);
-
-    private final Shard storage;
-    private final RaftGroupClient raft;
-    private final SnapshotSource source;
-    private Duration retry = BACK_OFF_MIN; // of a step that failed
-    private @Nullable Position pulled;
-    private long notBeforeNanos = System.nanoTime();
-
-    StateReplacement(PreparedShard prepared, RaftGroupClient raft) {
-      this.storage = prepared.storage;
-      this.raft = raft;
-      this.source = prepared.setup.source();
-    }
-
-    /**
-     * Does the next step; true once a restart will load the correct state. May be repeated. The
-     * snapshot must include the entry {@code index}.
-     */
-    boolean step(List<Member> majority, long index) throws InterruptedException {
-      if (System.nanoTime() - notBeforeNanos < 0) {
-        return false;
-      }
-      try {
-        Position snapshot = pulled;
-        if (snapshot == null) {
-          snapshot = pullFrom(majority, Math.max(raft.firstLogIndex(), index + 1));
-          pulled = snapshot;
-        }
-        if (raft.hasForced(TsdbStateMachine.entryOf(snapshot))) {
-          storage.snapshots().keepOnly(snapshot);
-          return true;
-        }
-      } catch (IOException e) {
-        LOG.warn(
-            "fetching the majority's state failed, retrying in {} s: {}",
-            retry.toSeconds(),
-            e.toString());
-        notBeforeNanos = System.nanoTime() + retry.toNanos();
-        retry = Collections.min(List.of(retry.multipliedBy(2), BACK_OFF_MAX));
-      }
-      return false;
-    }
-
-    private Position pullFrom(List<Member> majority, long firstIndex)
-        throws IOException, InterruptedException {
-      IOException failure = new IOException("no node of the majority is known");
-      for (Member member : majority) {
-        try {
-          Shard.Pulled state = storage.pull(source.of(member), source.of(majority), firstIndex);
-          state.close(); // the next start loads it again, and then the log
-          return state.position();
-        } catch (IOException e) {
-          e.addSuppressed(failure);
-          failure = e;
-        }
-      }
-      throw failure;
     }
   }
 }

@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -158,6 +159,57 @@ class DecisionCheckTest {
     await()
         .atMost(PATIENCE)
         .until(() -> cluster.running().stream().allMatch(each -> metric(each, "state_split") == 0));
+  }
+
+  @Test
+  void aFollowerThatIsBehindTheMajoritysSnapshotCatchesUpFirst() throws Exception {
+    cluster = new TestCluster(root, 3);
+    try (Relay first = cluster.putRelayBefore(0);
+        Relay second = cluster.putRelayBefore(1)) {
+      cluster.startAll().awaitReady();
+      int wrong = cluster.leaderIndex() == 0 ? 1 : 0;
+      cluster.stop(wrong); // so that it has a snapshot of its own
+      ShardReplica follower = cluster.start(wrong);
+      cluster.awaitReady();
+      cluster.withholdSnapshots = true;
+      shiftRefs(wrong);
+      cluster.write(batch("temperature", 0, 20));
+      await().atMost(PATIENCE).until(follower::isDiverged);
+      (wrong == 0 ? first : second).silenceOpenConnections();
+      cluster.write(batch("temperature", 1, 20));
+      long index = cluster.leader().status().appliedIndex();
+      for (ShardReplica other : List.of(cluster.replica(1 - wrong), cluster.replica(2))) {
+        await()
+            .atMost(PATIENCE)
+            .until(() -> {
+              other.storage().snapshots().request(index);
+              return other.status().snapshotIndex() >= index;
+            });
+      }
+      cluster.withholdSnapshots = false;
+      heal(wrong);
+      assertThat(cluster.directory(wrong).resolve("snapshots/diverged/head")).isRegularFile();
+    }
+  }
+
+  @Test
+  void aPollEndsWhenItsVotersChange() throws Exception {
+    start(2);
+    ShardReplica leader = cluster.leader();
+    int other = 1 - cluster.leaderIndex();
+    cluster.withholdDigests = true;
+    shiftRefs(other);
+    cluster.write(batch("temperature", 0, 20));
+    cluster.write(batch("temperature", 1, 20));
+    ShardReplica follower = cluster.replica(other);
+    await().atMost(PATIENCE).until(() -> !follower.whyNotAnswering().isEmpty());
+    follower.awaitMembers(PATIENCE);
+
+    // One against one becomes a listener against the only voter.
+    RaftGroupAdmin admin = leader.membership();
+    admin.change(admin.present(), List.of(leader.self()), List.of(follower.self()), () -> true);
+    cluster.withholdDigests = false;
+    await().atMost(PATIENCE).until(follower::isReplaced);
   }
 
   @Test

@@ -11,6 +11,7 @@ import io.rafttsdb.raft.log.LogCheck;
 import io.rafttsdb.storage.file.LocalDisk;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -62,6 +63,7 @@ class LogReplayTest {
 
   private static LogCheck.Checked check(TestCluster cluster) throws Exception {
     CommitMark mark = CommitMark.read(cluster.directory(0)).orElseThrow();
-    return LogCheck.run(cluster.log(0), mark, -1, RatisProperties.ENTRY_BYTES_MAX);
+    return LogCheck.run(
+        cluster.log(0), mark, TermIndex.valueOf(0, -1), RatisProperties.ENTRY_BYTES_MAX);
   }
 }

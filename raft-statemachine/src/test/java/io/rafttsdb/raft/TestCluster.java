@@ -181,7 +181,7 @@ final class TestCluster implements AutoCloseable {
     ShardReplica replica =
         RaftNode.start(
                 List.of(setup(i)),
-                new UlidSource(InstantSource.system(), new SecureRandom(), () -> true),
+                names(),
                 (reason, cause) -> failures.add(reason + ": " + cause),
                 System.nanoTime() - config.limits().leaseMax().toNanos(),
                 null)
@@ -189,6 +189,10 @@ final class TestCluster implements AutoCloseable {
             .getFirst();
     replicas[i] = replica;
     return replica;
+  }
+
+  static UlidSource names() {
+    return new UlidSource(InstantSource.system(), new SecureRandom(), () -> true);
   }
 
   void stop(int i) throws IOException {

@@ -416,7 +416,13 @@ public final class Shard implements Closeable {
    */
   public Pulled pull(RemoteShard from, List<RemoteShard> peers, long firstIndex)
       throws IOException, InterruptedException {
-    return new Pulled(directory().pull.pull(from, peers, firstIndex));
+    return pull(from, peers, firstIndex, Long.MAX_VALUE);
+  }
+
+  /** The same, but fails if the snapshot ends after the entry {@code lastIndex}. */
+  public Pulled pull(RemoteShard from, List<RemoteShard> peers, long firstIndex, long lastIndex)
+      throws IOException, InterruptedException {
+    return new Pulled(directory().pull.pull(from, peers, firstIndex, lastIndex));
   }
 
   /** Another node's state: to be {@linkplain #install installed} or else closed. */

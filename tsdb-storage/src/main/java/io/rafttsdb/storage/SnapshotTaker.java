@@ -100,7 +100,7 @@ public final class SnapshotTaker {
     return snapshots.newest().map(manifest -> new Position(manifest.term(), manifest.index()));
   }
 
-  /** Deletes all snapshots but one, even pinned ones, because they have turned out to be wrong. */
+  /** Discards all snapshots but one, even pinned ones. The newest of them is only set aside. */
   public void keepOnly(Position right) throws IOException {
     snapshots.deleteOthers(right.term, right.index);
   }
@@ -225,6 +225,7 @@ public final class SnapshotTaker {
     if (ended || isWriting()) {
       return;
     }
+    snapshots.deleteDiverged();
     Set<Ulid> needed = state.manifest().blocks();
     long imageBytesMax = 2 * state.published().stats().bytes() + SMALL_IMAGE_BYTES;
     Predicate<SnapshotManifest> isHeavy =

@@ -127,7 +127,7 @@ public final class ShardMembershipReconciler implements AutoCloseable {
 
   private void advance(ShardReplica home, ShardReplica shard) throws InterruptedException {
     try {
-      long _ = home.awaitReadable(BARRIER_LIMIT);
+      home.awaitMembers(BARRIER_LIMIT);
       Membership wanted = home.membership().present();
       Membership now = shard.membership().present();
       boolean isCommitted = wanted.settled() && wanted.index() <= home.status().commitIndex();

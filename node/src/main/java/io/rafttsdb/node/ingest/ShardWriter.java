@@ -531,5 +531,8 @@ public final class ShardWriter {
     if (!write.replica.isLeader()) {
       throw new TimeoutException("this node does not lead any more");
     }
+    if (!write.replica.takesWrites()) {
+      throw new TimeoutException("the leader is not ready yet");
+    }
   }
 }

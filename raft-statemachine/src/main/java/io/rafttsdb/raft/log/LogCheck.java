@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Set;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -31,6 +32,8 @@ import org.slf4j.LoggerFactory;
  *       or no valid mark.
  *   <li>But a damaged closed segment that the snapshot covers is deleted with all earlier ones, as
  *       are the segments before a gap that it covers.
+ *   <li>A log that does not lead up to the snapshot is deleted. The node then stopped between
+ *       receiving the snapshot and resetting its log, and Ratis could append nothing to it.
  * </ul>
  */
 public final class LogCheck {
@@ -41,6 +44,7 @@ public final class LogCheck {
 
   private final Path directory;
   private final CommitMark mark;
+  private final long snapshotTerm;
   private final long snapshotIndex;
   private final int entryBytesMax;
   private final List<Repair> repairs = new ArrayList<>();
@@ -49,10 +53,14 @@ public final class LogCheck {
   /** End of the last damaged segment that the snapshot fully covers; -1 if there is none. */
   private long coveredDamage = -1;
 
-  private LogCheck(Path directory, CommitMark mark, long snapshotIndex, int entryBytesMax) {
+  /** Whether the log has an entry of another term at the snapshot's index. */
+  private boolean contradictsSnapshot;
+
+  private LogCheck(Path directory, CommitMark mark, TermIndex snapshot, int entryBytesMax) {
     this.directory = directory;
     this.mark = mark;
-    this.snapshotIndex = snapshotIndex;
+    this.snapshotTerm = snapshot.getTerm();
+    this.snapshotIndex = snapshot.getIndex();
     this.entryBytesMax = entryBytesMax;
   }
 
@@ -60,15 +68,16 @@ public final class LogCheck {
    * Checks the log of a group and repairs what may be repaired.
    *
    * @param directory Ratis's {@code current} directory of the group
-   * @param snapshotIndex of the snapshot that the replica starts from; -1 without one
+   * @param snapshot the last entry of the snapshot that the replica starts from; index -1 without
+   *     one
    */
   public static Checked run(
-      Path directory, @Nullable CommitMark mark, long snapshotIndex, int entryBytesMax)
+      Path directory, @Nullable CommitMark mark, TermIndex snapshot, int entryBytesMax)
       throws IOException, DamagedLog {
     List<SegmentFile> segments = SegmentFile.list(directory);
     CommitMark known = mark == null ? CommitMark.NONE : mark;
-    LogCheck check = new LogCheck(directory, known, snapshotIndex, entryBytesMax);
-    if (mark == null && (!segments.isEmpty() || snapshotIndex >= 0)) {
+    LogCheck check = new LogCheck(directory, known, snapshot, entryBytesMax);
+    if (mark == null && (!segments.isEmpty() || snapshot.getIndex() >= 0)) {
       throw check.damaged(directory, 0, 0, "there is a log or a snapshot, but no commit mark");
     }
     check.checkVotes(!segments.isEmpty());
@@ -176,6 +185,11 @@ public final class LogCheck {
       }
       next = checkSegment(segment) + 1;
     }
+    if (next <= snapshotIndex || contradictsSnapshot) {
+      deleteAll(segments);
+      next = snapshotIndex + 1;
+      coveredDamage = -1;
+    }
     for (SegmentFile segment : segments) {
       if (segment.startIndex() <= coveredDamage) {
         delete(
@@ -189,11 +203,20 @@ public final class LogCheck {
     }
   }
 
+  /** Newest first, so that what an interruption leaves is still such a log. */
+  private void deleteAll(List<SegmentFile> segments) {
+    for (SegmentFile segment : segments.reversed()) {
+      repairs.removeIf(repair -> repair.file().equals(segment.path()));
+      delete(segment, "the snapshot at index " + snapshotIndex + " replaces this log");
+    }
+  }
+
   /** Index of the segment's last entry, once it is repaired. */
   private long checkSegment(SegmentFile segment) throws IOException, DamagedLog {
     try (SegmentReader reader = new SegmentReader(segment, entryBytesMax)) {
       for (LogEntryProto entry = reader.next(); entry != null; entry = reader.next()) {
         noteVoters(entry);
+        contradictsSnapshot |= entry.getIndex() == snapshotIndex && entry.getTerm() != snapshotTerm;
       }
       String flaw = reader.flaw();
       long bad = reader.lastIndex() + 1;

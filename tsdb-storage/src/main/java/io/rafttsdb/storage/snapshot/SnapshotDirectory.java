@@ -45,6 +45,10 @@ public final class SnapshotDirectory {
   private static final Pattern NAME = Pattern.compile("\\d{1,18}_\\d{1,18}");
   private static final String TEMPORARY_SUFFIX = ".tmp";
   private static final String DAMAGED_SUFFIX = ".damaged";
+
+  /** The majority may be the side with the bug, so an outvoted node keeps its last snapshot. */
+  private static final String DIVERGED_NAME = "diverged";
+
   private static final Pattern DAMAGED_NAME = Pattern.compile("\\d{1,18}_(\\d{1,18})\\.damaged");
 
   private final Path root;
@@ -239,9 +243,22 @@ public final class SnapshotDirectory {
     }
   }
 
-  /** Deletes all snapshots but one, even pinned ones, because they have turned out to be wrong. */
+  /** Deletes all snapshots but one, even pinned ones. The newest of the others is set aside. */
   public synchronized void deleteOthers(long term, long index) throws IOException {
-    deleteUnless(each -> each.term() == term && each.index() == index);
+    Predicate<SnapshotManifest> isKept = each -> each.term() == term && each.index() == index;
+    Optional<SnapshotManifest> own = valid.stream().filter(isKept.negate()).findFirst();
+    if (own.isPresent()) {
+      deleteDiverged();
+      rename(pathOf(own.get()), root.resolve(DIVERGED_NAME));
+      valid = valid.stream().filter(other -> !other.equals(own.get())).toList();
+      LOG.warn("this node's own last snapshot is kept in {}", root.resolve(DIVERGED_NAME));
+    }
+    deleteUnless(isKept);
+  }
+
+  /** Deletes what {@link #deleteOthers} has kept, if anything. */
+  public synchronized void deleteDiverged() throws IOException {
+    disk.delete(root.resolve(DIVERGED_NAME));
   }
 
   /** After a failure, the next call finishes the work. */

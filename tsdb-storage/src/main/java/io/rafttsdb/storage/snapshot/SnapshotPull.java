@@ -82,23 +82,29 @@ public final class SnapshotPull {
    * Pulls and publishes the leader's newest snapshot, which must not end before its log begins.
    * Peers are asked for blocks in their order.
    */
-  public LoadedSnapshot pull(RemoteShard leader, List<RemoteShard> peers, long firstIndex)
+  public LoadedSnapshot pull(
+      RemoteShard leader, List<RemoteShard> peers, long firstIndex, long lastIndex)
       throws IOException, InterruptedException {
     pullLock.lockInterruptibly();
     try {
-      return pullLocked(leader, peers, firstIndex);
+      return pullLocked(leader, peers, firstIndex, lastIndex);
     } finally {
       pullLock.unlock();
     }
   }
 
-  private LoadedSnapshot pullLocked(RemoteShard leader, List<RemoteShard> peers, long firstIndex)
+  private LoadedSnapshot pullLocked(
+      RemoteShard leader, List<RemoteShard> peers, long firstIndex, long lastIndex)
       throws IOException, InterruptedException {
     prefetchBlocks(leader, peers);
     SnapshotManifest manifest = snapshots.decodeOwn(leader.pinSnapshot());
     if (manifest.index() + 1 < firstIndex) {
       throw new IOException(
           "snapshot " + manifest.name() + " ends before the leader's log begins at " + firstIndex);
+    }
+    if (manifest.index() > lastIndex) {
+      throw new IOException(
+          "snapshot " + manifest.name() + " is ahead of this node, which is at entry " + lastIndex);
     }
     sweeper.keep(manifest.blocks().stream().map(SnapshotBlock::ulid).toList(), manifest.index());
     // Files before blocks: should the pin expire, only they are available nowhere else.

@@ -1,0 +1,76 @@
+package io.rafttsdb.raft;
+
+import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.SnapshotTaker.Position;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Replaces the state of a replica that has diverged from the majority. Its log is correct, so a
+ * majority's snapshot plus the rest of the local log give the correct state at the next start.
+ *
+ * <p>The snapshot must end within the local log. Ratis keeps running meanwhile, and would refuse
+ * the entries that a later snapshot covers, so that the log could never continue.
+ *
+ * <p>After a crash the node starts from its newest snapshot; if that is its own, the divergence is
+ * found again. Single-threaded.
+ */
+final class StateReplacement {
+  private static final Logger LOG = LoggerFactory.getLogger(StateReplacement.class);
+  private static final Duration BACK_OFF_MIN = Duration.ofSeconds(1);
+  private static final Duration BACK_OFF_MAX = Duration.ofSeconds(30);
+
+  private final Shard storage;
+  private final RaftGroupClient raft;
+  private final SnapshotSource source;
+  private Duration retry = BACK_OFF_MIN;
+  private long notBeforeNanos = System.nanoTime();
+
+  StateReplacement(PreparedShard prepared, RaftGroupClient raft) {
+    this.storage = prepared.storage;
+    this.raft = raft;
+    this.source = prepared.setup.source();
+  }
+
+  /**
+   * Tries to fetch a snapshot that includes the entry {@code index}, unless it is too soon after a
+   * failure. True once a restart will load the majority's state.
+   */
+  boolean step(List<Member> majority, long index) throws InterruptedException {
+    if (System.nanoTime() - notBeforeNanos < 0) {
+      return false;
+    }
+    try {
+      storage.snapshots().keepOnly(pullFrom(majority, Math.max(raft.firstLogIndex(), index + 1)));
+      return true;
+    } catch (IOException e) {
+      LOG.warn(
+          "fetching the majority's state failed, retrying in {} s: {}",
+          retry.toSeconds(),
+          e.toString());
+      notBeforeNanos = System.nanoTime() + retry.toNanos();
+      retry = Collections.min(List.of(retry.multipliedBy(2), BACK_OFF_MAX));
+      return false;
+    }
+  }
+
+  private Position pullFrom(List<Member> majority, long firstIndex)
+      throws IOException, InterruptedException {
+    IOException failure = new IOException("no node of the majority is known");
+    for (Member member : majority) {
+      long lastIndex = Math.min(storage.publishedIndex(), raft.progress().forced());
+      try (Shard.Pulled state =
+          storage.pull(source.of(member), source.of(majority), firstIndex, lastIndex)) {
+        return state.position(); // the next start loads it again, and then the log
+      } catch (IOException e) {
+        e.addSuppressed(failure);
+        failure = e;
+      }
+    }
+    throw failure;
+  }
+}

@@ -1,0 +1,65 @@
+package io.rafttsdb.raft;
+
+import static io.rafttsdb.raft.TestCluster.PATIENCE;
+import static io.rafttsdb.raft.TestCluster.batch;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.rafttsdb.raft.log.CommitMark;
+import io.rafttsdb.raft.log.LogCheck;
+import io.rafttsdb.storage.model.RemoteShard;
+import java.nio.file.Path;
+import java.util.List;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A node that stops after it has received a snapshot, before Ratis has reset its log. */
+class InterruptedInstallTest {
+  @TempDir private Path root;
+
+  @Test
+  void aLogThatEndsBeforeTheSnapshotContinuesAfterIt() throws Exception {
+    try (TestCluster cluster = new TestCluster(root, 3)) {
+      cluster.startAll().awaitReady();
+      ShardReplica leader = cluster.leader();
+      int behind = (cluster.leaderIndex() + 1) % 3;
+      cluster.stop(behind);
+      for (int i = 0; i < 3; i++) {
+        cluster.write(batch("a", i, i));
+      }
+      long index = leader.status().appliedIndex();
+      leader.storage().snapshots().request(index);
+      await().atMost(PATIENCE).until(() -> leader.status().snapshotIndex() >= index);
+
+      PreparedShard stopped =
+          new PreparedShard(cluster.setup(behind), TestCluster.names(), (reason, cause) -> {});
+      RemoteShard remote = new PeersInProcess(_ -> leader.servedFiles()).of(leader.self());
+      stopped.storage.pull(remote, List.of(remote), 0).close();
+      stopped.close();
+
+      cluster.start(behind);
+      cluster.write(batch("a", 3, 3));
+      cluster.awaitReady();
+      cluster.assertEqualStates();
+      assertThat(cluster.failures).isEmpty();
+    }
+  }
+
+  @Test
+  void aLogWithAnotherTermAtTheSnapshotsIndexIsADeposedLeadersAndGoes() throws Exception {
+    try (TestCluster cluster = new TestCluster(root, 1)) {
+      cluster.startAll().awaitReady();
+      cluster.write(batch("a", 0, 0));
+      long term = cluster.leader().status().term();
+      cluster.stop(0);
+      assertThat(check(cluster, TermIndex.valueOf(term, 2)).repairs()).isEmpty();
+      assertThat(check(cluster, TermIndex.valueOf(term + 1, 2)).repairs()).isNotEmpty();
+      assertThat(cluster.log(0)).isDirectoryNotContaining("glob:**/log_*");
+    }
+  }
+
+  private static LogCheck.Checked check(TestCluster cluster, TermIndex snapshot) throws Exception {
+    return LogCheck.run(cluster.log(0), CommitMark.NONE, snapshot, RatisProperties.ENTRY_BYTES_MAX);
+  }
+}
