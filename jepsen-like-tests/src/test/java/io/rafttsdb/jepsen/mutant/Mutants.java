@@ -242,7 +242,7 @@ final class Mutants {
                   "io.rafttsdb.raft.RaftGroupClient",
                   """
                   ? readIndexQuorum.confirm().thenCompose(confirmed -> committedApplied())
-                  : readIndexApplied();
+                  : leadersIndexApplied();
                   """,
                   """
                   ? readIndexQuorum.confirm().thenCompose(confirmed -> committedApplied())

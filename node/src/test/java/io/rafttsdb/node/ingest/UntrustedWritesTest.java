@@ -82,6 +82,16 @@ final class UntrustedWritesTest {
             nodes.post(0, path, new byte[0]).statusCode() == 200
                 && nodes.get(0, "/api/v1/labels").statusCode() == 200
                 && nodes.get(1, "/api/v1/labels").statusCode() == 200);
+    // The second shard copies it a moment later.
+    await()
+        .atMost(NodesInProcess.LIMIT)
+        .until(
+            () -> settings(0, 1).equals(settings(0, 0)) && settings(1, 1).equals(settings(0, 0)));
+  }
+
+  private static String settings(int node, int shard) throws Exception {
+    String body = nodes.get(node, "/api/v1/cluster/settings?shard=" + shard).body();
+    return body.replaceAll("\"appliedIndex\"\\s*:\\s*\\d+", "");
   }
 
   static LongStream seeds() {
