@@ -527,6 +527,11 @@ public final class ShardReplica implements AutoCloseable {
     return metrics;
   }
 
+  /** For tests that take one step of a repair by hand. */
+  PreparedShard prepared() {
+    return prepared;
+  }
+
   /** For tests that send what no writer would. */
   RaftGroupClient raft() {
     return raft;

@@ -2,6 +2,7 @@ package io.rafttsdb.raft;
 
 import io.rafttsdb.raft.RaftNode.FaultHandler;
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.SnapshotTaker.Position;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -43,6 +44,7 @@ final class SnapshotInstaller {
   private volatile String leaderId = ""; // of the last pull
   private volatile CountDownLatch leaderChange = new CountDownLatch(1); // since the last pull began
   private volatile boolean isBeyondPulled; // lasts until the restart
+  private volatile long installedIndex = Shard.NOTHING_PUBLISHED; // the log was reset to it
   private int failuresInRow; // owned by the pulls, which come one after the other
 
   final LongAdder installed = new LongAdder();
@@ -87,9 +89,27 @@ final class SnapshotInstaller {
             });
     leaderId = leader == null ? "" : leader.id();
     leaderChange = new CountDownLatch(1);
-    puller = thread;
+    synchronized (this) { // no pull begins during keepOnly
+      puller = thread;
+    }
     thread.start();
     return result;
+  }
+
+  /**
+   * Discards all snapshots but one, unless an install has reset the log to a later one or is about
+   * to: the log would then not continue the one that is left.
+   */
+  synchronized void keepOnly(Position snapshot) throws IOException {
+    if (puller != null || snapshot.index() < installedIndex) {
+      throw new IOException("a newer snapshot has come from the leader meanwhile");
+    }
+    shard.snapshots().keepOnly(snapshot);
+  }
+
+  /** The last entry of the snapshot that was installed last; negative if none was. */
+  long installedIndex() {
+    return installedIndex;
   }
 
   private @Nullable TermIndex pull(@Nullable Member leader, long firstIndex)
@@ -105,6 +125,7 @@ final class SnapshotInstaller {
       if (isBeyond(state)) {
         awaitRestart(state);
       }
+      installedIndex = state.position().index();
       loaded = state;
       installed.increment();
       failuresInRow = 0;

@@ -27,12 +27,14 @@ final class StateReplacement {
   private final Shard storage;
   private final RaftGroupClient raft;
   private final SnapshotSource source;
+  private final SnapshotInstaller installer;
   private Duration retry = BACK_OFF_MIN;
   private long notBeforeNanos = System.nanoTime();
 
   StateReplacement(PreparedShard prepared, RaftGroupClient raft) {
     this.storage = prepared.storage;
     this.raft = raft;
+    this.installer = prepared.installer;
     this.source = prepared.setup.source();
   }
 
@@ -45,7 +47,8 @@ final class StateReplacement {
       return false;
     }
     try {
-      storage.snapshots().keepOnly(pullFrom(majority, Math.max(raft.firstLogIndex(), index + 1)));
+      long firstIndex = Math.max(index, installer.installedIndex()) + 1;
+      installer.keepOnly(pullFrom(majority, Math.max(raft.firstLogIndex(), firstIndex)));
       return true;
     } catch (IOException e) {
       LOG.warn(

@@ -9,12 +9,13 @@ import io.rafttsdb.raft.log.CommitMark;
 import io.rafttsdb.raft.log.LogCheck;
 import io.rafttsdb.storage.model.RemoteShard;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node that stops after it has received a snapshot, before Ratis has reset its log. */
+/** A received snapshot and the log must fit together, whatever interrupts an install. */
 class InterruptedInstallTest {
   @TempDir private Path root;
 
@@ -56,6 +57,40 @@ class InterruptedInstallTest {
       assertThat(check(cluster, TermIndex.valueOf(term, 2)).repairs()).isEmpty();
       assertThat(check(cluster, TermIndex.valueOf(term + 1, 2)).repairs()).isNotEmpty();
       assertThat(cluster.log(0)).isDirectoryNotContaining("glob:**/log_*");
+    }
+  }
+
+  @Test
+  void aRepairDoesNotGoBackBehindAnInstalledSnapshot() throws Exception {
+    try (TestCluster cluster = new TestCluster(root, 3)) {
+      cluster.limits =
+          TestLimits.withSnapshots(SnapshotTest.smallLimits(), 2000, Duration.ofDays(1));
+      cluster.startAll().awaitReady();
+      ShardReplica leader = cluster.leader();
+      int behind = (cluster.leaderIndex() + 1) % 3;
+      ShardReplica other = cluster.replica((behind + 1) % 3);
+      long stoppedAt = leader.status().appliedIndex();
+      cluster.stop(behind);
+      int written = 0;
+      while (leader.raft().firstLogIndex() < stoppedAt + 5 || other.status().snapshotIndex() < 0) {
+        cluster.write(batch("a", ++written, 1));
+      }
+      other.storage().snapshots().end();
+      cluster.write(batch("a", ++written, 1));
+      cluster.write(batch("a", ++written, 1));
+      long last = leader.status().appliedIndex();
+      await()
+          .atMost(PATIENCE)
+          .until(() -> {
+            leader.storage().snapshots().request(last);
+            return leader.status().snapshotIndex() >= last;
+          });
+      ShardReplica replica = cluster.start(behind);
+      await().atMost(PATIENCE).until(() -> replica.status().appliedIndex() >= last);
+
+      StateReplacement repair = new StateReplacement(replica.prepared(), replica.raft());
+      assertThat(repair.step(List.of(other.self()), stoppedAt)).isFalse();
+      assertThat(replica.status().snapshotIndex()).isGreaterThanOrEqualTo(last);
     }
   }
 
