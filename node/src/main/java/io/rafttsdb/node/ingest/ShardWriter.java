@@ -294,7 +294,9 @@ public final class ShardWriter {
       return true;
     }
     try {
-      return home.leader() != null && home.awaitReadable(READY_WAIT) >= 0;
+      return home.leader() != null
+          && home.awaitReadable(READY_WAIT) >= 0
+          && home.storage().settings() != null;
     } catch (ReplicaFailure.Unavailable e) {
       return false;
     }
@@ -424,6 +426,9 @@ public final class ShardWriter {
    */
   private WriteReply store(Write write)
       throws BadRequest, ReplicaFailure, TimeoutException, InterruptedException {
+    if (write.replica.storage().settings() == null) { // decoding needs the replica label
+      throw new TimeoutException("the cluster has no settings yet");
+    }
     Refusals refusals = new Refusals();
     Attempt attempt = decode(write, Place.START, Naming.BY_REF);
     // Decode the rest too, so that a malformed body is refused before any of it is stored.
