@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.rafttsdb.node.rules.RuleGroup;
 import io.rafttsdb.node.rules.RuleNamespaces;
 import io.rafttsdb.storage.model.Transaction;
 import io.rafttsdb.storage.model.Transaction.Change;
@@ -49,6 +50,9 @@ final class InvalidStoredRulesTest {
           .containsPattern("\nprometheus_rule_evaluation_failures_total [1-9]");
       assertThat(RuleNamespaces.parse(nodes.get(0, RULES).body())).hasSize(6);
       assertThat(post(nodes, "/field1")).as("would drop the other groups").isEqualTo(400);
+      assertThat(nodes.delete(0, RULES + "/field1/raft_tsdb_unreadable_namespace").statusCode())
+          .as("would drop all groups")
+          .isEqualTo(400);
 
       for (String kind : List.of("/expr", "/field")) {
         assertThat(nodes.delete(0, RULES + kind + 1).statusCode()).isEqualTo(202);
@@ -58,6 +62,27 @@ final class InvalidStoredRulesTest {
           .containsOnlyKeys("first", "other", "expr2", "field2");
       awaitListed(nodes, "field2", "\"health\":\"ok\"");
     }
+  }
+
+  @Test
+  void aGroupThatWouldMakeItsNamespaceUnreadableIsRefused() throws Exception {
+    try (NodesInProcess nodes = new NodesInProcess(directory, 1, "")) {
+      nodes.startAll();
+      await().atMost(NodesInProcess.LIMIT).until(() -> postLarge(nodes, "g0") == 202);
+      assertThat(postLarge(nodes, "g1")).isEqualTo(400);
+      assertThat(RuleNamespaces.parse(nodes.get(0, RULES).body()).get("team"))
+          .extracting(RuleGroup::name)
+          .containsExactly("g0");
+    }
+  }
+
+  /** A valid group of more than half the size that a namespace may have. */
+  private static int postLarge(NodesInProcess nodes, String name) throws Exception {
+    String rule = "- {alert: A, expr: up == 0, annotations: {text: " + "x".repeat(1000) + "}}\n";
+    String group = "name: " + name + "\ninterval: 1h\nrules:\n" + rule.repeat(600);
+    return nodes
+        .post(0, RULES + "/team", group.getBytes(UTF_8), "Content-Type", "application/yaml")
+        .statusCode();
   }
 
   private static void awaitListed(NodesInProcess nodes, String namespace, String... texts) {

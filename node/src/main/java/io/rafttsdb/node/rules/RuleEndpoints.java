@@ -155,6 +155,10 @@ record RuleEndpoints(RuleStore store, RuleListing listing) {
     if (group == null) {
       return noGroup();
     }
+    if (StoredNamespace.isUnreadable(group.group())) {
+      return HttpReply.text(
+          400, "this group stands for stored rules that can't be read; delete the whole namespace");
+    }
     store.change(group.namespace(), groups -> groups.remove(names.getLast()));
     return accepted();
   }

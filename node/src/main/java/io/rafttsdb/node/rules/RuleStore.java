@@ -294,7 +294,8 @@ final class RuleStore {
    * Changes the groups of a namespace atomically. {@code edit} gets them by name, in order, and
    * runs again if another change came first.
    *
-   * @throws IllegalArgumentException if the store is full, or a member is too old to support rules
+   * @throws IllegalArgumentException if the namespace or the store is full, or a member is too old
+   *     to support rules
    */
   void change(String namespace, Consumer<Map<String, RuleGroup>> edit)
       throws StoreUnavailable, InterruptedException {
@@ -310,13 +311,20 @@ final class RuleStore {
       }
       Condition unchanged =
           new Condition(key, present.map(KeyValue::revision).orElse(KeyValue.ABSENT));
-      String text = groups.isEmpty() ? null : RuleFile.write(List.copyOf(groups.values()));
+      String text = groups.isEmpty() ? null : readable(List.copyOf(groups.values()));
       List<Change> changes = List.of(new Change(key, text));
       if (store.commit(new Transaction(List.of(unchanged), changes, null)).isTaken()) {
         return;
       }
     }
     throw new StoreUnavailable("others change rules all the time");
+  }
+
+  /** The text of a namespace; throws a RuleError if its groups together exceed a reader's limit. */
+  private static String readable(List<RuleGroup> groups) {
+    String text = RuleFile.write(groups);
+    List<RuleGroup> _ = RuleFile.parseStored(text);
+    return text;
   }
 
   /**
@@ -335,7 +343,7 @@ final class RuleStore {
     namespaces.forEach((namespace, groups) -> {
       String key = RULES + encoded(namespace);
       conditions.add(new Condition(key, KeyValue.ABSENT));
-      values.add(new Change(key, RuleFile.write(groups)));
+      values.add(new Change(key, readable(groups)));
     });
     return store.commit(new Transaction(conditions, values, null)).isTaken();
   }
