@@ -380,8 +380,8 @@ public final class ShardReplica implements AutoCloseable {
 
   /**
    * Whether a received snapshot needs a restart to take effect, because this node's state diverged
-   * or is newer, or the leader changed during the transfer. The owner then closes and restarts the
-   * replica.
+   * or is newer, or no leader waits for the transfer any more. The owner then closes and restarts
+   * the replica.
    */
   public boolean isReplaced() {
     return prepared.consistency.get() == ConsistencyCheck.Status.REPLACED

@@ -33,6 +33,13 @@ final class SnapshotInstaller {
   private static final Duration BACK_OFF_MIN = Duration.ofSeconds(1);
   private static final Duration BACK_OFF_MAX = Duration.ofSeconds(30);
 
+  /**
+   * Ratis uses the result of a pull only when the leader asks again, which usually takes one
+   * heartbeat, and refuses all entries until then. A leader stops asking if this node's log seems
+   * long enough, and a new leader may never ask.
+   */
+  private static final Duration RESULT_WAIT = Duration.ofSeconds(10);
+
   private final Shard shard;
   private final SnapshotSource source;
   private final Supplier<List<Member>> peers;
@@ -43,6 +50,7 @@ final class SnapshotInstaller {
   private volatile @Nullable Thread puller; // null when its work is done
   private volatile String leaderId = ""; // of the last pull
   private volatile CountDownLatch leaderChange = new CountDownLatch(1); // since the last pull began
+  private volatile @Nullable Long resultNanos; // since when a result waits for Ratis
   private volatile boolean isBeyondPulled; // lasts until the restart
   private volatile long installedIndex = Shard.NOTHING_PUBLISHED; // the log was reset to it
   private int failuresInRow; // owned by the pulls, which come one after the other
@@ -81,6 +89,7 @@ final class SnapshotInstaller {
               try {
                 TermIndex last = pull(leader, firstIndex);
                 puller = null;
+                resultNanos = System.nanoTime();
                 result.complete(last);
               } catch (IOException | InterruptedException e) {
                 puller = null;
@@ -201,11 +210,19 @@ final class SnapshotInstaller {
   }
 
   /**
-   * Whether a pull finished too late to be aborted, or brought an older state, so that only a
-   * restart can use its snapshot.
+   * Whether only a restart can use the result of a pull: it came too late to be aborted, brought an
+   * older state, or was never asked for.
    */
   boolean isLeftOver() {
-    return isBeyondPulled || (leaderChange.getCount() == 0 && loaded != null);
+    Long since = resultNanos;
+    return isBeyondPulled
+        || (leaderChange.getCount() == 0 && loaded != null)
+        || (since != null && System.nanoTime() - since > RESULT_WAIT.toNanos());
+  }
+
+  /** Ratis has used the result of the last pull, and accepts entries again. */
+  void resultTaken() {
+    resultNanos = null;
   }
 
   private Duration backOff() {

@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.LongAdder;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
@@ -25,6 +26,7 @@ import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftGroupMemberId;
+import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
@@ -290,6 +292,14 @@ final class TsdbStateMachine extends BaseStateMachine {
     Member member =
         id.isEmpty() ? null : Member.of(id, leader.getAddress(), leader.getClientAddress());
     return installer.install(member, firstInLog.getIndex());
+  }
+
+  @Override
+  public void notifySnapshotInstalled(InstallSnapshotResult result, long index, RaftPeer peer) {
+    // SUCCESS comes later, with the next entries, and may belong to an earlier pull.
+    if (result != InstallSnapshotResult.SUCCESS) {
+      installer.resultTaken();
+    }
   }
 
   @Override

@@ -80,20 +80,32 @@ class LogBeyondSnapshotTest {
     }
     assertThat(cluster.leader().raft().lastLogIndex()).isLessThan(common + 60);
 
-    ShardReplica back = cluster.start(deposed);
-    cluster.write(batch("b", 0, 0));
-    long samples = written + 1L;
+    // While the pull lasts, the leader learns where this log ends, and no longer asks for a result.
+    cluster.answers.acquire();
+    ShardReplica pulling = cluster.start(deposed);
+    await().atMost(PATIENCE).until(cluster.answers::hasQueuedThreads);
+    await().atMost(PATIENCE).until(() -> isSentEntriesAfter(common + 2));
+    cluster.answers.release();
+    long samples = written;
     await()
         .atMost(PATIENCE)
-        .until(() -> TestCluster.samples(back) == samples || !cluster.failures.isEmpty());
-    assertThat(cluster.failures).isEmpty();
+        .until(() -> pulling.isReplaced() || TestCluster.samples(pulling) == samples);
+    cluster.stop(deposed);
+
+    ShardReplica back = cluster.start(deposed);
+    cluster.write(batch("b", 0, 0));
+    await().atMost(PATIENCE).until(() -> TestCluster.samples(back) == samples + 1);
     RaftLog log = back.raft().division().getRaftLog();
     assertThat(LongStream.rangeClosed(common + 1, common + 60).mapToObj(log::getTermIndex))
         .as("entries that it would send to others as their leader")
         .noneMatch(entry -> entry != null && entry.getTerm() == term);
-    cluster.stop(deposed);
-    cluster.start(deposed);
     cluster.assertEqualStates();
+  }
+
+  /** Whether the leader takes every follower's log to reach beyond an index. */
+  private boolean isSentEntriesAfter(long index) {
+    long[] next = cluster.leader().raft().division().getInfo().getFollowerNextIndices();
+    return LongStream.of(next).allMatch(each -> each > index);
   }
 
   /** The leader may have counted them for a majority. */
