@@ -73,16 +73,18 @@ public final class ReplicaFilter {
     boolean isZero = histogram == null && valueBits == DOWN;
     return switch (storage.judge(ref, replica, timestampMs)) {
       case TAKEN -> {
-        boolean isLost = isStale || (isZero && isUp(storage, ref));
-        Sent other = isLost ? standIn(storage, ref, replica, timestampMs) : null;
-        yield other != null && (isStale || other.samples().getLast().valueBits() != DOWN)
-            ? Step.USE_STAND_IN
-            : Step.APPEND;
+        boolean isReachedByOther =
+            isStale
+                ? standIn(storage, ref, replica, timestampMs) != null
+                : isZero && isUpForOther(storage, ref, replica, timestampMs);
+        yield isReachedByOther ? Step.USE_STAND_IN : Step.APPEND;
       }
       case TAKES_OVER -> {
-        if (isStale) {
+        // A new owner can look late because its first sample was too close to the last one stored.
+        // If it is silent indeed, the next 0 takes over and brings this one along.
+        if (isStale || (isZero && isUpForOther(storage, ref, replica, timestampMs))) {
           of(storage).add(ref, replica, new Sample(timestampMs, valueBits, histogram));
-          yield Step.DROP; // neither replica has the target
+          yield Step.DROP;
         }
         yield Step.TAKE_OVER;
       }
@@ -112,6 +114,12 @@ public final class ReplicaFilter {
     return sent != null
         && sent.samples().size() == 2
         && sent.samples().getLast().timestampMs() == timestampMs;
+  }
+
+  /** Whether the series is {@code up}, and another replica has just reached the target. */
+  private boolean isUpForOther(Shard storage, long ref, Replica replica, long timestampMs) {
+    Sent other = isUp(storage, ref) ? standIn(storage, ref, replica, timestampMs) : null;
+    return other != null && other.samples().getLast().valueBits() != DOWN;
   }
 
   private static boolean isUp(Shard storage, long ref) {
