@@ -10,10 +10,15 @@ import io.rafttsdb.node.ha.ReplicaActivity;
 import io.rafttsdb.node.ha.ReplicaFilter;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.ShardSnapshot;
+import io.rafttsdb.storage.model.BucketLayout;
+import io.rafttsdb.storage.model.BucketLayout.BucketSpans;
 import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.IngestSettings;
+import io.rafttsdb.storage.model.IntegerHistogram;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
+import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
+import io.rafttsdb.storage.model.Replica;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.Samples;
@@ -337,6 +342,59 @@ final class HaPairTest {
       write("c", "b", "up", T0 + i * SCRAPE_MS + 7_000, up);
     }
     assertThat(stored("up")).allMatch(each -> each.value == 1);
+  }
+
+  /**
+   * "b" owns the series by then, but its last sample was too close to the one before to be stored.
+   */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aServerThatAloneHasLostTheTargetTakesUpBackOnlyIfTheOtherIsSilent(boolean isOtherAlive)
+      throws Exception {
+    begin(IngestSettings.DEFAULT);
+    long one = Double.doubleToRawLongBits(1);
+    writePairUpTo75("up");
+    write("c", "b", "up", T0 + 87_000, one);
+    write("c", "a", "up", T0 + 90_000, 0);
+    write("c", "a", "up", T0 + 105_000, 0);
+    if (isOtherAlive) {
+      write("c", "b", "up", T0 + 102_000, one);
+      write("c", "b", "up", T0 + 117_000, one);
+    }
+    write("c", "a", "up", T0 + 120_000, 0);
+    assertThat(stored("up"))
+        .filteredOn(each -> each.timestampMs > T0 + 90_000)
+        .extracting(Stored::value)
+        .containsExactlyElementsOf(isOtherAlive ? List.of(1.0, 1.0) : List.of(0.0, 0.0));
+  }
+
+  private static IntegerHistogram emptyHistogram(long sumBits) {
+    BucketLayout layout = BucketLayout.exponential(0, 0, BucketSpans.NONE, BucketSpans.NONE);
+    return new IntegerHistogram(
+        layout, CounterResetHint.UNKNOWN, 0, 0, sumBits, new long[0], new long[0]);
+  }
+
+  /** The silence after a marker says nothing about the scrape interval. */
+  @Test
+  void aHistogramThatWasStaleForLongIsTakenOverAsSoonAsAFloat() throws Exception {
+    begin(IngestSettings.DEFAULT);
+    for (boolean isHistogram : List.of(false, true)) {
+      Labels labels = Labels.of("__name__", isHistogram ? "histogram" : "float");
+      for (int second : new int[] {0, 15, 30, 45, 600}) {
+        long bits = second == 45 ? Samples.STALE : 0;
+        SampleBatch.Builder batch = new SampleBatch.Builder();
+        batch.series(labels).sender(new SampleBatch.Sender(new Replica("c", "a"), false));
+        if (isHistogram) {
+          batch.histogram(T0 + second * 1000L, emptyHistogram(bits));
+        } else {
+          batch.sample(T0 + second * 1000L, bits);
+        }
+        append(batch.build());
+      }
+      assertThat(storage.lateMsOf(storage.refOf(labels)))
+          .as("%s", labels)
+          .isBetween(22_000L, 22_500L);
+    }
   }
 
   @Test

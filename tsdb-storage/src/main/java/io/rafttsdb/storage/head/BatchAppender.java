@@ -13,7 +13,6 @@ import io.rafttsdb.storage.model.Replica.ReplicaVerdict;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleBatch.RowExemplar;
 import io.rafttsdb.storage.model.SampleBatch.Sender;
-import io.rafttsdb.storage.model.Samples;
 import io.rafttsdb.storage.model.Settings;
 import java.util.ArrayList;
 import java.util.List;
@@ -206,7 +205,7 @@ final class BatchAppender {
   /** Whether a sample is neither a stale marker nor a start sample. */
   private boolean isRegular(int sample) {
     return !batch.isStart(sample)
-        && (batch.histogram(sample) != null || batch.valueBits(sample) != Samples.STALE);
+        && !deduplicator.isMarker(batch.valueBits(sample), batch.histogram(sample));
   }
 
   private static boolean isAfterAll(@Nullable MemSeries series, long timestampMs) {

@@ -135,7 +135,7 @@ final class Deduplicator {
             : present.takenOver(id, newestMs);
     series.ownership(
         reason == Takeover.LATE && !isLegacy
-            ? changed.afterLate(timestampMs - newestMs, endsWith(series, Samples.STALE))
+            ? changed.afterLate(timestampMs - newestMs, endsWithMarker(series))
             : changed);
     replicas.takenOver(id, reason);
     return true;
@@ -148,6 +148,19 @@ final class Deduplicator {
 
   private boolean endsWith(MemSeries series, long valueBits) {
     return (isLegacy || newestInOrderMs(series) != NO_SAMPLE) && series.endsWith(valueBits, null);
+  }
+
+  private boolean endsWithMarker(MemSeries series) {
+    return newestInOrderMs(series) != NO_SAMPLE && series.endsWithMarker();
+  }
+
+  /**
+   * Whether a sample is a stale marker. Release 0.1.0 takes a histogram's for a regular sample.
+   *
+   * @param histogram null for a float
+   */
+  boolean isMarker(long valueBits, @Nullable NativeHistogram histogram) {
+    return histogram == null ? valueBits == Samples.STALE : !isLegacy && histogram.isStale();
   }
 
   private static boolean isUp(MemSeries series) {

@@ -14,6 +14,7 @@ import io.rafttsdb.storage.index.LabelBytes;
 import io.rafttsdb.storage.index.LabelIndex;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram;
+import io.rafttsdb.storage.model.Samples;
 import io.rafttsdb.storage.model.Samples.SampleKind;
 import java.lang.invoke.VarHandle;
 import org.jspecify.annotations.Nullable;
@@ -418,5 +419,11 @@ final class MemSeries {
     return open == null
         ? histogram == null && writer.valueBits() == valueBits
         : histogram != null && open.writer().newest().sameSample(histogram);
+  }
+
+  /** Whether the newest in-order sample, which must exist, is a stale marker of either kind. */
+  boolean endsWithMarker() {
+    OpenHistograms open = histograms;
+    return open == null ? writer.valueBits() == Samples.STALE : open.writer().newest().isStale();
   }
 }
