@@ -99,7 +99,10 @@ public final class RuleFile {
     return new Yaml(new Texts(options), options);
   }
 
-  /** Escapes unprintable strings, which SnakeYAML would write in Base64. */
+  /**
+   * Escapes unprintable strings, which SnakeYAML would write in Base64, and U+0085, which it would
+   * read as a line feed.
+   */
   private static final class Texts extends Representer {
     Texts(DumperOptions options) {
       super(options);
@@ -107,7 +110,7 @@ public final class RuleFile {
       representers.put(
           String.class,
           data ->
-              StreamReader.isPrintable(data.toString())
+              StreamReader.isPrintable(data.toString()) && !data.toString().contains("\u0085")
                   ? usual.representData(data)
                   : representScalar(Tag.STR, data.toString(), ScalarStyle.DOUBLE_QUOTED));
     }

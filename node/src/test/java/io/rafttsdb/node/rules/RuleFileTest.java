@@ -212,10 +212,38 @@ final class RuleFileTest {
   /** Of pieces that YAML reads in other ways where they stand without quotes. */
   private static String text(SplittableRandom random) {
     String[] pieces = {
-      "true", "1e3", "~", ": ", " #", "- ", "\n", "  ", "'", "\"", "\\", "\t", "é", "\u0007",
-          "\u2028",
-      "\ud83d\ude00", "null", "&a", "*a", "%", "@", "|", ">", "[", "]", "0x1", "\r", "\u00a0",
-          "\ufeff", "="
+      "true",
+      "1e3",
+      "~",
+      ": ",
+      " #",
+      "- ",
+      "\n",
+      "  ",
+      "'",
+      "\"",
+      "\\",
+      "\t",
+      "é",
+      "\u0007",
+      "\u2028",
+      "\ud83d\ude00",
+      "null",
+      "&a",
+      "*a",
+      "%",
+      "@",
+      "|",
+      ">",
+      "[",
+      "]",
+      "0x1",
+      "\r",
+      "\u00a0",
+      "\ufeff",
+      "=",
+      "\u0085",
+      "\u2029"
     };
     StringBuilder text = new StringBuilder();
     for (int i = random.nextInt(5); i > 0; i--) {
