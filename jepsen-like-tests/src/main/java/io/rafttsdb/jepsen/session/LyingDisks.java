@@ -4,16 +4,14 @@ import io.rafttsdb.jepsen.NodeProcess;
 import io.rafttsdb.jepsen.RaftLogFiles;
 import io.rafttsdb.jepsen.checker.BatchChecks;
 import io.rafttsdb.jepsen.checker.Checker.Verdict;
+import io.rafttsdb.jepsen.environment.Disks;
 import io.rafttsdb.jepsen.environment.Machine;
 import io.rafttsdb.jepsen.environment.Shell;
-import io.rafttsdb.jepsen.nemesis.Fault;
-import io.rafttsdb.jepsen.nemesis.Faults;
 import io.rafttsdb.jepsen.nemesis.Scene;
 import io.rafttsdb.jepsen.report.RunResult;
 import io.rafttsdb.jepsen.workload.Workloads;
-import java.time.Duration;
+import java.io.IOException;
 import java.util.List;
-import java.util.SplittableRandom;
 
 /**
  * A control run which proves that the power-loss fault loses data and that the checkers notice.
@@ -24,7 +22,6 @@ final class LyingDisks {
   static final int NODES = 3;
 
   private static final int WRITE_MS = 8_000;
-  private static final Duration MARK_MAX = Duration.ofSeconds(60);
 
   private LyingDisks() {}
 
@@ -32,19 +29,12 @@ final class LyingDisks {
   static RunResult execute(Run run) throws Exception {
     try (Stage stage = Stage.start(run, run.settings())) {
       for (NodeProcess node : stage.cluster().nodes()) { // the cluster's initial state must survive
-        // A node writes its first commit mark some time after it is ready, and rejects an empty
-        // one.
-        Scene.await(
-            node.name() + " has a commit mark",
-            MARK_MAX,
-            () -> new RaftLogFiles(node.data()).commitMark() >= 0);
         Shell.run("sync", "-f", node.data().toString());
       }
       try (Workloads load = stage.load(run.seed())) {
         Scene.pause(WRITE_MS);
         load.stop();
-        Fault.Injection powerLoss = Faults.named("power-loss-of-all").injection();
-        powerLoss.inject(stage.scene(), new SplittableRandom(run.seed())).heal();
+        cutAndRestorePower(stage.cluster().nodes(), stage.scene().site().disks());
         stage.awaitRecovery();
         load.lastReads().read();
       }
@@ -52,6 +42,18 @@ final class LyingDisks {
       String promise = "on disks that lie about forced writes a power loss is seen to lose samples";
       Verdict caught = new Verdict(promise + " (" + losses + " times)", losses, 0, List.of());
       return run.result(stage, List.of(caught));
+    }
+  }
+
+  private static void cutAndRestorePower(List<NodeProcess> nodes, Disks disks) throws IOException {
+    nodes.forEach(node -> disks.cutPower(node.data()));
+    nodes.forEach(NodeProcess::kill);
+    for (NodeProcess node : nodes) {
+      disks.restorePower(node.name(), node.data());
+      // A rename may have reached the disk without the file's content. The node would rightly
+      // refuse to start, and leave the checkers nothing to see.
+      new RaftLogFiles(node.data()).deleteCommitMark();
+      node.start();
     }
   }
 }
