@@ -77,9 +77,9 @@ final class LabelRewriter {
     allBytes.addAndGet(-ownBytes.getAndSet(0));
   }
 
-  /** Whether it was built from these rules. */
-  boolean isOf(String present) {
-    return rules.text().equals(present);
+  /** The text of its rules. */
+  String rules() {
+    return rules.text();
   }
 
   Request rewrite(byte[] message, int length) throws MalformedMessage {

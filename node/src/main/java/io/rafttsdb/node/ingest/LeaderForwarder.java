@@ -33,6 +33,12 @@ final class LeaderForwarder {
   /** The shard that the body is for; the first if absent. */
   static final String SHARD_HEADER = "X-Raft-Tsdb-Shard";
 
+  /**
+   * A checksum of the relabeling rules that the forwarding node has applied, which may be outdated
+   * if it has fallen behind. Nodes of release 0.1.0 do not send it.
+   */
+  static final String RULES_HEADER = "X-Raft-Tsdb-Relabeled-By";
+
   private static final List<String> RELAYED_HEADERS =
       List.of("Retry-After", ReadToken.HEADER, Refusals.DUPLICATES_HEADER);
 
@@ -45,9 +51,19 @@ final class LeaderForwarder {
     this.client = client;
   }
 
+  /** The value of {@link #RULES_HEADER}. */
+  static String checksum(String rules) {
+    return Integer.toHexString(rules.hashCode());
+  }
+
   /** The leader's response, or 503 if there is none. */
   WriteReply forward(
-      ShardReplica shard, Member member, Map<String, String> headers, byte[] body, Duration left)
+      ShardReplica shard,
+      Member member,
+      Map<String, String> headers,
+      String rules,
+      byte[] body,
+      Duration left)
       throws LeaderChanged, InterruptedException {
     PeerAddress leader = PeerAddress.of(shard.clusterId(), member);
     HttpRequest.Builder request =
@@ -56,6 +72,7 @@ final class LeaderForwarder {
             .timeout(left.plus(GRACE))
             .header(LEFT_HEADER, Long.toString(left.toMillis()))
             .header(SHARD_HEADER, Integer.toString(shard.shard()))
+            .header(RULES_HEADER, checksum(rules))
             .POST(BodyPublishers.ofByteArray(body));
     headers.forEach(request::header);
     try {

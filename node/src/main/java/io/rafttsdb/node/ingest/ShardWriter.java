@@ -78,6 +78,9 @@ public final class ShardWriter {
   private static final Map<String, String> MESSAGE_HEADERS =
       Map.of("Content-Type", WriteEndpoint.PROTOBUF, "Content-Encoding", "snappy");
 
+  private static final String RULES_CHANGED =
+      "a change of receive_relabel_configs has not reached every node yet";
+
   private static final AppendResult NOTHING_APPENDED = new AppendResult.Judged(0, 0, 0, List.of());
 
   private final ReplicaSlot slot;
@@ -128,6 +131,7 @@ public final class ShardWriter {
    * A write to one shard.
    *
    * @param headers the content headers for forwarding
+   * @param rules the relabeling rules that this node has applied to it
    * @param isForwarded whether another node forwarded it here; it is then not forwarded again
    */
   private record Write(
@@ -135,11 +139,12 @@ public final class ShardWriter {
       RequestBody body,
       long deadlineNanos,
       Map<String, String> headers,
+      String rules,
       boolean isForwarded) {
 
-    static Write of(Part part, ShardReplica replica, long deadlineNanos) {
+    static Write of(Part part, ShardReplica replica, String rules, long deadlineNanos) {
       RequestBody body = RequestBody.plain(part.message());
-      return new Write(replica, body, deadlineNanos, MESSAGE_HEADERS, false);
+      return new Write(replica, body, deadlineNanos, MESSAGE_HEADERS, rules, false);
     }
   }
 
@@ -197,7 +202,7 @@ public final class ShardWriter {
     RequestBody block = RequestBody.snappy(body);
     LabelRewriter labels = rewriter(shards, user);
     if (shards.size() == 1 && labels == null) {
-      return write(new Write(shards.getFirst(), block, deadlineNanos, headers, false));
+      return write(new Write(shards.getFirst(), block, deadlineNanos, headers, "", false));
     }
     try (MessageBudget.Share share = budget.take(deadlineNanos)) {
       return write(block, shards, labels, share::keep, deadlineNanos);
@@ -206,7 +211,9 @@ public final class ShardWriter {
     }
   }
 
-  WriteReply writeForwarded(byte[] body, int shard, long deadlineNanos)
+  /** {@code rulesChecksum} is as {@link LeaderForwarder#RULES_HEADER} has it. */
+  WriteReply writeForwarded(
+      byte[] body, int shard, @Nullable String rulesChecksum, long deadlineNanos)
       throws InterruptedException {
     List<ShardReplica> shards = slot.shards();
     if (shards.isEmpty()) {
@@ -215,8 +222,11 @@ public final class ShardWriter {
     if (shard < 0 || shard >= shards.size()) {
       return WriteReply.refused(400, "the cluster has no shard " + shard);
     }
+    if (rulesChecksum != null && !rulesChecksum.equals(LeaderForwarder.checksum(rules(shards)))) {
+      return WriteReply.unavailable(RULES_CHANGED);
+    }
     RequestBody block = RequestBody.snappy(body);
-    return write(new Write(shards.get(shard), block, deadlineNanos, Map.of(), true));
+    return write(new Write(shards.get(shard), block, deadlineNanos, Map.of(), "", true));
   }
 
   /** Writes a message that this node built. The caller holds a share of the budget for it. */
@@ -228,7 +238,7 @@ public final class ShardWriter {
     }
     LabelRewriter labels = rewriter(shards, user);
     if (shards.size() == 1 && labels == null) {
-      return write(Write.of(new Part(0, message), shards.getFirst(), deadlineNanos));
+      return write(Write.of(new Part(0, message), shards.getFirst(), "", deadlineNanos));
     }
     return write(RequestBody.plain(message), shards, labels, _ -> {}, deadlineNanos);
   }
@@ -274,11 +284,41 @@ public final class ShardWriter {
     }
     taken.accept(parts.stream().mapToLong(part -> part.message().length).sum());
     refusals.attachments().count(instruments);
+    String rules = labels == null ? "" : labels.rules();
     WriteReply reply =
-        (parts.isEmpty() ? WriteReply.done() : write(parts, shards, deadlineNanos)).plus(dropped);
+        (parts.isEmpty()
+                ? nothingLeft(shards.getFirst(), rules)
+                : write(parts, shards, rules, deadlineNanos))
+            .plus(dropped);
     return refusals.isEmpty()
         ? reply
         : WriteReply.joined(shards.getFirst().clusterId(), List.of(WriteReply.of(refusals), reply));
+  }
+
+  /**
+   * Answers a request that no series is left of. No leader sees it, so this node makes sure itself
+   * that the rules that dropped them still hold.
+   */
+  private static WriteReply nothingLeft(ShardReplica home, String rules)
+      throws InterruptedException {
+    if (rules.isEmpty()) {
+      return WriteReply.done();
+    }
+    try {
+      long _ = home.awaitReadable(READY_WAIT);
+    } catch (ReplicaFailure.Unavailable e) {
+      return WriteReply.unavailable(e);
+    }
+    return rules.equals(rules(List.of(home)))
+        ? WriteReply.done()
+        : WriteReply.unavailable(RULES_CHANGED);
+  }
+
+  /** The relabeling rules as this node knows them; empty if there are none. */
+  private static String rules(List<ShardReplica> shards) {
+    Settings settings = shards.isEmpty() ? null : shards.getFirst().storage().settings();
+    String rules = settings == null ? "" : settings.ingest().relabelConfigs();
+    return rules.isBlank() ? "" : rules;
   }
 
   /**
@@ -304,13 +344,12 @@ public final class ShardWriter {
 
   /** The rewriter for a user's writes; null if the labels stay as they are. */
   private @Nullable LabelRewriter rewriter(List<ShardReplica> shards, @Nullable UserLabel user) {
-    Settings settings = shards.isEmpty() ? null : shards.getFirst().storage().settings();
-    String rules = settings == null ? "" : settings.ingest().relabelConfigs();
-    if (rules.isBlank() && user == null) {
+    String rules = rules(shards);
+    if (rules.isEmpty() && user == null) {
       return null;
     }
     LabelRewriter known = rewriters.get(Optional.ofNullable(user));
-    if (known != null && known.isOf(rules)) {
+    if (known != null && known.rules().equals(rules)) {
       return known;
     }
     if (rewriters.size() >= REWRITERS_MAX) { // users may have gone
@@ -326,11 +365,12 @@ public final class ShardWriter {
   }
 
   /** Writes all parts concurrently, the first one on this thread. */
-  private WriteReply write(List<Part> parts, List<ShardReplica> shards, long deadlineNanos)
+  private WriteReply write(
+      List<Part> parts, List<ShardReplica> shards, String rules, long deadlineNanos)
       throws InterruptedException {
     List<FutureTask<WriteReply>> tasks = new ArrayList<>();
     for (Part part : parts) {
-      Write write = Write.of(part, shards.get(part.shard()), deadlineNanos);
+      Write write = Write.of(part, shards.get(part.shard()), rules, deadlineNanos);
       tasks.add(new FutureTask<>(() -> write(write)));
     }
     tasks.subList(1, tasks.size()).forEach(Thread.ofVirtual().name("write-part")::start);
@@ -410,7 +450,7 @@ public final class ShardWriter {
         .inc();
     try {
       return forwarder
-          .forward(write.replica, leader, write.headers, write.body.compressed(), left)
+          .forward(write.replica, leader, write.headers, write.rules, write.body.compressed(), left)
           .withHeader(WriteReply.LEADER, leader.httpAddress());
     } catch (LeaderChanged e) {
       return write(write); // writes are idempotent

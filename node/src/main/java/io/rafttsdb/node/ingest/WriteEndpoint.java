@@ -121,7 +121,8 @@ public final class WriteEndpoint {
         long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(leftMs);
         String shard = request.header(LeaderForwarder.SHARD_HEADER);
         int to = shard == null ? 0 : Math.clamp(number(shard), -1, Integer.MAX_VALUE);
-        return writer.writeForwarded(request.body(), to, deadlineNanos).counted();
+        String rules = request.header(LeaderForwarder.RULES_HEADER);
+        return writer.writeForwarded(request.body(), to, rules, deadlineNanos).counted();
       }
       return isVersion2
           ? writeVersion2(request.body(), user, deadlineNanos()).counted()
