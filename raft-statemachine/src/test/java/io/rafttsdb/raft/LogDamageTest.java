@@ -211,6 +211,17 @@ class LogDamageTest {
         .hasMessageContaining(closed.toString());
   }
 
+  /** Ratis shortens a closed segment first, and renames it afterwards. */
+  @Test
+  void aSegmentThatWasBeingShortenedAboveTheMarkIsOpenedAgain() throws Exception {
+    Path node = node(LAST_INDEX + 1);
+    Path open = openSegment(node);
+    Files.move(open, open.resolveSibling("log_" + firstIndex(open) + "-" + (LAST_INDEX + 5)));
+    assertThatThrownBy(() -> cluster.start(0)).isInstanceOf(DamagedLog.class);
+    new CommitMark(term, LAST_INDEX).write(node);
+    assertStarts(node, WRITES, 1);
+  }
+
   /** The older snapshot, if there is one, could not go on from it either. */
   @Test
   void damageThatTheSnapshotHoldsAllOfGoesWithWhatIsBeforeIt() throws Exception {

@@ -183,7 +183,7 @@ public final class LogCheck {
       if (segment.isOpen() && i < segments.size() - 1) {
         throw damaged(segment.path(), 0, next, "an open segment before another one");
       }
-      next = checkSegment(segment) + 1;
+      next = checkSegment(segment, i == segments.size() - 1) + 1;
     }
     if (next <= snapshotIndex || contradictsSnapshot) {
       deleteAll(segments);
@@ -212,7 +212,7 @@ public final class LogCheck {
   }
 
   /** Index of the segment's last entry, once it is repaired. */
-  private long checkSegment(SegmentFile segment) throws IOException, DamagedLog {
+  private long checkSegment(SegmentFile segment, boolean isLast) throws IOException, DamagedLog {
     try (SegmentReader reader = new SegmentReader(segment, entryBytesMax)) {
       for (LogEntryProto entry = reader.next(); entry != null; entry = reader.next()) {
         noteVoters(entry);
@@ -221,6 +221,13 @@ public final class LogCheck {
       String flaw = reader.flaw();
       long bad = reader.lastIndex() + 1;
       if (!segment.isOpen() && bad <= segment.endIndex()) {
+        if (isLast && reader.endsCleanly() && bad > Math.max(mark.index(), segment.startIndex())) {
+          // Ratis drops uncommitted entries by shortening their segment, and then renames it.
+          Path open = segment.path().resolveSibling("log_inprogress_" + segment.startIndex());
+          repairs.add(
+              new Repair(segment.path(), reader.soundBytes(), bad, "it was being shortened", open));
+          return reader.lastIndex();
+        }
         if (segment.endIndex() > snapshotIndex) {
           throw damaged(
               segment.path(), reader.soundBytes(), bad, flaw + ", in a segment that was complete");
@@ -252,14 +259,20 @@ public final class LogCheck {
    * acknowledged or that a snapshot covers.
    *
    * @param keptBytes the file's new length; 0 deletes the file
+   * @param renamed the path that the file has afterwards
    */
-  public record Repair(Path file, long keptBytes, long firstIndex, String reason) {
+  public record Repair(Path file, long keptBytes, long firstIndex, String reason, Path renamed) {
+
+    Repair(Path file, long keptBytes, long firstIndex, String reason) {
+      this(file, keptBytes, firstIndex, reason, file);
+    }
 
     void run() throws IOException {
       if (keptBytes == 0) {
         Files.delete(file);
       } else {
         DurableFiles.truncate(file, keptBytes);
+        Files.move(file, renamed, StandardCopyOption.ATOMIC_MOVE);
       }
       DurableFiles.forceParent(file);
     }

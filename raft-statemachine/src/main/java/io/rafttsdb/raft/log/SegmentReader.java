@@ -60,6 +60,11 @@ final class SegmentReader implements AutoCloseable {
     return flaw == null && isShort ? "the records end before the name says" : flaw;
   }
 
+  /** Whether the last record is whole, although the segment's name may promise more. */
+  boolean endsCleanly() {
+    return flaw == null;
+  }
+
   /** The next entry, whose bytes are reused by the next call; null after the last valid one. */
   @Nullable LogEntryProto next() throws IOException {
     if (hasEnded) {
