@@ -51,7 +51,7 @@ final class SnapshotInstaller {
   private volatile String leaderId = ""; // of the last pull
   private volatile CountDownLatch leaderChange = new CountDownLatch(1); // since the last pull began
   private volatile @Nullable Long resultNanos; // since when a result waits for Ratis
-  private volatile boolean isBeyondPulled; // lasts until the restart
+  private volatile boolean needsRestart;
   private volatile long installedIndex = Shard.NOTHING_PUBLISHED; // the log was reset to it
   private int failuresInRow; // owned by the pulls, which come one after the other
 
@@ -88,11 +88,11 @@ final class SnapshotInstaller {
             .unstarted(() -> {
               try {
                 TermIndex last = pull(leader, firstIndex);
-                puller = null;
+                endPull();
                 resultNanos = System.nanoTime();
                 result.complete(last);
               } catch (IOException | InterruptedException e) {
-                puller = null;
+                endPull();
                 result.completeExceptionally(e);
               }
             });
@@ -103,6 +103,18 @@ final class SnapshotInstaller {
     }
     thread.start();
     return result;
+  }
+
+  /**
+   * If a pull fails after it has published its snapshot, Ratis takes that for installed and asks
+   * for no other, although the state and the log are still the old ones.
+   */
+  private void endPull() {
+    long newest = shard.snapshots().newest().map(Position::index).orElse(Shard.NOTHING_PUBLISHED);
+    if (newest > Math.max(installedIndex, shard.publishedIndex())) {
+      needsRestart = true;
+    }
+    puller = null;
   }
 
   /**
@@ -190,7 +202,7 @@ final class SnapshotInstaller {
     LOG.warn(
         "the leader's snapshot ends at entry {}, before this node's log; restarting the replica",
         state.position().index());
-    isBeyondPulled = true;
+    needsRestart = true;
     state.close();
     new CountDownLatch(1).await();
   }
@@ -215,7 +227,7 @@ final class SnapshotInstaller {
    */
   boolean isLeftOver() {
     Long since = resultNanos;
-    return isBeyondPulled
+    return needsRestart
         || (leaderChange.getCount() == 0 && loaded != null)
         || (since != null && System.nanoTime() - since > RESULT_WAIT.toNanos());
   }

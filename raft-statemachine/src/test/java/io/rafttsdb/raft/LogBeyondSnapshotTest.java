@@ -5,6 +5,10 @@ import static io.rafttsdb.raft.TestCluster.batch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.storage.model.ClusterVersions;
 import java.io.IOException;
@@ -19,6 +23,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /** A follower is sent a snapshot that ends after what it has applied, but before its log ends. */
 class LogBeyondSnapshotTest {
@@ -61,8 +66,13 @@ class LogBeyondSnapshotTest {
     await().atMost(PATIENCE).until(() -> cluster.leader().status().snapshotIndex() >= index);
   }
 
-  @Test
-  void theUncommittedEntriesOfADeposedLeaderAreDropped() throws Exception {
+  /**
+   * A stopped former leader, whose log goes on after {@code common} with entries of {@code term},
+   * and the number of samples that the others have stored and purged from their logs since.
+   */
+  private record Deposed(int place, long common, long term, int samples) {}
+
+  private Deposed deposeLeader() throws Exception {
     start();
     int deposed = cluster.leaderIndex();
     ShardReplica first = cluster.replica(deposed);
@@ -79,14 +89,48 @@ class LogBeyondSnapshotTest {
       writeAndAwaitSnapshot("a".repeat(400) + written++);
     }
     assertThat(cluster.leader().raft().lastLogIndex()).isLessThan(common + 60);
+    return new Deposed(deposed, common, term, written);
+  }
 
+  @Test
+  void aPullThatIsAbortedAfterItHasPublishedItsSnapshotEndsInARestart() throws Exception {
+    Deposed deposed = deposeLeader();
+    Logger logger = (Logger) LoggerFactory.getLogger(SnapshotInstaller.class);
+    var interrupter =
+        new AppenderBase<ILoggingEvent>() {
+          @Override
+          protected void append(ILoggingEvent event) {
+            if (event.getMessage().startsWith("dropping uncommitted")) {
+              Thread.currentThread().interrupt(); // as a change of the leader does
+            }
+          }
+        };
+    interrupter.start();
+    logger.setLevel(Level.INFO);
+    logger.addAppender(interrupter);
+    try {
+      await().atMost(PATIENCE).until(cluster.start(deposed.place)::isReplaced);
+    } finally {
+      logger.detachAppender(interrupter);
+      logger.setLevel(null);
+    }
+    cluster.stop(deposed.place);
+    cluster.start(deposed.place);
+    cluster.assertEqualStates();
+  }
+
+  @Test
+  void theUncommittedEntriesOfADeposedLeaderAreDropped() throws Exception {
+    Deposed former = deposeLeader();
+    int deposed = former.place;
+    long common = former.common;
     // While the pull lasts, the leader learns where this log ends, and no longer asks for a result.
     cluster.answers.acquire();
     ShardReplica pulling = cluster.start(deposed);
     await().atMost(PATIENCE).until(cluster.answers::hasQueuedThreads);
     await().atMost(PATIENCE).until(() -> isSentEntriesAfter(common + 2));
     cluster.answers.release();
-    long samples = written;
+    long samples = former.samples;
     await()
         .atMost(PATIENCE)
         .until(() -> pulling.isReplaced() || TestCluster.samples(pulling) == samples);
@@ -98,7 +142,7 @@ class LogBeyondSnapshotTest {
     RaftLog log = back.raft().division().getRaftLog();
     assertThat(LongStream.rangeClosed(common + 1, common + 60).mapToObj(log::getTermIndex))
         .as("entries that it would send to others as their leader")
-        .noneMatch(entry -> entry != null && entry.getTerm() == term);
+        .noneMatch(entry -> entry != null && entry.getTerm() == former.term);
     cluster.assertEqualStates();
   }
 
