@@ -32,7 +32,7 @@ public final class WritePath {
     RequestBody body = RequestBody.plain(message);
     String rules = settings.ingest().relabelConfigs();
     if (!rules.isBlank()) {
-      if (!rewriter.isOf(rules)) {
+      if (!rewriter.rules().equals(rules)) {
         rewriter = new LabelRewriter(rules, null, new AtomicLong());
       }
       body = RequestBody.plain(decoder.rewrite(body, rewriter).message());
