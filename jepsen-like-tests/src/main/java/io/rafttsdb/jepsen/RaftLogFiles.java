@@ -78,8 +78,8 @@ public record RaftLogFiles(Path data, int shard) {
     return -1;
   }
 
-  public void deleteCommitMark() throws IOException {
-    Files.deleteIfExists(data.resolve("shard-" + shard).resolve(COMMIT_MARK));
+  public Path commitMarkFile() {
+    return data.resolve("shard-" + shard).resolve(COMMIT_MARK);
   }
 
   /** May miss files that a running node deletes or renames during the walk. */

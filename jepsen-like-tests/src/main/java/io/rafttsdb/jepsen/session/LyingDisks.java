@@ -11,7 +11,12 @@ import io.rafttsdb.jepsen.nemesis.Scene;
 import io.rafttsdb.jepsen.report.RunResult;
 import io.rafttsdb.jepsen.workload.Workloads;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
 /**
  * A control run which proves that the power-loss fault loses data and that the checkers notice.
@@ -22,19 +27,25 @@ final class LyingDisks {
   static final int NODES = 3;
 
   private static final int WRITE_MS = 8_000;
+  private static final Duration MARK_MAX = Duration.ofSeconds(60);
 
   private LyingDisks() {}
 
   /** The nodes of the run must preload {@link Machine#lyingDisk}. */
   static RunResult execute(Run run) throws Exception {
     try (Stage stage = Stage.start(run, run.settings())) {
+      Map<Path, byte[]> marks = new HashMap<>();
       for (NodeProcess node : stage.cluster().nodes()) { // the cluster's initial state must survive
+        // A node writes its first commit mark some time after it is ready.
+        RaftLogFiles log = new RaftLogFiles(node.data());
+        Scene.await(node.name() + " has a commit mark", MARK_MAX, () -> log.commitMark() >= 0);
+        marks.put(log.commitMarkFile(), Files.readAllBytes(log.commitMarkFile()));
         Shell.run("sync", "-f", node.data().toString());
       }
       try (Workloads load = stage.load(run.seed())) {
         Scene.pause(WRITE_MS);
         load.stop();
-        cutAndRestorePower(stage.cluster().nodes(), stage.scene().site().disks());
+        cutAndRestorePower(stage.cluster().nodes(), stage.scene().site().disks(), marks);
         stage.awaitRecovery();
         load.lastReads().read();
       }
@@ -45,15 +56,16 @@ final class LyingDisks {
     }
   }
 
-  private static void cutAndRestorePower(List<NodeProcess> nodes, Disks disks) throws IOException {
+  private static void cutAndRestorePower(
+      List<NodeProcess> nodes, Disks disks, Map<Path, byte[]> marks) throws IOException {
     nodes.forEach(node -> disks.cutPower(node.data()));
     nodes.forEach(NodeProcess::kill);
-    for (NodeProcess node : nodes) {
-      disks.restorePower(node.name(), node.data());
-      // A rename may have reached the disk without the file's content. The node would rightly
-      // refuse to start, and leave the checkers nothing to see.
-      new RaftLogFiles(node.data()).deleteCommitMark();
-      node.start();
+    nodes.forEach(node -> disks.restorePower(node.name(), node.data()));
+    // The rename of a later mark may have reached the disk without the file's content. The node
+    // would rightly refuse to start, and leave the checkers nothing to see.
+    for (Map.Entry<Path, byte[]> mark : marks.entrySet()) {
+      Files.write(mark.getKey(), mark.getValue());
     }
+    nodes.forEach(NodeProcess::start);
   }
 }
