@@ -41,8 +41,14 @@ public final class ClusterVersions {
    */
   public static final int HA_ANY_INTERVAL = DIGESTS;
 
+  /**
+   * The manifest stores each delete once and limits their size, a block can be split, and an import
+   * is told from an earlier one whose samples are gone.
+   */
+  public static final int RECOVERY = 7;
+
   /** The highest version that this release knows. Version 1 changed nothing. */
-  public static final int KNOWN = DIGESTS;
+  public static final int KNOWN = RECOVERY;
 
   private ClusterVersions() {}
 }
