@@ -35,9 +35,14 @@ final class Humanize {
     return String.format(Locale.ROOT, "%,.0f", number);
   }
 
+  /** {@code 1 block} or {@code 1,234 blocks}. */
+  static String count(long number, String noun) {
+    return count(number) + " " + noun + (number == 1 ? "" : "s");
+  }
+
   /** {@code 1 sample} or {@code 1,234 samples}. */
   static String samples(long number) {
-    return count(number) + (number == 1 ? " sample" : " samples");
+    return count(number, "sample");
   }
 
   /** {@code 1 h 02 min}, {@code 3 min 05 s} or {@code 12 s}. */

@@ -168,6 +168,17 @@ public final class SettingsText {
     return texts;
   }
 
+  /** Reads back from {@link #of} the settings that shape and drop blocks; ignores the others. */
+  public static Settings ofBlocks(Map<String, String> texts) {
+    Long rangeMs = value(texts, BLOCK_RANGE, SettingsText::milliseconds);
+    return new SettingsChange(
+            null,
+            value(texts, RETENTION_TIME, limit(SettingsText::milliseconds)),
+            value(texts, RETENTION_SIZE, limit(PrometheusSize::parse)),
+            value(texts, BLOCK_RANGE_FACTOR, SettingsText::number))
+        .over(new Settings(rangeMs == null ? Settings.BLOCK_RANGE_DEFAULT_MS : rangeMs, 0));
+  }
+
   static String duration(long ms) {
     return PrometheusDuration.format(Duration.ofMillis(ms));
   }

@@ -1,0 +1,161 @@
+package io.rafttsdb.cli;
+
+import io.rafttsdb.node.config.ConfigText.PrometheusSize;
+import io.rafttsdb.node.config.PrometheusDuration;
+import io.rafttsdb.node.config.SettingsText;
+import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.storage.model.BlockLimits;
+import io.rafttsdb.storage.model.Settings;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Predicts what a cluster's retention would drop if some blocks were added to it.
+ *
+ * <p>Age is measured from the clock. The cluster measures it from its newest block, but that is
+ * only a delay: the first block of new samples brings it up to date.
+ *
+ * @param stored the blocks that the cluster has in all shards
+ */
+record RetentionCheck(Settings settings, int shards, List<Span> stored, Instant now) {
+
+  private static final String BLOCKS = "/api/v1/cluster/blocks";
+  private static final long MEBIBYTE = 1 << 20;
+
+  /** A block with samples in [minMs, endMs), and the size of its index and chunks. */
+  record Span(long minMs, long endMs, long sizeBytes) {}
+
+  /**
+   * The blocks that one of the two limits would drop, wholly or in part.
+   *
+   * @param limit the setting as {@code NAME=VALUE}
+   * @param sufficient a value of the same setting that would keep them, as {@code NAME=VALUE}
+   */
+  record Loss(String limit, List<Span> blocks, Instant from, Instant to, String sufficient) {
+    @Override
+    public String toString() {
+      return (limit + " would drop samples of " + Humanize.count(blocks.size(), "block"))
+          + (", from " + from + " to " + to);
+    }
+  }
+
+  /** Reads the settings and the blocks of a cluster. */
+  static RetentionCheck of(ClusterOptions cluster, Instant now)
+      throws IOException, InterruptedException {
+    int shards = cluster.request("GET", ClusterOptions.STATUS).json().texts("shards").size();
+    List<Span> stored = new ArrayList<>();
+    for (int shard = 0; shard < shards; shard++) {
+      JsonObject manifest = cluster.request("GET", BLOCKS).with("shard", shard).json();
+      stored.addAll(manifest.list("blocks", RetentionCheck::span));
+    }
+    return new RetentionCheck(settings(cluster.settings().texts()), shards, stored, now);
+  }
+
+  private static Span span(JsonObject block) throws IOException {
+    long sizeBytes = block.has("sizeBytes") ? block.number("sizeBytes") : 0; // not built yet
+    return new Span(block.number("minTimeMs"), block.number("maxTimeMs"), sizeBytes);
+  }
+
+  private static Settings settings(Map<String, String> texts) throws IOException {
+    try {
+      return SettingsText.ofBlocks(texts);
+    } catch (IllegalArgumentException e) {
+      throw new IOException("has settings that this release can't read: " + e.getMessage(), e);
+    }
+  }
+
+  /** The same check under other settings, given as {@code raft-tsdb settings} shows them. */
+  RetentionCheck withSettings(Map<String, String> texts) throws IOException {
+    return new RetentionCheck(settings(texts), shards, stored, now);
+  }
+
+  /** Leaves out the stored blocks that begin earlier, so that none is counted twice. */
+  RetentionCheck withStoredFrom(long fromMs) {
+    List<Span> later = stored.stream().filter(block -> block.minMs >= fromMs).toList();
+    return new RetentionCheck(settings, shards, later, now);
+  }
+
+  /** At most one loss by time and one by size; empty if everything would be kept. */
+  List<Loss> losses(List<Span> added) {
+    return Stream.concat(byTime(added).stream(), bySize(added).stream()).toList();
+  }
+
+  private Optional<Loss> byTime(List<Span> added) {
+    if (settings.retentionMs() == Settings.UNLIMITED) {
+      return Optional.empty();
+    }
+    long keptFromMs = now.toEpochMilli() - settings.retentionMs();
+    // A long block is split as it enters, and its pieces then expire one by one.
+    BlockLimits limits = BlockLimits.of(settings, shards);
+    List<Span> lost = new ArrayList<>();
+    for (Span block : added) {
+      long firstEndMs =
+          limits.permits(block.minMs, block.endMs, block.sizeBytes)
+              ? block.endMs
+              : BlockLimits.pieceEndMs(
+                  block.minMs,
+                  block.endMs,
+                  limits.splitRangeMs(block.minMs, block.endMs, block.sizeBytes));
+      if (firstEndMs <= keptFromMs) {
+        lost.add(block);
+      }
+    }
+    if (lost.isEmpty()) {
+      return Optional.empty();
+    }
+    Instant from = start(added);
+    Instant keptFrom = Instant.ofEpochMilli(keptFromMs);
+    Duration sufficient = Duration.ofDays(Duration.between(from, now).toDays() + 1);
+    return Optional.of(
+        new Loss(
+            "retention_time="
+                + PrometheusDuration.format(Duration.ofMillis(settings.retentionMs())),
+            lost,
+            start(lost),
+            end(lost).isBefore(keptFrom) ? end(lost) : keptFrom,
+            "retention_time=" + PrometheusDuration.format(sufficient)));
+  }
+
+  /** Stored blocks are lost too if the added ones are newer. */
+  private Optional<Loss> bySize(List<Span> added) {
+    List<Span> newestFirst =
+        Stream.concat(stored.stream(), added.stream())
+            .sorted(Comparator.comparingLong(Span::endMs).reversed())
+            .toList();
+    List<Span> lost = new ArrayList<>();
+    long bytes = 0;
+    for (Span block : newestFirst) {
+      bytes += block.sizeBytes;
+      if (bytes > settings.retentionBytes()) {
+        lost.addFirst(block);
+      }
+    }
+    if (lost.isEmpty()) {
+      return Optional.empty();
+    }
+    // A quarter more, since shards fill unevenly and each piece of a split block has an index.
+    long sufficient = Math.ceilDiv(bytes + bytes / 4, MEBIBYTE) * MEBIBYTE;
+    return Optional.of(
+        new Loss(
+            "retention_size=" + PrometheusSize.format(settings.retentionBytes()),
+            lost,
+            start(lost),
+            end(lost),
+            "retention_size=" + PrometheusSize.format(sufficient)));
+  }
+
+  private static Instant start(List<Span> blocks) {
+    return Instant.ofEpochMilli(blocks.stream().mapToLong(Span::minMs).min().orElseThrow());
+  }
+
+  private static Instant end(List<Span> blocks) {
+    return Instant.ofEpochMilli(blocks.stream().mapToLong(Span::endMs).max().orElseThrow());
+  }
+}
