@@ -63,6 +63,7 @@ class EveryCommandTest {
         .contains("samples/s");
     assertThat(launcher.run(0, "verify", "--url", url).lines().filter(l -> l.endsWith("same")))
         .hasSize(3);
+    assertThat(launcher.run(0, "drop-block", "--url", url)).contains("No block is known");
   }
 
   private Path aBackupIsMade(NodeProcess node, String url) throws Exception {

@@ -57,6 +57,7 @@ import picocli.CommandLine.Spec;
       BenchCommand.class,
       RecoveryCommands.Recover.class,
       RecoveryCommands.Repair.class,
+      DropBlockCommand.class,
       TrainCommand.class,
       RaftTsdb.CompletionCommand.class
     })

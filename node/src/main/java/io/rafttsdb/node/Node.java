@@ -5,6 +5,7 @@ import io.rafttsdb.node.backup.BackupEndpoints;
 import io.rafttsdb.node.backup.BackupSchedule;
 import io.rafttsdb.node.backup.Backups;
 import io.rafttsdb.node.backup.CommandEndpoints;
+import io.rafttsdb.node.backup.LostBlocks;
 import io.rafttsdb.node.cluster.Bootstrap;
 import io.rafttsdb.node.cluster.BootstrapEndpoints;
 import io.rafttsdb.node.cluster.ClusterStore;
@@ -346,6 +347,7 @@ public final class Node implements AutoCloseable {
     new SnapshotEndpoints(this::servedFiles).register(router);
     new ConsistencyEndpoints(slot).register(router);
     new CommandEndpoints(slot, config.adminApi()).register(router);
+    new LostBlocks(slot, peers, config.adminApi()).register(router);
     return router.build();
   }
 

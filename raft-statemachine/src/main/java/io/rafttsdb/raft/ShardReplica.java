@@ -446,6 +446,11 @@ public final class ShardReplica implements AutoCloseable {
         new LogCommand.ImportBlock(block.ulid(), block.minMs(), block.endMs(), block.facts()));
   }
 
+  /** Removes a block from the manifest, and with it its samples. */
+  public CompletableFuture<CommandResult> dropBlock(Ulid ulid) {
+    return propose(new LogCommand.DropBlocks(List.of(ulid)));
+  }
+
   /** Makes the shard ready for the blocks of a backup, as {@link Shard#restore} says. */
   public CompletableFuture<CommandResult> restore(long upToMs, long newestMs) {
     return propose(new LogCommand.Restore(upToMs, newestMs));

@@ -70,6 +70,19 @@ public final class BlockWork {
     return directory.store.has(ulid);
   }
 
+  /** The blocks of the manifest that this node can neither read nor rebuild. Any thread. */
+  public List<Ulid> missing() {
+    return directory.missing.list();
+  }
+
+  /**
+   * Verifies a block, and if it is missing or damaged, puts back an intact copy from a snapshot or
+   * from quarantine, if there is one. {@link #missing} then tells the outcome. Any thread.
+   */
+  public void search(Ulid ulid) throws IOException {
+    directory.missing.search(ulid);
+  }
+
   /** This node's facts for the blocks that the manifest still waits for. Any thread. */
   public Map<Ulid, BlockFacts> pendingFacts() {
     return directory.keeper.pendingFacts();

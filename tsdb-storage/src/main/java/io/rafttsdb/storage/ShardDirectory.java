@@ -68,6 +68,7 @@ final class ShardDirectory implements Closeable {
   final BlockSweeper sweeper;
   final BlockKeeper keeper;
   final BlockScrubber scrubber;
+  final MissingBlocks missing;
   final SnapshotPull pull;
   final SnapshotTaker taker;
   final ServedFiles served;
@@ -160,6 +161,7 @@ final class ShardDirectory implements Closeable {
     PartBuilder slow =
         new PartBuilder(store, compactor, reading(Math.max(1, rate / SCRUB_RATE_DIVISOR)));
     this.scrubber = new BlockScrubber(state, store, slow, keeper);
+    this.missing = new MissingBlocks(state, store, snapshots, keeper, setup.room(), reading(rate));
   }
 
   /** Bounds background reading, so that the log and the queries get the disk first. */

@@ -43,6 +43,7 @@ public final class CommandEndpoints {
   static final String RESTORE = "/api/v1/cluster/restore";
   static final String ENTER = "/api/v1/cluster/blocks/enter";
   static final String STAGE = "/api/v1/cluster/blocks/stage";
+  static final String DROP = "/api/v1/cluster/blocks/drop";
   static final int UNDERWAY = 202;
   static final int REFUSED = 409;
   private static final int BAD_REQUEST = 400;
@@ -64,6 +65,7 @@ public final class CommandEndpoints {
         .post(FREEZE, handler(CommandEndpoints::freeze))
         .post(RESTORE, opened(CommandEndpoints::restore))
         .post(ENTER, opened((replica, request) -> reply(replica.importBlock(block(request)))))
+        .post(DROP, opened(CommandEndpoints::drop))
         .post(STAGE, opened(this::stage));
   }
 
@@ -90,6 +92,11 @@ public final class CommandEndpoints {
   private static HttpReply restore(ShardReplica replica, HttpRequest request)
       throws InterruptedException {
     return reply(replica.restore(number(request, "up_to"), number(request, "newest")));
+  }
+
+  private static HttpReply drop(ShardReplica replica, HttpRequest request)
+      throws InterruptedException {
+    return reply(replica.dropBlock(Ulid.parse(text(request, "ulid"))));
   }
 
   private static HttpReply reply(Future<CommandResult> proposed) throws InterruptedException {
@@ -236,6 +243,10 @@ public final class CommandEndpoints {
 
     void enter(ShardReplica replica, BackupBlock block) throws BackupFailure, InterruptedException {
       command(replica, () -> replica.importBlock(block), ENTER, blockParameters(block));
+    }
+
+    void drop(ShardReplica replica, Ulid block) throws BackupFailure, InterruptedException {
+      command(replica, () -> replica.dropBlock(block), DROP, Map.of("ulid", block.toString()));
     }
 
     private void command(

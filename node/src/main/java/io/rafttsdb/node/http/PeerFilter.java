@@ -49,7 +49,9 @@ public final class PeerFilter {
   private static final Set<String> COMMANDS =
       Set.of(
           "/api/v1/cluster/restore",
+          "/api/v1/cluster/blocks/drop",
           "/api/v1/cluster/blocks/enter",
+          "/api/v1/cluster/blocks/missing",
           "/api/v1/cluster/blocks/stage");
 
   private final Supplier<PeerName> self;

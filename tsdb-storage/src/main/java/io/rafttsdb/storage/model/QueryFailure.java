@@ -79,7 +79,8 @@ public abstract sealed class QueryFailure extends RuntimeException {
               + ulid
               + " can't be read on this node: "
               + reason
-              + "; this node gets it again by itself, and another one can answer");
+              + "; this node gets it again by itself, and another one can answer. If no node has"
+              + " it, see `raft-tsdb drop-block --help`");
       this.ulid = ulid;
     }
 

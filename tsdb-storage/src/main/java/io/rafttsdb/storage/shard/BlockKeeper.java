@@ -17,6 +17,7 @@ import io.rafttsdb.storage.shard.part.PartStore;
 import java.io.IOException;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -274,6 +275,39 @@ public final class BlockKeeper {
     counts.built.increment();
     counts.builtBytes.add(facts.sizeBytes());
     LOG.info("built block {}: {}", ulid, facts);
+  }
+
+  /**
+   * Reads a block in full, and quarantines it if it is damaged or differs from the certified one.
+   * Returns whether it is here and intact. Any thread.
+   */
+  public boolean verify(ManifestPart part) throws IOException {
+    Ulid ulid = part.ulid();
+    BlockFacts certified = part.facts();
+    if (certified == null || !store.has(ulid)) {
+      return false;
+    }
+    try {
+      BlockFacts found = builder.factsOf(ulid);
+      if (found.equals(certified)) {
+        known.put(ulid, found);
+        return true;
+      }
+      setAsideDiffering(ulid, found, certified);
+    } catch (CorruptFile e) {
+      LOG.error("block {} is damaged", ulid, e);
+      setAsideDamaged(e);
+    } catch (NoSuchFileException e) {
+      LOG.error("a file of block {} is missing", ulid, e);
+      known.remove(ulid);
+      if (Files.exists(store.directory().of(ulid))) {
+        counts.quarantined.increment();
+        store.quarantine(ulid, "incomplete");
+      } else {
+        store.remove(ulid);
+      }
+    }
+    return false;
   }
 
   /** Quarantines a block that differs from the majority's, so that it is fetched. Any thread. */

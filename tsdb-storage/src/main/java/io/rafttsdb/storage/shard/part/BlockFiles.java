@@ -77,6 +77,11 @@ public final class BlockFiles {
     link(disk, from, to, disk::link);
   }
 
+  /** Creates a directory with copies of a block's files. Forces them and it, but not its parent. */
+  public static void copyBlock(Disk disk, Path from, Path to) throws IOException {
+    link(disk, from, to, (file, copy) -> copy(disk, file, copy));
+  }
+
   @FunctionalInterface
   private interface Link {
     void make(Path from, Path to) throws IOException;

@@ -1,0 +1,272 @@
+package io.rafttsdb.node.backup;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.rafttsdb.node.backup.Backups.BackupFailure;
+import io.rafttsdb.node.backup.CommandEndpoints.ShardCommands;
+import io.rafttsdb.node.cluster.PeerClient;
+import io.rafttsdb.node.cluster.PeerClient.CommandAnswer;
+import io.rafttsdb.node.cluster.ReplicaSlot;
+import io.rafttsdb.node.http.HttpReply;
+import io.rafttsdb.node.http.HttpRequest;
+import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.query.AdminEndpoints.AdminApi;
+import io.rafttsdb.node.query.ApiError;
+import io.rafttsdb.node.query.Permits;
+import io.rafttsdb.node.query.PrometheusApi;
+import io.rafttsdb.node.query.ReadParameters;
+import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.raft.Member;
+import io.rafttsdb.raft.ReplicaFailure;
+import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.storage.manifest.BlockFacts;
+import io.rafttsdb.storage.manifest.ManifestPart;
+import io.rafttsdb.storage.model.Ulid;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The admin API for blocks that no node has. Such a block makes queries of its range fail, and
+ * stops snapshots and backups, until it is imported from a backup or dropped. {@code lost_blocks}
+ * lists them. {@code drop_block} drops one, but only after every member, listeners included, has
+ * searched its disk and confirmed that it has no intact copy.
+ */
+public final class LostBlocks {
+
+  private static final Logger LOG = LoggerFactory.getLogger(LostBlocks.class);
+
+  private static final String LIST = "/api/v1/admin/tsdb/lost_blocks";
+  private static final String DROP = "/api/v1/admin/tsdb/drop_block";
+
+  /** Between nodes: the blocks that a node lacks, after a search for the one in {@code ulid}. */
+  private static final String MISSING = "/api/v1/cluster/blocks/missing";
+
+  private static final Duration BARRIER_LIMIT = Duration.ofSeconds(10);
+  private static final Duration LIST_LIMIT = Duration.ofSeconds(20);
+
+  /** A search reads each copy of the block in full. */
+  private static final Duration SEARCH_LIMIT = Duration.ofHours(2);
+
+  private final ReplicaSlot slot;
+  private final AdminApi admin;
+  private final PeerClient peers;
+  private final Permits permits = new Permits("lost-blocks", 4);
+
+  public LostBlocks(ReplicaSlot slot, PeerClient peers, boolean isEnabled) {
+    this.slot = slot;
+    this.admin = new AdminApi(slot, isEnabled);
+    this.peers = peers;
+  }
+
+  public void register(Router.Builder router) {
+    router
+        .get(LIST, PrometheusApi.handler(_ -> permits.call(Permits.WAIT_MAX, this::list)))
+        .post(DROP, PrometheusApi.handler(r -> permits.call(Permits.WAIT_MAX, () -> drop(r))))
+        .post(MISSING, slot.handler(LostBlocks::answerMissing));
+  }
+
+  private HttpReply list() throws ApiError, InterruptedException {
+    List<JsonObject> lost = new ArrayList<>();
+    for (ShardReplica shard : admin.shards()) {
+      awaitReadable(shard);
+      List<Ulid> missing = shard.storage().blocks().missing();
+      List<Report> reports = missing.isEmpty() ? List.of() : reports(shard, null);
+      for (Ulid ulid : missing) {
+        if (holders(reports, ulid).isEmpty()) {
+          List<String> silent = silent(reports).stream().map(Report::node).toList();
+          shard
+              .storage()
+              .manifest()
+              .part(ulid)
+              .ifPresent(part -> lost.add(json(shard, part).with("unanswered", silent)));
+        }
+      }
+    }
+    return success(new JsonObject().with("blocks", lost));
+  }
+
+  private HttpReply drop(HttpRequest request) throws ApiError, InterruptedException {
+    List<ShardReplica> shards = admin.shards();
+    ReadParameters parameters = new ReadParameters(request);
+    Ulid ulid = block(parameters);
+    boolean acceptsLoss = acceptsLoss(parameters);
+    for (ShardReplica shard : shards) {
+      awaitReadable(shard);
+      Optional<ManifestPart> part = shard.storage().manifest().part(ulid);
+      if (part.isPresent()) {
+        requireLost(shard, part.get());
+        if (acceptsLoss) {
+          drop(shard, part.get());
+        }
+        return success(json(shard, part.get()).with("dropped", acceptsLoss));
+      }
+    }
+    throw new ApiError(ApiError.Type.EXECUTION, "the cluster has no block " + ulid);
+  }
+
+  private static Ulid block(ReadParameters parameters) throws ApiError {
+    try {
+      return Ulid.parse(parameters.text("block"));
+    } catch (IllegalArgumentException e) {
+      throw ApiError.badParameter("block", e.getMessage());
+    }
+  }
+
+  private static boolean acceptsLoss(ReadParameters parameters) throws ApiError {
+    String text = parameters.text("accept_loss");
+    if (!List.of("", "true", "false").contains(text)) {
+      throw ApiError.badParameter("accept_loss", "expected true or false, got " + text);
+    }
+    return text.equals("true");
+  }
+
+  private void requireLost(ShardReplica shard, ManifestPart part)
+      throws ApiError, InterruptedException {
+    Ulid ulid = part.ulid();
+    if (!part.isBuilt()) {
+      throw new ApiError(ApiError.Type.EXECUTION, "block " + ulid + " has not been built yet");
+    }
+    List<Report> reports = reports(shard, ulid);
+    List<String> holders = holders(reports, ulid);
+    if (!holders.isEmpty()) {
+      throw new ApiError(
+          ApiError.Type.EXECUTION,
+          "block %s is not lost: it is on %s, and nodes that lack it fetch it from there"
+              .formatted(ulid, String.join(", ", holders)));
+    }
+    List<Report> silent = silent(reports);
+    if (!silent.isEmpty()) {
+      Report report = silent.getFirst();
+      throw new ApiError(
+          ApiError.Type.UNAVAILABLE,
+          ("%s may have block %s, but could not be asked (%s). Start that node, or remove it if it"
+                  + " is gone for good")
+              .formatted(report.node(), ulid, report.failure()));
+    }
+  }
+
+  private void drop(ShardReplica shard, ManifestPart part) throws ApiError, InterruptedException {
+    BackupFailure failure = null;
+    try {
+      new ShardCommands(peers).drop(shard, part.ulid());
+    } catch (BackupFailure e) {
+      failure = e; // also the answer to a retry of a command that did take effect
+    }
+    awaitReadable(shard);
+    if (failure != null && shard.storage().manifest().part(part.ulid()).isPresent()) {
+      throw new ApiError(ApiError.Type.UNAVAILABLE, failure.getMessage());
+    }
+    LOG.warn(
+        "lost block {} of shard {} was dropped on request; its samples from {} to {} are gone",
+        part.ulid(),
+        shard.shard(),
+        Instant.ofEpochMilli(part.minMs()),
+        Instant.ofEpochMilli(part.endMs()));
+  }
+
+  /** The blocks that a member lacks, or why it did not tell. */
+  private record Report(String node, List<String> missing, @Nullable String failure) {}
+
+  private static List<String> holders(List<Report> reports, Ulid ulid) {
+    return reports.stream()
+        .filter(report -> report.failure() == null && !report.missing().contains(ulid.toString()))
+        .map(Report::node)
+        .toList();
+  }
+
+  private static List<Report> silent(List<Report> reports) {
+    return reports.stream().filter(report -> report.failure() != null).toList();
+  }
+
+  private List<Report> reports(ShardReplica shard, @Nullable Ulid searched)
+      throws InterruptedException {
+    List<Report> reports = new ArrayList<>();
+    for (Member member : shard.membership().present().all()) {
+      try {
+        List<String> missing =
+            member.id().equals(shard.self().id())
+                ? missingHere(shard, searched)
+                : missingOn(member, shard, searched);
+        reports.add(new Report(member.name(), missing, null));
+      } catch (IOException | ReplicaFailure.Unavailable e) {
+        reports.add(new Report(member.name(), List.of(), reason(e)));
+      }
+    }
+    return reports;
+  }
+
+  private static String reason(Exception e) {
+    return Objects.requireNonNullElse(e.getMessage(), e.toString());
+  }
+
+  private List<String> missingOn(Member member, ShardReplica shard, @Nullable Ulid searched)
+      throws IOException, InterruptedException {
+    CommandAnswer answer =
+        searched == null
+            ? peers.command(member, shard, MISSING, Map.of(), LIST_LIMIT)
+            : peers.command(member, shard, MISSING, Map.of("ulid", "" + searched), SEARCH_LIMIT);
+    if (answer.status() != 200) {
+      throw new IOException("status " + answer.status() + ": " + answer.text());
+    }
+    return JsonObject.parse(answer.text().getBytes(UTF_8)).texts("missing");
+  }
+
+  /** Catches up first, since a node that lags behind does not know the block. */
+  private static List<String> missingHere(ShardReplica shard, @Nullable Ulid searched)
+      throws IOException, ReplicaFailure.Unavailable, InterruptedException {
+    long _ = shard.awaitReadable(BARRIER_LIMIT);
+    if (searched != null) {
+      shard.storage().blocks().search(searched);
+    }
+    return shard.storage().blocks().missing().stream()
+        .filter(ulid -> searched == null || ulid.equals(searched))
+        .map(Ulid::toString)
+        .toList();
+  }
+
+  private static HttpReply answerMissing(ShardReplica shard, HttpRequest request)
+      throws InterruptedException {
+    String ulid = request.parameter("ulid");
+    if (ulid != null && !Ulid.isUlid(ulid)) {
+      return HttpReply.text(400, "expected a ULID, got " + ulid);
+    }
+    try {
+      List<String> missing = missingHere(shard, ulid == null ? null : Ulid.parse(ulid));
+      return HttpReply.json(new JsonObject().with("missing", missing));
+    } catch (IOException | ReplicaFailure.Unavailable e) {
+      return HttpReply.text(503, reason(e));
+    }
+  }
+
+  private static void awaitReadable(ShardReplica shard) throws ApiError, InterruptedException {
+    try {
+      long _ = shard.awaitReadable(BARRIER_LIMIT);
+    } catch (ReplicaFailure.Unavailable e) {
+      throw new ApiError(ApiError.Type.UNAVAILABLE, e.getMessage());
+    }
+  }
+
+  private static JsonObject json(ShardReplica shard, ManifestPart part) {
+    BlockFacts facts = Objects.requireNonNull(part.facts());
+    return new JsonObject()
+        .with("ulid", part.ulid())
+        .with("shard", shard.shard())
+        .with("minTimeMs", part.minMs())
+        .with("maxTimeMs", part.endMs())
+        .with("series", facts.series())
+        .with("samples", facts.samples());
+  }
+
+  private static HttpReply success(JsonObject data) {
+    return HttpReply.json(new JsonObject().with("status", "success").with("data", data));
+  }
+}

@@ -1,0 +1,120 @@
+package io.rafttsdb.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.rafttsdb.node.NodesInProcess;
+import io.rafttsdb.node.text.JsonObject;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** Nodes in this process, and what tests of imports do with them. Commands go to the first. */
+final class ImportCluster implements AutoCloseable {
+
+  static final long HOUR_MS = Duration.ofHours(1).toMillis();
+
+  /** About ten days ago, where one of the 32-hour blocks of an imported text begins. */
+  private static final long START_MS =
+      (System.currentTimeMillis() / HOUR_MS / 32 - 7) * 32 * HOUR_MS;
+
+  final NodesInProcess nodes;
+  private final Path directory;
+  private final int size;
+
+  ImportCluster(Path directory, int size, String configuration) throws Exception {
+    this.directory = directory;
+    this.size = size;
+    String common = "admin-api = true, storage.free-bytes-margin = 1MiB\n";
+    this.nodes = new NodesInProcess(directory, size, common + configuration);
+    nodes.startAll();
+    await().atMost(NodesInProcess.LIMIT).until(() -> nodes.get(0, "/-/ready").statusCode() == 200);
+  }
+
+  static Instant time(int hour) {
+    return Instant.ofEpochMilli(START_MS + hour * HOUR_MS);
+  }
+
+  /** Writes a file with one sample an hour, whose value is the hour, and returns its path. */
+  String text(String series, int fromHour, int count) throws IOException {
+    return file(
+        IntStream.range(fromHour, fromHour + count)
+            .mapToObj(hour -> series + " " + hour + " " + time(hour).toEpochMilli())
+            .toList());
+  }
+
+  String file(List<String> lines) throws IOException {
+    return Files.write(Files.createTempFile(directory, "samples", ".prom"), lines).toString();
+  }
+
+  Program.Run run(String... arguments) {
+    Stream<String> url = Stream.of("--url", nodes.uri(0, "").toString());
+    return Program.run(Stream.concat(Stream.of(arguments), url).toArray(String[]::new));
+  }
+
+  String ran(String... arguments) {
+    return output(ExitCode.OK, arguments);
+  }
+
+  String failed(String... arguments) {
+    return output(ExitCode.NOT_DONE, arguments);
+  }
+
+  private String output(int exitCode, String... arguments) {
+    Program.Run run = run(arguments);
+    assertThat(run.exitCode()).as(run.out() + run.err()).isEqualTo(exitCode);
+    return run.out();
+  }
+
+  /** The values of the selected series, in the order of time. */
+  List<String> values(String selector) {
+    return ran("export", selector)
+        .lines()
+        .filter(line -> !line.startsWith("#"))
+        .map(line -> line.split(" ", -1)[1])
+        .toList();
+  }
+
+  /** The blocks of the first shard. */
+  List<JsonObject> blocks() throws Exception {
+    String body = nodes.get(0, "/api/v1/cluster/blocks").body();
+    return JsonObject.parse(body.getBytes(UTF_8)).list("blocks", block -> block);
+  }
+
+  Path directoryOf(int node, String block) {
+    return nodes.dataOf(node).resolve("shard-0/blocks").resolve(block);
+  }
+
+  boolean isOnAllNodes(String block) {
+    return IntStream.range(0, size).allMatch(node -> Files.exists(directoryOf(node, block)));
+  }
+
+  /** Flips a bit of the last chunk in place, and so in all hard links too. */
+  void damage(int node, String block) throws IOException {
+    Path file = directoryOf(node, block).resolve("chunks/000001");
+    byte[] bytes = Files.readAllBytes(file);
+    bytes[bytes.length - 6] ^= 1;
+    Files.write(file, bytes, StandardOpenOption.WRITE);
+  }
+
+  static void copy(Path from, Path to) throws IOException {
+    Files.createDirectories(to.resolveSibling("."));
+    try (Stream<Path> files = Files.walk(from)) {
+      for (Path file : files.toList()) {
+        Files.copy(file, to.resolve(from.relativize(file)));
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    nodes.close();
+  }
+}
