@@ -59,6 +59,8 @@ class EveryCommandTest {
     assertThat(launcher.run(0, "rules", "check", rules.toString())).contains("1 group, 1 rule");
     assertThat(launcher.run(0, "rules", "load", "--url", url, rules.toString())).contains("rooms");
     assertThat(launcher.run(0, "rules", "list", "--url", url)).contains("rooms");
+    String exported = workshop.directory().resolve("rules").toString();
+    assertThat(launcher.run(0, "rules", "export", "--url", url, exported)).contains("rooms.yml");
     assertThat(launcher.run(0, "bench", "--url", url, "--series", "20", "--duration", "1s"))
         .contains("samples/s");
     assertThat(launcher.run(0, "verify", "--url", url).lines().filter(l -> l.endsWith("same")))
@@ -123,7 +125,10 @@ class EveryCommandTest {
     NodeProcess node = restored.node(1);
     String url = node.http().toString();
     assertThat(launcher.run(0, "restore", "--from", backup.toString(), "--url", url))
-        .contains("restored " + backup.getFileName());
+        .contains(
+            "retention_time: changed from 15d to 30d",
+            "rules rooms: added",
+            "restored " + backup.getFileName());
     assertThat(Stored.read(node, "room_celsius", Consistency.LINEARIZABLE).series()).hasSize(2);
   }
 }

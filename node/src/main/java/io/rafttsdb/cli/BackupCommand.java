@@ -10,20 +10,17 @@ import io.rafttsdb.node.cluster.Pause;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.BackupTurn.BackupSource;
-import io.rafttsdb.storage.model.BlockLabels;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.net.URI;
 import java.net.http.HttpClient;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -33,7 +30,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code raft-tsdb backup}, with {@code snapshot} and {@code restore} as nested classes. */
+/** {@code raft-tsdb backup}, with {@code snapshot} as a nested class. */
 @Command(
     name = "backup",
     description = {
@@ -352,74 +349,6 @@ final class BackupCommand implements Callable<Integer> {
         cluster.out().println(snapshot(cluster, cluster.url(), skipHead));
         return ExitCode.OK;
       }
-    }
-  }
-
-  @Command(
-      name = "restore",
-      description = {
-        "Restores a backup into a new cluster of any size. The cluster must have no"
-            + " samples from before the end of the backup, and its nodes need"
-            + " --web.enable-admin-api. Writes can continue where the backup ends. If"
-            + " interrupted, run it again to resume."
-      },
-      footer = "  raft-tsdb restore --from /backup/20261125T081500Z-0f3a77c1d2e4b596")
-  static final class Restore implements Callable<Integer> {
-
-    private static final String RESTORE = "/api/v1/admin/tsdb/restore";
-
-    @Option(
-        names = "--from",
-        required = true,
-        paramLabel = "DIR",
-        description = "The backup's directory, on this machine or on the node given by --url.")
-    private Path from;
-
-    @Mixin private ClusterOptions cluster;
-
-    @Override
-    public Integer call() throws IOException, InterruptedException {
-      Path directory = from.toAbsolutePath().normalize();
-      Path description = directory.resolve(BackupDirectory.DESCRIPTION);
-      Request restore = cluster.request("POST", RESTORE).with("dir", directory);
-      if (Files.isRegularFile(description)) {
-        restore.body(BodyPublishers.ofByteArray(Files.readAllBytes(description)));
-      }
-      JsonObject backup = restore.within(BlockUploader.IMPORT_LIMIT).data();
-      List<String> blocks = backup.texts("blocks");
-      boolean isSent = backup.has("here") && !backup.bool("here"); // older nodes: own disk only
-      long bytes = 0;
-      for (String block : isSent ? blocks : List.<String>of()) {
-        bytes += BlockUploader.sizeOf(directory.resolve(block));
-      }
-      BlockUploader.Totals totals = new BlockUploader.Totals();
-      try (Progress progress =
-          isSent
-              ? Progress.of(cluster.command(), Progress.Unit.BYTES, bytes)
-              : Progress.of(cluster.command(), Progress.Unit.BLOCKS, blocks.size())) {
-        BlockUploader sender = new BlockUploader(cluster, progress);
-        for (int i = 0; i < blocks.size(); i++) {
-          String block = blocks.get(i);
-          String result =
-              isSent
-                  ? sender.send(directory.resolve(block), BlockLabels.NONE)
-                  : take(directory, block, progress);
-          progress.say("block " + (i + 1) + " of " + blocks.size() + ": " + block + " " + result);
-          totals.add(result);
-        }
-        progress.say("restored " + backup.text("name") + ": " + totals);
-        return ExitCode.OK;
-      }
-    }
-
-    /** Has the node import a block from its own disk. */
-    private String take(Path directory, String block, Progress progress)
-        throws IOException, InterruptedException {
-      progress.step(block);
-      Request request = cluster.request("POST", BlockUploader.IMPORT);
-      String result = BlockUploader.result(request.with("dir", directory.resolve(block)));
-      progress.add(1);
-      return result;
     }
   }
 }

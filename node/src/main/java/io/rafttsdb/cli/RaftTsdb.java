@@ -52,7 +52,7 @@ import picocli.CommandLine.Spec;
       SecurityCommands.AddUser.class,
       BackupCommand.class,
       BackupCommand.Snapshot.class,
-      BackupCommand.Restore.class,
+      RestoreCommand.class,
       VerifyCommand.class,
       BenchCommand.class,
       RecoveryCommands.Recover.class,

@@ -52,10 +52,15 @@ record RetentionCheck(Settings settings, int shards, List<Span> stored, Instant 
     int shards = cluster.request("GET", ClusterOptions.STATUS).json().texts("shards").size();
     List<Span> stored = new ArrayList<>();
     for (int shard = 0; shard < shards; shard++) {
-      JsonObject manifest = cluster.request("GET", BLOCKS).with("shard", shard).json();
-      stored.addAll(manifest.list("blocks", RetentionCheck::span));
+      stored.addAll(blocksOf(cluster, shard));
     }
     return new RetentionCheck(settings(cluster.settings().texts()), shards, stored, now);
+  }
+
+  static List<Span> blocksOf(ClusterOptions cluster, int shard)
+      throws IOException, InterruptedException {
+    JsonObject manifest = cluster.request("GET", BLOCKS).with("shard", shard).json();
+    return manifest.list("blocks", RetentionCheck::span);
   }
 
   private static Span span(JsonObject block) throws IOException {

@@ -53,6 +53,7 @@ import picocli.CommandLine.Spec;
       "  raft-tsdb rules list                 the cluster's groups and their health",
       "  raft-tsdb rules diff rules/          what sync would change",
       "  raft-tsdb rules sync rules/          replace all rules with these files",
+      "  raft-tsdb rules export rules/        write the cluster's rules to files",
       "  raft-tsdb rules delete node          delete a namespace or its groups",
       "  raft-tsdb rules backfill node cpu --start 30d     history for new rules"
     },
@@ -62,6 +63,7 @@ import picocli.CommandLine.Spec;
       RulesCommand.Load.class,
       RulesCommand.Diff.class,
       RulesCommand.Sync.class,
+      RulesExportCommand.class,
       RulesCommand.Delete.class,
       RulesBackfillCommand.class
     })
@@ -81,12 +83,12 @@ final class RulesCommand implements Runnable {
     return InstantSource.system().instant();
   }
 
-  private static SortedMap<String, List<RuleGroup>> present(ClusterOptions cluster)
+  static SortedMap<String, List<RuleGroup>> present(ClusterOptions cluster)
       throws IOException, InterruptedException {
     return RuleNamespaces.parse(cluster.get(PATH));
   }
 
-  private static String path(String namespace) {
+  static String path(String namespace) {
     return PATH + "/" + ClusterOptions.escaped(namespace);
   }
 
@@ -416,7 +418,11 @@ final class RulesCommand implements Runnable {
         long rules = groups.stream().mapToLong(group -> group.rules().size()).sum();
         out.println(
             Terminal.escaped(
-                file + ": " + count(groups.size(), "group") + ", " + count(rules, "rule")));
+                file
+                    + ": "
+                    + Humanize.count(groups.size(), "group")
+                    + ", "
+                    + Humanize.count(rules, "rule")));
         return true;
       } catch (RuleError e) {
         e.faults().forEach(fault -> out.println(Terminal.escaped(file + ":" + fault)));
@@ -426,10 +432,6 @@ final class RulesCommand implements Runnable {
         out.println(Terminal.escaped(CommandErrors.text(e)));
       }
       return false;
-    }
-
-    private static String count(long number, String word) {
-      return Humanize.count(number) + " " + word + (number == 1 ? "" : "s");
     }
   }
 }

@@ -47,6 +47,10 @@ final class ShutdownHook implements AutoCloseable {
       return Path.of(System.getProperty("java.io.tmpdir", "."));
     }
 
+    Path path() {
+      return directory;
+    }
+
     Path directory(String name) throws IOException {
       return Files.createDirectories(directory.resolve(name));
     }

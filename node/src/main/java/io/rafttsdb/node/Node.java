@@ -167,7 +167,8 @@ public final class Node implements AutoCloseable {
     this.write =
         new WriteEndpoint(slot, clock, head, this::refusal, transport, activity, instruments);
     this.store = new ClusterStore(slot, transport);
-    this.settings = new SettingsEndpoint(slot, new LeaderProxy(transport), store);
+    this.settings =
+        new SettingsEndpoint(slot, new LeaderProxy(transport), store, config.settings());
     this.replicas = new ReplicaEndpoint(slot, activity, peers, settings, clock);
     this.queries =
         new ReadEndpoints(

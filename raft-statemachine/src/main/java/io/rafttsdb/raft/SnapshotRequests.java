@@ -61,6 +61,11 @@ public final class SnapshotRequests {
       }
     }
 
+    /** The state, after {@link #await}. The ticket closes it. */
+    public ShardSnapshot state() {
+      return snapshot.join();
+    }
+
     /** Writes the state, after {@link #await}, as {@link ShardSnapshot#writeBackup} does. */
     public ShardBackup write(Path directory, Optional<Ulid> headName)
         throws IOException, InterruptedException {

@@ -7,9 +7,11 @@ import io.rafttsdb.storage.head.HeadSnapshot;
 import io.rafttsdb.storage.head.ImageWriter;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.ManifestPart;
+import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.QueryFailure.MissingBlock;
 import io.rafttsdb.storage.model.RateLimiter;
 import io.rafttsdb.storage.model.Settings;
+import io.rafttsdb.storage.model.Transaction.KeyValue;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.ShardState;
 import io.rafttsdb.storage.shard.compact.PacedDisk.Pace;
@@ -48,6 +50,21 @@ public final class ShardSnapshot implements AutoCloseable {
 
   public long index() {
     return head.index();
+  }
+
+  /** Null if the shard has none yet. */
+  public @Nullable Settings settings() {
+    return head.settings();
+  }
+
+  /** The key-values with this prefix, sorted by key. */
+  public List<KeyValue> keyValues(String prefix) {
+    return head.keyValues(prefix);
+  }
+
+  /** Sorted by family. */
+  public List<MetricMetadata> metadata() {
+    return head.metadata();
   }
 
   /**

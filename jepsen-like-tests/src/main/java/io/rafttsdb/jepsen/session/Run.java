@@ -213,10 +213,14 @@ record Run(String name, long seed, int nodes, int shards, Path directory, Site s
             return site.command(member, config);
           }
         };
-    try (Cluster restored = new Cluster(directory.resolve("restored"), 1, elsewhere, settings())) {
+    // It must show the backup as it is: no rule may add to it, and no retention take from it.
+    List<String> settings =
+        Stream.concat(settings().stream(), Stream.of("storage.retention-time = 15d")).toList();
+    try (Cluster restored = new Cluster(directory.resolve("restored"), 1, elsewhere, settings)) {
       NodeProcess node = restored.start().node(1);
       String from = backup.directory().toString();
-      List<String> command = site.tool("restore", "--from", from, "--url", node.http().toString());
+      List<String> command =
+          site.tool("restore", "--from", from, "--skip-rules", "--url", node.http().toString());
       try (ServerProcess restore =
           new ServerProcess("restore", command, directory.resolve("restore.log"))) {
         restore.start();

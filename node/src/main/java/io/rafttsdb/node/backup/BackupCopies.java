@@ -111,12 +111,8 @@ public final class BackupCopies {
 
   /** Null if the backup belongs to another cluster or its description is unreadable. */
   private static @Nullable Copy read(Path path, String cluster) {
-    Path file = path.resolve(BackupDirectory.DESCRIPTION);
     try {
-      if (Files.size(file) > BackupDescription.BYTES_MAX) {
-        return null;
-      }
-      BackupDescription description = BackupDescription.parse(Files.readAllBytes(file));
+      BackupDescription description = BackupDescription.read(path).withoutState();
       return description.clusterId().equals(cluster)
           ? new Copy(path, Backups.timeOf(String.valueOf(path.getFileName())), description)
           : null;

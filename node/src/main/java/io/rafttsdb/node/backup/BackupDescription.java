@@ -4,23 +4,37 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.cluster.PeerMessage.PeerJson;
 import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
 import io.rafttsdb.storage.ShardSnapshot.ShardBackup;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
-/** Metadata of a backup: its {@code raft-tsdb.json}, version 1 (docs/format/backup.md). */
-record BackupDescription(String name, String clusterId, String node, List<ShardBackup> shards) {
+/**
+ * A backup's {@code raft-tsdb.json}, version 1 (docs/format/backup.md).
+ *
+ * @param state null in backups of release 0.1.0 and before
+ */
+public record BackupDescription(
+    String name,
+    String clusterId,
+    String node,
+    List<ShardBackup> shards,
+    @Nullable BackupState state) {
 
-  /** We never write a longer file. */
-  static final int BYTES_MAX = 64 << 20;
+  /**
+   * Above what a cluster's limits on rules and metadata allow, even with every character escaped.
+   */
+  static final int BYTES_MAX = 512 << 20;
 
   private static final String FORMAT = "raft-tsdb backup";
   private static final long VERSION = 1;
@@ -28,12 +42,17 @@ record BackupDescription(String name, String clusterId, String node, List<ShardB
   /** The checksum covers all bytes before this line. */
   private static final String CRC_LINE = ",\n  \"crc32c\" : \"";
 
-  BackupDescription {
+  public BackupDescription {
     shards = List.copyOf(shards);
   }
 
+  /** All that a node needs to take the blocks in. */
+  public BackupDescription withoutState() {
+    return new BackupDescription(name, clusterId, node, shards, null);
+  }
+
   /** Exclusive upper bound of the sample times; {@link Long#MIN_VALUE} if there are no samples. */
-  long upToMs() {
+  public long upToMs() {
     return shards.stream().mapToLong(ShardBackup::upToMs).max().orElse(Long.MIN_VALUE);
   }
 
@@ -41,7 +60,7 @@ record BackupDescription(String name, String clusterId, String node, List<ShardB
     return shards.stream().mapToLong(ShardBackup::newestMs).max().orElse(Long.MIN_VALUE);
   }
 
-  List<BackupBlock> blocks() {
+  public List<BackupBlock> blocks() {
     Stream<BackupBlock> all = shards.stream().flatMap(shard -> shard.blocks().stream());
     return all.sorted(Comparator.comparingLong(BackupBlock::minMs).thenComparing(BackupBlock::ulid))
         .toList();
@@ -51,7 +70,7 @@ record BackupDescription(String name, String clusterId, String node, List<ShardB
     return blocks().stream().allMatch(block -> block.isIn(backup));
   }
 
-  byte[] toBytes() {
+  JsonObject toJson() {
     JsonObject json =
         new JsonObject()
             .with("format", FORMAT)
@@ -60,7 +79,14 @@ record BackupDescription(String name, String clusterId, String node, List<ShardB
             .with("clusterId", clusterId)
             .with("node", node)
             .with("shards", shards, BackupDescription::json);
-    String text = new String(json.toBytes(), UTF_8);
+    if (state != null) {
+      state.addTo(json);
+    }
+    return json;
+  }
+
+  public byte[] toBytes() {
+    String text = new String(toJson().toBytes(), UTF_8);
     String body = text.substring(0, text.lastIndexOf('}')).stripTrailing();
     return (body + CRC_LINE + crc(body) + "\"\n}\n").getBytes(UTF_8);
   }
@@ -93,6 +119,14 @@ record BackupDescription(String name, String clusterId, String node, List<ShardB
     return HexFormat.of().toHexDigits((int) crc.getValue());
   }
 
+  static BackupDescription read(Path backup) throws IOException {
+    Path file = backup.resolve(BackupDirectory.DESCRIPTION);
+    if (Files.size(file) > BYTES_MAX) {
+      throw new IOException("damaged description of a backup: it has over " + BYTES_MAX + " bytes");
+    }
+    return parse(Files.readAllBytes(file));
+  }
+
   /** Parses the output of {@link #toBytes}; throws if it is corrupt or of another version. */
   static BackupDescription parse(byte[] bytes) throws IOException {
     String text = new String(bytes, UTF_8);
@@ -108,7 +142,10 @@ record BackupDescription(String name, String clusterId, String node, List<ShardB
               + ", its bytes give "
               + crc(text.substring(0, crcAt)));
     }
-    JsonObject top = JsonObject.parse(bytes);
+    return JsonObject.parse(bytes, BackupDescription::from);
+  }
+
+  static BackupDescription from(JsonObject top) throws IOException {
     if (!top.text("format").equals(FORMAT) || top.number("version") != VERSION) {
       throw new IOException(
           ("description of format " + top.text("format") + ", version " + top.number("version"))
@@ -118,7 +155,8 @@ record BackupDescription(String name, String clusterId, String node, List<ShardB
         top.text("name"),
         top.text("clusterId"),
         top.text("node"),
-        top.list("shards", BackupDescription::shard));
+        top.list("shards", BackupDescription::shard),
+        top.has(BackupState.SETTINGS) ? BackupState.from(top) : null);
   }
 
   private static ShardBackup shard(JsonObject shard) throws IOException {

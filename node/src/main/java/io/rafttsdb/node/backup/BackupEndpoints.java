@@ -87,6 +87,7 @@ public final class BackupEndpoints {
         .add("GET", SNAPSHOT, handler(this::list))
         .add("DELETE", SNAPSHOT, handler(this::delete))
         .add("GET", SNAPSHOT + "/file", limited(filePermits, this::piece))
+        .add("GET", RESTORE, handler(this::catalog))
         .add("GET", UPLOAD, handler(this::uploaded))
         .add("POST", UPLOAD, handler(this::upload));
   }
@@ -271,6 +272,17 @@ public final class BackupEndpoints {
     }
   }
 
+  /** Describes the backup in {@code dir} on this node, or lists the backups in it. */
+  private HttpReply catalog(HttpRequest request) throws ApiError {
+    var _ = admin.shards();
+    Path directory = directory(request);
+    try {
+      return success(BackupCatalog.of(directory).toJson());
+    } catch (IOException e) {
+      throw new ApiError(ApiError.Type.EXECUTION, directory + " can't be read: " + e.getMessage());
+    }
+  }
+
   private static BackupDescription sent(byte[] description) throws BackupFailure {
     try {
       return BackupDescription.parse(description);
@@ -283,7 +295,8 @@ public final class BackupEndpoints {
   /** Whether this same backup is in the directory, judging by its description and sizes. */
   private static boolean isHere(Path directory, BackupDescription backup) throws IOException {
     try {
-      return Imports.read(directory).equals(backup) && backup.isIn(directory);
+      return Imports.read(directory).withoutState().equals(backup.withoutState())
+          && backup.isIn(directory);
     } catch (BackupFailure e) {
       return false;
     }

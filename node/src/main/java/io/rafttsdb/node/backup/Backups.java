@@ -236,7 +236,9 @@ public final class Backups {
       }
       String cluster = shards.getFirst().clusterId().toString();
       String node = shards.getFirst().self().name();
-      var _ = into.publish(name, new BackupDescription(name, cluster, node, written).toBytes());
+      BackupState state = BackupState.of(tickets.getFirst().state());
+      BackupDescription description = new BackupDescription(name, cluster, node, written, state);
+      var _ = into.publish(name, description.toBytes());
     } catch (IOException | InterruptedException | RuntimeException e) {
       into.abandon(name);
       throw e;

@@ -13,6 +13,7 @@ import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Settings.SettingsChange;
 import io.rafttsdb.storage.model.Transaction;
@@ -22,19 +23,34 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.TimeoutException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * {@code /api/v1/cluster/settings}: GET returns the locally applied settings; POST changes them
  * through the leader.
+ *
+ * @param configured the settings that this node's file and flags name
  */
-public record SettingsEndpoint(ReplicaSlot slot, LeaderProxy leader, ClusterStore store) {
+public record SettingsEndpoint(
+    ReplicaSlot slot, LeaderProxy leader, ClusterStore store, SettingsChange configured) {
+
+  private static final Logger log = LoggerFactory.getLogger(SettingsEndpoint.class);
 
   private static final String PATH = "/api/v1/cluster/settings";
 
   /** Key prefix of the rule evaluation settings; the name of the setting follows. */
   public static final String RULES = "settings/";
+
+  /**
+   * Key prefix that marks one of the other settings as set by a user. Its value alone can't show
+   * that, since the user may have chosen the default.
+   */
+  private static final String EXPLICIT = "explicit-settings/";
 
   private static final Duration CHANGE_LIMIT = Duration.ofSeconds(30);
 
@@ -56,7 +72,42 @@ public record SettingsEndpoint(ReplicaSlot slot, LeaderProxy leader, ClusterStor
     JsonObject values = new JsonObject();
     SettingsText.of(settings).forEach(values::with);
     ruleSettings(store.applied(RULES)).texts().forEach(values::with);
-    return HttpReply.json(new JsonObject().with("appliedIndex", index).with("settings", values));
+    return HttpReply.json(
+        new JsonObject()
+            .with("appliedIndex", index)
+            .with("settings", values)
+            .with("explicit", explicit()));
+  }
+
+  private List<String> explicit() {
+    Set<String> names = new TreeSet<>(SettingsText.names(configured));
+    for (String prefix : List.of(RULES, EXPLICIT)) {
+      store.applied(prefix).forEach(each -> names.add(each.key().substring(prefix.length())));
+    }
+    return List.copyOf(names);
+  }
+
+  /** The change itself has been made, so a failure here does not fail the request. */
+  private void markExplicit(SettingsChange change) throws InterruptedException {
+    int version = slot.replica().map(replica -> replica.storage().clusterVersion()).orElse(0);
+    List<Transaction.Change> marks =
+        SettingsText.names(change).stream()
+            .filter(name -> store.applied(EXPLICIT + name).isEmpty())
+            .map(name -> new Transaction.Change(EXPLICIT + name, "yes"))
+            .toList();
+    if (version < ClusterVersions.RECOVERY || marks.isEmpty()) {
+      return;
+    }
+    try {
+      var _ = store.commit(new Transaction(List.of(), marks, null));
+      var _ = store.read(EXPLICIT); // waits until this node has applied them
+    } catch (StoreUnavailable | IllegalArgumentException e) {
+      log.warn(
+          "failed to record that {} were set explicitly, so a restore may replace those that have"
+              + " their default value: {}",
+          SettingsText.names(change),
+          e.getMessage());
+    }
   }
 
   private HttpReply change(HttpRequest request) throws IOException, InterruptedException {
@@ -73,9 +124,14 @@ public record SettingsEndpoint(ReplicaSlot slot, LeaderProxy leader, ClusterStor
       if (!ofRules.isEmpty()) {
         changeRules(ofRules);
       }
-      return change.equals(SettingsChange.NONE)
-          ? present(request)
-          : change(request.withParameters(others), change);
+      if (change.equals(SettingsChange.NONE)) {
+        return present(request);
+      }
+      HttpReply reply = change(request.withParameters(others), change);
+      if (reply.status() == 200) {
+        markExplicit(change);
+      }
+      return reply;
     } catch (IllegalArgumentException e) {
       return HttpReply.text(400, String.valueOf(e.getMessage()));
     } catch (StoreUnavailable e) {

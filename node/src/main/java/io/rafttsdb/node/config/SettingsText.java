@@ -168,6 +168,16 @@ public final class SettingsText {
     return texts;
   }
 
+  /** The names of the settings that a change gives. */
+  public static List<String> names(SettingsChange change) {
+    Map<String, @Nullable Object> values = new TreeMap<>(change.ingest());
+    values.put(OUT_OF_ORDER_WINDOW, change.outOfOrderWindowMs());
+    values.put(RETENTION_TIME, change.retentionMs());
+    values.put(RETENTION_SIZE, change.retentionBytes());
+    values.put(BLOCK_RANGE_FACTOR, change.rangeFactor());
+    return CHANGEABLE.stream().filter(name -> values.get(name) != null).toList();
+  }
+
   /** Reads back from {@link #of} the settings that shape and drop blocks; ignores the others. */
   public static Settings ofBlocks(Map<String, String> texts) {
     Long rangeMs = value(texts, BLOCK_RANGE, SettingsText::milliseconds);

@@ -3,11 +3,13 @@ package io.rafttsdb.node.rules;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.query.JsonOutput;
+import io.rafttsdb.storage.model.Transaction.KeyValue;
 import java.io.StringReader;
 import java.io.StringWriter;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.yaml.snakeyaml.DumperOptions.FlowStyle;
 import org.yaml.snakeyaml.LoaderOptions;
@@ -30,6 +32,24 @@ public final class RuleNamespaces {
       Pattern.compile("(?i)(?!(?:y|n|yes|no|on|off|true|false|null)$)[a-z][a-z0-9_./-]*");
 
   private RuleNamespaces() {}
+
+  /**
+   * Each namespace's rule file as it is stored, even if this release can't read it.
+   *
+   * @param keyValues gives the first shard's key-values with a prefix
+   */
+  public static SortedMap<String, String> storedFiles(Function<String, List<KeyValue>> keyValues) {
+    SortedMap<String, String> files = new TreeMap<>();
+    keyValues
+        .apply(RuleStore.RULES)
+        .forEach(each -> files.put(RuleStore.namespaceOf(each), each.value()));
+    return files;
+  }
+
+  /** Whether the groups only stand in for stored rules that can't be read. */
+  public static boolean isUnreadable(List<RuleGroup> groups) {
+    return groups.stream().anyMatch(StoredNamespace::isUnreadable);
+  }
 
   public static String write(SortedMap<String, List<RuleGroup>> namespaces) {
     if (namespaces.isEmpty()) {

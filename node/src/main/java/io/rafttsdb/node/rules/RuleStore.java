@@ -136,6 +136,10 @@ final class RuleStore {
     return URLDecoder.decode(name, UTF_8);
   }
 
+  static String namespaceOf(KeyValue rules) {
+    return decoded(rules.key().substring(RULES.length()));
+  }
+
   /** A linearizable read of all groups, by namespace, then in file order. */
   public List<StoredGroup> read() throws StoreUnavailable, InterruptedException {
     return groups(store.read(RULES));
@@ -149,7 +153,7 @@ final class RuleStore {
   private List<StoredGroup> groups(List<KeyValue> values) {
     List<StoredGroup> groups = new ArrayList<>();
     for (KeyValue each : values) {
-      String namespace = decoded(each.key().substring(RULES.length()));
+      String namespace = namespaceOf(each);
       for (RuleGroup group : parsed.of(each)) {
         groups.add(new StoredGroup(namespace, group, each.revision()));
       }

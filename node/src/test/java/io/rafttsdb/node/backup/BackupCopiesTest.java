@@ -82,7 +82,11 @@ final class BackupCopiesTest {
 
   private byte[] described(int day) {
     return new BackupDescription(
-            name(day), description.clusterId(), description.node(), description.shards())
+            name(day),
+            description.clusterId(),
+            description.node(),
+            description.shards(),
+            description.state())
         .toBytes();
   }
 
@@ -126,7 +130,11 @@ final class BackupCopiesTest {
     String later = name(1).replace("Z-0f", "Z-00");
     byte[] described =
         new BackupDescription(
-                later, description.clusterId(), description.node(), description.shards())
+                later,
+                description.clusterId(),
+                description.node(),
+                description.shards(),
+                description.state())
             .toBytes();
     try (Turn turn = copies.claim(description.clusterId()).orElseThrow()) {
       turn.copy(described, BackupCopies.sourceOf(backup));

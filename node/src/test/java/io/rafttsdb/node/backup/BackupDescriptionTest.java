@@ -8,11 +8,15 @@ import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
 import io.rafttsdb.storage.ShardSnapshot.ShardBackup;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
+import io.rafttsdb.storage.model.MetricMetadata;
+import io.rafttsdb.storage.model.MetricMetadata.MetricType;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 final class BackupDescriptionTest {
@@ -31,7 +35,19 @@ final class BackupDescriptionTest {
                   1_700_000_000_000L,
                   List.of(
                       block(2, -7_200_000, 0), block(1, 1_699_999_200_000L, 1_700_000_000_001L))),
-              new ShardBackup(0, -1, null, Long.MIN_VALUE, Long.MIN_VALUE, List.of())));
+              new ShardBackup(0, -1, null, Long.MIN_VALUE, Long.MIN_VALUE, List.of())),
+          null);
+
+  private static final BackupDescription WITH_STATE =
+      new BackupDescription(
+          BACKUP.name(),
+          BACKUP.clusterId(),
+          BACKUP.node(),
+          BACKUP.shards(),
+          new BackupState(
+              Map.of("retention_time", "365d"),
+              new TreeMap<>(Map.of("team/ä", "groups: []\n,\n  \"crc32c\" : \"😀")),
+              List.of(new MetricMetadata("up", MetricType.GAUGE, "Is it \"up\"?", "ratio"))));
 
   private static BackupBlock block(int number, long minMs, long endMs) {
     return new BackupBlock(
@@ -61,8 +77,17 @@ final class BackupDescriptionTest {
   }
 
   @Test
+  void settingsRulesAndMetadataStayReadable() throws IOException {
+    assertThat(BackupDescription.parse(WITH_STATE.toBytes())).isEqualTo(WITH_STATE);
+    try (InputStream in = BackupDescriptionTest.class.getResourceAsStream("backup-v1-state.json")) {
+      assertThat(in).as(new String(WITH_STATE.toBytes(), UTF_8)).isNotNull();
+      assertThat(BackupDescription.parse(in.readAllBytes())).isEqualTo(WITH_STATE);
+    }
+  }
+
+  @Test
   void anyOtherByteIsFound() {
-    byte[] bytes = BACKUP.toBytes();
+    byte[] bytes = WITH_STATE.toBytes();
     for (int i = 0; i < bytes.length; i++) {
       byte[] damaged = bytes.clone();
       damaged[i] ^= 1;

@@ -17,8 +17,10 @@ import io.rafttsdb.storage.head.SeriesTable.SeriesPage;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.model.HeadStats;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.Settings;
+import io.rafttsdb.storage.model.Transaction.KeyValue;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -141,6 +143,15 @@ public final class HeadSnapshot implements AutoCloseable {
 
   public @Nullable Settings settings() {
     return state.settings();
+  }
+
+  /** The key-values with this prefix, sorted by key. */
+  public List<KeyValue> keyValues(String prefix) {
+    return state.keyValues().startingWith(prefix);
+  }
+
+  public List<MetricMetadata> metadata() {
+    return state.metadata().all();
   }
 
   public HeadStats stats() {

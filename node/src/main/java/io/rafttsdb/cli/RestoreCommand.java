@@ -1,0 +1,210 @@
+package io.rafttsdb.cli;
+
+import io.rafttsdb.cli.BackupChoice.Chosen;
+import io.rafttsdb.cli.ClusterOptions.Request;
+import io.rafttsdb.cli.RetentionCheck.Loss;
+import io.rafttsdb.cli.RetentionCheck.Span;
+import io.rafttsdb.node.backup.BackupDescription;
+import io.rafttsdb.node.backup.BackupState;
+import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
+import io.rafttsdb.storage.model.BlockLabels;
+import java.io.IOException;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+@Command(
+    name = "restore",
+    description = {
+      "Restores a backup into a new cluster of any size: first the settings, then the blocks,"
+          + " then metric metadata and rules. Settings and rules that the new cluster was given"
+          + " are kept. Refuses if the retention would drop any block.",
+      "The cluster must have no samples from before the end of the backup, and its nodes need"
+          + " --web.enable-admin-api. Writes can continue where the backup ends. If interrupted,"
+          + " run it again to resume."
+    },
+    footer = {
+      "  raft-tsdb restore --from /backup                  list the backups",
+      "  raft-tsdb restore --from /backup --latest --send-alerts",
+      "  raft-tsdb restore --from /backup/20261125T081500Z-0f3a77c1d2e4b596"
+    },
+    exitCodeList = {
+      "0:the backup was restored",
+      "2:wrong options",
+      "5:nothing or not everything was restored; the output says why"
+    })
+final class RestoreCommand implements Callable<Integer> {
+
+  static final String RESTORE = "/api/v1/admin/tsdb/restore";
+
+  @Option(
+      names = "--from",
+      required = true,
+      paramLabel = "DIR",
+      description =
+          "A backup, or a directory of backups, on this machine or on the node given by --url.")
+  private Path from;
+
+  @Option(
+      names = "--latest",
+      description = "Take the newest complete backup from a directory of backups.")
+  private boolean takesLatest;
+
+  @Option(
+      names = "--send-alerts",
+      description =
+          "Also restore the Alertmanagers, so that the cluster sends alerts. Leave it out in a"
+              + " drill.")
+  private boolean sendsAlerts;
+
+  @Option(names = "--skip-rules", description = "Do not restore recording and alerting rules.")
+  private boolean skipsRules;
+
+  @Option(
+      names = "--accept-loss",
+      description = "Go on even if the retention drops blocks, or the backup lacks some.")
+  private boolean acceptsLoss;
+
+  @Mixin private ClusterOptions cluster;
+
+  private final InstantSource clock = InstantSource.system();
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    Optional<Chosen> chosen =
+        new BackupChoice(cluster, takesLatest).choose(from.toAbsolutePath().normalize());
+    return chosen.isPresent() && restore(chosen.get()) ? ExitCode.OK : ExitCode.NOT_DONE;
+  }
+
+  private boolean restore(Chosen chosen) throws IOException, InterruptedException {
+    BackupDescription backup = chosen.backup().description();
+    List<BackupBlock> blocks = new ArrayList<>(backup.blocks());
+    blocks.removeIf(block -> chosen.backup().missing().contains(block.ulid()));
+    StateRestore state =
+        new StateRestore(cluster, Objects.requireNonNullElse(backup.state(), BackupState.NONE));
+    RetentionCheck retention =
+        RetentionCheck.of(cluster, clock.instant()).withSettings(state.plannedSettings());
+    cluster.say("restoring " + chosen.directory());
+    if (!mayGoOn(backup, blocks, retention)) {
+      return false;
+    }
+    // This refuses a cluster that is not new, so it comes before any other change.
+    boolean isOnNode = prepare(chosen.directory(), backup);
+    state.restoreSettings(retention.shards());
+    SizeLimitWatch sizes = new SizeLimitWatch(cluster, retention.settings(), retention.shards());
+    BlockUploader.Totals totals = importBlocks(chosen.directory(), blocks, isOnNode, sizes);
+    state.restoreMetadata();
+    if (!skipsRules) {
+      state.restoreRules();
+    }
+    state.restoreAlertmanagers(sendsAlerts);
+    if (backup.state() == null) {
+      cluster.say(
+          "this backup is from an earlier release and has no rules, settings or metadata: load the"
+              + " rules and change the settings yourself");
+    }
+    return finish(backup.name() + ": " + totals, state.omissions(), sizes);
+  }
+
+  /** Prints what would be lost; true if that is nothing, or if the user has accepted it. */
+  private boolean mayGoOn(
+      BackupDescription backup, List<BackupBlock> blocks, RetentionCheck retention) {
+    List<BackupBlock> missing = new ArrayList<>(backup.blocks());
+    missing.removeAll(blocks);
+    for (BackupBlock block : missing) {
+      cluster.say(
+          ("block " + block.ulid() + " is missing or truncated, with samples from ")
+              + (Instant.ofEpochMilli(block.minMs())
+                  + " to "
+                  + Instant.ofEpochMilli(block.endMs())));
+    }
+    // Earlier blocks are from an interrupted run. Later ones come under the restored retention too.
+    List<Span> all = new ArrayList<>(retention.withStoredFrom(backup.upToMs()).stored());
+    blocks.forEach(each -> all.add(new Span(each.minMs(), each.endMs(), each.facts().sizeBytes())));
+    List<Loss> losses = retention.withStoredFrom(Long.MAX_VALUE).losses(all);
+    losses.forEach(loss -> cluster.say(loss.toString()));
+    if (acceptsLoss || (missing.isEmpty() && losses.isEmpty())) {
+      return true;
+    }
+    if (!losses.isEmpty()) {
+      String changes = losses.stream().map(Loss::sufficient).collect(Collectors.joining(" "));
+      cluster.say("To keep them, first raise the retention at least this far:");
+      cluster.say("  " + StateRestore.settingsCommand(cluster, changes));
+    }
+    cluster.say(
+        "not done: nothing was changed. To restore without those samples, add --accept-loss");
+    return false;
+  }
+
+  /** Closes the time before the backup's end, and returns whether the node can read the backup. */
+  private boolean prepare(Path directory, BackupDescription backup)
+      throws IOException, InterruptedException {
+    return cluster
+        .request("POST", RESTORE)
+        .with("dir", directory)
+        .body(BodyPublishers.ofByteArray(backup.withoutState().toBytes()))
+        .within(BlockUploader.IMPORT_LIMIT)
+        .data()
+        .texts()
+        .getOrDefault("here", "true") // the first release reads only its own disk
+        .equals("true");
+  }
+
+  private BlockUploader.Totals importBlocks(
+      Path directory, List<BackupBlock> blocks, boolean isOnNode, SizeLimitWatch sizes)
+      throws IOException, InterruptedException {
+    BlockUploader.Totals totals = new BlockUploader.Totals();
+    // The node also denies having a backup that is there, but incomplete.
+    boolean isSent = !isOnNode && blocks.stream().allMatch(block -> block.isIn(directory));
+    long bytes = blocks.stream().mapToLong(block -> block.facts().sizeBytes()).sum();
+    try (Progress progress =
+        isSent
+            ? Progress.of(cluster.command(), Progress.Unit.BYTES, bytes)
+            : Progress.of(cluster.command(), Progress.Unit.BLOCKS, blocks.size())) {
+      BlockUploader sender = new BlockUploader(cluster, progress);
+      for (int i = 0; i < blocks.size(); i++) {
+        String name = blocks.get(i).ulid().toString();
+        Path block = directory.resolve(name);
+        String result = isSent ? sender.send(block, BlockLabels.NONE) : take(block, progress);
+        progress.say("block " + (i + 1) + " of " + blocks.size() + ": " + name + " " + result);
+        totals.add(result);
+        sizes.look();
+      }
+    }
+    return totals;
+  }
+
+  /** Has the node import a block from its own disk. */
+  private String take(Path block, Progress progress) throws IOException, InterruptedException {
+    progress.step(String.valueOf(block.getFileName()));
+    Request request = cluster.request("POST", BlockUploader.IMPORT);
+    String result = BlockUploader.result(request.with("dir", block));
+    progress.add(1);
+    return result;
+  }
+
+  private boolean finish(String summary, List<String> omissions, SizeLimitWatch sizes) {
+    List<String> lacking = new ArrayList<>(omissions);
+    if (sizes.isExceeded() && !acceptsLoss) {
+      cluster.say(
+          "the blocks take more space in this cluster than in the backup, and retention_size drops"
+              + " the oldest. Raise it, then run the restore again");
+      lacking.add("the oldest blocks");
+    }
+    cluster.say(
+        lacking.isEmpty()
+            ? "restored " + summary
+            : "not done: restored " + summary + ", but not " + String.join(", ", lacking));
+    return lacking.isEmpty();
+  }
+}

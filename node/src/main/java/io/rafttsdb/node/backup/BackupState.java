@@ -1,0 +1,84 @@
+package io.rafttsdb.node.backup;
+
+import io.rafttsdb.node.cluster.SettingsEndpoint;
+import io.rafttsdb.node.config.SettingsText;
+import io.rafttsdb.node.rules.RuleNamespaces;
+import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.storage.ShardSnapshot;
+import io.rafttsdb.storage.model.MetricMetadata;
+import io.rafttsdb.storage.model.MetricMetadata.MetricType;
+import io.rafttsdb.storage.model.Settings;
+import java.io.IOException;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/**
+ * What a backup holds besides samples, in the forms that users give and see, so that any later
+ * release can take it in through its API.
+ *
+ * @param settings by name, as {@code raft-tsdb settings} shows them
+ * @param rules a Prometheus rule file for each namespace
+ */
+public record BackupState(
+    Map<String, String> settings, SortedMap<String, String> rules, List<MetricMetadata> metadata) {
+
+  public static final BackupState NONE = new BackupState(Map.of(), new TreeMap<>(), List.of());
+
+  static final String SETTINGS = "settings";
+
+  public BackupState {
+    settings = Collections.unmodifiableMap(new LinkedHashMap<>(settings));
+    rules = Collections.unmodifiableSortedMap(new TreeMap<>(rules));
+    metadata = List.copyOf(metadata);
+  }
+
+  /** The first shard holds all of this for the whole cluster. */
+  static BackupState of(ShardSnapshot firstShard) {
+    Map<String, String> texts = new LinkedHashMap<>();
+    Settings settings = firstShard.settings();
+    if (settings != null) {
+      texts.putAll(SettingsText.of(settings));
+    }
+    texts.putAll(
+        SettingsEndpoint.ruleSettings(firstShard.keyValues(SettingsEndpoint.RULES)).texts());
+    return new BackupState(
+        texts, RuleNamespaces.storedFiles(firstShard::keyValues), firstShard.metadata());
+  }
+
+  void addTo(JsonObject description) {
+    description
+        .with(SETTINGS, settings)
+        .with("rules", rules)
+        .with("metadata", metadata, BackupState::json);
+  }
+
+  private static JsonObject json(MetricMetadata family) {
+    return new JsonObject()
+        .with("family", family.family())
+        .with("type", family.type().text())
+        .with("help", family.help())
+        .with("unit", family.unit());
+  }
+
+  static BackupState from(JsonObject description) throws IOException {
+    return new BackupState(
+        description.object(SETTINGS).texts(),
+        new TreeMap<>(description.object("rules").texts()),
+        description.list("metadata", BackupState::family));
+  }
+
+  private static MetricMetadata family(JsonObject json) throws IOException {
+    String text = json.text("type");
+    MetricType type =
+        Stream.of(MetricType.values())
+            .filter(each -> each.text().equals(text))
+            .findFirst()
+            .orElse(MetricType.UNKNOWN);
+    return new MetricMetadata(json.text("family"), type, json.text("help"), json.text("unit"));
+  }
+}
