@@ -17,6 +17,7 @@ import io.rafttsdb.promql.QueryLimits;
 import io.rafttsdb.promql.ast.Expr.VectorSelector;
 import io.rafttsdb.promql.ast.Modifiers;
 import io.rafttsdb.promql.parse.Parser.ParseError;
+import io.rafttsdb.raft.log.DurableFiles;
 import java.io.BufferedWriter;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -26,8 +27,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -67,7 +70,9 @@ final class ExportCommand implements Callable<Integer> {
   @Option(
       names = "--out",
       paramLabel = "PATH",
-      description = "Output file (default: standard output), or the directory for blocks.")
+      description =
+          "Output file (default: standard output), or the directory for blocks. A failed"
+              + " export leaves it as it was.")
   private @Nullable Path path;
 
   @Option(
@@ -159,7 +164,6 @@ final class ExportCommand implements Callable<Integer> {
     }
   }
 
-  /** Touches no file before a node has answered: it may hold an earlier export. */
   private void run(ReadQuery query) throws IOException, InterruptedException {
     List<String> columns = format == Format.CSV ? labelNames(query) : List.of();
     try (RaftTsdbClient client = cluster.connect();
@@ -171,25 +175,42 @@ final class ExportCommand implements Callable<Integer> {
   private void write(SampleStream stream, List<String> columns)
       throws IOException, InterruptedException {
     Path to = path;
-    if (format == Format.BLOCKS && to != null) {
-      try (TemporaryDirectory scratch = new TemporaryDirectory(scratchParent);
-          Progress progress = Progress.of(cluster.command(), Progress.Unit.SAMPLES, 0)) {
-        Path blocks = Files.createDirectories(to);
-        SampleBlocks.BlockSink sink =
-            block -> {
-              progress.step("writing " + block.name());
-              block.writeTo(blocks).ifPresent(path -> progress.say(path.toString()));
-            };
-        copy(stream, new SampleOutput.Blocks(scratch.directory("samples"), sink), progress);
+    if (to == null) {
+      Writer out = new BufferedWriter(new CheckedOutput(Terminal.data(cluster.out())));
+      try {
+        writeText(stream, columns, out);
+      } finally {
+        out.flush();
       }
-      return;
+    } else if (format == Format.BLOCKS) {
+      writeBlocks(stream, Files.createDirectories(to));
+    } else if (isStream(to)) {
+      writeFile(stream, columns, to);
+    } else {
+      try (ReplacedFile file = new ReplacedFile(to, scratchParent)) {
+        writeFile(stream, columns, file.draft());
+        file.commit();
+      }
     }
-    Writer out =
-        to == null
-            ? new BufferedWriter(new CheckedOutput(Terminal.data(cluster.out())))
-            : Files.newBufferedWriter(to, UTF_8);
+  }
+
+  /** A pipe, a device, or a name such as /dev/stdout for a file that the caller has open. */
+  private static boolean isStream(Path file) {
+    return (Files.exists(file) && !Files.isRegularFile(file))
+        || Stream.of("/dev/stdout", "/dev/stderr", "/dev/fd", "/proc").anyMatch(file::startsWith);
+  }
+
+  private void writeFile(SampleStream stream, List<String> columns, Path file)
+      throws IOException, InterruptedException {
+    try (Writer out = Files.newBufferedWriter(file, UTF_8)) {
+      writeText(stream, columns, out);
+    }
+  }
+
+  private void writeText(SampleStream stream, List<String> columns, Writer out)
+      throws IOException, InterruptedException {
     try (Progress progress =
-        to == null && Terminal.isInteractive()
+        path == null && Terminal.isInteractive()
             ? Progress.hidden(cluster.command())
             : Progress.of(cluster.command(), Progress.Unit.SAMPLES, 0)) {
       SampleOutput text =
@@ -197,10 +218,29 @@ final class ExportCommand implements Callable<Integer> {
               ? new SampleOutput.Csv(out, columns, exact)
               : new SampleOutput.OpenMetrics(out);
       copy(stream, text, progress);
-    } finally {
-      out.flush();
-      if (to != null) {
-        out.close();
+    }
+  }
+
+  /** The blocks appear in the directory only once all are written. */
+  private void writeBlocks(SampleStream stream, Path directory)
+      throws IOException, InterruptedException {
+    try (TemporaryDirectory scratch = new TemporaryDirectory(scratchParent);
+        TemporaryDirectory drafts = new TemporaryDirectory(directory);
+        Progress progress = Progress.of(cluster.command(), Progress.Unit.SAMPLES, 0)) {
+      List<Path> written = new ArrayList<>();
+      SampleBlocks.BlockSink sink =
+          block -> {
+            progress.step("writing " + block.name());
+            block.writeTo(drafts.path()).ifPresent(written::add);
+          };
+      copy(stream, new SampleOutput.Blocks(scratch.directory("samples"), sink), progress);
+      for (Path draft : written) {
+        Path block = directory.resolve(drafts.path().relativize(draft));
+        if (Files.exists(block)) { // an earlier export of the same samples, perhaps damaged since
+          Files.move(block, draft.resolveSibling(draft.getFileName() + ".earlier"));
+        }
+        DurableFiles.forceParent(Files.move(draft, block));
+        progress.say(block.toString());
       }
     }
   }
