@@ -153,8 +153,9 @@ public final class BackupCopies {
   }
 
   /**
-   * Deletes old backups, but never the newest complete one. A null {@code keepFor} means no age
-   * limit.
+   * Deletes old backups, but never the newest complete one. Only complete backups count towards
+   * {@code keep}; an incomplete one goes when that many complete ones are newer. A null {@code
+   * keepFor} means no age limit.
    */
   public void prune(String cluster, int keep, @Nullable Duration keepFor) throws IOException {
     Optional<Path> newest = newestCopy(cluster).map(Copy::path);
@@ -166,9 +167,12 @@ public final class BackupCopies {
       }
     }
     Instant oldest = keepFor == null ? Instant.MIN : clock.instant().minus(keepFor);
-    for (int i = 0; i < copies.size(); i++) {
-      Copy copy = copies.get(i);
-      boolean isOld = i >= keep || copy.time.isBefore(oldest);
+    int complete = 0;
+    for (Copy copy : copies) {
+      boolean isOld = complete >= keep || copy.time.isBefore(oldest);
+      if (!isOld && copy.description.isIn(copy.path)) {
+        complete++;
+      }
       if (isOld && newest.isPresent() && !newest.get().equals(copy.path)) {
         shared.deleteCopy(copy.path);
         log.info("deleted the old backup {}", copy.path);

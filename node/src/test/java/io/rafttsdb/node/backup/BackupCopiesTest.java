@@ -229,6 +229,25 @@ final class BackupCopiesTest {
   }
 
   @Test
+  void incompleteBackupsDoNotCountTowardsKeep() throws Exception {
+    for (int day = 1; day <= 5; day++) {
+      copy(day);
+    }
+    Files.delete(index(4));
+    Files.delete(index(5));
+
+    copies.prune(description.clusterId(), 2, null);
+    assertThat(list(archive))
+        .hasSize(4)
+        .contains(archive.resolve(name(2)), archive.resolve(name(3)));
+
+    copy(6);
+    copy(7);
+    copies.prune(description.clusterId(), 2, null);
+    assertThat(list(archive)).containsExactly(archive.resolve(name(6)), archive.resolve(name(7)));
+  }
+
+  @Test
   void aDirectoryThatIsNotThereIsNotMade() {
     archive = archive.resolve("not-mounted");
     assertThatThrownBy(() -> another().newest("any")).hasMessageContaining("Is its volume mounted");
