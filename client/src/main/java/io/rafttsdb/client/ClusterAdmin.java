@@ -127,8 +127,9 @@ public final class ClusterAdmin {
   }
 
   /**
-   * Writes a full backup into the node's {@code backups} directory. Needs {@code admin-api} on the
-   * node. Not retried: after an error the backup may exist, or still be in progress.
+   * Writes a full backup into the node's {@code backups} directory. Needs a user with the role
+   * admin or, without users, {@code admin-api} on the node. Not retried: after an error the backup
+   * may exist, or still be in progress.
    *
    * @return the name of the backup's directory
    */

@@ -37,7 +37,8 @@ import picocli.CommandLine.Option;
       "Copies a backup of the cluster to this machine. A node, if possible one that"
           + " leads no shard, makes the backup and deletes it afterwards. Blocks that the"
           + " newest backup in the directory already has are linked instead of copied, and"
-          + " everything is verified. The nodes need --web.enable-admin-api."
+          + " everything is verified. Needs a user with the role admin or, in a cluster without"
+          + " users, nodes with --web.enable-admin-api."
     },
     footer = "  raft-tsdb backup --to /backup --keep 14 --url http://b1:9090")
 final class BackupCommand implements Callable<Integer> {
@@ -57,7 +58,7 @@ final class BackupCommand implements Callable<Integer> {
   @Option(
       names = "--keep",
       paramLabel = "NUMBER",
-      description = "Keep only this many backups of this cluster (default: all).")
+      description = "Keep only this many complete backups of this cluster (default: all).")
   private int keep = Integer.MAX_VALUE;
 
   @Option(
@@ -86,10 +87,11 @@ final class BackupCommand implements Callable<Integer> {
   }
 
   /** Has a node make a backup on its own disk, and returns the backup's name. */
-  private static String snapshot(ClusterOptions cluster, URI node, boolean skipHead)
+  private static String snapshot(
+      ClusterOptions cluster, URI node, boolean skipHead, boolean isTemporary)
       throws IOException, InterruptedException {
     Request request = cluster.request("POST", SNAPSHOT).to(node).with("skip_head", skipHead);
-    return request.within(SNAPSHOT_LIMIT).data().text("name");
+    return request.with("temporary", isTemporary).within(SNAPSHOT_LIMIT).data().text("name");
   }
 
   /** Has a node make a backup, copies the blocks missing here, then deletes it on the node. */
@@ -120,7 +122,7 @@ final class BackupCommand implements Callable<Integer> {
       URI node = choose(members);
       try (Turn turn = claim(members.clusterId())) {
         progress.step("a node makes it");
-        String name = snapshot(cluster, node, false);
+        String name = snapshot(cluster, node, false, true);
         // Ctrl-C must not leave a backup behind to fill the node's disk.
         try (ShutdownHook _ = new ShutdownHook("backup-end", () -> giveUp(turn, node, name));
             HttpClient client = cluster.client()) {
@@ -206,7 +208,7 @@ final class BackupCommand implements Callable<Integer> {
         var _ = cluster.request("DELETE", SNAPSHOT).to(node).with("name", name).data();
       } catch (IOException e) {
         progress.note(
-            ("backup " + name + " is still in backups/ of " + node + ", and takes space there: ")
+            ("failed to delete the temporary backup " + name + " on " + node + ": ")
                 + CommandErrors.text(e));
       }
     }
@@ -328,8 +330,8 @@ final class BackupCommand implements Callable<Integer> {
       name = "snapshot",
       description = {
         "Makes a backup of the cluster on the node given by --url and prints its name, a"
-            + " directory under backups/ in that node's data directory. The node needs"
-            + " --web.enable-admin-api. See also restore."
+            + " directory under backups/ in that node's data directory. Needs a user with the"
+            + " role admin or, without users, --web.enable-admin-api. See also restore."
       },
       footer = "  raft-tsdb snapshot --url http://b1:9090")
   static final class Snapshot implements Callable<Integer> {
@@ -346,7 +348,7 @@ final class BackupCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException {
       try (Progress _ = Progress.of(cluster.command(), Progress.Unit.TIME, 0)) {
-        cluster.out().println(snapshot(cluster, cluster.url(), skipHead));
+        cluster.out().println(snapshot(cluster, cluster.url(), skipHead, false));
         return ExitCode.OK;
       }
     }

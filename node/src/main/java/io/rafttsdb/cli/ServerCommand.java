@@ -120,8 +120,8 @@ final class ServerCommand implements Callable<Integer> {
       fallbackValue = "true",
       paramLabel = "true|false",
       description =
-          "Enable the admin API, which deleting series, backup, snapshot, import, restore"
-              + " and rules backfill need (default: false).")
+          "Enable the admin API, which deleting series, import, restore and rules backfill need,"
+              + " and backups in a cluster without users (default: false).")
   private @Nullable String adminApi;
 
   @Option(

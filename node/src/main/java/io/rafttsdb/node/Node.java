@@ -194,7 +194,14 @@ public final class Node implements AutoCloseable {
         new Backups(directory.path(), peers, clock, config.blockPolicy().bytesPerSecond());
     this.backups =
         new BackupEndpoints(
-            slot, localBackups, peers, directory.path(), clock, disk, config.adminApi());
+            slot,
+            localBackups,
+            peers,
+            directory.path(),
+            clock,
+            disk,
+            config.adminApi(),
+            security != null);
     this.backupSchedule =
         new BackupSchedule(config.backups(), localBackups, bootstrap, slot, disk, clock);
     this.members = new MembersEndpoints(bootstrap, slot, peers, new LeaderProxy(transport));

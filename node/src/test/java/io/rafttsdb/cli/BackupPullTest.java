@@ -1,8 +1,11 @@
 package io.rafttsdb.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.NodesInProcess;
+import io.rafttsdb.node.security.TestAuthority;
+import io.rafttsdb.node.security.User.Role;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -10,6 +13,7 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -45,13 +49,72 @@ final class BackupPullTest {
         Path made = Path.of(run.out().strip());
         assertThat(list(to)).hasSize(Math.min(i, 2)).contains(made);
         assertThat(Files.readString(made.resolve("raft-tsdb.json"))).contains("\"series\" : 2");
-        assertThat(list(node.dataOf(0).resolve("backups"))).isEmpty();
+        assertThat(list(node.dataOf(0).resolve("backups"))).containsExactly(staged(node));
+        assertThat(staged(node)).isEmptyDirectory();
       }
       assertThat(Program.run("backup", "--to", to + "/none", "--url", url).exitCode())
           .isEqualTo(ExitCode.USAGE);
 
       assertThat(Program.run("snapshot", "--url", url).exitCode()).isZero();
+      anAbandonedPullExpiresAndASnapshotNever(node);
       filesAreGivenAndNothingElse(node);
+    }
+  }
+
+  private static Path staged(NodesInProcess node) {
+    return node.dataOf(0).resolve("backups").resolve("staged.tmp");
+  }
+
+  private static void anAbandonedPullExpiresAndASnapshotNever(NodesInProcess node)
+      throws Exception {
+    for (int i = 0; i < 2; i++) {
+      assertThat(node.post(0, SNAPSHOT + "?temporary=true", new byte[0]).statusCode())
+          .isEqualTo(200);
+    }
+    Path abandoned = list(staged(node)).getFirst();
+    Path inUse = list(staged(node)).getLast();
+    node.setClock(0, Duration.ofHours(2));
+    assertThat(node.get(0, SNAPSHOT + "?name=" + inUse.getFileName()).statusCode()).isEqualTo(200);
+
+    node.setClock(0, Duration.ofHours(4));
+    await()
+        .atMost(NodesInProcess.LIMIT)
+        .until(() -> node.get(0, "/metrics").body().contains("raft_tsdb_backups_expired_total 1"));
+    assertThat(abandoned).doesNotExist();
+    assertThat(list(staged(node))).containsExactly(inUse);
+    assertThat(list(node.dataOf(0).resolve("backups"))).hasSize(2);
+  }
+
+  @Test
+  void anAdminNeedsNoSwitchForABackupButStillForADeleteOrRestore() throws Exception {
+    TestAuthority authority = TestAuthority.in(directory.resolve("certificates"));
+    String security = TestAuthority.configuration(authority.certify("n0"));
+    String admin = authority.add("admin", Role.ADMIN);
+    String other = "Bearer " + authority.add("other", Role.READ, Role.WRITE);
+    Path to = Files.createDirectory(directory.resolve("to"));
+    String more = security + "\nstorage.free-bytes-margin = 1MiB";
+    try (NodesInProcess node = new NodesInProcess(directory, 1, more, authority.client(), admin)) {
+      node.startAll();
+      node.write(0, "written", System.currentTimeMillis(), 1, NodesInProcess.LIMIT);
+
+      Program.Run run =
+          Program.run(
+              "backup",
+              "--to=" + to,
+              "--url=" + node.uri(0, ""),
+              "--authorities=" + authority.certificate(),
+              "--secret-file=" + Files.writeString(directory.resolve("secret"), admin));
+      assertThat(run.exitCode()).as(run.out() + run.err()).isZero();
+      assertThat(list(to)).hasSize(1);
+      assertThat(staged(node)).isEmptyDirectory();
+
+      assertThat(node.post(0, SNAPSHOT, new byte[0], "Authorization", other).statusCode())
+          .isEqualTo(403);
+      for (String path :
+          List.of("delete_series?match%5B%5D=written", "restore?dir=" + to, "import?dir=" + to)) {
+        assertThat(node.post(0, "/api/v1/admin/tsdb/" + path, new byte[0]).body())
+            .contains("--web.enable-admin-api");
+      }
     }
   }
 

@@ -35,7 +35,8 @@ import java.util.TreeMap;
  * The admin API for backups and imports. {@code /api/v1/admin/tsdb/snapshot} creates, lists and
  * deletes backups on this node, and {@code file} under it serves their files in pieces. {@code
  * import} and {@code restore} load blocks from a directory on this node, and {@code upload}
- * receives a block's files in pieces. Disabled unless the node was started with the admin API.
+ * receives a block's files in pieces. Disabled unless the node was started with the admin API,
+ * except that a node with users makes and serves backups for those with the role admin.
  */
 public final class BackupEndpoints {
 
@@ -50,6 +51,7 @@ public final class BackupEndpoints {
   private final Uploads uploads;
   private final DiskGauge disk;
   private final AdminApi admin;
+  private final AdminApi backupApi;
 
   /** One backup and one import run at a time, for minutes; other requests only get a refusal. */
   private final Permits permits = new Permits("backups", 4);
@@ -57,7 +59,11 @@ public final class BackupEndpoints {
   /** Each request holds a piece in memory and waits for the disk rate limiter. */
   private final Permits filePermits = new Permits("backup-files", 4);
 
-  /** Also removes what a crash left unfinished. */
+  /**
+   * Also removes what a crash left unfinished.
+   *
+   * @param hasUsers whether only nodes and users with the role admin can reach these routes
+   */
   public BackupEndpoints(
       ReplicaSlot slot,
       Backups backups,
@@ -65,13 +71,15 @@ public final class BackupEndpoints {
       Path data,
       InstantSource clock,
       DiskGauge disk,
-      boolean isOpen)
+      boolean isOpen,
+      boolean hasUsers)
       throws IOException {
     this.backups = backups;
     this.imports = new Imports(peers, clock);
     this.uploads = new Uploads(data);
     this.disk = disk;
     this.admin = new AdminApi(slot, isOpen);
+    this.backupApi = new AdminApi(slot, isOpen || hasUsers);
     backups.sweep();
     uploads.sweep();
   }
@@ -134,7 +142,12 @@ public final class BackupEndpoints {
   private HttpReply snapshot(HttpRequest request)
       throws ApiError, BackupFailure, InterruptedException {
     try {
-      String name = backups.take(shards(), extent(request));
+      List<ShardReplica> shards = fit(backupApi.shards());
+      Extent extent = flag(request, "skip_head") ? Extent.WITHOUT_HEAD : Extent.ALL;
+      String name =
+          flag(request, "temporary")
+              ? backups.takeTemporary(shards, extent)
+              : backups.take(shards, extent);
       return success(new JsonObject().with("name", name));
     } catch (IOException e) {
       throw new ApiError(ApiError.Type.INTERNAL, "the backup could not be written: " + e);
@@ -142,12 +155,12 @@ public final class BackupEndpoints {
   }
 
   /** Accepts the values of Go's ParseBool, as Prometheus does. */
-  private static Extent extent(HttpRequest request) throws ApiError {
-    String text = new ReadParameters(request).text("skip_head");
+  private static boolean flag(HttpRequest request, String name) throws ApiError {
+    String text = new ReadParameters(request).text(name);
     return switch (text) {
-      case "", "0", "f", "F", "false", "False", "FALSE" -> Extent.ALL;
-      case "1", "t", "T", "true", "True", "TRUE" -> Extent.WITHOUT_HEAD;
-      default -> throw ApiError.badParameter("skip_head", "expected true or false, got " + text);
+      case "", "0", "f", "F", "false", "False", "FALSE" -> false;
+      case "1", "t", "T", "true", "True", "TRUE" -> true;
+      default -> throw ApiError.badParameter(name, "expected true or false, got " + text);
     };
   }
 
@@ -304,7 +317,10 @@ public final class BackupEndpoints {
 
   /** The replicas in shard order; throws unless this node can import and export blocks now. */
   private List<ShardReplica> shards() throws ApiError {
-    List<ShardReplica> shards = admin.shards();
+    return fit(admin.shards());
+  }
+
+  private List<ShardReplica> fit(List<ShardReplica> shards) throws ApiError {
     for (ShardReplica shard : shards) {
       if (shard.isDiverged()) {
         throw new ApiError(ApiError.Type.UNAVAILABLE, shard.status().reason());
@@ -331,7 +347,7 @@ public final class BackupEndpoints {
   }
 
   private HttpReply list(HttpRequest request) throws ApiError, IOException {
-    var _ = admin.shards();
+    var _ = backupApi.shards();
     String name = new ReadParameters(request).text("name");
     return success(
         name.isEmpty()
@@ -340,7 +356,7 @@ public final class BackupEndpoints {
   }
 
   private HttpReply piece(HttpRequest request) throws ApiError, IOException {
-    var _ = admin.shards();
+    var _ = backupApi.shards();
     ReadParameters parameters = new ReadParameters(request);
     long offset = offset(parameters);
     byte[] piece = backups.read(parameters.text("name"), parameters.text("file"), offset);
@@ -348,7 +364,7 @@ public final class BackupEndpoints {
   }
 
   private HttpReply delete(HttpRequest request) throws ApiError, IOException {
-    var _ = admin.shards();
+    var _ = backupApi.shards();
     String name = new ReadParameters(request).text("name");
     backups.delete(name);
     return success(new JsonObject().with("name", name));

@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Makes a backup when the newest one in the backup directory is old enough. One of the nodes that
  * share the directory claims the job: preferably one that leads no shard, or a leader if no other
- * node has.
+ * node has. Also expires the backups that a pull has left behind.
  */
 public final class BackupSchedule implements MetricSource, AutoCloseable {
 
@@ -53,6 +53,7 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
 
   private static final Duration SILENCE_MIN = Duration.ofSeconds(10);
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(5);
+  private static final Duration EXPIRY_PERIOD = Duration.ofSeconds(2);
   private static final double MS = 1e3;
 
   private final BackupPolicy policy;
@@ -66,13 +67,14 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
   private final AtomicLong copiedBytes = new AtomicLong();
   private final AtomicLong made = new AtomicLong();
   private final AtomicLong failures = new AtomicLong();
-  private final ScheduledExecutorService thread =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().name("backup").daemon().factory());
+
+  /** Two, since a copy may take hours and must not delay the expiry. */
+  private final ScheduledExecutorService threads =
+      Executors.newScheduledThreadPool(2, Thread.ofPlatform().name("backup").daemon().factory());
 
   /**
-   * Since when no backup at all has been found. This and the next two fields are owned by the
-   * thread.
+   * Since when no backup at all has been found. This and the next two fields are owned by {@link
+   * #check}.
    */
   private @Nullable Instant missingSince;
 
@@ -123,6 +125,10 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
   }
 
   public void start() {
+    long periodMs = EXPIRY_PERIOD.toMillis();
+    var _ =
+        threads.scheduleWithFixedDelay(
+            backups.pulled()::expire, periodMs, periodMs, TimeUnit.MILLISECONDS);
     if (copies != null) {
       BackupCopies present = copies;
       Duration pause =
@@ -131,7 +137,7 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
               policy.interval().dividedBy(CHECKS_PER_INTERVAL),
               CHECK_PERIOD_MAX);
       var _ =
-          thread.scheduleWithFixedDelay(
+          threads.scheduleWithFixedDelay(
               () -> check(present), pause.toMillis(), pause.toMillis(), TimeUnit.MILLISECONDS);
     }
   }
@@ -149,7 +155,7 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (BackupFailure | IOException | RuntimeException e) {
-      if (!thread.isShutdown()) {
+      if (!threads.isShutdown()) {
         failed(e);
       }
     }
@@ -230,6 +236,7 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
 
   @Override
   public void collect(MetricSink sink) {
+    backups.pulled().collect(sink);
     if (copies == null) {
       return;
     }
@@ -255,9 +262,9 @@ public final class BackupSchedule implements MetricSource, AutoCloseable {
   /** Aborts a copy in progress; the next backup resumes it. */
   @Override
   public void close() {
-    thread.shutdownNow();
+    threads.shutdownNow();
     try {
-      if (!thread.awaitTermination(CLOSE_LIMIT.toMillis(), TimeUnit.MILLISECONDS)) {
+      if (!threads.awaitTermination(CLOSE_LIMIT.toMillis(), TimeUnit.MILLISECONDS)) {
         log.warn("{} does not answer: its backup ends with the process", policy.directory());
       }
     } catch (InterruptedException e) {

@@ -68,6 +68,7 @@ public final class Backups {
   private final Path root;
   private final BackupDirectory directory;
   private final BackupDirectory staged;
+  private final PulledBackups pulled;
   private final ShardCommands commands;
   private final InstantSource clock;
   private final RateLimiter limiter;
@@ -84,6 +85,7 @@ public final class Backups {
     this.root = data.resolve(DIRECTORY);
     this.directory = Shard.backups(root);
     this.staged = Shard.backups(root.resolve(STAGED));
+    this.pulled = new PulledBackups(staged, clock);
     this.commands = new ShardCommands(peers);
     this.clock = clock;
     this.limiter = new RateLimiter(bytesPerSecond, System::nanoTime);
@@ -103,6 +105,19 @@ public final class Backups {
     String name = take(directory, shards, extent);
     log.info("backup {}", root.resolve(name));
     return name;
+  }
+
+  /** Makes a backup that expires if it is no longer read, and that a restart removes. */
+  String takeTemporary(List<ShardReplica> shards, Extent extent)
+      throws BackupFailure, IOException, InterruptedException {
+    Files.createDirectories(root);
+    String name = take(staged, shards, extent);
+    pulled.add(name);
+    return name;
+  }
+
+  PulledBackups pulled() {
+    return pulled;
   }
 
   /** Makes a full backup to be copied elsewhere. It stays until {@link #unstage}. */
@@ -141,6 +156,7 @@ public final class Backups {
   private Path find(String name) throws NoSuchFileException {
     return directory
         .find(name)
+        .or(() -> pulled.use(name))
         .orElseThrow(() -> new NoSuchFileException("backup \"" + name + "\""));
   }
 
@@ -173,6 +189,7 @@ public final class Backups {
 
   void delete(String name) throws IOException {
     directory.delete(name);
+    pulled.delete(name);
   }
 
   static Instant timeOf(String name) {
