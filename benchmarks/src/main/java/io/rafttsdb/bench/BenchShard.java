@@ -79,7 +79,11 @@ final class BenchShard implements Closeable {
 
   /** Orders the compaction that is due, and returns its sources; perhaps none. */
   List<Ulid> compact() {
-    List<Ulid> sources = tsdb.blocks().dueCompaction(settings, Set.of(), 0);
+    List<Ulid> sources =
+        tsdb.blocks()
+            .dueCompaction(settings, Set.of(), 0)
+            .map(due -> due.sources())
+            .orElse(List.of());
     if (!sources.isEmpty()) {
       tsdb.compact(nextName(), sources);
       publish();

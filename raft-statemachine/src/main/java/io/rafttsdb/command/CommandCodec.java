@@ -5,6 +5,7 @@ import io.rafttsdb.command.ByteReader.MalformedBytes;
 import io.rafttsdb.command.CommandCodec.UnknownFormat;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
+import io.rafttsdb.storage.manifest.BlockSplit;
 import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.ImmutableHeadRange;
 import io.rafttsdb.storage.model.IngestSettings;
@@ -43,6 +44,7 @@ public final class CommandCodec {
   private static final int KIND_IMPORT_BLOCK = 10;
   private static final int KIND_RESTORE = 12;
   private static final int KIND_COMMIT = 13;
+  private static final int KIND_SPLIT = 14;
 
   private static final int KEY_GOES = 0;
   private static final int KEY_HAS_VALUE = 1;
@@ -100,6 +102,15 @@ public final class CommandCodec {
                 out.u8(BlockFacts.BUILDER_VERSION);
                 encode(result, out);
                 encode(sources, out);
+              });
+      case LogCommand.Split(BlockSplit split) ->
+          encoded(
+              KIND_SPLIT,
+              out -> {
+                out.u8(BlockFacts.BUILDER_VERSION);
+                encode(split.source(), out);
+                out.list(split.atMs(), out::signed);
+                encode(split.results(), out);
               });
       case LogCommand.DropBlocks(List<Ulid> ulids) -> encoded(KIND_DROP, out -> encode(ulids, out));
       case LogCommand.Delete(List<Matcher> matchers, long minMs, long maxMs) ->
@@ -239,7 +250,8 @@ public final class CommandCodec {
             case KIND_IMPORT_BLOCK -> valid("", () -> importBlock(in));
             case KIND_RESTORE -> new LogCommand.Restore(in.signed(), in.signed());
             case KIND_COMMIT -> new LogCommand.Commit(transaction(in));
-            default -> throw new UnknownFormat("command kind", kind, "kinds 1 to " + KIND_COMMIT);
+            case KIND_SPLIT -> valid("split: ", () -> split(in));
+            default -> throw new UnknownFormat("command kind", kind, "kinds 1 to " + KIND_SPLIT);
           };
       in.expectEnd("the entry");
       return command;
@@ -356,6 +368,12 @@ public final class CommandCodec {
   private static LogCommand compact(ByteReader in) throws MalformedBytes, UnknownFormat {
     checkWriter(in);
     return new LogCommand.Compact(ulid(in), ulids(in));
+  }
+
+  private static LogCommand split(ByteReader in) throws MalformedBytes, UnknownFormat {
+    checkWriter(in);
+    return new LogCommand.Split(
+        new BlockSplit(ulid(in), in.list("boundary", 1, in::signed), ulids(in)));
   }
 
   private static LogCommand delete(ByteReader in) throws MalformedBytes, UnknownFormat {

@@ -1,6 +1,7 @@
 package io.rafttsdb.command;
 
 import io.rafttsdb.storage.manifest.BlockFacts;
+import io.rafttsdb.storage.manifest.BlockSplit;
 import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.ImmutableHeadRange;
 import io.rafttsdb.storage.model.Matcher;
@@ -50,6 +51,9 @@ public sealed interface LogCommand {
       sources = List.copyOf(sources);
     }
   }
+
+  /** Schedules the split of a block; from {@link ClusterVersions#RECOVERY} on. */
+  record Split(BlockSplit split) implements LogCommand {}
 
   record DropBlocks(List<Ulid> ulids) implements LogCommand {
     public DropBlocks {

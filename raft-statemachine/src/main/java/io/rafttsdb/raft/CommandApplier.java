@@ -4,6 +4,7 @@ import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.manifest.BlockFacts;
+import io.rafttsdb.storage.manifest.BlockSplit;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange;
 import io.rafttsdb.storage.model.AppendResult;
 import io.rafttsdb.storage.model.AppendResult.Attached;
@@ -76,6 +77,7 @@ final class CommandApplier {
       case LogCommand.BlockBuilt(Ulid ulid, BlockFacts facts) -> result(tsdb.built(ulid, facts));
       case LogCommand.Compact(Ulid result, List<Ulid> sources) ->
           result(tsdb.compact(result, sources));
+      case LogCommand.Split(BlockSplit split) -> result(tsdb.split(split));
       case LogCommand.DropBlocks(List<Ulid> ulids) -> result(tsdb.drop(ulids));
       case LogCommand.Delete(List<Matcher> matchers, long minMs, long maxMs) ->
           result(tsdb.delete(matchers, minMs, maxMs));

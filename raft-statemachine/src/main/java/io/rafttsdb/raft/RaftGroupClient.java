@@ -1,5 +1,6 @@
 package io.rafttsdb.raft;
 
+import io.rafttsdb.command.CommandCodec;
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.command.Stamp;
@@ -287,6 +288,12 @@ final class RaftGroupClient implements WriteBatcher.Log, Quorum {
   public CompletableFuture<CommandResult> propose(LogCommand command) {
     CompletableFuture<CommandResult> result = new CompletableFuture<>();
     RaftEntry entry = RaftEntry.of(command);
+    // Ratis would step down over a larger entry, and a start would take it for damage.
+    int bytes = CommandCodec.entryBytesMax(entry.getContent().size());
+    if (bytes > RatisProperties.PAYLOAD_BYTES_MAX) {
+      return CompletableFuture.failedFuture(
+          new ReplicaFailure.TooLarge(bytes, RatisProperties.PAYLOAD_BYTES_MAX));
+    }
     submit(
         entry,
         failure -> {

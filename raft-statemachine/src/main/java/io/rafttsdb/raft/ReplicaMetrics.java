@@ -6,6 +6,7 @@ import io.rafttsdb.raft.duty.LeaderDuties;
 import io.rafttsdb.storage.BlockWork;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.SnapshotTaker;
+import io.rafttsdb.storage.manifest.DeleteLimits;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import java.util.ArrayList;
 import java.util.List;
@@ -130,6 +131,10 @@ public final class ReplicaMetrics {
         "Blocks that a majority has yet to build.",
         () -> shard.manifest().pendingBlocks().size());
     gauge("deletes_borne", "Deletes that a block bears.", () -> shard.manifest().deletes().size());
+    gauge(
+        "pending_deletes_bytes",
+        "Size of the deletes that no compaction has carried out yet.",
+        () -> DeleteLimits.pendingBytes(shard.manifest()));
     counter("blocks_built_total", "Blocks built here.", () -> work.stats().built());
     counter("blocks_built_bytes_total", "Bytes of them.", () -> work.stats().builtBytes());
     counter("blocks_fetched_total", "Blocks got from another node.", () -> work.stats().fetched());
@@ -143,6 +148,10 @@ public final class ReplicaMetrics {
         "retention_held_back",
         "1 while nothing is dropped since the newest block ends in the future.",
         () -> leader.isRetentionHeldBack() ? 1 : 0);
+    gauge(
+        "retention_waits_for_split",
+        "1 while retention by size waits for a large block to be split.",
+        () -> leader.isRetentionWaitingForSplit() ? 1 : 0);
   }
 
   private void addCheck(

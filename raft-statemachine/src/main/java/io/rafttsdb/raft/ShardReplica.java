@@ -79,6 +79,7 @@ public final class ShardReplica implements AutoCloseable {
   private final ShardSettings settings;
   private final VersionDuty version;
   private final LeaderDuties leaderDuties;
+  private final DeleteAdmission deletes;
   private final ConsistencyCheck check;
   private final DecisionCheck decisions;
   private final PeriodicTask stallChecks;
@@ -113,6 +114,7 @@ public final class ShardReplica implements AutoCloseable {
     this.maintenance = new ReplicaMaintenance(prepared, raft, barrier, settings);
     this.stallDetector = new StallDetector(raft::progress, membership::handOver);
     this.peerWatch = new PeerWatch(raft, membership);
+    this.deletes = new DeleteAdmission(storage);
     this.leaderDuties = new LeaderDuties(storage, raft, prepared.names, System::nanoTime);
     this.check = new ConsistencyCheck(prepared, raft, membership);
     this.decisions =
@@ -394,7 +396,8 @@ public final class ShardReplica implements AutoCloseable {
 
   /** Deletes the samples in [minMs, maxMs] of the series that match all matchers (at least one). */
   public CompletableFuture<CommandResult> delete(List<Matcher> matchers, long minMs, long maxMs) {
-    return propose(new LogCommand.Delete(matchers, minMs, maxMs));
+    LogCommand.Delete delete = new LogCommand.Delete(matchers, minMs, maxMs);
+    return ifLeading(() -> deletes.propose(delete, raft::propose));
   }
 
   /** Completes when samples deleted before the call are gone from all blocks of this shard. */

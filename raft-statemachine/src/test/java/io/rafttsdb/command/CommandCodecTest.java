@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.rafttsdb.command.CommandCodec.UnknownFormat;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
+import io.rafttsdb.storage.manifest.BlockSplit;
 import io.rafttsdb.storage.model.BucketLayout;
 import io.rafttsdb.storage.model.BucketLayout.BucketSpans;
 import io.rafttsdb.storage.model.ClusterVersions;
@@ -401,6 +402,9 @@ class CommandCodecTest {
             first, new BlockFacts(Digest.of(checksum), 123_456_789_012L, 5, 300, 36_000)),
         "compact",
         new LogCommand.Compact(second, List.of(first, new Ulid(-1, -2))),
+        "split",
+        new LogCommand.Split(
+            new BlockSplit(first, List.of(-7_200_000L), List.of(second, new Ulid(-1, -2)))),
         "drop",
         new LogCommand.DropBlocks(List.of(first, second)),
         "delete",

@@ -7,6 +7,7 @@ import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.Manifest.BlockDelete;
 import io.rafttsdb.storage.manifest.ManifestCodec;
 import io.rafttsdb.storage.manifest.ManifestPart;
+import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.List;
@@ -77,7 +78,7 @@ class StoredDeleteTest {
   private static Matcher throughManifest(Matcher matcher) {
     BlockDelete delete = new BlockDelete(1, List.of(matcher), 0, 1);
     Manifest manifest = new Manifest(List.of(PART), List.of(), List.of(delete), 1);
-    Manifest read = ManifestCodec.decode(ManifestCodec.encode(manifest));
+    Manifest read = ManifestCodec.decode(ManifestCodec.encode(manifest, ClusterVersions.KNOWN));
     return read.deletes().getFirst().matchers().getFirst();
   }
 }

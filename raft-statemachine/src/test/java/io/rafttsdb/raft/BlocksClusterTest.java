@@ -5,7 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.storage.block.BlockVerifier;
+import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.ManifestPart;
+import io.rafttsdb.storage.manifest.ManifestPart.Origin;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.SampleBatch;
@@ -14,16 +16,19 @@ import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;
 import io.rafttsdb.storage.model.SeriesView;
 import io.rafttsdb.storage.model.Settings;
+import io.rafttsdb.storage.model.Settings.SettingsChange;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -191,6 +196,73 @@ class BlocksClusterTest {
             assertThat(cluster.running().stream().map(BlocksClusterTest::samples).distinct())
                 .hasSize(1));
     cluster.assertEqualStates();
+  }
+
+  @Test
+  void aLargeBlockIsSplitBeforeRetentionBySizeDropsAnyOfItThoughTheLeaderChanges()
+      throws Exception {
+    start();
+    writeRanges(20);
+    await()
+        .atMost(TestCluster.PATIENCE)
+        .until(() ->
+            parts(cluster.leader()).stream().anyMatch(p -> p.endMs() - p.minMs() >= 8 * RANGE_MS));
+    awaitSettled();
+    long total = parts(cluster.leader()).stream().mapToLong(ManifestPart::sizeBytes).sum();
+    int leader = cluster.leaderIndex();
+
+    SettingsChange limit = new SettingsChange(null, null, total - 1, null);
+    assertThat(cluster.replica(leader).configure(limit).get()).isEqualTo(new CommandResult.Done());
+    await()
+        .pollInterval(Duration.ofMillis(5))
+        .atMost(TestCluster.PATIENCE)
+        .until(() -> {
+          Manifest manifest = cluster.replica(leader).storage().manifest();
+          return manifest.compactions().stream().anyMatch(each -> each.piece() != null)
+              || manifest.parts().stream().anyMatch(part -> part.origin() == Origin.SPLIT);
+        });
+    cluster.stop(leader);
+    cluster.start(leader);
+    cluster.awaitReady();
+
+    await()
+        .atMost(TestCluster.PATIENCE)
+        .untilAsserted(() ->
+            assertThat(parts(cluster.leader()))
+                .allMatch(part -> part.endMs() - part.minMs() == RANGE_MS)
+                .extracting(ManifestPart::sizeBytes)
+                .satisfies(
+                    sizes -> assertThat(sizes.stream().mapToLong(s -> s).sum()).isLessThan(total)));
+    awaitSettled();
+    for (ShardReplica replica : cluster.running()) {
+      List<Long> kept = samples(replica).getOrDefault(labels(0), List.of());
+      assertThat(kept).isEqualTo(LongStream.range(kept.getFirst(), written).boxed().toList());
+      assertThat(kept.getFirst()).isPositive();
+    }
+    cluster.assertEqualStates();
+  }
+
+  @Test
+  void aDeleteThatDoesNotFitInALogEntryIsRefusedAndTheLeaderStays() throws Exception {
+    start();
+    ShardReplica leader = cluster.leader();
+    int fits = RatisProperties.PAYLOAD_BYTES_MAX - 64;
+
+    assertThat(leader.delete(ofBytes(fits + 64), 0, 1))
+        .failsWithin(Duration.ZERO)
+        .withThrowableThat()
+        .withCauseInstanceOf(ReplicaFailure.TooLarge.class);
+
+    assertThat(leader.delete(ofBytes(fits), 0, 1))
+        .succeedsWithin(TestCluster.PATIENCE)
+        .isEqualTo(new CommandResult.Done());
+    cluster.stopAtOnce(0, 1, 2);
+    start();
+    cluster.assertEqualStates();
+  }
+
+  private static List<Matcher> ofBytes(int bytes) {
+    return List.of(new Matcher(Matcher.Type.EQUAL, "i", "x".repeat(bytes)));
   }
 
   @Test

@@ -205,6 +205,7 @@ final class SampleModel {
                 case HEAD -> take(inOrder, Long.MIN_VALUE, part.endMs());
                 case OUT_OF_ORDER -> take(outOfOrder, part.minMs(), part.endMs());
                 case COMPACTION -> merge(part, before, merged);
+                case SPLIT -> within(part, merge(part, before, merged));
                 case IMPORT -> throw new AssertionError("nobody has imported " + part);
               });
     }
@@ -232,6 +233,12 @@ final class SampleModel {
       add(before.getOrDefault(parent.ulid(), Map.of()), result);
     }
     return result;
+  }
+
+  private static Map<Labels, NavigableMap<Long, Long>> within(
+      ManifestPart part, Map<Labels, NavigableMap<Long, Long>> all) {
+    all.replaceAll((_, samples) -> new TreeMap<>(samples.subMap(part.minMs(), part.endMs())));
+    return all;
   }
 
   /** Of two samples at one time that which is there already stays. */

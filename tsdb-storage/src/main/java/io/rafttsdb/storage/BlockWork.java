@@ -4,6 +4,7 @@ import io.rafttsdb.storage.head.HeadQuerier;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.ManifestPart;
+import io.rafttsdb.storage.model.BlockLimits;
 import io.rafttsdb.storage.model.HeadStats;
 import io.rafttsdb.storage.model.ImmutableHeadRange;
 import io.rafttsdb.storage.model.RemoteShard;
@@ -25,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -191,22 +193,42 @@ public final class BlockWork {
     long shareBytes = directory.setup.policy().shareOf(settings.retentionBytes());
     RetentionPlanner.Limits limits =
         new RetentionPlanner.Limits(settings.retentionMs(), shareBytes);
-    return switch (RetentionPlanner.plan(BlockEntry.built(manifest), limits, trustedNowMs)) {
-      case RetentionPlan.Drop drop -> new Retention(drop.blocks(), Optional.empty());
-      case RetentionPlan.HeldBack back -> new Retention(List.of(), manifest.part(back.newest()));
+    BlockLimits sizes = limitsOf(settings);
+    Predicate<BlockEntry> isTooLarge =
+        block ->
+            sizes.isTooLarge(block.minMs(), block.endMs(), block.sizeBytes())
+                && manifest.part(block.ulid()).orElseThrow().isSplittable();
+    Optional<ManifestPart> none = Optional.empty();
+    return switch (RetentionPlanner.plan(
+        BlockEntry.built(manifest), limits, isTooLarge, trustedNowMs)) {
+      case RetentionPlan.Drop drop -> new Retention(drop.blocks(), none, none);
+      case RetentionPlan.WaitsForSplit waits ->
+          new Retention(waits.blocks(), none, manifest.part(waits.large()));
+      case RetentionPlan.HeldBack back ->
+          new Retention(List.of(), manifest.part(back.newest()), none);
     };
   }
 
+  private BlockLimits limitsOf(Settings settings) {
+    return BlockLimits.of(settings, directory.setup.policy().shards());
+  }
+
   /**
-   * The sources to {@linkplain Shard#compact merge}; perhaps none.
+   * The blocks to {@linkplain Shard#compact merge}, or the block to {@linkplain Shard#split split}.
    *
    * @param overdue scheduled compactions that no longer block others
    * @param cleanUpTo blocks with pending deletes up to this number are to be rewritten; 0 for none
    */
-  public List<Ulid> dueCompaction(Settings settings, Set<Ulid> overdue, long cleanUpTo) {
+  public Optional<Compaction> dueCompaction(Settings settings, Set<Ulid> overdue, long cleanUpTo) {
     Manifest manifest = state.manifest();
     return CompactionPlanner.next(
-        manifest, settings, ulid -> tombstones.of(manifest, ulid), overdue, cleanUpTo);
+            manifest,
+            limitsOf(settings),
+            state.published().clusterVersion(),
+            ulid -> tombstones.of(manifest, ulid),
+            overdue,
+            cleanUpTo)
+        .map(plan -> new Compaction(plan.sources(), plan.splitAtMs()));
   }
 
   /** Any thread. */
@@ -232,8 +254,13 @@ public final class BlockWork {
    *
    * @param expired oldest first
    * @param heldBackBy the newest block, if nothing is dropped because it ends in the future
+   * @param toSplit a block that must be split before its oldest samples can be dropped
    */
-  public record Retention(List<Ulid> expired, Optional<ManifestPart> heldBackBy) {}
+  public record Retention(
+      List<Ulid> expired, Optional<ManifestPart> heldBackBy, Optional<ManifestPart> toSplit) {}
+
+  /** Sources to merge into one block or, if there are boundaries, one source to split. */
+  public record Compaction(List<Ulid> sources, List<Long> splitAtMs) {}
 
   /**
    * The progress of scrubbing on a node.

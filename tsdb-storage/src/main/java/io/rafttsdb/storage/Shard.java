@@ -5,6 +5,8 @@ import io.rafttsdb.storage.block.merge.JoinedSeries;
 import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.head.Head;
 import io.rafttsdb.storage.manifest.BlockFacts;
+import io.rafttsdb.storage.manifest.BlockSplit;
+import io.rafttsdb.storage.manifest.DeleteLimits;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Accepted;
@@ -13,6 +15,7 @@ import io.rafttsdb.storage.manifest.ManifestPart.Origin;
 import io.rafttsdb.storage.model.AppendResult;
 import io.rafttsdb.storage.model.BlockLabels;
 import io.rafttsdb.storage.model.BlockPolicy;
+import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.CutResult;
 import io.rafttsdb.storage.model.Decisions;
 import io.rafttsdb.storage.model.DiskRoom;
@@ -68,10 +71,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>One thread, the apply thread, calls {@link #configure}, {@link #raiseTo}, {@link #append},
  * {@link #commit}, {@link #cut}, {@link #cutOutOfOrder}, {@link #delete}, {@link #built}, {@link
- * #compact}, {@link #drop}, {@link #importBlock}, {@link #restore}, {@link #publish}, {@link
- * #snapshot} and {@link #snapshotForBackup}; no reader ever makes it wait. All other methods may be
- * called on any thread, and answer from the state after the last published entry, never from a
- * partly applied one.
+ * #compact}, {@link #split}, {@link #drop}, {@link #importBlock}, {@link #restore}, {@link
+ * #publish}, {@link #snapshot} and {@link #snapshotForBackup}; no reader ever makes it wait. All
+ * other methods may be called on any thread, and answer from the state after the last published
+ * entry, never from a partly applied one.
  *
  * <p>The apply thread reads from disk in only one case: a repeated sample older than its series'
  * open chunk is looked up in a full chunk, which may be on disk. If that read fails, {@link
@@ -279,12 +282,13 @@ public final class Shard implements Closeable {
    * applies it. A repeat of a deleted sample is accepted and stays deleted.
    */
   public ManifestChange delete(List<Matcher> matchers, long minMs, long maxMs) {
-    ManifestChange change = state.head().manifest().delete(matchers, minMs, maxMs);
-    if (change instanceof Accepted(Manifest changed)) {
-      state.head().delete(matchers, minMs, maxMs);
-      state.head().manifest(changed);
+    Head head = state.head();
+    ManifestChange change =
+        DeleteLimits.apply(head.manifest(), matchers, minMs, maxMs, head.clusterVersion());
+    if (change instanceof Accepted) {
+      head.delete(matchers, minMs, maxMs);
     }
-    return change;
+    return changed(change);
   }
 
   /** Records that a majority of the nodes has built a planned block with identical results. */
@@ -302,6 +306,13 @@ public final class Shard implements Closeable {
    */
   public ManifestChange compact(Ulid result, List<Ulid> sources) {
     return rearranged(state.head().manifest().compact(result, sources));
+  }
+
+  /** Plans a split. The source stays in use until all pieces are {@link #built}. */
+  public ManifestChange split(BlockSplit split) {
+    return state.head().clusterVersion() < ClusterVersions.RECOVERY
+        ? new Refused("not all members can split blocks: upgrade them")
+        : rearranged(split.orderIn(state.head().manifest()));
   }
 
   public ManifestChange drop(List<Ulid> ulids) {

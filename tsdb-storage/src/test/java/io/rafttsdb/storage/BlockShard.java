@@ -6,6 +6,7 @@ import io.rafttsdb.storage.file.StoppingDisk;
 import io.rafttsdb.storage.head.ImmutableHead;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles;
 import io.rafttsdb.storage.manifest.BlockFacts;
+import io.rafttsdb.storage.manifest.Manifest.ManifestChange;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Accepted;
 import io.rafttsdb.storage.model.AppendResult;
 import io.rafttsdb.storage.model.BlockPolicy;
@@ -33,6 +34,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.Function;
 
 /**
  * A shard with blocks and snapshots, wired as on a node: a test does what the apply thread and the
@@ -41,8 +43,8 @@ import java.util.UUID;
 final class BlockShard implements AutoCloseable {
   static final UUID CLUSTER = new UUID(3, 4);
   private static final List<String> MEMBERS = List.of("node1");
-  private static final long RANGE_MS = Settings.BLOCK_RANGE_DEFAULT_MS;
-  private static final long BASE_MS = 1_700_000_000_000L / RANGE_MS * RANGE_MS;
+  static final long RANGE_MS = Settings.BLOCK_RANGE_DEFAULT_MS;
+  static final long BASE_MS = 1_700_000_000_000L / RANGE_MS * RANGE_MS;
 
   final Path directory;
   final ShardDirectory parts;
@@ -182,6 +184,12 @@ final class BlockShard implements AutoCloseable {
 
   void orderCompaction(Ulid result, List<Ulid> sources) {
     accepted(tsdb.compact(result, sources));
+    publish();
+  }
+
+  /** Applies an entry that must be accepted. */
+  void apply(Function<Shard, ManifestChange> entry) {
+    accepted(entry.apply(tsdb));
     publish();
   }
 

@@ -137,6 +137,9 @@ public final class AdminEndpoints {
       if (ReplicaFailure.await(future, limit) instanceof CommandResult.Refused(String reason)) {
         throw ApiError.unavailable(reason);
       }
+    } catch (ReplicaFailure.TooLarge e) {
+      throw ApiError.badData(
+          "a selector is too long for a log entry of 4 MiB; delete in several parts");
     } catch (ReplicaFailure e) {
       throw ApiError.unavailable(e.getMessage() + "; the same may be asked again");
     } catch (TimeoutException e) {

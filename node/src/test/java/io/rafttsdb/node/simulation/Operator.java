@@ -195,6 +195,7 @@ record Operator(
         || command instanceof LogCommand.CutOutOfOrder
         || command instanceof LogCommand.BlockBuilt
         || command instanceof LogCommand.Compact
+        || command instanceof LogCommand.Split
         || command instanceof LogCommand.DropBlocks
         || command instanceof LogCommand.Restore
         || command instanceof LogCommand.ClusterVersion;

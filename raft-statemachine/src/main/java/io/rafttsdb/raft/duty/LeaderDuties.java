@@ -5,8 +5,10 @@ import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.storage.BlockWork;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.manifest.BlockFacts;
+import io.rafttsdb.storage.manifest.BlockSplit;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.ManifestPart;
+import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.ImmutableHeadRange;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
@@ -26,6 +28,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -43,6 +47,9 @@ public final class LeaderDuties {
   /** Maximum commands per round. */
   private static final int ROUND_MAX = 16;
 
+  /** Maximum blocks that one command drops, far below what fits in a log entry. */
+  private static final int DROPS_MAX = 10_000;
+
   private final Shard storage;
   private final BlockWork blocks;
   private final Quorum quorum;
@@ -52,6 +59,7 @@ public final class LeaderDuties {
   private volatile boolean isEarly;
   private volatile int splitBlocks; // built with different bytes, none by a majority
   private volatile boolean retentionHeldBack;
+  private volatile @Nullable Ulid tooLargeToDrop;
 
   /** A caller waiting until deletes up to a number have been applied to the blocks. */
   private record Cleaning(long lastDelete, CompletableFuture<CommandResult> done) {}
@@ -87,6 +95,7 @@ public final class LeaderDuties {
     if (!quorum.leads()) {
       splitBlocks = 0;
       retentionHeldBack = false;
+      tooLargeToDrop = null;
       overdue.forget();
     }
   }
@@ -116,10 +125,15 @@ public final class LeaderDuties {
       return Optional.of(new LogCommand.DropBlocks(expired));
     }
     long cleanUpTo = cleanings.stream().mapToLong(Cleaning::lastDelete).max().orElse(0);
-    List<Ulid> sources = blocks.dueCompaction(settings, late, cleanUpTo);
-    return sources.isEmpty()
-        ? Optional.empty()
-        : Optional.of(new LogCommand.Compact(names.next(), sources));
+    return blocks.dueCompaction(settings, late, cleanUpTo).map(this::commandOf);
+  }
+
+  private LogCommand commandOf(BlockWork.Compaction due) {
+    if (due.splitAtMs().isEmpty()) {
+      return new LogCommand.Compact(names.next(), due.sources());
+    }
+    List<Ulid> pieces = Stream.generate(names::next).limit(due.splitAtMs().size() + 1).toList();
+    return new LogCommand.Split(new BlockSplit(due.sources().getFirst(), due.splitAtMs(), pieces));
   }
 
   /** Thread-safe. Done when no earlier delete is pending; refused if leadership is lost. */
@@ -169,6 +183,7 @@ public final class LeaderDuties {
     OptionalLong nowMs = names.trustedNowMs();
     if (nowMs.isEmpty()) {
       retentionHeldBack = false;
+      tooLargeToDrop = null;
       return List.of();
     }
     BlockWork.Retention due = blocks.dueDrops(settings, nowMs.getAsLong());
@@ -181,7 +196,21 @@ public final class LeaderDuties {
           newest.endMs());
     }
     retentionHeldBack = newest != null;
-    return due.expired();
+    report(due.toSplit().orElse(null));
+    return due.expired().stream().limit(DROPS_MAX).toList();
+  }
+
+  private void report(@Nullable ManifestPart large) {
+    if (large != null && !large.ulid().equals(tooLargeToDrop)) {
+      LOG.warn(
+          "retention by size waits until block {} is split, so that only its oldest samples are"
+              + " dropped; {}",
+          large.ulid(),
+          storage.clusterVersion() < ClusterVersions.RECOVERY
+              ? "upgrade all nodes for that"
+              : "that needs about " + large.sizeBytes() + " bytes of free disk space on each node");
+    }
+    tooLargeToDrop = large == null ? null : large.ulid();
   }
 
   /** Proposes a command; true if it took effect, so that more may be due. */
@@ -205,6 +234,11 @@ public final class LeaderDuties {
   /** On the leader: whether retention is paused because the newest block ends in the future. */
   public boolean isRetentionHeldBack() {
     return retentionHeldBack;
+  }
+
+  /** On the leader: whether the size limit is exceeded because a block must be split first. */
+  public boolean isRetentionWaitingForSplit() {
+    return tooLargeToDrop != null;
   }
 
   /**
@@ -241,9 +275,9 @@ public final class LeaderDuties {
       ordered.forEach(each -> seenNanos.putIfAbsent(each, now));
       ordered.removeIf(each -> now - seenNanos.getOrDefault(each, now) < LIMIT.toNanos());
       for (Ulid each : ordered) {
-        if (!overdue.contains(each)) {
+        if (!overdue.contains(each) && !manifest.compaction(each).orElseThrow().isBuilt()) {
           LOG.error(
-              "block {} was to be merged {} ago, and no majority has it: look for what the nodes"
+              "block {} was to be built {} ago, and no majority has it: look for what the nodes"
                   + " log about it; other blocks are merged meanwhile",
               each,
               LIMIT);

@@ -7,9 +7,12 @@ import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange;
+import io.rafttsdb.storage.model.BlockLimits;
+import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.compact.CompactionPlanner;
+import io.rafttsdb.storage.shard.compact.CompactionPlanner.CompactionPlan;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -46,7 +49,15 @@ class OverdueCompactionsTest {
   /** What the leader proposes now; it is ordered, too. */
   private List<Ulid> order() {
     List<Ulid> sources =
-        CompactionPlanner.next(manifest, SETTINGS, _ -> 0, overdue.in(manifest), 0);
+        CompactionPlanner.next(
+                manifest,
+                BlockLimits.of(SETTINGS, 1),
+                ClusterVersions.KNOWN,
+                _ -> 0,
+                overdue.in(manifest),
+                0)
+            .map(CompactionPlan::sources)
+            .orElse(List.of());
     if (!sources.isEmpty()) {
       change(manifest.compact(new Ulid(1, ++lastName), sources));
     }

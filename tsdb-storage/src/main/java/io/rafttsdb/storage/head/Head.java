@@ -217,6 +217,10 @@ public final class Head implements Closeable {
     return contents.cutEmpty(upToMs, newestMs);
   }
 
+  public int clusterVersion() {
+    return contents.clusterVersion;
+  }
+
   public Manifest manifest() {
     return contents.manifest;
   }

@@ -45,7 +45,7 @@ public final class ImageReader {
           + 1
           + Integer.BYTES
           + 7
-          + ManifestCodec.encode(Manifest.EMPTY).length
+          + ManifestCodec.encode(Manifest.EMPTY, ClusterVersions.NONE).length
           + ImageFormat.FOOTER_BYTES;
 
   private static final int WINDOW_BYTES = 1 << 18;
@@ -153,8 +153,9 @@ public final class ImageReader {
     return index;
   }
 
+  /** Only the file limits its size: earlier releases wrote manifests of any size. */
   private void readManifest() throws IOException {
-    byte[] bytes = input.bytes(input.length(ImageFormat.MANIFEST_BYTES_MAX, "manifest"));
+    byte[] bytes = input.bytes(input.length("manifest"));
     try {
       head.manifest = ManifestCodec.decode(bytes);
     } catch (IllegalArgumentException e) {
@@ -370,9 +371,6 @@ public final class ImageReader {
 
     /** Upper bound for a label set, so that a corrupt length can't cause a huge allocation. */
     static final int LABELS_BYTES_MAX = 16 << 20;
-
-    /** Upper bound for a manifest, for the same reason. */
-    static final int MANIFEST_BYTES_MAX = 64 << 20;
 
     static final int SETTINGS_ABSENT = 0;
     static final int SETTINGS_PRESENT = 1;

@@ -109,7 +109,7 @@ public final class ImageWriter {
     for (ImmutableHeadRange range : state.waiting()) {
       writeRange(range);
     }
-    byte[] manifest = ManifestCodec.encode(state.manifest());
+    byte[] manifest = ManifestCodec.encode(state.manifest(), state.clusterVersion());
     output.putSized(manifest);
     writeHead();
     state.exemplars().write(output);

@@ -1,5 +1,6 @@
 package io.rafttsdb.storage.manifest;
 
+import io.rafttsdb.storage.manifest.BlockSplit.Piece;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Accepted;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Refused;
 import io.rafttsdb.storage.manifest.ManifestPart.Origin;
@@ -8,12 +9,16 @@ import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The replicated list of a shard's data outside the Head. Immutable: a command yields a new
@@ -27,6 +32,7 @@ import java.util.TreeSet;
  *   cut: waiting --built--> built --dropped--> gone
  *                             |
  *                             +--source of an ordered compaction--built--> replaced by the result
+ *                             +--source of a {@link BlockSplit}--all built--> replaced by the pieces
  * </pre>
  *
  * @param parts in order of precedence
@@ -58,7 +64,10 @@ public record Manifest(
   public List<Ulid> pendingBlocks() {
     List<Ulid> pending = new ArrayList<>();
     parts.stream().filter(part -> !part.isBuilt()).map(ManifestPart::ulid).forEach(pending::add);
-    compactions.stream().map(OrderedCompaction::result).forEach(pending::add);
+    compactions.stream()
+        .filter(each -> !each.isBuilt())
+        .map(OrderedCompaction::result)
+        .forEach(pending::add);
     return pending;
   }
 
@@ -78,6 +87,22 @@ public record Manifest(
 
   public Optional<OrderedCompaction> compaction(Ulid result) {
     return compactions.stream().filter(each -> each.result().equals(result)).findFirst();
+  }
+
+  /** Whether a block is a source of an ordered compaction or split. */
+  public boolean isSource(Ulid ulid) {
+    return compactions.stream().anyMatch(each -> each.sources().contains(ulid));
+  }
+
+  /** The pending deletes and those that parents refer to, each once, ascending. */
+  Collection<BlockDelete> storedDeletes() {
+    TreeMap<Long, BlockDelete> stored = new TreeMap<>();
+    deletes.forEach(each -> stored.put(each.number(), each));
+    parts.stream()
+        .flatMap(part -> part.parents().stream())
+        .flatMap(parent -> parent.carriedOut().stream())
+        .forEach(each -> stored.put(each.number(), each));
+    return stored.values();
   }
 
   public int waitingCount() {
@@ -144,7 +169,7 @@ public record Manifest(
           "part " + between.get().ulid() + " overlaps the sources and came between them");
     }
     List<OrderedCompaction> more = new ArrayList<>(compactions);
-    more.add(new OrderedCompaction(result, sources, lastDelete));
+    more.add(new OrderedCompaction(result, sources, lastDelete, null));
     return accepted(parts, more, deletes, lastDelete);
   }
 
@@ -175,6 +200,9 @@ public record Manifest(
       return new Refused("nothing of the name " + ulid + " was ordered");
     }
     OrderedCompaction done = ordered.get();
+    if (done.piece() != null) {
+      return BlockSplit.built(this, done, facts);
+    }
     List<OrderedCompaction> others =
         compactions.stream().filter(each -> !each.equals(done)).toList();
     return replaced(done.sources(), resultOf(done, facts), others);
@@ -263,7 +291,13 @@ public record Manifest(
         return new Refused("no block " + ulid + " to drop");
       }
     }
-    List<ManifestPart> kept = parts.stream().filter(part -> !ulids.contains(part.ulid())).toList();
+    Set<Ulid> incomplete = new HashSet<>();
+    ulids.forEach(ulid -> incomplete.addAll(part(ulid).orElseThrow().sources()));
+    List<ManifestPart> kept =
+        parts.stream()
+            .filter(part -> !ulids.contains(part.ulid()))
+            .map(part -> part.withoutSources(incomplete))
+            .toList();
     List<OrderedCompaction> possible =
         compactions.stream()
             .filter(each -> each.sources().stream().noneMatch(ulids::contains))
@@ -271,7 +305,7 @@ public record Manifest(
     return accepted(kept, possible, deletes, lastDelete);
   }
 
-  /** Records a delete. The Head's samples are deleted elsewhere. */
+  /** Records a delete, before {@link DeleteLimits}. The Head's samples are deleted elsewhere. */
   public ManifestChange delete(List<Matcher> matchers, long minMs, long maxMs) {
     if (deletes.size() >= DELETES_MAX) {
       return new Refused(
@@ -280,6 +314,10 @@ public record Manifest(
     List<BlockDelete> more = new ArrayList<>(deletes);
     more.add(new BlockDelete(lastDelete + 1, matchers, minMs, maxMs));
     return accepted(parts, compactions, more, lastDelete + 1);
+  }
+
+  ManifestChange with(List<ManifestPart> changed, List<OrderedCompaction> ordered) {
+    return accepted(changed, ordered, deletes, lastDelete);
   }
 
   private static ManifestChange accepted(
@@ -304,13 +342,21 @@ public record Manifest(
   /**
    * A compaction whose result no majority has built yet. The sources, in manifest order, stay in
    * the manifest until then. It carries out the deletes up to {@code bakedDelete}.
+   *
+   * @param piece null unless it belongs to a {@link BlockSplit}
    */
-  public record OrderedCompaction(Ulid result, List<Ulid> sources, long bakedDelete) {
+  public record OrderedCompaction(
+      Ulid result, List<Ulid> sources, long bakedDelete, @Nullable Piece piece) {
     public OrderedCompaction {
       sources = List.copyOf(sources);
       if (sources.isEmpty()) {
         throw new IllegalArgumentException("compaction " + result + " without sources");
       }
+    }
+
+    /** Whether it is a certified piece that waits for the others. */
+    public boolean isBuilt() {
+      return piece != null && piece.facts() != null;
     }
   }
 

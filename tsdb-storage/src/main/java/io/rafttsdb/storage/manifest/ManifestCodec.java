@@ -3,10 +3,12 @@ package io.rafttsdb.storage.manifest;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
+import io.rafttsdb.storage.manifest.BlockSplit.Piece;
 import io.rafttsdb.storage.manifest.Manifest.BlockDelete;
 import io.rafttsdb.storage.manifest.Manifest.OrderedCompaction;
 import io.rafttsdb.storage.manifest.ManifestPart.Origin;
 import io.rafttsdb.storage.manifest.ManifestPart.Parent;
+import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.ByteArrayOutputStream;
@@ -17,17 +19,25 @@ import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** The binary form of a manifest (docs/format/manifest.md); canonical, as the state hash needs. */
 public final class ManifestCodec {
 
-  public static final int VERSION = 1;
+  /** Each parent has a copy of the deletes that were carried out on it. */
+  private static final int VERSION_FIRST = 1;
+
+  /** Each delete is stored once, and blocks can be split. */
+  private static final int VERSION_OF_SPLITS = 2;
 
   /** In the order of their codes, from 0. */
   private static final List<Origin> ORIGINS =
-      List.of(Origin.HEAD, Origin.OUT_OF_ORDER, Origin.COMPACTION, Origin.IMPORT);
+      List.of(Origin.HEAD, Origin.OUT_OF_ORDER, Origin.COMPACTION, Origin.IMPORT, Origin.SPLIT);
 
   private static final List<Matcher.Type> TYPES =
       List.of(
@@ -37,31 +47,89 @@ public final class ManifestCodec {
   private static final int WITH_FACTS = 1;
   private static final int PART_BYTES_MIN = 40;
 
-  private ManifestCodec() {}
+  private static final int MERGE = 0;
+  private static final int PIECE = 1;
 
-  public static byte[] encode(Manifest manifest) {
+  /** Number, first time, last time and count of matchers. */
+  private static final int DELETE_BYTES = 3 * Long.BYTES + Integer.BYTES;
+
+  /** Type, and the lengths of name and value. */
+  private static final int MATCHER_BYTES = 1 + 2 * Integer.BYTES;
+
+  private final int version;
+
+  /** While decoding: the deletes so far, so that copies share their compiled matchers. */
+  private final Map<Long, BlockDelete> known = new HashMap<>();
+
+  private ManifestCodec(int version) {
+    this.version = version;
+  }
+
+  /** Encodes a manifest in the newest format that all members of a cluster can read. */
+  public static byte[] encode(Manifest manifest, int clusterVersion) {
+    int version = clusterVersion >= ClusterVersions.RECOVERY ? VERSION_OF_SPLITS : VERSION_FIRST;
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (DataOutputStream out = new DataOutputStream(bytes)) {
-      out.writeByte(VERSION);
-      out.writeLong(manifest.lastDelete());
-      out.writeInt(manifest.parts().size());
-      for (ManifestPart part : manifest.parts()) {
-        encode(part, out);
-      }
-      out.writeInt(manifest.compactions().size());
-      for (OrderedCompaction compaction : manifest.compactions()) {
-        encode(compaction.result(), out);
-        encode(compaction.sources(), out);
-        out.writeLong(compaction.bakedDelete());
-      }
-      encodeDeletes(manifest.deletes(), out);
+      new ManifestCodec(version).encode(manifest, out);
     } catch (IOException e) {
       throw new UncheckedIOException("writing to memory", e);
     }
     return bytes.toByteArray();
   }
 
-  private static void encode(ManifestPart part, DataOutputStream out) throws IOException {
+  /** The encoded size of one delete. */
+  static long sizeBytes(BlockDelete delete) {
+    return DELETE_BYTES
+        + delete.matchers().stream().mapToLong(each -> MATCHER_BYTES + each.textBytes()).sum();
+  }
+
+  private void encode(Manifest manifest, DataOutputStream out) throws IOException {
+    out.writeByte(version);
+    out.writeLong(manifest.lastDelete());
+    if (version >= VERSION_OF_SPLITS) {
+      Collection<BlockDelete> stored = manifest.storedDeletes();
+      out.writeInt(stored.size());
+      for (BlockDelete delete : stored) {
+        encode(delete, out);
+      }
+    }
+    out.writeInt(manifest.parts().size());
+    for (ManifestPart part : manifest.parts()) {
+      encode(part, out);
+    }
+    out.writeInt(manifest.compactions().size());
+    for (OrderedCompaction compaction : manifest.compactions()) {
+      encode(compaction, out);
+    }
+    encodeDeletes(manifest.deletes(), out);
+  }
+
+  private void encode(OrderedCompaction compaction, DataOutputStream out) throws IOException {
+    encode(compaction.result(), out);
+    encode(compaction.sources(), out);
+    out.writeLong(compaction.bakedDelete());
+    Piece piece = compaction.piece();
+    if (piece != null) {
+      requireSplits();
+      out.writeByte(PIECE);
+      out.writeLong(piece.minMs());
+      out.writeLong(piece.endMs());
+      encodeFacts(piece.facts(), out);
+    } else if (version >= VERSION_OF_SPLITS) {
+      out.writeByte(MERGE);
+    }
+  }
+
+  private void requireSplits() {
+    if (version < VERSION_OF_SPLITS) {
+      throw new IllegalArgumentException("a split block in a manifest of version " + version);
+    }
+  }
+
+  private void encode(ManifestPart part, DataOutputStream out) throws IOException {
+    if (part.origin() == Origin.SPLIT) {
+      requireSplits();
+    }
     encode(part.ulid(), out);
     out.writeByte(ORIGINS.indexOf(part.origin()));
     out.writeLong(part.minMs());
@@ -74,7 +142,11 @@ public final class ManifestCodec {
       encode(parent.ulid(), out);
       encodeDeletes(parent.carriedOut(), out);
     }
-    BlockFacts facts = part.facts();
+    encodeFacts(part.facts(), out);
+  }
+
+  private static void encodeFacts(@Nullable BlockFacts facts, DataOutputStream out)
+      throws IOException {
     if (facts == null) {
       out.writeByte(WITHOUT_FACTS);
     } else {
@@ -87,11 +159,14 @@ public final class ManifestCodec {
     }
   }
 
-  private static void encodeDeletes(List<BlockDelete> deletes, DataOutputStream out)
-      throws IOException {
+  private void encodeDeletes(List<BlockDelete> deletes, DataOutputStream out) throws IOException {
     out.writeInt(deletes.size());
     for (BlockDelete delete : deletes) {
-      encode(delete, out);
+      if (version >= VERSION_OF_SPLITS) {
+        out.writeLong(delete.number());
+      } else {
+        encode(delete, out);
+      }
     }
   }
 
@@ -125,57 +200,108 @@ public final class ManifestCodec {
     out.writeLong(ulid.low());
   }
 
+  /** Decodes a manifest of any version and size. */
   public static Manifest decode(byte[] bytes) {
     ByteBuffer in = ByteBuffer.wrap(bytes);
     try {
       int version = Byte.toUnsignedInt(in.get());
-      if (version != VERSION) {
+      if (version < VERSION_FIRST || version > VERSION_OF_SPLITS) {
         throw new IllegalArgumentException(
-            "manifest of version " + version + ", expected version " + VERSION);
+            "manifest of version " + version + ", expected version 1 or 2");
       }
-      long lastDelete = in.getLong();
-      List<ManifestPart> parts = list(in, PART_BYTES_MIN, () -> part(in));
-      List<OrderedCompaction> compactions =
-          list(in, Long.BYTES, () -> new OrderedCompaction(ulid(in), ulids(in), in.getLong()));
-      List<BlockDelete> deletes = deletes(in);
+      Manifest manifest = new ManifestCodec(version).manifest(in);
       if (in.hasRemaining()) {
         throw new IllegalArgumentException(in.remaining() + " bytes after the manifest's end");
       }
-      return new Manifest(parts, compactions, deletes, lastDelete);
+      return manifest;
     } catch (BufferUnderflowException e) {
       throw new IllegalArgumentException("manifest that ends after " + bytes.length + " bytes", e);
     }
   }
 
-  private static ManifestPart part(ByteBuffer in) {
+  private Manifest manifest(ByteBuffer in) {
+    long lastDelete = in.getLong();
+    List<BlockDelete> stored =
+        version >= VERSION_OF_SPLITS ? list(in, Long.BYTES, () -> delete(in)) : null;
+    List<ManifestPart> parts = list(in, PART_BYTES_MIN, () -> part(in));
+    List<OrderedCompaction> compactions = list(in, Long.BYTES, () -> compaction(in));
+    Manifest manifest = new Manifest(parts, compactions, deletes(in), lastDelete);
+    if (stored != null && !stored.equals(List.copyOf(manifest.storedDeletes()))) {
+      throw new IllegalArgumentException("deletes that are unused or out of order");
+    }
+    return manifest;
+  }
+
+  private OrderedCompaction compaction(ByteBuffer in) {
+    Ulid result = ulid(in);
+    List<Ulid> sources = ulids(in);
+    long bakedDelete = in.getLong();
+    boolean isPiece =
+        version >= VERSION_OF_SPLITS && constant(in, List.of(MERGE, PIECE), "kind") == PIECE;
+    Piece piece = isPiece ? new Piece(in.getLong(), in.getLong(), facts(in)) : null;
+    return new OrderedCompaction(result, sources, bakedDelete, piece);
+  }
+
+  private ManifestPart part(ByteBuffer in) {
     Ulid ulid = ulid(in);
     Origin origin = constant(in, ORIGINS, "origin");
+    if (origin == Origin.SPLIT) {
+      requireSplits();
+    }
     long minMs = in.getLong();
     long endMs = in.getLong();
     int level = in.getInt();
     List<Ulid> sources = ulids(in);
     long bakedDelete = in.getLong();
     List<Parent> parents = list(in, 2 * Long.BYTES, () -> new Parent(ulid(in), deletes(in)));
-    BlockFacts facts = null;
-    if (in.get() != WITHOUT_FACTS) {
-      Digest checksum = Digest.of(bytes(in, Digest.BYTES));
-      facts = new BlockFacts(checksum, in.getLong(), in.getLong(), in.getLong(), in.getLong());
-    }
     return new ManifestPart(
-        ulid, origin, minMs, endMs, level, sources, bakedDelete, parents, facts);
+        ulid, origin, minMs, endMs, level, sources, bakedDelete, parents, facts(in));
   }
 
-  private static List<BlockDelete> deletes(ByteBuffer in) {
-    return list(in, Long.BYTES, () -> delete(in));
+  private static @Nullable BlockFacts facts(ByteBuffer in) {
+    if (in.get() == WITHOUT_FACTS) {
+      return null;
+    }
+    Digest checksum = Digest.of(bytes(in, Digest.BYTES));
+    return new BlockFacts(checksum, in.getLong(), in.getLong(), in.getLong(), in.getLong());
   }
 
-  private static BlockDelete delete(ByteBuffer in) {
+  private List<BlockDelete> deletes(ByteBuffer in) {
+    return list(in, Long.BYTES, () -> version >= VERSION_OF_SPLITS ? referred(in) : delete(in));
+  }
+
+  private BlockDelete referred(ByteBuffer in) {
+    long number = in.getLong();
+    BlockDelete delete = known.get(number);
+    if (delete == null) {
+      throw new IllegalArgumentException("a reference to the unknown delete " + number);
+    }
+    return delete;
+  }
+
+  private BlockDelete delete(ByteBuffer in) {
     long number = in.getLong();
     long minMs = in.getLong();
     long maxMs = in.getLong();
-    List<Matcher> matchers =
-        list(in, 1, () -> Matcher.stored(constant(in, TYPES, "matcher type"), text(in), text(in)));
-    return new BlockDelete(number, matchers, minMs, maxMs);
+    BlockDelete earlier = known.get(number);
+    List<Matcher> compiled = earlier == null ? List.of() : earlier.matchers();
+    BlockDelete delete =
+        new BlockDelete(number, list(in, 1, () -> matcher(in, compiled)), minMs, maxMs);
+    if (earlier != null && !earlier.equals(delete)) {
+      throw new IllegalArgumentException("two different deletes with the number " + number);
+    }
+    return known.computeIfAbsent(number, _ -> delete);
+  }
+
+  private static Matcher matcher(ByteBuffer in, List<Matcher> compiled) {
+    Matcher.Type type = constant(in, TYPES, "matcher type");
+    String name = text(in);
+    String value = text(in);
+    return compiled.stream()
+        .filter(each -> each.type() == type && each.name().equals(name))
+        .filter(each -> each.value().equals(value))
+        .findFirst()
+        .orElseGet(() -> Matcher.stored(type, name, value));
   }
 
   private static <T> List<T> list(ByteBuffer in, int bytesEach, Supplier<T> element) {

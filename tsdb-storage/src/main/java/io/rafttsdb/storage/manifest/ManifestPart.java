@@ -4,6 +4,7 @@ import io.rafttsdb.storage.manifest.Manifest.BlockDelete;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -14,11 +15,12 @@ import org.jspecify.annotations.Nullable;
  * @param level 1 for an immutable head or an imported block, one more than the highest source
  *     otherwise
  * @param sources the immutable heads and imported blocks that went into it, ascending; such a part
- *     names itself
+ *     names itself. The pieces of a block all have its sources
  * @param bakedDelete deletes up to this number have no effect on it: they came before it, or were
  *     carried out when it was built
- * @param parents the direct sources of a compacted part, in order; otherwise empty. They stand in
- *     for it on a node that has not built it yet
+ * @param parents the direct sources of a compacted or split part, in order, unless {@link
+ *     DeleteLimits} has removed them; otherwise empty. They stand in for it on a node that has not
+ *     built it yet
  * @param facts of its block, or null while no majority has built it
  */
 public record ManifestPart(
@@ -38,7 +40,9 @@ public record ManifestPart(
     /** Cut off the Head, out of order. */
     OUT_OF_ORDER,
     COMPACTION,
-    IMPORT
+    IMPORT,
+    /** A piece of its only parent: the samples of that in the piece's time range. */
+    SPLIT
   }
 
   /** A part that was merged into another, and the deletes that the merge carried out on it. */
@@ -70,12 +74,25 @@ public record ManifestPart(
               sources.size(),
               bakedDelete));
     }
-    boolean isMerged = origin == Origin.COMPACTION;
-    boolean isWithoutWaiting = isMerged || origin == Origin.IMPORT;
-    if (isMerged == parents.isEmpty() || (isWithoutWaiting && facts == null)) {
+    int parentsMax =
+        switch (origin) {
+          case COMPACTION -> Integer.MAX_VALUE;
+          case SPLIT -> 1;
+          case HEAD, OUT_OF_ORDER, IMPORT -> 0;
+        };
+    if (parents.size() > parentsMax || (!isCut(origin) && facts == null)) {
       throw new IllegalArgumentException(
           "part " + ulid + " of origin " + origin + " with " + parents.size() + " parents");
     }
+  }
+
+  private static boolean isCut(Origin origin) {
+    return origin == Origin.HEAD || origin == Origin.OUT_OF_ORDER;
+  }
+
+  /** A cut is never split: it is one block range long, and a node may still have it in memory. */
+  public boolean isSplittable() {
+    return !isCut(origin);
   }
 
   public boolean isBuilt() {
@@ -89,6 +106,18 @@ public record ManifestPart(
 
   public boolean overlaps(long fromMs, long toMs) {
     return minMs < toMs && fromMs < endMs;
+  }
+
+  ManifestPart withoutParents() {
+    return new ManifestPart(
+        ulid, origin, minMs, endMs, level, sources, bakedDelete, List.of(), facts);
+  }
+
+  /** Without sources that it shares with a dropped piece, since those are no longer complete. */
+  ManifestPart withoutSources(Set<Ulid> incomplete) {
+    List<Ulid> rest = sources.stream().filter(each -> !incomplete.contains(each)).toList();
+    List<Ulid> named = rest.isEmpty() ? List.of(ulid) : rest;
+    return new ManifestPart(ulid, origin, minMs, endMs, level, named, bakedDelete, parents, facts);
   }
 
   ManifestPart withFacts(BlockFacts found) {

@@ -1,5 +1,7 @@
 package io.rafttsdb.storage.model;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
 import java.util.Set;
@@ -50,6 +52,7 @@ public final class Matcher {
   private final @Nullable RegexAlternatives alternatives; // for a regex of many alternatives
   private final @Nullable Pattern pattern; // for any other regex
   private final boolean takesShortcuts;
+  private final int textBytes;
 
   public Matcher(Type type, String name, String value) {
     this(type, name, value, Rules.QUERY);
@@ -59,6 +62,7 @@ public final class Matcher {
     this.type = type;
     this.name = name;
     this.value = value;
+    this.textBytes = name.getBytes(UTF_8).length + value.getBytes(UTF_8).length;
     boolean isRegex = type == Type.REGEX || type == Type.NOT_REGEX;
     this.literals = isRegex ? LiteralRegex.values(value) : null;
     boolean isCompiled = isRegex && literals == null;
@@ -105,6 +109,11 @@ public final class Matcher {
     return takesShortcuts && (pattern != null || alternatives != null)
         ? LiteralRegex.prefix(value)
         : "";
+  }
+
+  /** The size of name and value in UTF-8. */
+  public int textBytes() {
+    return textBytes;
   }
 
   public Type type() {

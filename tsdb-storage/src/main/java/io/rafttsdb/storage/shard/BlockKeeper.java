@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -158,7 +159,7 @@ public final class BlockKeeper {
       return true;
     }
     return isRebuildable(part)
-        ? hasRoomForMerge(part.ulid(), certified.sizeBytes())
+        ? hasRoomForMerge(part.ulid(), bytesToRebuild(part))
         : hasRoomFor(part.ulid(), certified.sizeBytes());
   }
 
@@ -334,13 +335,42 @@ public final class BlockKeeper {
       return attempt(result, () -> check(result));
     }
     return ordered.sources().stream().allMatch(store::has)
-        && hasRoomForMerge(result, sizeOf(manifest, ordered.sources()))
+        && hasRoomForMerge(result, bytesToBuild(manifest, ordered))
         && attempt(
             result,
             () -> {
               setAsideUnopened(result);
               built(result, builder.build(manifest, ordered));
             });
+  }
+
+  /**
+   * A split frees its source only when all pieces are here, so a piece needs room for all that are
+   * still missing. They repeat parts of the index, and may outgrow the source.
+   */
+  private long bytesToBuild(Manifest manifest, OrderedCompaction ordered) {
+    List<Ulid> results =
+        manifest.compactions().stream()
+            .filter(each -> each.sources().equals(ordered.sources()))
+            .map(OrderedCompaction::result)
+            .toList();
+    LongSummaryStatistics built =
+        results.stream()
+            .map(known::get)
+            .filter(Objects::nonNull)
+            .mapToLong(BlockFacts::sizeBytes)
+            .summaryStatistics();
+    return Math.max(sizeOf(manifest, ordered.sources()) - built.getSum(), built.getMax());
+  }
+
+  /** The size of a certified block, and of the other pieces of its parent that are not here. */
+  private long bytesToRebuild(ManifestPart part) {
+    Ulid parent = part.parents().getFirst().ulid();
+    return state.manifest().parts().stream()
+        .filter(each -> !each.parents().isEmpty() && !store.has(each.ulid()))
+        .filter(each -> each.parents().getFirst().ulid().equals(parent))
+        .mapToLong(ManifestPart::sizeBytes)
+        .sum();
   }
 
   private static long sizeOf(Manifest manifest, List<Ulid> blocks) {

@@ -106,11 +106,31 @@ public final class BlockExport {
     }
   }
 
+  /** Builds a piece from its parent, which also has the samples of other, perhaps dropped ones. */
+  private void exportPiece(ManifestPart part, List<BlockDelete> pending)
+      throws IOException, InterruptedException {
+    Parent parent = part.parents().getFirst();
+    try (Lease lease =
+        blocks
+            .acquire(parent.ulid())
+            .orElseThrow(() -> new MissingBlock(part.ulid(), "it is not built yet"))) {
+      BlockReader samples = new PartDeletes(parent.deletesWith(pending)).over(lease.block());
+      Compactor.Source source = new Compactor.Source(lease.block().meta(), samples);
+      if (compactor.piece(part.ulid(), source, part.minMs(), part.endMs()).isPresent()) {
+        written.add(part.ulid());
+      }
+    }
+  }
+
   /** Exports the sources of a block that this node has not built yet, in its place. */
   private void exportParents(ManifestPart part, List<BlockDelete> pending)
       throws IOException, InterruptedException {
     if (part.parents().isEmpty()) {
       throw new MissingBlock(part.ulid(), "it is not in the data directory");
+    }
+    if (part.origin() == ManifestPart.Origin.SPLIT) {
+      exportPiece(part, pending);
+      return;
     }
     for (Parent parent : part.parents()) {
       if (!export(parent.ulid(), new PartDeletes(parent.deletesWith(pending)))) {

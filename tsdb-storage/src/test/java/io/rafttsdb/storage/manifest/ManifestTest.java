@@ -11,6 +11,7 @@ import io.rafttsdb.storage.manifest.Manifest.ManifestChange;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Accepted;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Refused;
 import io.rafttsdb.storage.manifest.ManifestPart.Origin;
+import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
@@ -176,14 +177,83 @@ final class ManifestTest {
     try (InputStream in = ManifestTest.class.getResourceAsStream("manifest-v1.hex")) {
       golden = new String(in.readAllBytes(), UTF_8).strip();
     }
-    assertThat(HexFormat.of().formatHex(ManifestCodec.encode(sample()))).isEqualTo(golden);
+    assertThat(HexFormat.of().formatHex(ManifestCodec.encode(sample(), ClusterVersions.DIGESTS)))
+        .isEqualTo(golden);
     assertThat(ManifestCodec.decode(HexFormat.of().parseHex(golden))).isEqualTo(sample());
+  }
+
+  /** Block 7 is in two pieces, and of the pieces of the second, one is certified. */
+  private static Manifest sampleWithSplits() {
+    Manifest manifest = accepted(sample().built(ulid(7), facts(2)));
+    manifest = accepted(manifest.delete(ALL, 0, 9 * R));
+    manifest = accepted(split(7, 2 * R, 10).orderIn(manifest));
+    manifest = accepted(accepted(manifest.built(ulid(11), facts(1))).built(ulid(10), facts(1)));
+    manifest = accepted(split(11, 2 * R + 1, 12).orderIn(manifest));
+    manifest = accepted(manifest.compact(ulid(14), List.of(ulid(3))));
+    return accepted(manifest.built(ulid(12), facts(1)));
+  }
+
+  private static BlockSplit split(int source, long atMs, int firstPiece) {
+    return new BlockSplit(
+        ulid(source), List.of(atMs), List.of(ulid(firstPiece), ulid(firstPiece + 1)));
+  }
+
+  @Test
+  void theGoldenBytesOfVersion2AreReadAndWritten() throws IOException {
+    String golden;
+    try (InputStream in = ManifestTest.class.getResourceAsStream("manifest-v2.hex")) {
+      golden = new String(in.readAllBytes(), UTF_8).strip();
+    }
+    byte[] written = ManifestCodec.encode(sampleWithSplits(), ClusterVersions.RECOVERY);
+    assertThat(HexFormat.of().formatHex(written)).isEqualTo(golden);
+    assertThat(ManifestCodec.decode(HexFormat.of().parseHex(golden))).isEqualTo(sampleWithSplits());
+    assertThatThrownBy(() -> ManifestCodec.encode(sampleWithSplits(), ClusterVersions.DIGESTS))
+        .hasMessage("a split block in a manifest of version 1");
+  }
+
+  @Test
+  void piecesReplaceTheirSourceOnlyWhenAllAreCertified() {
+    Manifest ordered = sampleWithSplits();
+    assertThat(ordered.pendingBlocks()).containsExactly(ulid(8), ulid(13), ulid(14));
+    assertThat(names(ordered)).containsExactly(ulid(10), ulid(11), ulid(3), ulid(8));
+    assertRefused(ordered.built(ulid(12), facts(1)), "has its block already");
+
+    assertThat(names(accepted(ordered.built(ulid(13), facts(1)))))
+        .containsExactly(ulid(10), ulid(12), ulid(13), ulid(3), ulid(8));
+    assertThat(names(accepted(ordered.built(ulid(13), facts(0)))))
+        .as("without an empty piece")
+        .containsExactly(ulid(10), ulid(12), ulid(3), ulid(8));
+    assertThat(accepted(ordered.drop(List.of(ulid(11)))).pendingBlocks())
+        .as("dropping the source cancels the split")
+        .containsExactly(ulid(8), ulid(14));
+  }
+
+  @Test
+  void aSplitThatDoesNotFitIsRefused() {
+    Manifest manifest = sampleWithSplits();
+    assertRefused(split(7, 2 * R, 20).orderIn(manifest), "no block");
+    assertRefused(split(3, 3 * R + 1, 20).orderIn(manifest), "no block");
+    assertRefused(split(11, 2 * R + 5, 20).orderIn(manifest), "is being compacted");
+    assertRefused(split(10, R, 20).orderIn(manifest), "expected boundaries within");
+    assertRefused(split(10, 2 * R, 20).orderIn(manifest), "expected boundaries within");
+    assertRefused(split(10, R + 1, 13).orderIn(manifest), "is taken");
+  }
+
+  /** Otherwise an import of such a source would be skipped although some samples are gone. */
+  @Test
+  void theSourcesOfADroppedPieceAreNoLongerNamedByTheOthers() {
+    Manifest manifest = sampleWithSplits();
+    assertThat(manifest.part(ulid(11)).orElseThrow().sources()).containsExactly(ulid(1), ulid(2));
+
+    Manifest dropped = accepted(manifest.drop(List.of(ulid(10))));
+
+    assertThat(dropped.part(ulid(11)).orElseThrow().sources()).containsExactly(ulid(11));
   }
 
   /** Read leniently, it would be written in other bytes, and no two nodes would agree. */
   @Test
   void aTextThatIsNotUtf8IsRefused() {
-    byte[] damaged = ManifestCodec.encode(sample());
+    byte[] damaged = ManifestCodec.encode(sample(), ClusterVersions.DIGESTS);
     int name = new String(damaged, ISO_8859_1).indexOf("__name__");
     damaged[name] = (byte) 0xff;
     assertThatThrownBy(() -> ManifestCodec.decode(damaged))
@@ -195,7 +265,8 @@ final class ManifestTest {
   @MethodSource("seeds")
   void damagedBytesAreRefusedOrAnotherManifest(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
-    byte[] sound = ManifestCodec.encode(sample());
+    int version = seed % 2 == 0 ? ClusterVersions.DIGESTS : ClusterVersions.RECOVERY;
+    byte[] sound = ManifestCodec.encode(seed % 2 == 0 ? sample() : sampleWithSplits(), version);
     for (int round = 0; round < 500; round++) {
       byte[] damaged = Arrays.copyOf(sound, 1 + random.nextInt(sound.length));
       for (int i = random.nextInt(3); i >= 0; i--) {
@@ -203,7 +274,8 @@ final class ManifestTest {
       }
       try {
         Manifest read = ManifestCodec.decode(damaged);
-        assertThat(ManifestCodec.encode(read)).hasSameSizeAs(damaged);
+        int written = damaged[0] == 1 ? ClusterVersions.DIGESTS : ClusterVersions.RECOVERY;
+        assertThat(ManifestCodec.encode(read, written)).hasSameSizeAs(damaged);
       } catch (IllegalArgumentException e) {
         assertThat(e).hasMessageMatching("(?s).+");
       }
@@ -259,6 +331,7 @@ final class ManifestTest {
     assertThat(manifest.deletes())
         .allSatisfy(
             delete -> assertThat(manifest.parts().stream().anyMatch(delete::concerns)).isTrue());
-    assertThat(ManifestCodec.decode(ManifestCodec.encode(manifest))).isEqualTo(manifest);
+    assertThat(ManifestCodec.decode(ManifestCodec.encode(manifest, ClusterVersions.RECOVERY)))
+        .isEqualTo(manifest);
   }
 }

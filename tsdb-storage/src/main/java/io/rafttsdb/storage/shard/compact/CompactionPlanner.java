@@ -1,8 +1,11 @@
 package io.rafttsdb.storage.shard.compact;
 
+import io.rafttsdb.storage.manifest.BlockSplit;
+import io.rafttsdb.storage.manifest.DeleteLimits;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.ManifestPart;
-import io.rafttsdb.storage.model.Settings;
+import io.rafttsdb.storage.model.BlockLimits;
+import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.compact.CompactionPlanner.CompactionPlan.Reason;
 import java.util.ArrayList;
@@ -10,6 +13,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 
 /**
@@ -38,6 +42,9 @@ import java.util.function.ToLongFunction;
  *       without changing which duplicate sample wins: a compaction never changes a query result.
  *   <li>Blocks with equal starts are ordered by ULID, not arbitrarily.
  *   <li>The ladder's factor is the caller's, and has no limit of ten ranges.
+ *   <li>No result exceeds the {@link BlockLimits}. A block above the size limit is split before
+ *       anything else is done. A run of overlaps that is too long or too large is split until its
+ *       parts can be merged, and so is a block that is too long to be rewritten as one.
  * </ul>
  */
 public final class CompactionPlanner {
@@ -48,72 +55,154 @@ public final class CompactionPlanner {
   /** Every query pays for pending deletes, so above this many the oldest is compacted away. */
   private static final int DELETES_MANY = Manifest.DELETES_MAX / 2;
 
-  private CompactionPlanner() {}
+  private static final long DELETE_BYTES_MANY = DeleteLimits.PENDING_BYTES_MAX / 2;
 
   /**
-   * The sources of the next compaction: a block whose deletes are to be cleaned, or else those of
-   * {@link #plan}. Empty while another compaction runs.
+   * A merge can be a little larger than its sources, since references in the index get longer. The
+   * sources leave this fraction free, or the result would be split and merged over and over.
+   */
+  private static final int GROWTH_DIVISOR = 8;
+
+  private final List<BlockEntry> manifest;
+  private final BlockLimits limits;
+  private final Predicate<Ulid> isSplittable;
+
+  private CompactionPlanner(
+      List<BlockEntry> manifest, BlockLimits limits, Predicate<Ulid> isSplittable) {
+    this.manifest = manifest;
+    this.limits = limits;
+    this.isSplittable = isSplittable;
+  }
+
+  /**
+   * The next compaction: a block whose deletes are to be cleaned, or else that of {@link #plan}.
+   * Empty while another compaction runs.
    *
    * @param tombstones the number of tombstone intervals of a built block
    * @param overdue scheduled compactions that no longer block others
    * @param cleanUpTo blocks with pending deletes up to this number are to be rewritten; 0 for none
    */
-  public static List<Ulid> next(
+  public static Optional<CompactionPlan> next(
       Manifest manifest,
-      Settings settings,
+      BlockLimits limits,
+      int clusterVersion,
       ToLongFunction<Ulid> tombstones,
       Set<Ulid> overdue,
       long cleanUpTo) {
     if (manifest.compactions().stream().anyMatch(each -> !overdue.contains(each.result()))) {
-      return List.of();
+      return Optional.empty();
     }
-    Optional<ManifestPart> unclean = toClean(manifest, cleanUpTo);
-    if (unclean.isPresent()) {
-      return List.of(unclean.get().ulid());
+    Predicate<Ulid> isSplittable =
+        ulid ->
+            clusterVersion >= ClusterVersions.RECOVERY
+                && manifest.part(ulid).orElseThrow().isSplittable();
+    Optional<Ulid> unclean = toClean(manifest, cleanUpTo).map(ManifestPart::ulid);
+    if (unclean.isEmpty()) {
+      return plan(BlockEntry.of(manifest, tombstones, Set.of()), limits, isSplittable);
     }
-    BlockRanges ranges =
-        BlockRanges.of(settings.blockRangeMs(), settings.rangeFactor(), settings.retentionMs());
-    return plan(BlockEntry.of(manifest, tombstones, Set.of()), ranges)
-        .map(CompactionPlan::sources)
-        .orElse(List.of());
+    List<BlockEntry> blocks = BlockEntry.built(manifest);
+    CompactionPlanner planner = new CompactionPlanner(blocks, limits, isSplittable);
+    return blocks.stream()
+        .filter(block -> block.ulid().equals(unclean.get()))
+        .findFirst()
+        .map(planner::rewrite);
   }
 
   private static Optional<ManifestPart> toClean(Manifest manifest, long cleanUpTo) {
     if (manifest.deletes().isEmpty()) {
       return Optional.empty();
     }
-    long oldest = manifest.deletes().getFirst().number();
-    long upTo = manifest.deletes().size() > DELETES_MANY ? Math.max(oldest, cleanUpTo) : cleanUpTo;
+    boolean areMany =
+        manifest.deletes().size() > DELETES_MANY
+            || DeleteLimits.pendingBytes(manifest) > DELETE_BYTES_MANY;
+    long upTo = areMany ? Math.max(manifest.deletes().getFirst().number(), cleanUpTo) : cleanUpTo;
     return manifest.parts().stream()
-        .filter(ManifestPart::isBuilt)
-        .filter(part ->
-            manifest.compactions().stream().noneMatch(each -> each.sources().contains(part.ulid())))
+        .filter(part -> part.isBuilt() && !manifest.isSource(part.ulid()))
         .filter(part -> manifest.deletesOf(part).stream().anyMatch(each -> each.number() <= upTo))
         .findFirst();
   }
 
   /** The next compaction by the steps above, given all blocks in manifest order. */
-  public static Optional<CompactionPlan> plan(List<BlockEntry> manifest, BlockRanges ranges) {
-    List<BlockEntry> byStart = manifest.stream().sorted(BlockEntry.BY_START).toList();
-    List<List<BlockEntry>> runs = overlappingRuns(byStart);
-    Set<Ulid> blocked = blockedOf(runs);
-    List<BlockEntry> olders = byStart.subList(0, Math.max(0, byStart.size() - 1));
-    return runs.stream()
-        .filter(run -> run.size() > 1 && isFree(run, blocked))
-        .findFirst()
-        .map(run -> planOf(Reason.OVERLAP, run, manifest))
-        .or(() ->
-            firstFullWindow(olders, blocked, ranges)
-                .map(window -> planOf(Reason.RANGE, window, manifest)))
-        .or(() ->
-            newestWithTombstones(olders, blocked, ranges)
-                .map(block -> planOf(Reason.TOMBSTONES, List.of(block), manifest)));
+  public static Optional<CompactionPlan> plan(
+      List<BlockEntry> manifest, BlockLimits limits, Predicate<Ulid> isSplittable) {
+    return new CompactionPlanner(manifest, limits, isSplittable).plan();
   }
 
-  private static CompactionPlan planOf(
-      Reason reason, List<BlockEntry> blocks, List<BlockEntry> manifest) {
+  private Optional<CompactionPlan> plan() {
+    List<BlockEntry> byStart = manifest.stream().sorted(BlockEntry.BY_START).toList();
+    List<List<BlockEntry>> runs = overlappingRuns(byStart);
+    // If the step for overlaps finds nothing, those that are left can't be merged now.
+    Set<Ulid> blocked = blockedOf(runs);
+    List<BlockEntry> olders = byStart.subList(0, Math.max(0, byStart.size() - 1));
+    return byStart.stream()
+        .filter(block -> limits.isTooLarge(block.minMs(), block.endMs(), block.sizeBytes()))
+        .filter(block -> !block.excluded() && isSplittable.test(block.ulid()))
+        .findFirst()
+        .map(this::rewrite)
+        .or(() -> runs.stream().flatMap(run -> ofOverlaps(run).stream()).findFirst())
+        .or(() -> firstFullWindow(olders, blocked).map(window -> planOf(Reason.RANGE, window)))
+        .or(() -> newestWithTombstones(olders, blocked).map(this::rewrite));
+  }
+
+  /** Merges a run, or else splits one of its blocks so that the run falls apart in the end. */
+  private Optional<CompactionPlan> ofOverlaps(List<BlockEntry> run) {
+    if (run.size() == 1 || run.stream().anyMatch(BlockEntry::excluded)) {
+      return Optional.empty();
+    }
+    if (isPermitted(run)) {
+      return Optional.of(planOf(Reason.OVERLAP, run));
+    }
+    long rangeMs = limits.splitRangeMs(run.getFirst().minMs(), endMsOf(run), mergedBytes(run));
+    return run.stream()
+        .filter(block -> boundariesIn(block, rangeMs) > 0 && isSplittable.test(block.ulid()))
+        .findFirst()
+        .map(block -> split(block, rangeMs));
+  }
+
+  /**
+   * Rewrites a block without its deleted samples, in pieces if it exceeds the limits. Before the
+   * cluster can split blocks it is rewritten as one, since deletes must not wait for an upgrade.
+   */
+  private CompactionPlan rewrite(BlockEntry block) {
+    return limits.permits(block.minMs(), block.endMs(), block.sizeBytes())
+            || !isSplittable.test(block.ulid())
+        ? planOf(Reason.TOMBSTONES, List.of(block))
+        : split(block, limits.splitRangeMs(block.minMs(), block.endMs(), block.sizeBytes()));
+  }
+
+  /** Splits at the multiples of a range, or of a longer one if that gave too many pieces. */
+  private CompactionPlan split(BlockEntry block, long wantedMs) {
+    long rangeMs = wantedMs;
+    while (boundariesIn(block, rangeMs) >= BlockSplit.PIECES_MAX) {
+      rangeMs *= limits.rangeFactor();
+    }
+    List<Long> atMs = new ArrayList<>();
+    for (long endMs = BlockLimits.pieceEndMs(block.minMs(), block.endMs(), rangeMs);
+        endMs < block.endMs();
+        endMs = BlockLimits.pieceEndMs(endMs, block.endMs(), rangeMs)) {
+      atMs.add(endMs);
+    }
+    return new CompactionPlan(
+        Reason.SPLIT, List.of(block.ulid()), block.minMs(), block.endMs(), atMs);
+  }
+
+  private static long boundariesIn(BlockEntry block, long rangeMs) {
+    return Math.floorDiv(block.endMs() - 1, rangeMs) - Math.floorDiv(block.minMs(), rangeMs);
+  }
+
+  private boolean isPermitted(List<BlockEntry> byStart) {
+    return limits.permits(byStart.getFirst().minMs(), endMsOf(byStart), mergedBytes(byStart));
+  }
+
+  private static long mergedBytes(List<BlockEntry> blocks) {
+    long bytes = blocks.stream().mapToLong(BlockEntry::sizeBytes).sum();
+    return bytes + bytes / GROWTH_DIVISOR;
+  }
+
+  private CompactionPlan planOf(Reason reason, List<BlockEntry> blocks) {
     List<Ulid> sources = manifest.stream().filter(blocks::contains).map(BlockEntry::ulid).toList();
-    return new CompactionPlan(reason, sources, blocks.getFirst().minMs(), endMsOf(blocks));
+    return new CompactionPlan(
+        reason, sources, blocks.getFirst().minMs(), endMsOf(blocks), List.of());
   }
 
   /** Groups blocks, sorted by start, so that blocks of different groups don't overlap. */
@@ -133,24 +222,24 @@ public final class CompactionPlanner {
   private static Set<Ulid> blockedOf(List<List<BlockEntry>> runs) {
     Set<Ulid> blocked = new HashSet<>();
     for (List<BlockEntry> run : runs) {
-      if (run.stream().anyMatch(BlockEntry::excluded)) {
+      if (run.size() > 1 || run.getFirst().excluded()) {
         run.forEach(block -> blocked.add(block.ulid()));
       }
     }
     return blocked;
   }
 
-  private static Optional<List<BlockEntry>> firstFullWindow(
-      List<BlockEntry> byStart, Set<Ulid> blocked, BlockRanges ranges) {
+  private Optional<List<BlockEntry>> firstFullWindow(List<BlockEntry> byStart, Set<Ulid> blocked) {
     if (byStart.isEmpty()) {
       return Optional.empty();
     }
     long newestMinMs = byStart.getLast().minMs();
-    for (long rangeMs : ranges.aboveFirst()) {
+    List<Long> rangesMs = limits.rangesMs();
+    for (long rangeMs : rangesMs.subList(1, rangesMs.size())) {
       for (List<BlockEntry> window : windowsOf(byStart, rangeMs)) {
         long endMs = endMsOf(window);
         boolean isComplete = endMs - window.getFirst().minMs() == rangeMs || endMs <= newestMinMs;
-        if (window.size() > 1 && isComplete && isFree(window, blocked)) {
+        if (window.size() > 1 && isComplete && isFree(window, blocked) && isPermitted(window)) {
           return Optional.of(window);
         }
       }
@@ -176,13 +265,14 @@ public final class CompactionPlanner {
     return windows;
   }
 
-  private static Optional<BlockEntry> newestWithTombstones(
-      List<BlockEntry> byStart, Set<Ulid> blocked, BlockRanges ranges) {
+  private Optional<BlockEntry> newestWithTombstones(List<BlockEntry> byStart, Set<Ulid> blocked) {
+    List<Long> rangesMs = limits.rangesMs();
+    long middleMs = rangesMs.get(rangesMs.size() / 2);
     for (BlockEntry block : byStart.reversed()) {
       if (blocked.contains(block.ulid())) {
         continue;
       }
-      if (block.endMs() - block.minMs() < ranges.middleMs()) {
+      if (block.endMs() - block.minMs() < middleMs) {
         boolean mayBeEmpty = block.tombstones() > 0 && block.tombstones() >= block.series();
         return mayBeEmpty ? Optional.of(block) : Optional.empty();
       }
@@ -204,81 +294,29 @@ public final class CompactionPlanner {
   /**
    * Blocks to be merged into one of [minMs, endMs), which takes the place of the first in the
    * manifest. The sources are in the manifest's order: on equal timestamps the earlier source wins.
+   *
+   * @param splitAtMs for a split, the boundaries between the pieces of the only source; else empty
    */
-  public record CompactionPlan(Reason reason, List<Ulid> sources, long minMs, long endMs) {
+  public record CompactionPlan(
+      Reason reason, List<Ulid> sources, long minMs, long endMs, List<Long> splitAtMs) {
 
     public enum Reason {
       OVERLAP,
       RANGE,
-      TOMBSTONES
+      TOMBSTONES,
+      SPLIT
     }
 
     public CompactionPlan {
       sources = List.copyOf(sources);
-      if (sources.isEmpty() || (reason != Reason.TOMBSTONES && sources.size() < 2)) {
+      splitAtMs = List.copyOf(splitAtMs);
+      boolean isMerge = reason == Reason.OVERLAP || reason == Reason.RANGE;
+      if (isMerge ? sources.size() < 2 : sources.size() != 1) {
         throw new IllegalArgumentException(reason + " of " + sources.size() + " blocks");
       }
       if (minMs >= endMs) {
         throw new IllegalArgumentException("empty range [" + minMs + ", " + endMs + ")");
       }
-    }
-  }
-
-  /**
-   * The ladder of block lengths in milliseconds, each a multiple of the previous one. The first is
-   * the Head's block range, even if that exceeds the cap.
-   */
-  public record BlockRanges(List<Long> rangesMs) {
-
-    /** No compaction aims at a longer block: 31 days. */
-    public static final long LONGEST_MS = 31L * 24 * 60 * 60 * 1000;
-
-    /** A block spans at most the retention divided by this, since only whole blocks are dropped. */
-    private static final int RETENTION_PARTS = 10;
-
-    private static final int FACTOR_MAX = 16;
-
-    public BlockRanges {
-      rangesMs = List.copyOf(rangesMs);
-      if (rangesMs.isEmpty() || rangesMs.getFirst() <= 0) {
-        throw new IllegalArgumentException("block ranges " + rangesMs + ", expected one above 0");
-      }
-      for (int i = 1; i < rangesMs.size(); i++) {
-        if (rangesMs.get(i) <= rangesMs.get(i - 1) || rangesMs.get(i) % rangesMs.get(i - 1) != 0) {
-          throw new IllegalArgumentException(
-              "block ranges " + rangesMs + ", expected each to be a multiple of the one before");
-        }
-      }
-    }
-
-    /**
-     * The ranges for a retention ({@link Long#MAX_VALUE} for unlimited), up to a tenth of it. A
-     * factor of 3 gives Prometheus's ranges.
-     */
-    public static BlockRanges of(long blockRangeMs, int factor, long retentionMs) {
-      if (retentionMs <= 0) {
-        throw new IllegalArgumentException("retention of " + retentionMs + " ms, expected above 0");
-      }
-      if (factor < 2 || factor > FACTOR_MAX) {
-        throw new IllegalArgumentException("factor " + factor + ", expected 2 to " + FACTOR_MAX);
-      }
-      long capMs = Math.min(LONGEST_MS, retentionMs / RETENTION_PARTS);
-      List<Long> ranges = new ArrayList<>();
-      ranges.add(blockRangeMs);
-      for (long range = blockRangeMs; range <= capMs / factor; ) {
-        range *= factor;
-        ranges.add(range);
-      }
-      return new BlockRanges(ranges);
-    }
-
-    List<Long> aboveFirst() {
-      return rangesMs.subList(1, rangesMs.size());
-    }
-
-    /** The middle range: shorter blocks aren't rewritten for a few tombstones. */
-    long middleMs() {
-      return rangesMs.get(rangesMs.size() / 2);
     }
   }
 }

@@ -77,6 +77,16 @@ public final class Compactor {
     return write(ulid, new SeriesMerge(parts, minMs, endMs), minMs, endMs, mergedFrom(metas));
   }
 
+  /**
+   * Writes a block of a source's samples in [minMs, endMs); empty if there are none. It does not
+   * name the source as its parent, since Prometheus would delete that in favour of a single piece.
+   */
+  public Optional<BlockMeta> piece(Ulid ulid, Source source, long minMs, long endMs)
+      throws IOException, InterruptedException {
+    BlockReader within = new TimeSlice(source.chunks, minMs, endMs);
+    return build(ulid, within, minMs, endMs, source.meta.compaction().hints());
+  }
+
   /** Prometheus's rules (tsdb/compact.go, CompactBlockMetas); hints common to all are kept. */
   private static Compaction mergedFrom(List<BlockMeta> blocks) {
     int level = 0;

@@ -1,9 +1,9 @@
 package io.rafttsdb.storage.shard.compact;
 
 import io.rafttsdb.storage.model.Ulid;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * Chooses the blocks of a shard that are too old or too many: a pure function of its manifest, its
@@ -26,6 +26,8 @@ import java.util.List;
  *   <li>Nothing is dropped while the newest block ends more than {@link #AHEAD_MAX_MS} after a
  *       trusted time: one imported block with a wrong time, or one wrong clock, would otherwise
  *       expire all other blocks.
+ *   <li>A block that is too large to lose as a whole is not dropped for its size while a part of it
+ *       fits the limit: it must be split first.
  *   <li>Blocks with equal ends are dropped in ULID order, not arbitrarily.
  * </ul>
  */
@@ -49,21 +51,41 @@ public final class RetentionPlanner {
     }
   }
 
-  /** Plans for all built blocks, in any order, using a time that other nodes agree with. */
-  public static RetentionPlan plan(List<BlockEntry> manifest, Limits limits, long trustedNowMs) {
+  /**
+   * Plans for all built blocks, in any order, using a time that other nodes agree with.
+   *
+   * @param isTooLarge whether a block is to be split, so that only its oldest pieces are dropped
+   */
+  public static RetentionPlan plan(
+      List<BlockEntry> manifest,
+      Limits limits,
+      Predicate<BlockEntry> isTooLarge,
+      long trustedNowMs) {
     if (manifest.isEmpty()) {
       return new RetentionPlan.Drop(List.of());
     }
     List<BlockEntry> newestFirst = manifest.stream().sorted(NEWEST_FIRST).toList();
     BlockEntry newest = newestFirst.getFirst();
-    int kept =
-        Math.min(keptByTime(newestFirst, limits.timeMs), keptBySize(newestFirst, limits.sizeBytes));
+    int keptByTime = keptByTime(newestFirst, limits.timeMs);
+    int kept = Math.min(keptByTime, keptBySize(newestFirst, limits.sizeBytes));
     if (kept < newestFirst.size() && isAhead(newest.endMs(), trustedNowMs)) {
       return new RetentionPlan.HeldBack(newest.ulid(), newest.endMs());
     }
-    List<Ulid> drops = new ArrayList<>();
-    newestFirst.subList(kept, newestFirst.size()).forEach(block -> drops.addFirst(block.ulid()));
-    return new RetentionPlan.Drop(drops);
+    if (kept == keptByTime || !isTooLarge.test(newestFirst.get(kept))) {
+      return new RetentionPlan.Drop(oldestFirst(newestFirst, kept));
+    }
+    BlockEntry large = newestFirst.get(kept);
+    // Blocks that overlap it may be newer than the pieces that will go.
+    while (kept < keptByTime && newestFirst.get(kept).endMs() > large.minMs()) {
+      kept++;
+    }
+    return new RetentionPlan.WaitsForSplit(oldestFirst(newestFirst, kept), large.ulid());
+  }
+
+  private static List<Ulid> oldestFirst(List<BlockEntry> newestFirst, int from) {
+    return newestFirst.subList(from, newestFirst.size()).reversed().stream()
+        .map(BlockEntry::ulid)
+        .toList();
   }
 
   private static boolean isAhead(long endMs, long nowMs) {
@@ -97,6 +119,13 @@ public final class RetentionPlanner {
     /** Blocks to drop, the oldest first; perhaps none. */
     record Drop(List<Ulid> blocks) implements RetentionPlan {
       public Drop {
+        blocks = List.copyOf(blocks);
+      }
+    }
+
+    /** Blocks to drop now, the oldest first; more must go once a large block has been split. */
+    record WaitsForSplit(List<Ulid> blocks, Ulid large) implements RetentionPlan {
+      public WaitsForSplit {
         blocks = List.copyOf(blocks);
       }
     }

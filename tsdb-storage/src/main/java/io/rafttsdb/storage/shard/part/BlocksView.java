@@ -3,6 +3,9 @@ package io.rafttsdb.storage.shard.part;
 import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.block.Block.BlockSeries;
 import io.rafttsdb.storage.block.Block.Lease;
+import io.rafttsdb.storage.block.BlockMeta;
+import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
+import io.rafttsdb.storage.block.Intervals;
 import io.rafttsdb.storage.block.Tombstones;
 import io.rafttsdb.storage.block.merge.MergedSeries;
 import io.rafttsdb.storage.block.merge.MergedSeries.PartChunks;
@@ -49,10 +52,42 @@ public final class BlocksView implements AutoCloseable {
       missing.initCause(cause);
       return missing;
     }
+
+    /** Whether this is the parent of a piece, of which only the piece's time range counts. */
+    boolean isWider() {
+      BlockMeta meta = lease.block().meta();
+      return meta.minMs() < part.minMs() || meta.endMs() > part.endMs();
+    }
+
+    /** What to ask the block for; the selection must reach into the part. */
+    Selection narrowed(Selection selection) {
+      return isWider()
+          ? new Selection(
+              selection.matchers(),
+              Math.max(selection.minMs(), part.minMs()),
+              Math.min(selection.maxMs(), part.endMs() - 1))
+          : selection;
+    }
+
+    /** Hides the samples outside of the part, also from readers that take whole chunks. */
+    ChunkSeries read(BlockSeries series, Selection selection) throws IOException {
+      Selection asked = narrowed(selection);
+      ChunkSeries read = lease.block().read(series, asked.minMs(), asked.maxMs());
+      if (!isWider()) {
+        return read;
+      }
+      Intervals hidden = read.deleted().with(part.endMs(), Long.MAX_VALUE);
+      if (part.minMs() > Long.MIN_VALUE) {
+        hidden = hidden.with(Long.MIN_VALUE, part.minMs() - 1);
+      }
+      return new ChunkSeries(read.labels(), read.chunks(), hidden);
+    }
   }
 
   /** The precedence of each part and parent: on equal timestamps the lower rank wins. */
   private final Map<Ulid, Integer> ranks = new HashMap<>();
+
+  private int nextRank;
 
   private final List<Member> members = new ArrayList<>();
 
@@ -94,10 +129,10 @@ public final class BlocksView implements AutoCloseable {
    */
   private void rank(ManifestPart part, boolean isHere) {
     if (isHere) {
-      ranks.put(part.ulid(), ranks.size());
+      ranks.put(part.ulid(), nextRank++);
     }
-    part.parents().forEach(parent -> ranks.put(parent.ulid(), ranks.size()));
-    ranks.putIfAbsent(part.ulid(), ranks.size());
+    part.parents().forEach(parent -> ranks.put(parent.ulid(), nextRank++));
+    ranks.putIfAbsent(part.ulid(), nextRank++);
   }
 
   private void add(
@@ -183,8 +218,7 @@ public final class BlocksView implements AutoCloseable {
       long minMs = selection.minMs();
       long maxMs = selection.maxMs();
       try {
-        return new PartChunks(
-            member.lease.block().read(series, minMs, maxMs), minMs, maxMs, member::unreadable);
+        return new PartChunks(member.read(series, selection), minMs, maxMs, member::unreadable);
       } catch (IOException e) {
         throw member.unreadable(e);
       }
@@ -199,13 +233,15 @@ public final class BlocksView implements AutoCloseable {
 
   public void addLabelNames(Selection selection, Set<String> to) {
     for (Member member : membersOf(selection)) {
-      to.addAll(read(member, (block, hidden) -> block.labelNames(selection, hidden)));
+      Selection asked = member.narrowed(selection);
+      to.addAll(read(member, (block, hidden) -> block.labelNames(asked, hidden)));
     }
   }
 
   public void addLabelValues(String name, Selection selection, Set<String> to) {
     for (Member member : membersOf(selection)) {
-      to.addAll(read(member, (block, hidden) -> block.labelValues(name, selection, hidden)));
+      Selection asked = member.narrowed(selection);
+      to.addAll(read(member, (block, hidden) -> block.labelValues(name, asked, hidden)));
     }
   }
 
@@ -214,7 +250,8 @@ public final class BlocksView implements AutoCloseable {
   }
 
   private static List<BlockSeries> select(Member member, Selection selection, int seriesMax) {
-    return read(member, (block, hidden) -> block.select(selection, seriesMax, hidden));
+    Selection asked = member.narrowed(selection);
+    return read(member, (block, hidden) -> block.select(asked, seriesMax, hidden));
   }
 
   @FunctionalInterface

@@ -8,6 +8,7 @@ import io.rafttsdb.storage.head.ChunkStore.ChunkLease;
 import io.rafttsdb.storage.head.ImmutableHead;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
+import io.rafttsdb.storage.manifest.BlockSplit.Piece;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.Manifest.OrderedCompaction;
 import io.rafttsdb.storage.manifest.ManifestPart;
@@ -66,12 +67,17 @@ public record PartBuilder(PartStore store, Compactor compactor, LongConsumer bef
               .orElseThrow(() -> new IllegalStateException("no source " + ulid + " to compact"));
       parents.add(new Parent(ulid, manifest.carriedOut(part, ordered)));
     }
-    return merge(ordered.result(), parents);
+    Piece piece = ordered.piece();
+    return piece == null
+        ? merge(ordered.result(), parents)
+        : piece(ordered.result(), parents.getFirst(), piece.minMs(), piece.endMs());
   }
 
   /** Rebuilds a certified block from its parents. */
   public BlockFacts rebuild(ManifestPart part) throws IOException, InterruptedException {
-    return merge(part.ulid(), part.parents());
+    return part.origin() == ManifestPart.Origin.SPLIT
+        ? piece(part.ulid(), part.parents().getFirst(), part.minMs(), part.endMs())
+        : merge(part.ulid(), part.parents());
   }
 
   /**
@@ -93,18 +99,31 @@ public record PartBuilder(PartStore store, Compactor compactor, LongConsumer bef
     try {
       List<Compactor.Source> sources = new ArrayList<>();
       for (Parent parent : parents) {
-        Lease lease =
-            store
-                .acquire(parent.ulid())
-                .orElseThrow(() -> new MissingBlock(parent.ulid(), "a compaction needs it"));
-        leases.add(lease);
-        PartDeletes deletes = new PartDeletes(parent.carriedOut());
-        sources.add(new Compactor.Source(lease.block().meta(), deletes.over(lease.block())));
+        leases.add(acquire(parent));
+        sources.add(sourceOf(parent, leases.getLast()));
       }
       return added(result, compactor.compact(result, sources));
     } finally {
       leases.forEach(Lease::close);
     }
+  }
+
+  private BlockFacts piece(Ulid result, Parent parent, long minMs, long endMs)
+      throws IOException, InterruptedException {
+    try (Lease lease = acquire(parent)) {
+      return added(result, compactor.piece(result, sourceOf(parent, lease), minMs, endMs));
+    }
+  }
+
+  private Lease acquire(Parent parent) {
+    return store
+        .acquire(parent.ulid())
+        .orElseThrow(() -> new MissingBlock(parent.ulid(), "a compaction needs it"));
+  }
+
+  private static Compactor.Source sourceOf(Parent parent, Lease lease) {
+    PartDeletes deletes = new PartDeletes(parent.carriedOut());
+    return new Compactor.Source(lease.block().meta(), deletes.over(lease.block()));
   }
 
   private BlockFacts added(Ulid ulid, Optional<BlockMeta> built) throws IOException {

@@ -6,9 +6,9 @@ import io.rafttsdb.storage.block.BlockMeta;
 import io.rafttsdb.storage.block.merge.RandomParts;
 import io.rafttsdb.storage.block.merge.RandomParts.Part;
 import io.rafttsdb.storage.block.merge.Sample;
+import io.rafttsdb.storage.model.BlockLimits;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.shard.compact.CompactionPlanner.BlockRanges;
 import io.rafttsdb.storage.shard.compact.CompactionPlanner.CompactionPlan;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,7 +33,8 @@ class CompactionModelTest {
 
   private static final long START_MS = 1_699_999_920_000L; // a multiple of the longest range
   private static final long RANGE_MS = 10_000;
-  private static final BlockRanges RANGES = BlockRanges.of(RANGE_MS, 2, 80 * RANGE_MS);
+  private static final BlockLimits RANGES =
+      new BlockLimits(RANGE_MS, 2, 8 * RANGE_MS, Long.MAX_VALUE);
   private static final int SERIES = 6;
   private static final int SEEDS = Integer.getInteger("raft-tsdb.compaction.seeds", 6);
 
@@ -91,7 +92,8 @@ class CompactionModelTest {
     for (int steps = 0; ; steps++) {
       assertThat(steps).isLessThan(50);
       assertThat(blocks.samples(Long.MIN_VALUE, Long.MAX_VALUE)).isEqualTo(expected);
-      CompactionPlan plan = CompactionPlanner.plan(blocks.entries(), RANGES).orElse(null);
+      CompactionPlan plan =
+          CompactionPlanner.plan(blocks.entries(), RANGES, _ -> false).orElse(null);
       if (plan == null) {
         break;
       }

@@ -3,8 +3,9 @@ package io.rafttsdb.storage.shard.compact;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.storage.model.BlockLimits;
+import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.shard.compact.CompactionPlanner.BlockRanges;
 import io.rafttsdb.storage.shard.compact.CompactionPlanner.CompactionPlan;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -28,8 +29,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 class CompactionPlannerTest {
 
-  private static final BlockRanges TWOFOLD = new BlockRanges(List.of(20L, 40L, 80L, 160L));
-  private static final BlockRanges THREEFOLD = new BlockRanges(List.of(20L, 60L, 180L));
+  private static final BlockLimits TWOFOLD = new BlockLimits(20, 2, 160, Long.MAX_VALUE);
+  private static final BlockLimits THREEFOLD = new BlockLimits(20, 3, 180, Long.MAX_VALUE);
   private static final long SERIES = 100;
   private static final String NOTHING = "-";
 
@@ -141,7 +142,9 @@ class CompactionPlannerTest {
   void theRangeOfAPlanIsThatOfItsSources() {
     CompactionPlan plan =
         CompactionPlanner.plan(
-                List.of(block("B60-80", 1), block("A0-20", 2), block("C80-100", 3)), TWOFOLD)
+                List.of(block("B60-80", 1), block("A0-20", 2), block("C80-100", 3)),
+                TWOFOLD,
+                _ -> false)
             .orElseThrow();
     assertThat(plan.minMs()).isZero();
     assertThat(plan.endMs()).isEqualTo(80);
@@ -166,7 +169,7 @@ class CompactionPlannerTest {
     int steps = 0;
     while (true) {
       List<BlockEntry> present = manifest;
-      CompactionPlan plan = CompactionPlanner.plan(present, TWOFOLD).orElse(null);
+      CompactionPlan plan = CompactionPlanner.plan(present, TWOFOLD, _ -> false).orElse(null);
       checkOrderChangesNothing(present, plan, seed);
       if (plan == null) {
         break;
@@ -193,7 +196,9 @@ class CompactionPlannerTest {
     List<BlockEntry> shuffled = new ArrayList<>(manifest);
     Collections.shuffle(shuffled, new Random(seed));
     List<Ulid> again =
-        CompactionPlanner.plan(shuffled, TWOFOLD).map(CompactionPlan::sources).orElse(List.of());
+        CompactionPlanner.plan(shuffled, TWOFOLD, _ -> false)
+            .map(CompactionPlan::sources)
+            .orElse(List.of());
     assertThat(again)
         .containsExactlyInAnyOrderElementsOf(plan == null ? List.of() : plan.sources());
   }
@@ -220,33 +225,25 @@ class CompactionPlannerTest {
   @Test
   void theLadderEndsAtATenthOfTheRetention() {
     long hour = 3_600_000L;
-    assertThat(hours(BlockRanges.of(2 * hour, 2, Long.MAX_VALUE)))
+    assertThat(hours(2, Long.MAX_VALUE))
         .containsExactly(2L, 4L, 8L, 16L, 32L, 64L, 128L, 256L, 512L);
-    assertThat(hours(BlockRanges.of(2 * hour, 2, 15 * 24 * hour)))
-        .containsExactly(2L, 4L, 8L, 16L, 32L);
-    assertThat(hours(BlockRanges.of(2 * hour, 3, 30 * 24 * hour)))
-        .containsExactly(2L, 6L, 18L, 54L);
-    assertThat(hours(BlockRanges.of(2 * hour, 2, Long.MAX_VALUE)).getLast()).isEqualTo(512L);
-    assertThat(hours(BlockRanges.of(2 * hour, 2, hour))).containsExactly(2L);
-    assertThat(BlockRanges.of(Long.MAX_VALUE, 2, Long.MAX_VALUE).rangesMs())
-        .containsExactly(Long.MAX_VALUE);
+    assertThat(hours(2, 15 * 24 * hour)).containsExactly(2L, 4L, 8L, 16L, 32L);
+    assertThat(hours(3, 30 * 24 * hour)).containsExactly(2L, 6L, 18L, 54L);
+    assertThat(hours(2, hour)).containsExactly(2L);
   }
 
   @Test
   void refusesWhatIsNoLadderAndNoBlock() {
-    assertThatThrownBy(() -> BlockRanges.of(10, 1, 1)).hasMessage("factor 1, expected 2 to 16");
-    assertThatThrownBy(() -> BlockRanges.of(10, 2, 0)).hasMessageContaining("retention of 0 ms");
-    assertThatThrownBy(() -> new BlockRanges(List.of(20L, 50L))).hasMessageContaining("multiple");
-    assertThatThrownBy(() -> new BlockRanges(List.of()))
-        .hasMessageContaining("expected one above 0");
+    assertThatThrownBy(() -> new BlockLimits(10, 1, 10, 1)).hasMessageContaining("[10, 1, 10, 1]");
     assertThatThrownBy(() -> block("A20-20", 1)).hasMessageContaining("empty range [20, 20)");
   }
 
-  private static List<Long> hours(BlockRanges ranges) {
-    return ranges.rangesMs().stream().map(ms -> ms / 3_600_000).toList();
+  private static List<Long> hours(int factor, long retentionMs) {
+    Settings settings = new Settings(7_200_000, 0, retentionMs, Settings.UNLIMITED, factor);
+    return BlockLimits.of(settings, 1).rangesMs().stream().map(ms -> ms / 3_600_000).toList();
   }
 
-  private static String planned(String manifest, BlockRanges ranges) {
+  private static String planned(String manifest, BlockLimits ranges) {
     Map<Ulid, String> names = new HashMap<>();
     List<BlockEntry> blocks = new ArrayList<>();
     for (String text : manifest.isEmpty() ? new String[0] : manifest.split(" ", -1)) {
@@ -254,7 +251,7 @@ class CompactionPlannerTest {
       names.put(block.ulid(), text.substring(0, 1));
       blocks.add(block);
     }
-    return CompactionPlanner.plan(blocks, ranges)
+    return CompactionPlanner.plan(blocks, ranges, _ -> false)
         .map(plan ->
             plan.reason()
                 + plan.sources().stream().map(names::get).collect(Collectors.joining(" ", " ", "")))

@@ -7,8 +7,8 @@ import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange;
 import io.rafttsdb.storage.manifest.ManifestPart.Origin;
+import io.rafttsdb.storage.model.BlockLimits;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.shard.compact.CompactionPlanner.BlockRanges;
 import io.rafttsdb.storage.shard.compact.CompactionPlanner.CompactionPlan;
 import io.rafttsdb.storage.shard.compact.RetentionPlanner.RetentionPlan;
 import java.util.ArrayList;
@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Plans from a manifest, carried out in it: it refuses none of them. */
 class ManifestPlansTest {
 
-  private static final BlockRanges RANGES = new BlockRanges(List.of(20L, 40L, 80L));
+  private static final BlockLimits RANGES = new BlockLimits(20, 2, 80, Long.MAX_VALUE);
   private static final BlockFacts FACTS =
       new BlockFacts(Digest.of(new byte[Digest.BYTES]), 1000, 100, 100, 100);
 
@@ -66,13 +66,15 @@ class ManifestPlansTest {
             new BlockEntry(first, 0, 20, 1, 100, 1, 1000, false),
             new BlockEntry(second, 20, 40, 1, 100, 2, 1000, false),
             new BlockEntry(waiting, 40, 60, 1, 0, 0, 0, true));
-    CompactionPlan plan = CompactionPlanner.plan(entries(), RANGES).orElseThrow();
+    CompactionPlan plan = CompactionPlanner.plan(entries(), RANGES, _ -> false).orElseThrow();
     assertThat(plan.sources()).containsExactly(first, second);
-    assertThat(CompactionPlanner.plan(BlockEntry.of(manifest, ulid -> 0, Set.of(first)), RANGES))
+    assertThat(
+            CompactionPlanner.plan(
+                BlockEntry.of(manifest, ulid -> 0, Set.of(first)), RANGES, _ -> false))
         .as("what failed is left alone")
         .isEmpty();
     accept(manifest.compact(nextUlid(), plan.sources()));
-    assertThat(CompactionPlanner.plan(entries(), RANGES)).as("one at a time").isEmpty();
+    assertThat(CompactionPlanner.plan(entries(), RANGES, _ -> false)).as("one at a time").isEmpty();
   }
 
   @Test
@@ -87,7 +89,10 @@ class ManifestPlansTest {
         .containsExactly(old, newest);
     RetentionPlan plan =
         RetentionPlanner.plan(
-            BlockEntry.built(manifest), new RetentionPlanner.Limits(100, Long.MAX_VALUE), 1000);
+            BlockEntry.built(manifest),
+            new RetentionPlanner.Limits(100, Long.MAX_VALUE),
+            _ -> false,
+            1000);
     assertThat(plan).isEqualTo(new RetentionPlan.Drop(List.of(old)));
     accept(manifest.drop(((RetentionPlan.Drop) plan).blocks()));
     assertThat(manifest.parts()).hasSize(2);
@@ -127,7 +132,7 @@ class ManifestPlansTest {
         headMs += 20;
       }
       buildSome(random);
-      CompactionPlan plan = CompactionPlanner.plan(entries(), RANGES).orElse(null);
+      CompactionPlan plan = CompactionPlanner.plan(entries(), RANGES, _ -> false).orElse(null);
       if (plan != null) {
         accept(manifest.compact(nextUlid(), plan.sources()));
         plans++;

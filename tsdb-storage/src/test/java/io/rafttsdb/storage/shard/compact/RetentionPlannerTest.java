@@ -64,11 +64,11 @@ class RetentionPlannerTest {
   void nothingGoesWhileTheNewestBlockIsInTheFuture() {
     List<BlockEntry> manifest = List.of(block("A0-20/1"), block("Z0-900000/1"));
     Limits limits = new Limits(100, ANY);
-    assertThat(RetentionPlanner.plan(manifest, limits, 299_999))
+    assertThat(RetentionPlanner.plan(manifest, limits, _ -> false, 299_999))
         .isEqualTo(new RetentionPlan.HeldBack(new Ulid(0, 'Z'), 900_000));
-    assertThat(RetentionPlanner.plan(manifest, limits, 300_000))
+    assertThat(RetentionPlanner.plan(manifest, limits, _ -> false, 300_000))
         .isEqualTo(new RetentionPlan.Drop(List.of(new Ulid(0, 'A'))));
-    assertThat(RetentionPlanner.plan(manifest, new Limits(ANY, ANY), 0))
+    assertThat(RetentionPlanner.plan(manifest, new Limits(ANY, ANY), _ -> false, 0))
         .as("nothing to hold back")
         .isEqualTo(new RetentionPlan.Drop(List.of()));
   }
@@ -79,11 +79,11 @@ class RetentionPlannerTest {
         new BlockEntry(new Ulid(0, 1), Long.MIN_VALUE, Long.MIN_VALUE + 1, 1, 1, 0, 1, false);
     BlockEntry newest = new BlockEntry(new Ulid(0, 2), 0, Long.MAX_VALUE, 1, 1, 0, 1, false);
     List<BlockEntry> both = List.of(oldest, newest);
-    assertThat(RetentionPlanner.plan(both, new Limits(10, ANY), Long.MAX_VALUE))
+    assertThat(RetentionPlanner.plan(both, new Limits(10, ANY), _ -> false, Long.MAX_VALUE))
         .isEqualTo(new RetentionPlan.Drop(List.of(oldest.ulid())));
-    assertThat(RetentionPlanner.plan(both, new Limits(10, ANY), Long.MIN_VALUE))
+    assertThat(RetentionPlanner.plan(both, new Limits(10, ANY), _ -> false, Long.MIN_VALUE))
         .isInstanceOf(RetentionPlan.HeldBack.class);
-    assertThat(RetentionPlanner.plan(List.of(oldest), new Limits(ANY, ANY), 0))
+    assertThat(RetentionPlanner.plan(List.of(oldest), new Limits(ANY, ANY), _ -> false, 0))
         .isEqualTo(new RetentionPlan.Drop(List.of()));
   }
 
@@ -98,7 +98,7 @@ class RetentionPlannerTest {
     for (String text : manifest.isEmpty() ? new String[0] : manifest.split(" ", -1)) {
       blocks.add(block(text));
     }
-    RetentionPlan plan = RetentionPlanner.plan(blocks, limits, 1_000);
+    RetentionPlan plan = RetentionPlanner.plan(blocks, limits, _ -> false, 1_000);
     return ((RetentionPlan.Drop) plan)
         .blocks().stream()
             .map(ulid -> Character.toString((char) ulid.low()))

@@ -1,0 +1,48 @@
+package io.rafttsdb.raft;
+
+import io.rafttsdb.command.LogCommand;
+import io.rafttsdb.command.LogCommand.CommandResult;
+import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.manifest.DeleteLimits;
+import io.rafttsdb.storage.manifest.Manifest;
+import io.rafttsdb.storage.manifest.Manifest.ManifestChange;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
+
+/**
+ * Checks a delete against the {@link DeleteLimits} before the leader proposes it. While a member
+ * runs an earlier release apply accepts any size, so this is the only check, and it counts the
+ * deletes in flight too. Thread-safe.
+ */
+final class DeleteAdmission {
+
+  private final Shard storage;
+  private final List<LogCommand.Delete> inFlight = new CopyOnWriteArrayList<>();
+
+  DeleteAdmission(Shard storage) {
+    this.storage = storage;
+  }
+
+  synchronized CompletableFuture<CommandResult> propose(
+      LogCommand.Delete delete, Function<LogCommand, CompletableFuture<CommandResult>> log) {
+    // Read first: a delete that is applied meanwhile is then counted twice, but never missed.
+    List<LogCommand.Delete> earlier = List.copyOf(inFlight);
+    Manifest expected = storage.manifest();
+    for (LogCommand.Delete each : earlier) {
+      if (expected.delete(each.matchers(), each.minMs(), each.maxMs())
+          instanceof ManifestChange.Accepted(Manifest changed)) {
+        expected = changed;
+      }
+    }
+    if (DeleteLimits.admit(
+            expected, delete.matchers(), delete.minMs(), delete.maxMs(), storage.clusterVersion())
+        instanceof ManifestChange.Refused(String reason)) {
+      return CompletableFuture.completedFuture(new CommandResult.Refused(reason));
+    }
+    CompletableFuture<CommandResult> proposed = log.apply(delete);
+    inFlight.add(delete);
+    return proposed.whenComplete((_, _) -> inFlight.remove(delete));
+  }
+}

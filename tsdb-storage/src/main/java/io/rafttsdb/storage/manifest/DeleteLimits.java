@@ -1,0 +1,126 @@
+package io.rafttsdb.storage.manifest;
+
+import io.rafttsdb.storage.manifest.Manifest.BlockDelete;
+import io.rafttsdb.storage.manifest.Manifest.ManifestChange;
+import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Accepted;
+import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Refused;
+import io.rafttsdb.storage.model.ClusterVersions;
+import io.rafttsdb.storage.model.Matcher;
+import java.util.Collection;
+import java.util.List;
+
+/**
+ * Limits the size of the deletes in a manifest, which every node holds in memory and writes into
+ * each snapshot. Apply enforces the limits from {@link ClusterVersions#RECOVERY} on, so changing
+ * one needs a new cluster version.
+ */
+public final class DeleteLimits {
+
+  /** Limit on the pending deletes of a shard: about 450,000 UUIDs in matchers. */
+  public static final long PENDING_BYTES_MAX = 16 << 20;
+
+  /** Limit on the pending deletes plus the carried-out ones that parents still refer to. */
+  static final long STORED_BYTES_MAX = 2 * PENDING_BYTES_MAX;
+
+  /**
+   * Limit on all copies of deletes in format version 1. Release 0.1.0 can't read a manifest above
+   * 64 MiB; the difference is left for the parts.
+   */
+  static final long COPIED_BYTES_MAX = 48 << 20;
+
+  private DeleteLimits() {}
+
+  /** The manifest after a delete, as apply decides it at a cluster version. */
+  public static ManifestChange apply(
+      Manifest manifest, List<Matcher> matchers, long minMs, long maxMs, int clusterVersion) {
+    ManifestChange change = manifest.delete(matchers, minMs, maxMs);
+    if (clusterVersion < ClusterVersions.RECOVERY || !isStored(change, manifest)) {
+      return change;
+    }
+    Manifest changed = ((Accepted) change).manifest();
+    return pendingBytes(changed) > PENDING_BYTES_MAX
+        ? tooManyBytes(changed)
+        : new Accepted(withoutOldParents(changed));
+  }
+
+  /** The same, but with the limits that the leader checks before it proposes a delete. */
+  public static ManifestChange admit(
+      Manifest manifest, List<Matcher> matchers, long minMs, long maxMs, int clusterVersion) {
+    ManifestChange change = manifest.delete(matchers, minMs, maxMs);
+    if (!isStored(change, manifest)) {
+      return change;
+    }
+    Manifest changed = ((Accepted) change).manifest();
+    if (pendingBytes(changed) > PENDING_BYTES_MAX) {
+      return tooManyBytes(changed);
+    }
+    if (clusterVersion < ClusterVersions.RECOVERY && copiedBytes(changed) > COPIED_BYTES_MAX) {
+      return new Refused(
+          "this delete would make snapshots too large for nodes of earlier releases; upgrade all"
+              + " nodes, or use shorter selectors or a shorter time range");
+    }
+    return change;
+  }
+
+  /** A delete that touches only the Head is not stored. */
+  private static boolean isStored(ManifestChange change, Manifest before) {
+    return change instanceof Accepted(Manifest changed)
+        && changed.deletes().size() > before.deletes().size();
+  }
+
+  private static Refused tooManyBytes(Manifest changed) {
+    return new Refused(
+        ("pending deletes would take " + pendingBytes(changed) + " bytes, and the limit is ")
+            + (PENDING_BYTES_MAX + "; call clean_tombstones, then retry"));
+  }
+
+  public static long pendingBytes(Manifest manifest) {
+    return bytesOf(manifest.deletes());
+  }
+
+  static long storedBytes(Manifest manifest) {
+    return bytesOf(manifest.storedDeletes());
+  }
+
+  /** The most that the deletes can take in format version 1, where each parent has its own copy. */
+  private static long copiedBytes(Manifest manifest) {
+    long bytes = pendingBytes(manifest);
+    for (ManifestPart part : manifest.parts()) {
+      bytes += bytesOf(manifest.deletesOf(part));
+      bytes += part.parents().stream().mapToLong(parent -> bytesOf(parent.carriedOut())).sum();
+    }
+    return bytes;
+  }
+
+  private static long bytesOf(Collection<BlockDelete> deletes) {
+    return deletes.stream().mapToLong(ManifestCodec::sizeBytes).sum();
+  }
+
+  /**
+   * Forgets the parents that refer to the oldest carried-out deletes, until the rest fits. A block
+   * may never be compacted again, so refusing deletes until then would refuse them for good. A node
+   * that still lacks such a block fetches it instead of building it.
+   */
+  private static Manifest withoutOldParents(Manifest manifest) {
+    Manifest rest = manifest;
+    for (BlockDelete oldest : manifest.storedDeletes()) {
+      if (storedBytes(rest) <= STORED_BYTES_MAX) {
+        break;
+      }
+      if (manifest.deletes().stream().noneMatch(each -> each.number() == oldest.number())) {
+        List<ManifestPart> parts =
+            rest.parts().stream()
+                .map(part -> refersTo(part, oldest) ? part.withoutParents() : part)
+                .toList();
+        rest = new Manifest(parts, rest.compactions(), rest.deletes(), rest.lastDelete());
+      }
+    }
+    return rest;
+  }
+
+  private static boolean refersTo(ManifestPart part, BlockDelete delete) {
+    return part.parents().stream()
+        .flatMap(parent -> parent.carriedOut().stream())
+        .anyMatch(each -> each.number() == delete.number());
+  }
+}

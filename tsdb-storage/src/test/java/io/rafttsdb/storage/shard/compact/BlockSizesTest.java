@@ -1,0 +1,217 @@
+package io.rafttsdb.storage.shard.compact;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rafttsdb.storage.manifest.BlockFacts;
+import io.rafttsdb.storage.manifest.BlockFacts.Digest;
+import io.rafttsdb.storage.manifest.BlockSplit;
+import io.rafttsdb.storage.manifest.Manifest;
+import io.rafttsdb.storage.manifest.Manifest.ManifestChange;
+import io.rafttsdb.storage.manifest.Manifest.OrderedCompaction;
+import io.rafttsdb.storage.manifest.ManifestPart;
+import io.rafttsdb.storage.model.BlockLimits;
+import io.rafttsdb.storage.model.ClusterVersions;
+import io.rafttsdb.storage.model.Matcher;
+import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.storage.shard.compact.CompactionPlanner.CompactionPlan;
+import io.rafttsdb.storage.shard.compact.RetentionPlanner.RetentionPlan;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * The planners keep blocks within their limits, whatever blocks there are to begin with. A block is
+ * modelled as samples of one byte each, whose value is the block that they came with.
+ */
+class BlockSizesTest {
+
+  private static final long RANGE_MS = 20;
+  private static final List<Matcher> NOTHING = List.of(new Matcher(Matcher.Type.EQUAL, "a", "b"));
+
+  private final Map<Ulid, NavigableMap<Long, Ulid>> samples = new HashMap<>();
+  private Manifest manifest = Manifest.EMPTY;
+  private long names;
+
+  static LongStream seeds() {
+    return LongStream.concat(LongStream.range(0, 60), new SplittableRandom().longs(10));
+  }
+
+  private Ulid name() {
+    return new Ulid(0, ++names);
+  }
+
+  private void accept(ManifestChange change) {
+    assertThat(change).isInstanceOf(ManifestChange.Accepted.class);
+    manifest = ((ManifestChange.Accepted) change).manifest();
+  }
+
+  private BlockFacts factsOf(Ulid ulid, NavigableMap<Long, Ulid> content) {
+    samples.put(ulid, content);
+    return new BlockFacts(new Digest(0, 0, 0, 0), content.size(), 1, 1, content.size());
+  }
+
+  private void enter(long minMs, long endMs, LongStream timestampsMs) {
+    Ulid ulid = name();
+    NavigableMap<Long, Ulid> content = new TreeMap<>();
+    timestampsMs.forEach(timestampMs -> content.put(timestampMs, ulid));
+    accept(manifest.enter(ulid, minMs, endMs, factsOf(ulid, content)));
+  }
+
+  /** Blocks of any length that overlap in chains, with their samples anywhere in them. */
+  private void enterBlocks(SplittableRandom random) {
+    for (int i = random.nextInt(1, 20); i > 0; i--) {
+      long minMs = random.nextLong(-10, 60) * RANGE_MS + (random.nextInt(3) == 0 ? 7 : 0);
+      long endMs = minMs + RANGE_MS * random.nextLong(1, random.nextInt(3) == 0 ? 90 : 4);
+      long firstMs = random.nextBoolean() ? minMs : random.nextLong(minMs, endMs);
+      enter(minMs, endMs, random.longs(random.nextLong(1, endMs - minMs), firstMs, endMs));
+    }
+  }
+
+  private NavigableMap<Long, Ulid> merged(List<Ulid> blocks) {
+    NavigableMap<Long, Ulid> all = new TreeMap<>();
+    blocks.forEach(ulid -> Objects.requireNonNull(samples.get(ulid)).forEach(all::putIfAbsent));
+    return all;
+  }
+
+  private NavigableMap<Long, Ulid> visible() {
+    return merged(manifest.parts().stream().map(ManifestPart::ulid).toList());
+  }
+
+  /** Carries out the next compaction, and checks a merge's result; false if none is due. */
+  private boolean compact(BlockLimits limits, int clusterVersion, long cleanUpTo) {
+    CompactionPlan plan =
+        CompactionPlanner.next(manifest, limits, clusterVersion, _ -> 0, Set.of(), cleanUpTo)
+            .orElse(null);
+    if (plan == null) {
+      return false;
+    }
+    NavigableMap<Long, Ulid> content = merged(plan.sources());
+    if (plan.splitAtMs().isEmpty()) {
+      assertThat(limits.permits(plan.minMs(), plan.endMs(), content.size()))
+          .as("%s of %s bytes within %s", plan, content.size(), limits)
+          .isTrue();
+      accept(manifest.compact(name(), plan.sources()));
+    } else {
+      List<Ulid> pieces = Stream.generate(this::name).limit(plan.splitAtMs().size() + 1).toList();
+      accept(new BlockSplit(plan.sources().getFirst(), plan.splitAtMs(), pieces).orderIn(manifest));
+    }
+    for (OrderedCompaction each : manifest.compactions()) {
+      BlockSplit.Piece piece = each.piece();
+      NavigableMap<Long, Ulid> built =
+          piece == null ? content : content.subMap(piece.minMs(), true, piece.endMs(), false);
+      accept(manifest.built(each.result(), factsOf(each.result(), built)));
+    }
+    return true;
+  }
+
+  private void compactAll(BlockLimits limits, int clusterVersion, long cleanUpTo) {
+    for (int steps = 0; compact(limits, clusterVersion, cleanUpTo); steps++) {
+      assertThat(steps).as("compactions without an end").isLessThan(2000);
+    }
+  }
+
+  private static BlockLimits randomLimits(SplittableRandom random) {
+    long largestBytes = random.nextInt(4) == 0 ? Long.MAX_VALUE : random.nextLong(400);
+    return new BlockLimits(
+        RANGE_MS, random.nextInt(2, 5), random.nextLong(RANGE_MS, 1000), largestBytes);
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void noMergeExceedsTheLimitsAndNoSampleChanges(long seed) {
+    SplittableRandom random = new SplittableRandom(seed);
+    BlockLimits limits = randomLimits(random);
+    enterBlocks(random);
+    NavigableMap<Long, Ulid> before = visible();
+
+    compactAll(limits, ClusterVersions.DIGESTS, 0);
+    assertThat(manifest.parts()).noneMatch(part -> part.origin() == ManifestPart.Origin.SPLIT);
+    compactAll(limits, ClusterVersions.RECOVERY, 0);
+
+    assertThat(visible()).isEqualTo(before);
+    for (ManifestPart part : manifest.parts()) {
+      assertThat(limits.isTooLarge(part.minMs(), part.endMs(), part.sizeBytes())).isFalse();
+      assertThat(manifest.parts().stream().filter(o -> o.overlaps(part.minMs(), part.endMs())))
+          .as("no overlap is left")
+          .containsExactly(part);
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void cleaningTombstonesStaysWithinTheLimitsToo(long seed) {
+    SplittableRandom random = new SplittableRandom(seed);
+    enterBlocks(random);
+    accept(manifest.delete(NOTHING, Long.MIN_VALUE, Long.MAX_VALUE));
+
+    compactAll(randomLimits(random), ClusterVersions.RECOVERY, manifest.lastDelete());
+
+    assertThat(manifest.deletes()).isEmpty();
+  }
+
+  /** As the leader does it: first what retention drops, then one compaction. */
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void retentionBySizeKeepsNineTenthsOfTheLimit(long seed) {
+    SplittableRandom random = new SplittableRandom(seed);
+    long endMs = 0;
+    while (endMs < 4000) {
+      long minMs = endMs;
+      endMs += RANGE_MS * random.nextLong(1, random.nextBoolean() ? 200 : 10);
+      enter(minMs, endMs, LongStream.range(minMs, endMs));
+    }
+    long limitBytes = random.nextLong(10 * RANGE_MS, endMs);
+    BlockLimits limits = new BlockLimits(RANGE_MS, 2, 10_000, limitBytes / 10);
+
+    do {
+      RetentionPlan plan =
+          RetentionPlanner.plan(
+              BlockEntry.built(manifest),
+              new RetentionPlanner.Limits(Long.MAX_VALUE, limitBytes),
+              block -> limits.isTooLarge(block.minMs(), block.endMs(), block.sizeBytes()),
+              endMs);
+      accept(
+          manifest.drop(
+              plan instanceof RetentionPlan.WaitsForSplit waits
+                  ? waits.blocks()
+                  : ((RetentionPlan.Drop) plan).blocks()));
+    } while (compact(limits, ClusterVersions.RECOVERY, 0));
+
+    assertThat((long) visible().size()).isBetween(limitBytes - limitBytes / 10, limitBytes);
+    assertThat(visible().firstKey()).as("the newest stay").isEqualTo(endMs - visible().size());
+  }
+
+  @Test
+  void blocksThatOverlapALargeOneWaitForItsSplitToo() {
+    enter(0, 20, LongStream.range(0, 20));
+    enter(900, 920, LongStream.range(900, 920));
+    enter(20, 1000, LongStream.range(20, 1000));
+
+    assertThat(
+            RetentionPlanner.plan(
+                BlockEntry.built(manifest),
+                new RetentionPlanner.Limits(Long.MAX_VALUE, 900),
+                block -> block.sizeBytes() > 90,
+                1000))
+        .isEqualTo(new RetentionPlan.WaitsForSplit(List.of(new Ulid(0, 1)), new Ulid(0, 3)));
+  }
+
+  @Test
+  void aBlockThatSpansAllOfTimeIsSplitInSteps() {
+    enter(Long.MIN_VALUE, Long.MAX_VALUE, LongStream.range(0, 100));
+
+    compactAll(new BlockLimits(RANGE_MS, 16, 1000, 30), ClusterVersions.RECOVERY, 0);
+
+    assertThat(manifest.parts()).hasSize(5).allMatch(part -> part.sizeBytes() == RANGE_MS);
+  }
+}
