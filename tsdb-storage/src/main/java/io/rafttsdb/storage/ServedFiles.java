@@ -10,6 +10,7 @@ import io.rafttsdb.storage.snapshot.SnapshotManifest;
 import io.rafttsdb.storage.snapshot.SnapshotManifest.SnapshotBlock;
 import io.rafttsdb.storage.snapshot.SnapshotManifest.SnapshotFile;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -54,12 +55,20 @@ public final class ServedFiles {
   }
 
   public Optional<byte[]> snapshotManifest() {
-    return withheld ? Optional.empty() : snapshots.newest().map(SnapshotManifest::encode);
+    return withheld ? Optional.empty() : snapshots.newest().map(ServedFiles::encoded);
   }
 
   /** As {@link #snapshotManifest}, and the snapshot stays for a while. */
   public Optional<byte[]> pinSnapshot() {
-    return withheld ? Optional.empty() : pins.pinNewest().map(SnapshotManifest::encode);
+    return withheld ? Optional.empty() : pins.pinNewest().map(ServedFiles::encoded);
+  }
+
+  private static byte[] encoded(SnapshotManifest published) {
+    try {
+      return published.encode();
+    } catch (IOException e) {
+      throw new UncheckedIOException("a published snapshot's manifest exceeds a limit", e);
+    }
   }
 
   /** Opens a file of a snapshot that belongs to no block; empty where there is none. */

@@ -21,7 +21,7 @@ import java.util.zip.CRC32C;
  */
 final class CheckedText {
 
-  /** We never write a longer text. */
+  /** A longer text is neither written nor read. */
   static final int BYTES_MAX = 64 << 10;
 
   private static final int VERSION = 1;
@@ -69,7 +69,12 @@ final class CheckedText {
       text.append(field.name).append(" = ").append(field.value).append('\n');
     }
     String crc = crc(text.toString().getBytes(UTF_8));
-    return text.append(CRC_FIELD).append(" = ").append(crc).append('\n').toString().getBytes(UTF_8);
+    byte[] bytes = (text + CRC_FIELD + " = " + crc + "\n").getBytes(UTF_8);
+    if (bytes.length > BYTES_MAX) {
+      throw new IllegalArgumentException(
+          "can't write a text of " + bytes.length + " bytes: the limit is " + BYTES_MAX);
+    }
+    return bytes;
   }
 
   /** Parses a text of the given kind. Another version is rejected like a corrupt text. */

@@ -109,7 +109,28 @@ public record BlockMeta(Ulid ulid, long minMs, long endMs, Stats stats, Compacti
   }
 
   /** As Prometheus writes it: with tabs, no last newline, and no zero counts or empty lists. */
-  byte[] toJson() {
+  byte[] toJson() throws IOException {
+    byte[] json = encode();
+    if (json.length > FILE_BYTES_MAX) {
+      // Half a million short blocks were merged. Nothing here reads their names from this file.
+      Compaction shorter =
+          new Compaction(
+              compaction.level(),
+              List.of(ulid),
+              compaction.parents(),
+              compaction.deletable(),
+              compaction.failed(),
+              compaction.hints());
+      json = new BlockMeta(ulid, minMs, endMs, stats, shorter).encode();
+    }
+    if (json.length > FILE_BYTES_MAX) {
+      throw new IOException(
+          "can't write a meta.json of " + json.length + " bytes: the limit is " + FILE_BYTES_MAX);
+    }
+    return json;
+  }
+
+  private byte[] encode() {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     DefaultIndenter tabs = new DefaultIndenter("\t", "\n");
     DefaultPrettyPrinter printer =

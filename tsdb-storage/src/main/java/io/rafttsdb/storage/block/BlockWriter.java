@@ -37,6 +37,9 @@ public final class BlockWriter implements Closeable {
   /** As in Prometheus. */
   public static final long SEGMENT_BYTES_MAX = 512L << 20;
 
+  /** The largest chunk that a reader accepts. */
+  public static final int CHUNK_BYTES_MAX = SegmentReader.CHUNK_BYTES_MAX;
+
   /** Length, encoding and checksum of a chunk, at most. */
   private static final int CHUNK_EXTRA_BYTES_MAX = 5 + 1 + Integer.BYTES;
 
@@ -186,9 +189,9 @@ public final class BlockWriter implements Closeable {
   /** Appends a chunk to the current segment, or to a new one, and returns its reference. */
   private long write(Chunk chunk) throws IOException {
     byte[] data = chunk.data();
-    if (data.length > SegmentReader.CHUNK_BYTES_MAX) {
+    if (data.length > CHUNK_BYTES_MAX) {
       throw new IllegalArgumentException(
-          "chunk of " + data.length + " bytes, expected at most " + SegmentReader.CHUNK_BYTES_MAX);
+          "chunk of " + data.length + " bytes, expected at most " + CHUNK_BYTES_MAX);
     }
     DiskOutput out = segmentFor(data.length + CHUNK_EXTRA_BYTES_MAX);
     long ref = (long) segmentNumber << 32 | out.position();

@@ -22,6 +22,7 @@ public final class ChunkEncoder {
 
   private final SampleCursor samples;
   private final long rangeMs;
+  private final int samplesMax;
   private final XorWriter floats = new XorWriter();
 
   /** Whether the cursor is on a sample that is not encoded yet. */
@@ -39,8 +40,22 @@ public final class ChunkEncoder {
 
   /** Also ends chunks at multiples of {@code rangeMs}. */
   public ChunkEncoder(SampleCursor samples, long rangeMs) {
+    this(samples, rangeMs, ChunkCut.SAMPLES_TARGET);
+  }
+
+  private ChunkEncoder(SampleCursor samples, long rangeMs, int samplesMax) {
     this.samples = samples;
     this.rangeMs = rangeMs;
+    this.samplesMax = samplesMax;
+  }
+
+  /** The chunk itself, or shorter ones if it is too large, as one of huge histograms can be. */
+  public static List<Chunk> within(Chunk chunk, int bytesMax) {
+    if (chunk.data().length <= bytesMax || chunk.sampleCount() == 1) {
+      return List.of(chunk);
+    }
+    return new ChunkEncoder(chunk.samples(), NO_RANGES, Math.ceilDiv(chunk.sampleCount(), 2))
+        .all().stream().flatMap(half -> within(half, bytesMax).stream()).toList();
   }
 
   public @Nullable Chunk next() {
@@ -97,7 +112,7 @@ public final class ChunkEncoder {
   /** Whether the next sample may join a chunk of {@code count} samples that starts at minMs. */
   private boolean canAppend(SampleKind kind, int count, long minMs) {
     return ahead
-        && count < ChunkCut.SAMPLES_TARGET
+        && count < samplesMax
         && samples.kind() == kind
         && (rangeMs == NO_RANGES || samples.timestampMs() < ChunkCut.rangeEndMs(minMs, rangeMs));
   }

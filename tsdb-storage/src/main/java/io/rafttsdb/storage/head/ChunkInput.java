@@ -79,7 +79,7 @@ final class ChunkInput {
     return bytes;
   }
 
-  private static int lengthMax(Encoding encoding) {
+  static int lengthMax(Encoding encoding) {
     return encoding == Encoding.XOR ? ChunkCut.SIZE_BYTES_MAX : ImageFormat.HISTOGRAMS_BYTES_MAX;
   }
 

@@ -414,6 +414,14 @@ public final class ImageReader {
       return clusterVersion >= ClusterVersions.REPLICAS ? VERSION_OF_REPLICAS : VERSION_FIRST;
     }
 
+    /** An image that can't be read must not be written, since the log before it is purged. */
+    static void checkWritable(String what, long bytes, long bytesMax) throws IOException {
+      if (bytes > bytesMax) {
+        throw new IOException(
+            "can't write " + what + " of " + bytes + " bytes: the limit is " + bytesMax);
+      }
+    }
+
     static String text(FileScanner input, int bytesMax) throws IOException {
       byte[] bytes = input.bytes(input.length(bytesMax, "a text"));
       try {

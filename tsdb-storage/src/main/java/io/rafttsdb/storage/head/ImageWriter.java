@@ -3,6 +3,7 @@ package io.rafttsdb.storage.head;
 import io.rafttsdb.storage.block.Intervals;
 import io.rafttsdb.storage.block.Intervals.Interval;
 import io.rafttsdb.storage.chunk.Chunk;
+import io.rafttsdb.storage.chunk.Encoding;
 import io.rafttsdb.storage.chunk.XorWriter;
 import io.rafttsdb.storage.file.Disk.DiskFile;
 import io.rafttsdb.storage.file.DiskOutput;
@@ -203,6 +204,7 @@ public final class ImageWriter {
       output.putByte(chunk.encoding().code());
       output.putZigzag(chunk.minMs());
       output.putUvarint(chunk.maxMs() - chunk.minMs());
+      checkChunk(chunk.encoding(), chunk.data().length);
       output.putSized(chunk.data());
     }
     writeBuffer(samples.buffer());
@@ -283,6 +285,7 @@ public final class ImageWriter {
     }
     written.set(place);
     byte[] labels = series.labels().canonical();
+    ImageFormat.checkWritable("a label set", labels.length, ImageFormat.LABELS_BYTES_MAX - 1);
     output.putUvarint(labels.length + 1L);
     output.putBytes(labels);
   }
@@ -294,6 +297,7 @@ public final class ImageWriter {
     output.putZigzag(chunk.minMs);
     output.putUvarint(maxMs - chunk.minMs);
     ChunkFacts facts = memory == null ? chunk.facts() : ChunkFacts.of(memory);
+    checkChunk(chunk.encoding(), facts.lengthBytes());
     output.putUvarint(facts.sampleCount());
     output.putUvarint(facts.lengthBytes());
     output.putInt(facts.checksum());
@@ -316,6 +320,7 @@ public final class ImageWriter {
   private void writeOpen(HeadChunk chunk, int i) throws IOException {
     OpenHistogramChunk histograms = snapshot.openHistograms(i);
     int size = XorWriter.sizeBytes(snapshot.openBitLength(i));
+    checkChunk(chunk.encoding(), size);
     if (scratch.length < size) {
       scratch = new byte[size * 2];
     }
@@ -330,6 +335,10 @@ public final class ImageWriter {
         output.putLong(histograms.endMs());
       }
     }
+  }
+
+  private static void checkChunk(Encoding encoding, int bytes) throws IOException {
+    ImageFormat.checkWritable("a chunk", bytes, ChunkInput.lengthMax(encoding));
   }
 
   /** Discards what is written, for computing only the hash. */

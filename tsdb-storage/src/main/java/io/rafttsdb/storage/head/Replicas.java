@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.storage.file.DiskOutput;
 import io.rafttsdb.storage.file.FileScanner;
+import io.rafttsdb.storage.head.ImageReader.ImageFormat;
 import io.rafttsdb.storage.head.Ownership.Doubt;
 import io.rafttsdb.storage.head.Ownership.Hole;
 import io.rafttsdb.storage.model.Replica;
@@ -186,8 +187,11 @@ final class Replicas {
     List<Replica> replicas = snapshot.state().replicas();
     output.putUvarint(replicas.size() - 1L);
     for (Replica each : replicas.subList(1, replicas.size())) {
-      output.putSized(each.cluster().getBytes(UTF_8));
-      output.putSized(each.name().getBytes(UTF_8));
+      for (String text : List.of(each.cluster(), each.name())) {
+        byte[] bytes = text.getBytes(UTF_8);
+        ImageFormat.checkWritable("a replica's name", bytes.length, Replica.TEXT_BYTES_MAX);
+        output.putSized(bytes);
+      }
     }
     long refBefore = 0;
     for (int i = 0; i < snapshot.seriesCount(); i++) {
@@ -238,8 +242,17 @@ final class Replicas {
     return new String(input.bytes(input.length(Replica.TEXT_BYTES_MAX, "a replica")), UTF_8);
   }
 
+  /** An id is no length, so it may be above the number of bytes that remain. */
+  private static int id(FileScanner input, int replicas) throws IOException {
+    long id = input.uvarint();
+    if (id < 0 || id > replicas) {
+      throw input.corrupt("an owner among " + replicas + " replicas", Long.toUnsignedString(id));
+    }
+    return (int) id;
+  }
+
   private static Ownership ownership(FileScanner input, int replicas) throws IOException {
-    int owner = input.length(replicas, "an owner");
+    int owner = id(input, replicas);
     int intervalMs = input.int32();
     int flags = input.uint8();
     if (flags >> 1 >= DOUBTS.size()) {
@@ -248,9 +261,7 @@ final class Replicas {
     long startMs = input.int64();
     List<Hole> holes = new ArrayList<>();
     for (int left = input.length(Ownership.HOLES_MAX, "holes"); left > 0; left--) {
-      holes.add(
-          new Hole(
-              input.int64(), input.int64(), input.int64(), input.length(replicas, "an owner")));
+      holes.add(new Hole(input.int64(), input.int64(), input.int64(), id(input, replicas)));
     }
     return new Ownership(
         owner, intervalMs, (flags & 1) != 0, DOUBTS.get(flags >> 1), startMs, holes);

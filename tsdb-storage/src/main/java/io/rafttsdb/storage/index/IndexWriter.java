@@ -76,6 +76,11 @@ public final class IndexWriter implements Closeable {
     entry.clear();
     putLabels(labels);
     putChunks(chunks);
+    if (entry.position() > SeriesCursor.ENTRY_BYTES_MAX) {
+      throw new IOException(
+          (path + ": can't write " + chunks.size() + " chunks of the series " + labels)
+              + (": the limit of its entry is " + SeriesCursor.ENTRY_BYTES_MAX + " bytes"));
+    }
     out.putUvarint(entry.position());
     out.startChecksum();
     out.putBytes(entry.array(), 0, entry.position());

@@ -14,7 +14,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -52,6 +51,7 @@ public record SnapshotManifest(
 
   private static final int MAGIC = 0x5254534d; // RTSM
   private static final int VERSION = 2;
+  private static final int TEXT_BYTES_MAX = 0xffff;
   private static final int BYTES_MIN = 12;
   private static final int BYTES_MAX = RemoteShard.MANIFEST_BYTES_MAX;
 
@@ -93,16 +93,21 @@ public record SnapshotManifest(
     return blocks.stream().filter(block -> block.ulid().equals(ulid)).findFirst();
   }
 
-  public byte[] encode() {
+  /** Throws {@link IOException} rather than return bytes that could not be read again. */
+  public byte[] encode() throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    try {
-      DataOutputStream out = new DataOutputStream(bytes);
-      write(out);
-      out.writeInt(crc(bytes.toByteArray(), bytes.size()));
-    } catch (IOException e) {
-      throw new UncheckedIOException("an array takes every byte", e);
-    }
+    DataOutputStream out = new DataOutputStream(bytes);
+    write(out);
+    out.writeInt(crc(bytes.toByteArray(), bytes.size()));
+    checkWritable("a snapshot manifest", bytes.size(), BYTES_MAX);
     return bytes.toByteArray();
+  }
+
+  private static void checkWritable(String what, int bytes, int bytesMax) throws IOException {
+    if (bytes > bytesMax) {
+      throw new IOException(
+          "can't write " + what + " of " + bytes + " bytes: the limit is " + bytesMax);
+    }
   }
 
   private void write(DataOutputStream out) throws IOException {
@@ -216,6 +221,7 @@ public record SnapshotManifest(
   }
 
   private static void writeBytes(DataOutputStream out, byte[] bytes) throws IOException {
+    checkWritable("a text", bytes.length, TEXT_BYTES_MAX);
     out.writeShort(bytes.length);
     out.write(bytes);
   }

@@ -93,6 +93,22 @@ class BlockMetaTest {
     assertThat(read(FULL_TEXT)).isEqualTo(FULL);
   }
 
+  private static BlockMeta meta(List<Ulid> sources, String hint) {
+    Compaction compaction = new Compaction(2, sources, List.of(), false, false, List.of(hint));
+    return new BlockMeta(C, 0, 1, FULL.stats(), compaction);
+  }
+
+  @Test
+  void whatCouldNotBeReadIsNotWritten() throws IOException {
+    String longest = "x".repeat((16 << 20) - meta(List.of(A), "").toJson().length);
+    BlockMeta atTheLimit = meta(List.of(A), longest);
+    assertThat(read(new String(atTheLimit.toJson(), UTF_8)).equals(atTheLimit)).isTrue();
+
+    BlockMeta moreSources = read(new String(meta(List.of(A, B), longest).toJson(), UTF_8));
+    assertThat(moreSources.compaction().sources()).containsExactly(C);
+    assertThatThrownBy(meta(List.of(A), longest + "x")::toJson).hasMessageContaining("16777217");
+  }
+
   @Test
   void leavesOutWhatIsZeroOrEmpty() throws IOException {
     BlockMeta empty =

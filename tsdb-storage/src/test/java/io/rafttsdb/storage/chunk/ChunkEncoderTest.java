@@ -95,6 +95,33 @@ class ChunkEncoderTest {
     return samples;
   }
 
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void aChunkAboveASizeIsCutUntilItsPartsFit(long seed) {
+    for (Chunk chunk : encode(draw(new SplittableRandom(seed)))) {
+      int bytes = chunk.data().length;
+      assertThat(ChunkEncoder.within(chunk, bytes)).containsExactly(chunk);
+
+      List<Chunk> parts = ChunkEncoder.within(chunk, bytes / 3);
+
+      assertThat(parts)
+          .allMatch(part -> part.data().length <= bytes / 3 || part.sampleCount() == 1);
+      assertThat(timesAndSums(parts)).isEqualTo(timesAndSums(List.of(chunk)));
+    }
+  }
+
+  private static List<Long> timesAndSums(List<Chunk> chunks) {
+    List<Long> all = new ArrayList<>();
+    for (Chunk chunk : chunks) {
+      for (SampleCursor cursor = chunk.samples(); cursor.next(); ) {
+        all.add(cursor.timestampMs());
+        all.add(
+            cursor.kind() == SampleKind.FLOAT ? cursor.valueBits() : cursor.histogram().sumBits());
+      }
+    }
+    return all;
+  }
+
   private static List<Chunk> encode(List<Sample> samples) {
     ChunkEncoder encoder = new ChunkEncoder(new ListCursor(samples));
     List<Chunk> chunks = new ArrayList<>();

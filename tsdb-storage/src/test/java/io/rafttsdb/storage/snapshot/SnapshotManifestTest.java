@@ -7,13 +7,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.model.BlockFile;
+import io.rafttsdb.storage.model.RemoteShard;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.snapshot.SnapshotManifest.SnapshotBlock;
 import io.rafttsdb.storage.snapshot.SnapshotManifest.SnapshotFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
@@ -57,7 +60,7 @@ class SnapshotManifestTest {
   }
 
   @Test
-  void damagedBytesAreNoManifest() {
+  void damagedBytesAreNoManifest() throws Exception {
     byte[] sound = MANIFEST.encode();
     for (int i = 0; i < sound.length; i++) {
       byte[] flipped = sound.clone();
@@ -70,7 +73,7 @@ class SnapshotManifestTest {
 
   /** Bytes of another program, with a right checksum: an error, and no memory taken for them. */
   @Test
-  void whateverTheBytesSayIsAManifestOrAnError() {
+  void whateverTheBytesSayIsAManifestOrAnError() throws Exception {
     byte[] sound = MANIFEST.encode();
     for (int i = 0; i < sound.length - Integer.BYTES; i++) {
       for (int value : new int[] {0, 0x7f, 0xff}) {
@@ -86,6 +89,24 @@ class SnapshotManifestTest {
         }
       }
     }
+  }
+
+  private static SnapshotManifest withMembers(List<String> members) {
+    return new SnapshotManifest(
+        MANIFEST.clusterId(), 3, 40, "00", MANIFEST.files(), List.of(), members);
+  }
+
+  @Test
+  void whatCouldNotBeReadIsNotWritten() throws Exception {
+    String longest = "x".repeat(0xffff);
+    List<String> members = new ArrayList<>(Collections.nCopies(1023, longest));
+    int rest = RemoteShard.MANIFEST_BYTES_MAX - withMembers(members).encode().length - Short.BYTES;
+    members.add("x".repeat(rest));
+    assertThat(SnapshotManifest.decode(withMembers(members).encode()).members()).hasSize(1024);
+
+    members.set(1023, "x".repeat(rest + 1));
+    assertThatThrownBy(withMembers(members)::encode).hasMessageContaining("67108865 bytes");
+    assertThatThrownBy(withMembers(List.of(longest + "x"))::encode).hasMessageContaining("65536");
   }
 
   @Test

@@ -8,6 +8,7 @@ import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.block.BlockWriter;
 import io.rafttsdb.storage.block.merge.SeriesMerge;
 import io.rafttsdb.storage.chunk.Chunk;
+import io.rafttsdb.storage.chunk.ChunkEncoder;
 import io.rafttsdb.storage.chunk.ChunkPointer;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.model.Ulid;
@@ -141,7 +142,7 @@ public final class Compactor {
       ChunkSeries series = all.next();
       List<Chunk> chunks = new ArrayList<>(series.chunks().size());
       for (ChunkPointer chunk : series.chunks()) {
-        chunks.add(chunk.load());
+        chunks.addAll(ChunkEncoder.within(chunk.load(), BlockWriter.CHUNK_BYTES_MAX));
       }
       writer.series(series.labels(), chunks);
     }

@@ -17,6 +17,9 @@ import java.util.function.Supplier;
  */
 public final class CutPlanner {
 
+  /** The most ranges in one cut of out-of-order samples, far below what fits in a log entry. */
+  static final int RANGES_MAX = 10_000;
+
   private CutPlanner() {}
 
   /**
@@ -71,7 +74,7 @@ public final class CutPlanner {
     List<ImmutableHeadRange> ranges = new ArrayList<>();
     for (long fromMs : startsMs) {
       long upToMs = fromMs + blockRangeMs;
-      if (upToMs <= endMaxMs && mayBeCut(manifest, fromMs, upToMs)) {
+      if (ranges.size() < RANGES_MAX && upToMs <= endMaxMs && mayBeCut(manifest, fromMs, upToMs)) {
         ranges.add(
             new ImmutableHeadRange(
                 names.get(), ImmutableHeadRange.Kind.OUT_OF_ORDER, fromMs, upToMs));

@@ -63,6 +63,14 @@ class CutPlannerTest {
     assertThat(dueStarts(waiting(Origin.OUT_OF_ORDER), 300)).isEmpty();
   }
 
+  @Test
+  void oneCutTakesNoMoreRangesThanFitInALogEntry() {
+    List<Long> startsMs = LongStream.rangeClosed(0, CutPlanner.RANGES_MAX).boxed().toList();
+
+    assertThat(CutPlanner.outOfOrder(Manifest.EMPTY, startsMs, 1, 1 << 20, () -> new Ulid(2, 2)))
+        .hasSize(CutPlanner.RANGES_MAX);
+  }
+
   private static Manifest waiting(Origin origin) {
     return ((Accepted) Manifest.EMPTY.cut(new Ulid(1, 1), origin, 100, 200)).manifest();
   }
