@@ -101,6 +101,13 @@ groups:
         annotations:
           summary: No samples are taken for want of disk space
           description: Less than a majority of the nodes has its reserve free. Senders keep what they have until there is room.
+      - alert: RaftTsdbRetentionWaits
+        expr: max by (job) (raft_tsdb_retention_waits_for_split) == 1
+        for: 2h
+        labels: { severity: warning }
+        annotations:
+          summary: The blocks exceed the retention size, and a large one has not been split yet
+          description: A split needs free space for a second copy of the block, and all nodes upgraded. The leader's log names the block.
       - alert: RaftTsdbCpuStarved
         expr: raft_tsdb_cpu_wait_ratio > 0.4
         for: 5m
