@@ -364,6 +364,9 @@ public final class Shard implements Closeable {
   /** Installs an accepted manifest, and forgets the immutable heads that it no longer lists. */
   private ManifestChange taken(ManifestChange change, Consumer<Manifest> taker) {
     if (change instanceof Accepted(Manifest manifest)) {
+      if (directory != null) {
+        directory.sweeper.named(manifest);
+      }
       Set<Ulid> gone = state.head().manifest().blocks();
       gone.removeAll(manifest.blocks());
       gone.forEach(state.head()::forget);

@@ -3,6 +3,8 @@ package io.rafttsdb.storage;
 import static io.rafttsdb.storage.BlockShard.ulid;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.storage.manifest.BlockFacts;
+import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.BlockSweeper;
 import io.rafttsdb.storage.shard.ShardState;
@@ -10,6 +12,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -48,6 +51,30 @@ class BlockSweeperTest {
     assertThat(shard.store.names()).containsExactly(ulid(1));
     assertThat(root.resolve("blocks").resolve(ulid(0).toString())).doesNotExist();
     assertThat(sweeper.swept.sum()).isEqualTo(1);
+  }
+
+  /** The entries that added the blocks 2 and 3 come after the snapshot; that of 3 is lost. */
+  @Test
+  void aBlockThatThisHistoryNeverNamedIsSetAsideAndNotDeleted() throws Exception {
+    var _ = shard.snapshot();
+    shard.block(2);
+    ManifestPart second = shard.parts.state.manifest().part(ulid(2)).orElseThrow();
+    shard.block(3);
+    shard.close();
+
+    shard = BlockShard.open(root);
+    Shard door = new Shard(shard.parts);
+    BlockFacts facts = Objects.requireNonNull(second.facts());
+    var _ = door.importBlock(ulid(2), second.minMs(), second.endMs(), facts);
+    var _ = door.drop(List.of(ulid(0), ulid(2)));
+    shard.tick();
+    shard.parts.sweeper.replayTo(-1);
+    shard.parts.sweeper.sweep();
+
+    assertThat(shard.store.names()).containsExactly(ulid(1));
+    assertThat(root.resolve("blocks/quarantine").toFile().list())
+        .containsExactly(ulid(3) + "-unknown");
+    assertThat(root.resolve("blocks/quarantine/" + ulid(3) + "-unknown/index")).isNotEmptyFile();
   }
 
   @Test

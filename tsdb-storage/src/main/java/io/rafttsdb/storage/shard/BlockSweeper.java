@@ -26,7 +26,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Removes blocks that are no longer needed, and their partial downloads. A block found at startup
  * may belong to a log entry that has not been replayed yet, so nothing is removed until the log as
- * of startup has been applied.
+ * of startup has been applied. If no manifest has named it by then, the entry that did may be lost,
+ * and this may be the only copy: such a block is set aside, not deleted.
  *
  * <p>{@link #sweep} is for one thread; the other methods are thread-safe.
  */
@@ -47,6 +48,9 @@ public final class BlockSweeper {
   /** Held blocks and their {@link #nanoTime} deadlines; added under the lock of this. */
   private final Map<Ulid, Long> heldUntilNanos = new ConcurrentHashMap<>();
 
+  /** Blocks found at startup that no manifest has named since. */
+  private final Set<Ulid> unknown = ConcurrentHashMap.newKeySet();
+
   public final LongAdder swept = new LongAdder();
 
   /** Blocks that are kept until the shard has published this index. */
@@ -64,6 +68,17 @@ public final class BlockSweeper {
     this.incoming = incoming;
     this.disk = disk;
     this.nanoTime = nanoTime;
+    unknown.addAll(store.names());
+    named(state.manifest());
+  }
+
+  /** Notes the blocks of a manifest, which may be replaced before any sweep has seen it. */
+  public void named(Manifest manifest) {
+    if (!unknown.isEmpty()) {
+      manifest.blocks().forEach(unknown::remove);
+      manifest.pendingBlocks().forEach(unknown::remove);
+      manifest.parts().forEach(part -> part.sources().forEach(unknown::remove));
+    }
   }
 
   /** Sets the index of the log's last entry at startup. */
@@ -130,19 +145,32 @@ public final class BlockSweeper {
     if (seen.equals(done)) {
       return;
     }
+    named(manifest);
     Set<Ulid> needed = needed(manifest);
     int before = swept.intValue();
     for (Ulid ulid : here) {
-      if (!needed.contains(ulid)
-          && !keptNow.contains(ulid)
-          && remove(ulid, () -> store.remove(ulid))) {
+      if (!needed.contains(ulid) && !keptNow.contains(ulid) && remove(ulid, () -> discard(ulid))) {
         swept.increment();
-        LOG.info("block {} is not needed any more and was removed", ulid);
       }
     }
     sweepIncoming(needed, keptNow);
     if (swept.intValue() == before) {
       done = seen;
+    }
+  }
+
+  private void discard(Ulid ulid) throws IOException {
+    if (unknown.contains(ulid)) {
+      store.quarantine(ulid, "unknown");
+      unknown.remove(ulid);
+      LOG.warn(
+          "block {} is unknown to the log, and was moved to {}; import it if its samples are"
+              + " missing, otherwise delete it",
+          ulid,
+          store.directory().path().resolve(Disk.QUARANTINE));
+    } else {
+      store.remove(ulid);
+      LOG.info("block {} is not needed any more and was removed", ulid);
     }
   }
 
