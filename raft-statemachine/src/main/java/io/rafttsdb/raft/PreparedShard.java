@@ -92,6 +92,7 @@ final class PreparedShard {
       this.log = LogCheck.run(logDirectory, found.orElse(null), snapshot, ENTRY_BYTES_MAX);
       log.repairs().forEach(repair -> LOG.warn("log repaired: {}", repair));
       if (found.isEmpty()) {
+        ConfiguredSettings.write(directory, config.configured());
         mark.write(directory);
       }
       this.installer =

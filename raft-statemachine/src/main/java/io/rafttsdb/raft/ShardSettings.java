@@ -10,6 +10,9 @@ import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.IngestSettings;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Settings.SettingsChange;
+import java.io.IOException;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
@@ -21,7 +24,8 @@ import org.slf4j.LoggerFactory;
  * its first shard, and what an operator changes. {@link RaftNode} copies them to the other shards.
  *
  * <p>Once there are settings, they override the node's configuration, and differences are only
- * logged. The exception is a single node, which adopts its configured settings at startup.
+ * logged. The exception is a single node, which adopts the values that have changed in its
+ * configuration since its last start.
  */
 final class ShardSettings {
   private static final Logger LOG = LoggerFactory.getLogger(ShardSettings.class);
@@ -33,6 +37,9 @@ final class ShardSettings {
   private final AtomicBoolean proposing = new AtomicBoolean();
   private final AtomicBoolean changing = new AtomicBoolean();
   private boolean compared; // used only by check()
+
+  /** Whether the changed values of the configuration are in the log. */
+  private volatile boolean adopted;
 
   ShardSettings(PreparedShard prepared, RaftGroupClient raft, BooleanSupplier mayBegin) {
     this.prepared = prepared;
@@ -54,7 +61,8 @@ final class ShardSettings {
       if (mayBegin.getAsBoolean()) {
         Settings first = prepared.config.firstSettings();
         boolean knowsReplicas = storage.clusterVersion() >= ClusterVersions.REPLICAS;
-        if (propose(knowsReplicas ? first.with(IngestSettings.DEFAULT) : first) && !knowsReplicas) {
+        if (propose(knowsReplicas ? first.with(IngestSettings.DEFAULT) : first, () -> {})
+            && !knowsReplicas) {
           LOG.warn(
               "the cluster starts without deduplication of HA pairs, because a member runs an"
                   + " earlier release; once all are upgraded, `raft-tsdb settings {}={}` turns it on",
@@ -62,10 +70,8 @@ final class ShardSettings {
               IngestSettings.REPLICA_LABEL_DEFAULT);
         }
       }
-    } else if (isCaughtUp && !compared) {
-      compared = true;
-      warnOfUpgrade(present);
-      compare(present);
+    } else if (isCaughtUp && !compared && !proposing.get()) {
+      compare();
     }
   }
 
@@ -80,24 +86,47 @@ final class ShardSettings {
     }
   }
 
-  private void compare(Settings present) {
-    SettingsChange differing = prepared.config.configured().differingFrom(present);
-    if (differing.equals(SettingsChange.NONE)) {
+  /** Records the configuration only once its changes are stored, so that a crash loses none. */
+  private void compare() {
+    Settings present = Objects.requireNonNull(storage.settings());
+    SettingsChange configured = prepared.config.configured();
+    Optional<SettingsChange> recorded = ConfiguredSettings.read(prepared.config.directory());
+    SettingsChange changed = ConfiguredSettings.toAdopt(configured, recorded, present);
+    if (raft.isAlone() && !adopted && !changed.equals(SettingsChange.NONE)) {
+      if (propose(changed.over(present), () -> adopted = true)) {
+        LOG.warn(
+            "applying {} from this node's configuration, {}",
+            changed,
+            recorded.isPresent()
+                ? "which has changed since the last start"
+                : "of whose earlier values there is no record");
+      }
       return;
     }
-    if (raft.isAlone()) {
-      LOG.info("{} is taken over from this node's configuration", differing);
-      compared = propose(differing.over(present));
-    } else {
+    compared = true;
+    warnOfUpgrade(present);
+    SettingsChange differing = configured.differingFrom(present);
+    if (!differing.equals(SettingsChange.NONE)) {
       LOG.warn(
-          "this node's configuration names other settings than the cluster has, which count;"
+          "this node's configuration differs from the cluster's settings, which stay as they are;"
               + " `raft-tsdb settings {}` would change them",
           differing);
+    }
+    if (!recorded.equals(Optional.of(configured))) {
+      writeRecord(configured);
+    }
+  }
+
+  private void writeRecord(SettingsChange configured) {
+    try {
+      ConfiguredSettings.write(prepared.config.directory(), configured);
+    } catch (IOException e) {
+      LOG.warn("the configured settings could not be recorded; the next start tries again", e);
     }
   }
 
   /** Proposes settings; false if this node does not lead or a proposal is in flight. */
-  private boolean propose(Settings settings) {
+  private boolean propose(Settings settings, Runnable whenStored) {
     boolean mine =
         raft.division().getInfo().isLeaderReady() && proposing.compareAndSet(false, true);
     if (mine) {
@@ -106,6 +135,8 @@ final class ShardSettings {
           failure -> {
             if (failure != null) {
               LOG.warn("the settings were not stored: {}", failure.getMessage());
+            } else {
+              whenStored.run();
             }
             proposing.set(false);
             if (failure == null) {

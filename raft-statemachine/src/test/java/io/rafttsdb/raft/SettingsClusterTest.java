@@ -9,8 +9,10 @@ import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.IngestSettings;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Settings.SettingsChange;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -105,6 +107,47 @@ class SettingsClusterTest {
     cluster.configured = SettingsChange.NONE;
     restart();
     assertStays(THREE_DAYS.over(TestCluster.SETTINGS));
+  }
+
+  @Test
+  void anUnchangedConfigurationOverridesNoSetting() throws Exception {
+    startOne();
+    cluster.configured = THREE_DAYS;
+    restart();
+    awaitSettings(THREE_DAYS.over(TestCluster.SETTINGS));
+    awaitRecorded();
+    change(FIVE_DAYS);
+    restart();
+    assertStays(FIVE_DAYS.over(TestCluster.SETTINGS));
+
+    cluster.configured = new SettingsChange(60_000L, THREE_DAYS.retentionMs(), null, null);
+    restart();
+    awaitSettings(
+        new SettingsChange(60_000L, FIVE_DAYS.retentionMs(), null, null)
+            .over(TestCluster.SETTINGS));
+  }
+
+  @Test
+  void withoutARecordOfTheEarlierConfigurationNoRetentionIsShortened() throws Exception {
+    startOne();
+    change(FIVE_DAYS);
+    cluster.stop(0);
+    Files.deleteIfExists(cluster.directory(0).resolve("configured"));
+    cluster.configured = new SettingsChange(60_000L, THREE_DAYS.retentionMs(), 1L << 30, null);
+    Settings expected =
+        new SettingsChange(60_000L, FIVE_DAYS.retentionMs(), null, null).over(TestCluster.SETTINGS);
+    start();
+    awaitSettings(expected);
+    awaitRecorded();
+    restart();
+    assertStays(expected);
+  }
+
+  private void awaitRecorded() {
+    await()
+        .atMost(TestCluster.PATIENCE)
+        .until(() ->
+            ConfiguredSettings.read(cluster.directory(0)).equals(Optional.of(cluster.configured)));
   }
 
   @Test
