@@ -6,11 +6,18 @@ import io.rafttsdb.node.cluster.StartRefused;
 import io.rafttsdb.node.config.ConfigReader;
 import io.rafttsdb.node.config.ConfigReader.ConfigError;
 import io.rafttsdb.node.config.NodeConfig;
-import io.rafttsdb.raft.LogRepair;
+import io.rafttsdb.node.config.SettingsText;
+import io.rafttsdb.raft.DamageReport;
 import io.rafttsdb.raft.ReplicaRecovery.Report;
+import io.rafttsdb.raft.ReplicaRepair;
+import io.rafttsdb.raft.ReplicaRepair.ShardRepair;
+import io.rafttsdb.raft.ReplicaRepair.StoppedNode;
+import io.rafttsdb.raft.log.DirectoryLock;
 import io.rafttsdb.raft.log.DirectoryOwner;
 import io.rafttsdb.raft.log.DirectoryRefused;
 import io.rafttsdb.raft.log.DirectoryRefused.AccessDenied;
+import io.rafttsdb.storage.model.Settings;
+import io.rafttsdb.storage.model.Settings.SettingsChange;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -18,8 +25,8 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -36,6 +43,13 @@ final class RecoveryCommands {
     AccessDenied denied = AccessDenied.of(e);
     err.println(denied == null ? what + e : denied.getMessage());
     return ExitCode.START_REFUSED;
+  }
+
+  private static Consumer<String> progress(PrintWriter err) {
+    return line -> {
+      err.println(line);
+      err.flush();
+    };
   }
 
   /** The options that identify the stopped node. */
@@ -79,20 +93,20 @@ final class RecoveryCommands {
   @Command(
       name = "repair",
       description = {
-        "Shows where the log of a stopped node is damaged. With --accept-loss, truncates"
-            + " the log there, so that the node starts with the entries before the damage."
-            + " Meant for a single-node cluster: in a larger one, use replace-node as long as"
-            + " the other nodes form a majority."
+        "Shows what is damaged in the data directory of a stopped node, and which samples are"
+            + " lost. With --accept-loss, keeps whatever is intact, so that the node starts again."
+            + " Meant for a single-node cluster: in a larger one it only truncates the log, and"
+            + " replace-node is the way as long as the other nodes form a majority."
       },
       footer = {
         "  raft-tsdb repair --config node.conf                shows the damage",
-        "  raft-tsdb repair --config node.conf --accept-loss  truncates the log"
+        "  raft-tsdb repair --config node.conf --accept-loss  repairs it"
       },
       exitCodeList = {
-        "0:the log is intact, or was truncated",
+        "0:nothing is damaged, or it was repaired",
         "1:a bug",
         "2:wrong options or configuration",
-        "3:the log is damaged and --accept-loss was not given, or truncating can't repair it"
+        "3:something is damaged and --accept-loss was not given, or it can't be repaired"
       })
   static final class Repair implements Callable<Integer> {
 
@@ -102,49 +116,52 @@ final class RecoveryCommands {
 
     @Override
     public Integer call() throws ConfigError, StartRefused, DirectoryRefused {
-      PrintWriter out = spec.commandLine().getOut();
+      PrintWriter err = spec.commandLine().getErr();
       try {
-        List<Optional<LogRepair>> logs = repair(options.config().storagePath());
-        if (logs.stream().allMatch(Optional::isEmpty)) {
-          out.println("The log is sound: nothing to do.");
-          return ExitCode.OK;
+        NodeConfig config = options.config();
+        Path directory = config.storagePath();
+        StoppedNode node = Recovery.stoppedNode(config);
+        DirectoryOwner owner = DirectoryOwner.of(directory);
+        try (DirectoryLock _ = DirectoryLock.take(directory);
+            ReplicaRepair repair = ReplicaRepair.examine(node, progress(err))) {
+          return repair(spec.commandLine().getOut(), repair.shards());
+        } finally {
+          owner.takeNew(directory);
         }
-        print(out, logs);
-        if (!options.acceptLoss) {
-          out.println("Nothing was changed. --accept-loss cuts the log there.");
-          return ExitCode.START_REFUSED;
-        }
-        return ExitCode.OK;
       } catch (IOException e) {
-        return RecoveryCommands.refuse(spec.commandLine().getErr(), "not repaired: ", e);
+        return RecoveryCommands.refuse(err, "not repaired: ", e);
       }
     }
 
-    private List<Optional<LogRepair>> repair(Path directory)
-        throws IOException, StartRefused, DirectoryRefused {
-      DirectoryOwner owner = DirectoryOwner.of(directory);
-      try {
-        return Recovery.repairLogs(directory, options.acceptLoss);
-      } finally {
-        owner.takeNew(directory);
+    private int repair(PrintWriter out, List<ShardRepair> shards)
+        throws IOException, DirectoryRefused {
+      List<ShardRepair> damaged =
+          shards.stream().filter(shard -> !shard.report().isIntact()).toList();
+      if (damaged.isEmpty()) {
+        out.println("The log is sound: nothing to do.");
+        return ExitCode.OK;
       }
-    }
-
-    private void print(PrintWriter out, List<Optional<LogRepair>> logs) {
-      for (int shard = 0; shard < logs.size(); shard++) {
-        if (logs.size() > 1) {
-          out.print("Shard " + shard + ": ");
+      for (int shard = 0; shard < shards.size(); shard++) {
+        DamageReport report = shards.get(shard).report();
+        if (shards.size() > 1) {
+          out.println("Shard " + shard + (report.isIntact() ? ": The log is sound." : ":"));
         }
-        LogRepair damage = logs.get(shard).orElse(null);
-        if (damage == null) {
-          out.println("The log is sound.");
-          continue;
-        }
-        out.println(damage.text());
-        if (options.acceptLoss) {
-          out.println("The log was cut; what was cut off is in " + damage.aside());
+        if (!report.isIntact()) {
+          report.lines().forEach(out::println);
         }
       }
+      out.println();
+      out.flush();
+      if (!options.acceptLoss) {
+        out.println(
+            "Nothing was changed. --accept-loss keeps what is intact, so that the node starts.");
+        return ExitCode.START_REFUSED;
+      }
+      for (ShardRepair shard : damaged) {
+        out.println("Repaired; what was cut off is in " + shard.carryOut());
+      }
+      out.println("Start the node. Once you have checked its data, delete what was cut off.");
+      return ExitCode.OK;
     }
   }
 
@@ -197,14 +214,7 @@ final class RecoveryCommands {
       DirectoryOwner ofNew = DirectoryOwner.of(config.storagePath());
       try {
         return Recovery.run(
-            from,
-            config,
-            options.acceptLoss,
-            ServerCommand.secureRandom(),
-            line -> {
-              err.println(line);
-              err.flush();
-            });
+            from, config, options.acceptLoss, ServerCommand.secureRandom(), progress(err));
       } finally {
         ofOld.takeNew(from);
         (ofNew.isServedByRoot() ? ofNew : ofOld).takeNew(config.storagePath());
@@ -226,10 +236,7 @@ final class RecoveryCommands {
       out.println(
           "What only the lost members had is missing: samples that were acknowledged after the last"
               + " entry.");
-      if (shards.stream().anyMatch(shard -> !shard.losses().isEmpty())) {
-        out.println("Missing of what this member should have had:");
-        shards.forEach(shard -> shard.losses().forEach(loss -> out.println("  " + loss)));
-      }
+      printSettings(out, shards.getFirst().settings(), config.settings());
       out.println();
       out.println(
           "Next: start it ("
@@ -240,6 +247,19 @@ final class RecoveryCommands {
       String url = (config.security() == null ? "http://" : "https://") + config.self().http();
       out.println("  raft-tsdb add-node NAME --http HOST:PORT --url " + url);
       out.println("The lost members must never start again on their old directories.");
+    }
+
+    private static void printSettings(PrintWriter out, Settings kept, SettingsChange configured) {
+      Map<String, String> texts = SettingsText.of(kept);
+      out.println(
+          ("The settings are retention_time=" + texts.get("retention_time"))
+              + (" and retention_size=" + texts.get("retention_size") + "."));
+      SettingsChange differing = configured.differingFrom(kept);
+      if (!differing.equals(SettingsChange.NONE)) {
+        out.println(
+            "The configuration has other values, which are not applied; `raft-tsdb settings "
+                + (differing + "` would."));
+      }
     }
 
     private static void print(PrintWriter out, Report report) {
@@ -253,6 +273,12 @@ final class RecoveryCommands {
               + (report.newestSampleMs() == Long.MIN_VALUE
                   ? "none in the Head"
                   : Instant.ofEpochMilli(report.newestSampleMs())));
+      if (!report.damage().lost().isEmpty()) {
+        out.println("Missing of what this member should have had:");
+      }
+      if (!report.damage().isIntact()) {
+        report.damage().lines().forEach(line -> out.println("  " + line));
+      }
     }
   }
 }

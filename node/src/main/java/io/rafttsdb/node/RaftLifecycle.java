@@ -16,6 +16,7 @@ import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.monitor.HeapPlan.HeapWatchdog;
 import io.rafttsdb.node.monitor.HeapPlan.HeapWatchdog.HeapUse;
 import io.rafttsdb.node.monitor.HeapPlan.HeapWatchdog.Progress;
+import io.rafttsdb.raft.CheckedShard;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.RaftNode;
 import io.rafttsdb.raft.RaftNode.FatalHandler;
@@ -96,21 +97,19 @@ final class RaftLifecycle implements AutoCloseable {
     try {
       while (true) {
         Identity.Joined joined = awaitJoined();
+        slot.waiting("checking the log and the snapshots");
+        List<CheckedShard> checked = CheckedShard.all(shards(joined));
         slot.waiting("asking the other members whether this disk is as they remember it");
         String refusal = starts.awaitOthers(joined);
         if (!refusal.isEmpty()) {
           slot.waiting(refusal);
           return;
         }
-        slot.waiting("checking the log and loading the newest snapshot");
+        slot.waiting("loading the newest snapshot");
         try (HeapWatchdog _ = watchHeap()) {
           RaftNode started =
               RaftNode.start(
-                  shards(joined),
-                  resources.ulids,
-                  resources.fatal,
-                  silentSinceNanos,
-                  resources.tls);
+                  checked, resources.ulids, resources.fatal, silentSinceNanos, resources.tls);
           serve(started);
           handleEnd(
               joined,

@@ -140,13 +140,14 @@ final class RecoverCommandTest {
         return;
       }
       assertThat(refused.code).as(refused.err).isEqualTo(3);
-      assertThat(refused.err).containsPattern("block [0-9A-Z]{26} with the samples from");
+      assertThat(refused.err)
+          .containsPattern("samples from \\S+Z to \\S+Z: block [0-9A-Z]{26} is missing");
       assertThat(recovered.resolve("shard-0")).doesNotExist();
 
       Ended accepted =
           run("recover", "--from", survivor.toString(), "--config", conf, "--accept-loss");
       assertThat(accepted.code).as(accepted.err).isZero();
-      assertThat(accepted.out).contains("Missing of what this member", " with the samples from");
+      assertThat(accepted.out).contains("Missing of what this member", "samples from");
       nodes.start(0, recovered, nodes.alone(0));
       await().atMost(NodesInProcess.LIMIT).until(() -> nodes.leader() == 0);
       String answer = nodes.get(0, "/api/v1/query?query=count_over_time(w[1h])").body();
@@ -187,7 +188,7 @@ final class RecoverCommandTest {
       assertThat(shown.out)
           .contains(
               "Shard 0: The log is sound.",
-              "Shard 1: The log is damaged",
+              "damaged log: " + survivor.resolve("shard-1"),
               "Shard 2: The log is sound.",
               "Nothing was changed");
       Ended cut = run("repair", "--config", conf, "--accept-loss");
@@ -228,7 +229,7 @@ final class RecoverCommandTest {
 
       Ended shown = run("repair", "--config", conf);
       assertThat(shown.code).isEqualTo(3);
-      assertThat(shown.out).contains("The log is damaged", "Nothing was changed");
+      assertThat(shown.out).contains("damaged log", "samples from", "Nothing was changed");
       Ended cut = run("repair", "--config", conf, "--accept-loss");
       assertThat(cut.code).as(cut.err).isZero();
       assertThat(cut.out).contains("what was cut off is in");

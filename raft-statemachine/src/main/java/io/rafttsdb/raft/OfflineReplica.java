@@ -1,46 +1,51 @@
 package io.rafttsdb.raft;
 
-import io.rafttsdb.command.CommandCodec;
-import io.rafttsdb.command.CommandCodec.UnknownFormat;
-import io.rafttsdb.raft.CommandApplier.AppliedEntry;
 import io.rafttsdb.raft.log.CommitMark;
-import io.rafttsdb.raft.log.CommittedEntries;
 import io.rafttsdb.raft.log.DirectoryRefused.DamagedLog;
-import io.rafttsdb.raft.log.LogContents;
+import io.rafttsdb.raft.log.HardState;
+import io.rafttsdb.raft.log.ReadableLog;
 import io.rafttsdb.storage.Shard;
-import io.rafttsdb.storage.ShardRecovery;
+import io.rafttsdb.storage.SnapshotTaker.Position;
+import io.rafttsdb.storage.StoppedShard;
+import io.rafttsdb.storage.StoppedShard.Origin;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
-import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
-import org.apache.ratis.server.protocol.TermIndex;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A read-only view of a stopped replica's state: the newest valid snapshot and the log after it.
+ * A read-only view of a stopped replica's directory.
  *
- * @param log how far the log is readable beyond the newest snapshot
+ * @param snapshots all that are there, intact or not, newest first, and then the empty state
  * @param mark null if it is missing or damaged
+ * @param refusal why a start would refuse the directory; null if it would not
  */
 record OfflineReplica(
-    Path logDirectory, ShardRecovery.Source storage, LogContents log, @Nullable CommitMark mark) {
+    Path directory,
+    UUID group,
+    StoppedShard storage,
+    List<Origin> snapshots,
+    ReadableLog log,
+    @Nullable CommitMark mark,
+    @Nullable String refusal) {
 
-  /** Entries between flushes of full chunks, so that only open chunks stay in memory. */
-  private static final int FLUSH_ENTRIES = 256;
-
-  /** Entries between two progress reports. */
-  private static final int PROGRESS_ENTRIES = 10_000;
-
-  static OfflineReplica of(Path directory, UUID clusterId) throws IOException {
-    ShardRecovery.Source storage = Shard.inspect(directory, clusterId);
-    Path log = PreparedShard.logDirectory(directory, clusterId);
-    TermIndex start = startOf(storage);
-    LogContents contents =
-        LogContents.read(log, start.getTerm(), start.getIndex(), RatisProperties.ENTRY_BYTES_MAX);
-    return new OfflineReplica(log, storage, contents, mark(directory));
+  static OfflineReplica of(Path directory, UUID group) throws IOException {
+    StoppedShard storage = Shard.inspect(directory, group, OpenFiles::isWant);
+    Path logDirectory = PreparedShard.logDirectory(directory, group);
+    return new OfflineReplica(
+        directory,
+        group,
+        storage,
+        storage.origins(),
+        ReadableLog.read(logDirectory, RatisProperties.ENTRY_BYTES_MAX),
+        mark(directory),
+        refusal(directory, group, storage));
   }
 
   private static @Nullable CommitMark mark(Path directory) throws IOException {
@@ -51,63 +56,68 @@ record OfflineReplica(
     }
   }
 
-  private static TermIndex startOf(ShardRecovery.Source storage) {
-    return storage.newest().map(TsdbStateMachine::entryOf).orElse(TermIndex.INITIAL_VALUE);
+  private static @Nullable String refusal(Path directory, UUID group, StoppedShard storage)
+      throws IOException {
+    try {
+      var _ = CheckedShard.judge(directory, group, storage.start().position());
+      return null;
+    } catch (DamagedLog e) {
+      return e.damage();
+    }
   }
 
-  /** Describes the unreadable entries that were or may have been committed, a line per loss. */
-  List<String> losses() {
-    List<String> losses = new ArrayList<>(log.losses(mark));
-    if (storage.newest().isEmpty()) {
-      losses.addAll(0, storage.damaged());
-    }
-    return losses;
+  Path logDirectory() {
+    return PreparedShard.logDirectory(directory, group);
   }
 
-  /** Entries that can be read and are not known to be committed. */
-  long uncertainEntries() {
-    CommitMark known = mark;
-    long committed = Math.max(known == null ? -1 : known.index(), startOf(storage).getIndex());
-    return Math.max(0, log.lastIndex() - committed);
+  /** Why a start is refused, a line each; none if it is not. */
+  List<String> damage() {
+    List<String> lines = new ArrayList<>();
+    if (refusal != null) {
+      lines.addAll(storage.damage());
+      lines.add(refusal);
+    }
+    return lines;
   }
 
-  /** Applies the log to the shard loaded from the newest snapshot; returns the last entry. */
-  TermIndex applyTo(Shard tsdb, Consumer<String> progress) throws IOException, UnknownFormat {
-    CommandApplier applier = new CommandApplier();
-    CommitMark end = new CommitMark(log.lastTerm(), log.lastIndex());
-    try (CommittedEntries entries =
-        CommittedEntries.open(
-            logDirectory, startOf(storage).getIndex(), end, RatisProperties.ENTRY_BYTES_MAX)) {
-      for (LogEntryProto entry = entries.next(); entry != null; entry = entries.next()) {
-        long index = entry.getIndex();
-        if (entry.hasStateMachineLogEntry()) {
-          byte[] bytes = entry.getStateMachineLogEntry().getLogData().toByteArray();
-          AppliedEntry _ = applier.apply(tsdb, index, CommandCodec.decode(bytes));
-        } else {
-          tsdb.publish(index);
-        }
-        if (index % FLUSH_ENTRIES == 0) {
-          int _ = tsdb.flushChunks();
-        }
-        if (index % PROGRESS_ENTRIES == 0) {
-          progress.accept("applied entry " + index + " of " + log.lastIndex());
-        }
-      }
+  /**
+   * The states to replay the log from, best first. That of a start is the best, unless the start is
+   * refused and the log leads further from a damaged snapshot.
+   */
+  List<Origin> origins() {
+    Origin start = storage.start();
+    Comparator<Origin> furthest = Comparator.comparingLong(origin -> -endFrom(origin.position()));
+    Comparator<Origin> intact = Comparator.comparing(origin -> !origin.equals(start));
+    return snapshots.stream()
+        .sorted(refusal == null ? intact.thenComparing(furthest) : furthest.thenComparing(intact))
+        .toList();
+  }
+
+  /** The last entry that can be replayed after a snapshot. */
+  long endFrom(Position snapshot) {
+    return log.contradicts(snapshot.term(), snapshot.index())
+        ? snapshot.index()
+        : log.endFrom(snapshot.index());
+  }
+
+  /** The last entry that is known to have been written for good. */
+  long knownIndex() {
+    long named = Math.max(log.lastNamedIndex(), snapshots.getFirst().position().index());
+    return Math.max(named, mark == null ? -1 : mark.index());
+  }
+
+  /** A term that no entry or snapshot here exceeds. */
+  long lastTerm() throws IOException {
+    long term = Math.max(log.lastTerm(), HardState.term(logDirectory()).orElse(0));
+    for (Origin snapshot : snapshots) {
+      term = Math.max(term, snapshot.position().term());
     }
-    if (applier.wrongLabels.sum() > 0) {
-      progress.accept(
-          "warning: "
-              + applier.wrongLabels.sum()
-              + " requests were skipped, because this node's state differs from that of the leader"
-              + " that wrote them; use another node's directory if there is one");
-    }
-    if (tsdb.publishedIndex() != log.lastIndex()) {
-      throw new IOException(
-          "expected the log to end at entry "
-              + log.lastIndex()
-              + ", as when it was checked, but it ends at "
-              + tsdb.publishedIndex());
-    }
-    return TermIndex.valueOf(log.lastTerm(), log.lastIndex());
+    return Math.max(term, mark == null ? 0 : mark.term());
+  }
+
+  /** The newest configuration entry. The log has checksums, so it wins over the file of members. */
+  Optional<LogEntryProto> members() throws IOException {
+    return Stream.concat(log.members().stream(), HardState.members(logDirectory()).stream())
+        .reduce((logged, filed) -> filed.getIndex() > logged.getIndex() ? filed : logged);
   }
 }

@@ -11,7 +11,6 @@ import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.raft.log.CommitMark;
 import io.rafttsdb.raft.log.CommittedEntries;
 import io.rafttsdb.raft.log.DirectoryLock;
-import io.rafttsdb.raft.log.DirectoryOwner.FileAccess;
 import io.rafttsdb.raft.log.DirectoryRefused;
 import io.rafttsdb.raft.log.LogCheck;
 import io.rafttsdb.storage.Shard;
@@ -27,7 +26,6 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
-import org.apache.ratis.server.protocol.TermIndex;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -66,19 +64,18 @@ final class PreparedShard {
   /** Called when something was applied that a duty waits for. */
   volatile Runnable wake = () -> {};
 
-  /** Locks and loads the shard's directory. If it is refused, nothing was changed. */
-  PreparedShard(ShardSetup setup, UlidSource names, FatalHandler fatalHandler)
+  /** Locks, repairs and loads the shard's directory. */
+  PreparedShard(CheckedShard checked, UlidSource names, FatalHandler fatalHandler)
       throws IOException, DirectoryRefused {
-    this.setup = setup;
+    this.setup = checked.setup;
     this.config = setup.config();
     this.names = names;
     this.fatal = new FaultHandler(fatalHandler);
     Path directory = config.directory();
     this.lock = DirectoryLock.take(directory);
     try {
-      FileAccess.check(directory, config.groupId());
       this.storage = Shard.open(storageSetup());
-    } catch (IOException | DirectoryRefused | RuntimeException | Error e) {
+    } catch (IOException | RuntimeException | Error e) {
       lock.close();
       throw e;
     }
@@ -88,8 +85,7 @@ final class PreparedShard {
       Optional<CommitMark> found = CommitMark.read(directory);
       this.mark = found.orElse(CommitMark.NONE);
       long term = storage.snapshots().newest().map(SnapshotTaker.Position::term).orElse(0L);
-      TermIndex snapshot = TermIndex.valueOf(term, start);
-      this.log = LogCheck.run(logDirectory, found.orElse(null), snapshot, ENTRY_BYTES_MAX);
+      this.log = checked.logAfter(new SnapshotTaker.Position(term, start)).repair();
       log.repairs().forEach(repair -> LOG.warn("log repaired: {}", repair));
       if (found.isEmpty()) {
         ConfiguredSettings.write(directory, config.configured());

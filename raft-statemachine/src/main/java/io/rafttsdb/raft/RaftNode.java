@@ -48,11 +48,11 @@ public final class RaftNode implements AutoCloseable {
   }
 
   /**
-   * Starts the replicas. Before Raft runs in any of them, all directories are checked, and repaired
-   * if nothing acknowledged is at stake. Returns when Raft runs; {@link ShardReplica#status} shows
+   * Starts the replicas. Before Raft runs in any of them, all directories are repaired where
+   * nothing acknowledged is at stake. Returns when Raft runs; {@link ShardReplica#status} shows
    * when a replica can serve.
    *
-   * @param setups in shard order, at least one
+   * @param checked in shard order, at least one
    * @param names generates block ULIDs while this node leads
    * @param fatal called once if the replicas must not continue; they are not closed then
    * @param silentSinceNanos the System.nanoTime since which this node has not taken part in Raft;
@@ -61,18 +61,19 @@ public final class RaftNode implements AutoCloseable {
    * @throws DirectoryRefused if an operator must intervene
    */
   public static RaftNode start(
-      List<ShardSetup> setups,
+      List<CheckedShard> checked,
       UlidSource names,
       FatalHandler fatal,
       long silentSinceNanos,
       @Nullable RaftTls tls)
       throws IOException, DirectoryRefused {
+    List<ShardSetup> setups = checked.stream().map(shard -> shard.setup).toList();
     requireOneNode(setups);
     FatalHandler once = once(fatal);
     List<PreparedShard> prepared = new ArrayList<>();
     try {
-      for (ShardSetup setup : setups) {
-        prepared.add(new PreparedShard(setup, names, once));
+      for (CheckedShard shard : checked) {
+        prepared.add(new PreparedShard(shard, names, once));
       }
       if (prepared.stream().anyMatch(PreparedShard::mayHaveGrantedALease)) {
         awaitLeaseOver(setups.getFirst().config().limits(), silentSinceNanos);

@@ -1,36 +1,36 @@
 package io.rafttsdb.raft;
 
-import io.rafttsdb.command.CommandCodec.UnknownFormat;
 import io.rafttsdb.raft.log.CommitMark;
 import io.rafttsdb.raft.log.DirectoryLock;
 import io.rafttsdb.raft.log.DirectoryRefused;
 import io.rafttsdb.raft.log.DirectoryRefused.LossNotAccepted;
 import io.rafttsdb.raft.log.DurableFiles;
-import io.rafttsdb.raft.log.LogContents.HardState;
+import io.rafttsdb.raft.log.HardState;
 import io.rafttsdb.storage.Shard;
-import io.rafttsdb.storage.ShardRecovery;
-import io.rafttsdb.storage.manifest.Manifest.ManifestChange;
+import io.rafttsdb.storage.manifest.ManifestPart;
+import io.rafttsdb.storage.model.HeadStats;
 import io.rafttsdb.storage.model.Settings;
-import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.storage.model.Settings.SettingsChange;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
-import org.apache.ratis.server.protocol.TermIndex;
+import java.util.regex.Pattern;
 
 /**
  * Builds the directory of a single-member group from a surviving directory of a lost group, with no
  * process running on either. Every entry in the log is treated as committed: it may have been, and
  * no other member is left to ask.
  *
- * <p>The state after the last readable entry becomes a snapshot with the same index and term, so
- * that terms keep growing. Parts whose blocks are left out are dropped from the manifest.
+ * <p>The state after the last readable entry becomes a snapshot with a higher index and the last
+ * term, so that both keep growing.
  */
 public final class ReplicaRecovery {
+
+  private static final Pattern GROUP = Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
 
   private ReplicaRecovery() {}
 
@@ -51,9 +51,24 @@ public final class ReplicaRecovery {
       long newestSampleMs,
       long series,
       int blocks,
-      List<String> losses) {
-    public Report {
-      losses = List.copyOf(losses);
+      DamageReport damage) {}
+
+  /**
+   * The only member of the new cluster.
+   *
+   * @param directories of its shards, in order, which must not exist
+   * @param configured the settings that its configuration names, which don't replace the recovered
+   *     ones
+   * @param firstSettings those of a new cluster, in case none are left
+   */
+  public record NewNode(
+      UUID clusterId,
+      List<Path> directories,
+      Member self,
+      SettingsChange configured,
+      Settings firstSettings) {
+    public NewNode {
+      directories = List.copyOf(directories);
     }
   }
 
@@ -61,150 +76,99 @@ public final class ReplicaRecovery {
    * Recovers all shards of a node, or none. A refusal lists the losses of all shards.
    *
    * @param from the old directories in shard order; only their lock files are touched
-   * @param to the new directories, which must not exist
    * @param acceptLoss whether to continue although data is missing
    * @throws DirectoryRefused if a directory is in use, or data is missing and the loss not accepted
    */
   public static List<Report> run(
-      UUID oldCluster,
-      UUID newCluster,
-      List<Path> from,
-      List<Path> to,
-      Member self,
-      boolean acceptLoss,
-      Consumer<String> progress)
+      UUID oldCluster, List<Path> from, NewNode to, boolean acceptLoss, Consumer<String> progress)
       throws IOException, DirectoryRefused {
-    List<Report> reports = new ArrayList<>();
-    List<String> refusals = new ArrayList<>();
-    boolean isDone = false;
-    try {
+    try (Resources resources = new Resources()) {
+      List<SalvagedShard> shards = new ArrayList<>();
       for (int shard = 0; shard < from.size(); shard++) {
-        try {
-          reports.add(
-              new OneShard(
-                      from.get(shard),
-                      ReplicaConfig.groupId(oldCluster, shard),
-                      to.get(shard),
-                      ReplicaConfig.groupId(newCluster, shard),
-                      self,
-                      acceptLoss,
-                      progress)
-                  .run());
-        } catch (LossNotAccepted e) {
-          refusals.add(String.valueOf(e.getMessage()));
-        }
+        resources.add(DirectoryLock.take(from.get(shard)));
+        progress.accept("reading the log and the snapshots in " + from.get(shard));
+        OfflineReplica survivor =
+            OfflineReplica.of(from.get(shard), ReplicaConfig.groupId(oldCluster, shard));
+        shards.add(
+            resources.add(
+                SalvagedShard.replay(
+                    survivor, to.directories.get(shard), Long.MAX_VALUE, progress)));
+        shards.getLast().keepBlocks();
       }
-      if (!refusals.isEmpty()) {
-        throw new LossNotAccepted(String.join("\n", refusals), List.of());
+      SalvagedShard.restoreSettings(shards, to.firstSettings);
+      if (!acceptLoss) {
+        requireNoLoss(shards);
       }
-      isDone = true;
+      List<Report> reports = new ArrayList<>();
+      for (int shard = 0; shard < shards.size(); shard++) {
+        reports.add(report(shards.get(shard)));
+        write(shards.get(shard), to, shard);
+      }
       return reports;
-    } finally {
-      if (!isDone) {
-        for (Path made : to) {
-          DurableFiles.delete(made);
-        }
+    } catch (IOException | DirectoryRefused | RuntimeException | Error e) {
+      for (Path made : to.directories) {
+        DurableFiles.delete(made);
       }
+      throw e;
     }
   }
 
-  private record OneShard(
-      Path from,
-      UUID oldGroup,
-      Path to,
-      UUID newGroup,
-      Member self,
-      boolean acceptLoss,
-      Consumer<String> progress) {
+  /**
+   * The id of the one Raft group that has its directory in a shard's; empty if there is no such.
+   */
+  public static Optional<UUID> groupIn(Path shard) {
+    String[] names =
+        PreparedShard.raftDirectory(shard)
+            .toFile()
+            .list((_, name) -> GROUP.matcher(name).matches());
+    return names != null && names.length == 1
+        ? Optional.of(UUID.fromString(names[0]))
+        : Optional.empty();
+  }
 
-    Report run() throws IOException, DirectoryRefused {
-      try (DirectoryLock _ = DirectoryLock.take(from)) {
-        progress.accept("reading the log and the snapshots in " + from);
-        OfflineReplica survivor = OfflineReplica.of(from, oldGroup);
-        List<String> losses = survivor.losses();
-        if (survivor.log().lastIndex() < 0) {
-          throw new LossNotAccepted("nothing can be recovered from " + from, losses);
-        }
-        if (!losses.isEmpty() && !acceptLoss) {
-          throw notAccepted(losses);
-        }
-        try (ShardRecovery storage = survivor.storage().recoverInto(to, progress)) {
-          return recover(survivor, storage, new ArrayList<>(losses));
-        }
+  private static void requireNoLoss(List<SalvagedShard> shards) throws LossNotAccepted {
+    List<String> lines = new ArrayList<>();
+    for (SalvagedShard shard : shards) {
+      if (!shard.report().lost().isEmpty()) {
+        lines.add(shard.replica.directory() + " does not have all that it should.");
+        lines.addAll(shard.report().lines());
       }
     }
-
-    private LossNotAccepted notAccepted(List<String> losses) {
-      return new LossNotAccepted(
-          from + " does not have all that it should; --accept-loss goes on without", losses);
+    if (!lines.isEmpty()) {
+      lines.add("Nothing was recovered. --accept-loss goes on with what is intact.");
+      throw new LossNotAccepted(String.join("\n", lines), List.of());
     }
+  }
 
-    private Report recover(OfflineReplica survivor, ShardRecovery storage, List<String> losses)
-        throws IOException, DirectoryRefused {
-      Shard shard = storage.shard();
-      TermIndex applied;
-      try {
-        applied = survivor.applyTo(shard, progress);
-      } catch (UnknownFormat e) {
-        throw new LossNotAccepted(
-            "the log was written by a later version, with which to recover it: " + e.getMessage(),
-            List.of());
-      }
-      Settings settings = shard.settings();
-      if (settings == null) {
-        throw new LossNotAccepted(from + " has no data: the cluster never had settings", List.of());
-      }
-      long lastIndex = applied.getIndex();
-      List<String> flaws = storage.bringBlocks();
-      List<Ulid> uncovered = storage.uncovered(applied.getTerm(), applied.getIndex());
-      if (!uncovered.isEmpty()) {
-        losses.addAll(describe(shard, uncovered));
-        losses.addAll(flaws);
-        if (!acceptLoss) {
-          throw notAccepted(losses);
-        }
-        ManifestChange dropped = shard.drop(uncovered);
-        if (dropped instanceof ManifestChange.Refused(String reason)) {
-          throw new IOException("blocks that are missing can't be left out: " + reason);
-        }
-        applied = TermIndex.valueOf(applied.getTerm(), lastIndex + 1);
-        shard.publish(applied.getIndex());
-      }
-      write(storage, applied);
-      CommitMark mark = survivor.mark();
-      long newestMs =
-          shard.stats().minMs() > shard.stats().maxMs() ? Long.MIN_VALUE : shard.stats().maxMs();
-      return new Report(
-          settings,
-          lastIndex,
-          mark == null ? -1 : mark.index(),
-          survivor.uncertainEntries(),
-          newestMs,
-          shard.stats().seriesCount(),
-          storage.blockCount(),
-          losses);
+  private static Report report(SalvagedShard salvaged) throws LossNotAccepted {
+    Shard shard = salvaged.storage.shard();
+    Settings settings = shard.settings();
+    if (settings == null) {
+      throw new LossNotAccepted(
+          salvaged.replica.directory() + " has no data: the cluster never had settings", List.of());
     }
+    CommitMark mark = salvaged.replica.mark();
+    long markIndex = mark == null ? -1 : mark.index();
+    long committed = Math.max(markIndex, salvaged.storage.origin().position().index());
+    HeadStats head = shard.stats();
+    return new Report(
+        settings,
+        salvaged.lastIndex,
+        markIndex,
+        Math.max(0, salvaged.lastIndex - committed),
+        head.minMs() > head.maxMs() ? Long.MIN_VALUE : head.maxMs(),
+        head.seriesCount(),
+        (int) shard.manifest().parts().stream().filter(ManifestPart::isBuilt).count(),
+        salvaged.report());
+  }
 
-    private static List<String> describe(Shard shard, List<Ulid> uncovered) {
-      return uncovered.stream()
-          .map(ulid -> shard.manifest().part(ulid).orElseThrow())
-          .map(part ->
-              String.format(
-                  Locale.ROOT,
-                  "block %s with the samples from %s to %s",
-                  part.ulid(),
-                  Instant.ofEpochMilli(part.minMs()),
-                  Instant.ofEpochMilli(part.endMs())))
-          .toList();
-    }
-
-    /** Writes all that a start reads: the state first, then the files that make it a member's. */
-    private void write(ShardRecovery storage, TermIndex applied) throws IOException {
-      storage.writeSnapshot(
-          newGroup, applied.getTerm(), applied.getIndex(), List.of(self.description()));
-      HardState.begin(PreparedShard.logDirectory(to, newGroup), applied.getTerm());
-      new CommitMark(applied.getTerm(), applied.getIndex()).write(to);
-      storage.finish();
-    }
+  /** Writes all that a start reads: the state first, then the files that make it a member's. */
+  private static void write(SalvagedShard salvaged, NewNode node, int shard) throws IOException {
+    Path directory = node.directories.get(shard);
+    UUID group = ReplicaConfig.groupId(node.clusterId, shard);
+    CommitMark written = salvaged.writeSnapshot(group, node.self);
+    HardState.begin(PreparedShard.logDirectory(directory, group), written.term());
+    ConfiguredSettings.write(directory, node.configured);
+    written.write(directory);
   }
 }

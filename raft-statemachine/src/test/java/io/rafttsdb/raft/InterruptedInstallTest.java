@@ -34,7 +34,8 @@ class InterruptedInstallTest {
       await().atMost(PATIENCE).until(() -> leader.status().snapshotIndex() >= index);
 
       PreparedShard stopped =
-          new PreparedShard(cluster.setup(behind), TestCluster.names(), (reason, cause) -> {});
+          new PreparedShard(
+              CheckedShard.of(cluster.setup(behind)), TestCluster.names(), (reason, cause) -> {});
       RemoteShard remote = new PeersInProcess(_ -> leader.servedFiles()).of(leader.self());
       stopped.storage.pull(remote, List.of(remote), 0).close();
       stopped.close();
@@ -95,6 +96,8 @@ class InterruptedInstallTest {
   }
 
   private static LogCheck.Checked check(TestCluster cluster, TermIndex snapshot) throws Exception {
-    return LogCheck.run(cluster.log(0), CommitMark.NONE, snapshot, RatisProperties.ENTRY_BYTES_MAX);
+    return LogCheck.judge(
+            cluster.log(0), CommitMark.NONE, snapshot, RatisProperties.ENTRY_BYTES_MAX)
+        .repair();
   }
 }

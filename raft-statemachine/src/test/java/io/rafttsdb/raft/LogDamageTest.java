@@ -5,6 +5,7 @@ import static io.rafttsdb.raft.TestCluster.samples;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.raft.ReplicaRepair.StoppedNode;
 import io.rafttsdb.raft.log.CommitMark;
 import io.rafttsdb.raft.log.DirectoryRefused.DamagedLog;
 import io.rafttsdb.raft.log.DirectoryRefused.LossNotAccepted;
@@ -27,6 +28,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * A log as a crash or a bad disk may leave it: the files of a running node are copied, damaged, and
@@ -230,8 +233,44 @@ class LogDamageTest {
     cluster.stop(0); // takes a snapshot
     Path closed = segments(node).get(1);
     flip(closed, Files.size(closed) / 2);
-    assertThat(LogRepair.repair(node, cluster.clusterId, false)).isEmpty();
+    assertThat(examine(node).isIntact()).isTrue();
     assertStarts(node, WRITES, 2);
+  }
+
+  @Test
+  void damageInTheOpenSegmentThatTheSnapshotCoversStopsNeitherStartNorRepair() throws Exception {
+    Path node = node(LAST_INDEX);
+    cluster.start(0).awaitReadable(TestCluster.PATIENCE);
+    cluster.stop(0); // takes a snapshot
+    flip(openSegment(node), 20);
+    assertThat(examine(node).isIntact()).isTrue();
+    assertStarts(node, WRITES, segments(node).size());
+  }
+
+  @Test
+  void aRefusedStartChangesNothing() throws Exception {
+    Path node = node(LAST_INDEX);
+    cluster.start(0).awaitReadable(TestCluster.PATIENCE);
+    cluster.stop(0);
+    Path snapshot = files(node.resolve("snapshots")).get(1);
+    flip(snapshot.resolve("head"), 20);
+    Files.delete(segments(node).getFirst());
+    List<Path> before = files(node);
+
+    assertThatThrownBy(() -> cluster.start(0))
+        .isInstanceOf(DamagedLog.class)
+        .hasMessageContainingAll("begins only at index", snapshot.resolve("head").toString());
+
+    assertThat(files(node)).isEqualTo(before);
+  }
+
+  @Test
+  void aTermBelowThatOfTheLogIsRaised() throws Exception {
+    Path node = node(LAST_INDEX);
+    Files.writeString(log(node).resolve("raft-meta"), "term=0\nvotedFor=\n");
+    assertThat(cluster.start(0).awaitReadable(TestCluster.PATIENCE)).isGreaterThan(LAST_INDEX);
+    assertThat(cluster.replica(0).status().term()).isGreaterThan(term);
+    cluster.stop(0);
   }
 
   @Test
@@ -299,80 +338,114 @@ class LogDamageTest {
 
   // ---- repair --accept-loss
 
-  @Test
-  void aDamagedOpenSegmentIsCutAndKeptAside() throws Exception {
+  /** The log of a cluster's only member is replaced by a snapshot; any other one is truncated. */
+  private enum Role {
+    ONLY_MEMBER,
+    OTHER
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aDamagedOpenSegmentIsCutAndKeptAside(Role role) throws Exception {
     Path node = node(LAST_INDEX);
     Place bad = places(node).get(places(node).size() - 2);
     flip(openSegment(node), bad.start() + 20);
     byte[] damaged = Files.readAllBytes(openSegment(node));
     String name = openSegment(node).getFileName().toString();
+    List<Path> before = files(node);
 
-    LogRepair shown = repair(node, false);
-    assertThat(shown.text()).contains("index " + (LAST_INDEX - 1) + ": the record's checksum");
-    assertThat(shown.keptIndex()).isEqualTo(LAST_INDEX - 2);
+    try (ReplicaRepair repair = examine(node, role)) {
+      DamageReport shown = repair.shards().getFirst().report();
+      assertThat(shown.damage().getFirst())
+          .contains("index " + (LAST_INDEX - 1) + ": the record's checksum");
+      assertThat(shown.lost().getFirst().toString())
+          .containsPattern("samples from \\S+Z on: those written after entry " + (LAST_INDEX - 2));
+    }
     assertThat(openSegment(node)).hasBinaryContent(damaged);
-    assertThat(shown.aside()).doesNotExist();
+    assertThat(files(node)).isEqualTo(before);
     assertThatThrownBy(() -> cluster.start(0)).isInstanceOf(DamagedLog.class);
 
-    assertThat(repair(node, true)).isEqualTo(shown);
-    assertThat(shown.aside().resolve(name)).hasBinaryContent(damaged);
-    assertThat(LogRepair.repair(node, cluster.clusterId, true)).isEmpty();
+    assertThat(repair(node, role).resolve(name)).hasBinaryContent(damaged);
+    assertThat(examine(node).isIntact()).isTrue();
     assertStarts(node, WRITES - 2, 0);
   }
 
-  @Test
-  void aDamagedClosedSegmentIsCutAndThoseAfterItGoAside() throws Exception {
+  @ParameterizedTest
+  @EnumSource
+  void aDamagedClosedSegmentIsCutAndThoseAfterItGoAside(Role role) throws Exception {
     Path node = node(LAST_INDEX);
-    Path closed = segments(node).get(1);
-    int after = segments(node).size() - 2;
-    flip(closed, Files.size(closed) - 10);
-    LogRepair cut = repair(node, true);
-    assertThat(cut.keptIndex()).isBetween(firstIndex(closed), LAST_INDEX - 1L);
-    try (Stream<Path> aside = Files.list(cut.aside())) {
-      assertThat(aside).hasSize(after + 1);
+    List<Path> segments = segments(node);
+    flip(segments.get(1), Files.size(segments.get(1)) - 10);
+    Path aside = repair(node, role);
+    for (Path segment : segments.subList(1, segments.size())) {
+      assertThat(aside.resolve(segment.getFileName())).exists();
     }
-    assertStarts(node, (int) cut.keptIndex() - FIRST_WRITE + 1, 0);
+    assertStarts(node, (int) firstIndex(segments.get(2)) - 1 - FIRST_WRITE, 0);
   }
 
-  @Test
-  void aLogWithAMissingSegmentEndsBeforeIt() throws Exception {
+  @ParameterizedTest
+  @EnumSource
+  void aLogWithAMissingSegmentEndsBeforeIt(Role role) throws Exception {
     Path node = node(LAST_INDEX);
     Path missing = segments(node).get(2);
     Files.delete(missing);
-    LogRepair cut = repair(node, true);
-    assertThat(cut.keptIndex()).isEqualTo(firstIndex(missing) - 1);
-    assertStarts(node, (int) cut.keptIndex() - FIRST_WRITE + 1, 0);
+    assertThat(repair(node, role)).hasFileName("cut-from-" + firstIndex(missing));
+    assertStarts(node, (int) firstIndex(missing) - FIRST_WRITE, 0);
   }
 
-  @Test
-  void aLostMarkIsMadeAnew() throws Exception {
+  @ParameterizedTest
+  @EnumSource
+  void aLostMarkIsMadeAnew(Role role) throws Exception {
     Path node = node(LAST_INDEX);
     Files.delete(node.resolve("commit-mark"));
-    assertThat(repair(node, true).keptIndex()).isEqualTo(LAST_INDEX);
+    assertThat(repair(node, role)).hasFileName("cut-from-" + (LAST_INDEX + 1));
     assertStarts(node, WRITES, 0);
   }
 
   @Test
-  void aForgottenVoteIsNotRepaired() throws Exception {
+  void aForgottenVoteIsRepairedOnlyWhereNobodyElseVotes() throws Exception {
     Path node = node(LAST_INDEX);
-    flip(openSegment(node), places(node).getLast().start() + 20);
     Files.delete(log(node).resolve("raft-meta"));
-    assertThatThrownBy(() -> repair(node, true))
+    assertThatThrownBy(() -> repair(node, Role.OTHER))
         .isInstanceOf(LossNotAccepted.class)
-        .hasMessageContaining("term and vote");
+        .hasMessageContainingAll("term and vote", "raft-tsdb recover");
+    assertThat(examine(node).lost()).isEmpty();
+    Path _ = repair(node, Role.ONLY_MEMBER);
+    assertStarts(node, WRITES, 0);
   }
 
   @Test
   void aTornTailAndASoundLogNeedNoRepair() throws Exception {
-    assertThat(LogRepair.repair(node(LAST_INDEX), cluster.clusterId, true)).isEmpty();
+    assertThat(examine(node(LAST_INDEX)).isIntact()).isTrue();
     Path torn = node(LAST_INDEX - 1);
     flip(openSegment(torn), places(torn).getLast().start() + 20);
-    assertThat(LogRepair.repair(torn, cluster.clusterId, true)).isEmpty();
+    assertThat(examine(torn).isIntact()).isTrue();
     assertStarts(torn, WRITES - 1, 1);
   }
 
-  private static LogRepair repair(Path node, boolean acceptLoss) throws Exception {
-    return LogRepair.repair(node, cluster.clusterId, acceptLoss).orElseThrow();
+  private static ReplicaRepair examine(Path node, Role role) throws Exception {
+    Member self = role == Role.ONLY_MEMBER ? cluster.members.getFirst() : null;
+    return ReplicaRepair.examine(
+        new StoppedNode(cluster.clusterId, List.of(node), self, true, TestCluster.SETTINGS),
+        _ -> {});
+  }
+
+  private static DamageReport examine(Path node) throws Exception {
+    try (ReplicaRepair repair = examine(node, Role.ONLY_MEMBER)) {
+      return repair.shards().getFirst().report();
+    }
+  }
+
+  private static Path repair(Path node, Role role) throws Exception {
+    try (ReplicaRepair repair = examine(node, role)) {
+      return repair.shards().getFirst().carryOut();
+    }
+  }
+
+  private static List<Path> files(Path root) throws IOException {
+    try (Stream<Path> all = Files.walk(root)) {
+      return all.sorted().toList();
+    }
   }
 
   // ---- starting

@@ -63,7 +63,8 @@ class LogReplayTest {
 
   private static LogCheck.Checked check(TestCluster cluster) throws Exception {
     CommitMark mark = CommitMark.read(cluster.directory(0)).orElseThrow();
-    return LogCheck.run(
-        cluster.log(0), mark, TermIndex.valueOf(0, -1), RatisProperties.ENTRY_BYTES_MAX);
+    return LogCheck.judge(
+            cluster.log(0), mark, TermIndex.valueOf(0, -1), RatisProperties.ENTRY_BYTES_MAX)
+        .repair();
   }
 }

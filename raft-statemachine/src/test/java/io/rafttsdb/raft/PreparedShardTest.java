@@ -30,7 +30,7 @@ final class PreparedShardTest {
 
       PreparedShard again =
           new PreparedShard(
-              cluster.setup(0),
+              CheckedShard.of(cluster.setup(0)),
               new UlidSource(InstantSource.system(), new SecureRandom(), () -> true),
               (reason, _) -> cluster.failures.add(reason));
       try {

@@ -163,7 +163,7 @@ class ShardsTest {
     nodes.put(
         node,
         RaftNode.start(
-            setups,
+            CheckedShard.all(setups),
             new UlidSource(InstantSource.system(), new SecureRandom(), () -> true),
             (reason, cause) -> failures.add(reason + ": " + cause),
             System.nanoTime() - ReplicaLimits.DEFAULT.leaseMax().toNanos(),

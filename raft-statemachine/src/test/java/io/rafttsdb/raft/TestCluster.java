@@ -180,7 +180,7 @@ final class TestCluster implements AutoCloseable {
     ReplicaConfig config = config(i);
     ShardReplica replica =
         RaftNode.start(
-                List.of(setup(i)),
+                List.of(CheckedShard.of(setup(i))),
                 names(),
                 (reason, cause) -> failures.add(reason + ": " + cause),
                 System.nanoTime() - config.limits().leaseMax().toNanos(),

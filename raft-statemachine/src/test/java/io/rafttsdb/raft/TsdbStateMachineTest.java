@@ -57,7 +57,7 @@ class TsdbStateMachineTest {
         });
     prepared =
         new PreparedShard(
-            new ShardSetup(config, nobody, silent, () -> Long.MAX_VALUE),
+            CheckedShard.of(new ShardSetup(config, nobody, silent, () -> Long.MAX_VALUE)),
             new UlidSource(InstantSource.system(), new SecureRandom(), () -> true),
             (reason, cause) -> {
               throw new AssertionError(reason, cause);

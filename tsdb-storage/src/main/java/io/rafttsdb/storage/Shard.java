@@ -143,9 +143,14 @@ public final class Shard implements Closeable {
     return new Shard(ShardDirectory.open(setup));
   }
 
-  /** Reads the directory of a stopped shard, to build a new one from what is left of it. */
-  public static ShardRecovery.Source inspect(Path directory, UUID id) throws IOException {
-    return new ShardRecovery.Source(directory, id);
+  /**
+   * Reads the directory of a stopped shard without changing it.
+   *
+   * @param isOutOfFiles whether a failure is for want of file descriptors, and so no damage
+   */
+  public static StoppedShard inspect(Path directory, UUID id, Predicate<IOException> isOutOfFiles)
+      throws IOException {
+    return new StoppedShard(directory, id, isOutOfFiles);
   }
 
   /** Opens a block of another system, to be split among all shards of a node, given in order. */

@@ -1,241 +1,377 @@
 package io.rafttsdb.storage;
 
-import io.rafttsdb.storage.SnapshotTaker.Position;
-import io.rafttsdb.storage.block.Block;
+import io.rafttsdb.storage.StoppedShard.Origin;
 import io.rafttsdb.storage.block.BlockDirectory;
+import io.rafttsdb.storage.block.BlockMeta;
+import io.rafttsdb.storage.block.Intervals;
+import io.rafttsdb.storage.block.Intervals.Interval;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.file.LocalDisk;
+import io.rafttsdb.storage.head.ChunkSalvage;
+import io.rafttsdb.storage.head.ImmutableHead;
+import io.rafttsdb.storage.head.chunkfile.DamagedChunkFiles;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.Manifest;
+import io.rafttsdb.storage.manifest.Manifest.ManifestChange;
 import io.rafttsdb.storage.manifest.ManifestPart;
-import io.rafttsdb.storage.model.BlockFile;
 import io.rafttsdb.storage.model.CorruptFile;
+import io.rafttsdb.storage.model.ImmutableHeadRange;
+import io.rafttsdb.storage.model.LostSamples;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.ChunksHead;
 import io.rafttsdb.storage.shard.ShardState;
 import io.rafttsdb.storage.shard.part.BlockFiles;
 import io.rafttsdb.storage.shard.part.PartStore;
-import io.rafttsdb.storage.snapshot.LoadedSnapshot;
+import io.rafttsdb.storage.snapshot.FoundSnapshot;
 import io.rafttsdb.storage.snapshot.SnapshotDirectory;
-import io.rafttsdb.storage.snapshot.SnapshotDirectory.SoundSnapshots;
-import io.rafttsdb.storage.snapshot.SnapshotManifest;
 import io.rafttsdb.storage.snapshot.SnapshotManifest.SnapshotBlock;
 import io.rafttsdb.storage.snapshot.SnapshotManifest.SnapshotFile;
 import io.rafttsdb.storage.snapshot.SnapshotWriter;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Builds a new shard directory from an old one, which is only read; neither may be in use. It loads
- * the newest snapshot, the caller replays the log, and it then brings over the blocks that the
- * state names and writes a snapshot.
+ * Builds a new shard directory from whatever is intact in an old one; neither may be in use. It
+ * loads an image, the caller replays the log, and it then brings over the blocks and writes a
+ * snapshot. Only {@link #replaceOld} changes the old directory.
  */
 public final class ShardRecovery implements Closeable {
 
   private static final String STAGING = "recovering";
   private static final Disk DISK = new LocalDisk();
 
+  private final Path from;
   private final Path to;
-  private final PartStore store;
-  private final ShardState state;
-  private final Shard shard;
   private final Consumer<String> progress;
+  private final List<FoundSnapshot> snapshots;
+  private final PartStore store;
+  private final BlockSalvage blocks;
+  private final List<String> damage = new ArrayList<>();
+  private final Loaded loaded;
+  private final Shard shard;
 
-  /** Where the old directory may have blocks: its blocks directory, and each snapshot's. */
-  private final List<Path> blockRoots = new ArrayList<>();
+  /** The blocks that any manifest has named, from the image on. */
+  private final Set<Ulid> named = new HashSet<>();
 
-  private final List<String> flaws = new ArrayList<>();
+  /** A state, and the time ranges of the full chunks that it has lost. */
+  private record Loaded(Origin origin, ShardState state, Intervals lostChunks) {}
 
-  /** An old directory, with what a scan of its snapshots has found. Blocks are not checked yet. */
-  public static final class Source {
-    private final Path directory;
-    private final SoundSnapshots snapshots;
-
-    Source(Path directory, UUID id) throws IOException {
-      this.directory = directory;
-      this.snapshots = SoundSnapshots.of(directory.resolve(ShardDirectory.SNAPSHOTS), id);
-    }
-
-    /** Of the newest intact snapshot. */
-    public Optional<Position> newest() {
-      return snapshots.list().stream()
-          .findFirst()
-          .map(found -> new Position(found.manifest().term(), found.manifest().index()));
-    }
-
-    /** What is wrong with the other snapshots, a line each. */
-    public List<String> damaged() {
-      return snapshots.damaged();
-    }
-
-    /** Starts a new directory from the newest snapshot. Progress is reported as lines. */
-    public ShardRecovery recoverInto(Path to, Consumer<String> progress) throws IOException {
-      return new ShardRecovery(directory, snapshots.list(), to, progress);
+  /** The losses, and the blocks that were kept although the manifest did not name them. */
+  public record Outcome(List<LostSamples> lost, List<Ulid> adopted) {
+    public Outcome {
+      lost = List.copyOf(lost);
+      adopted = List.copyOf(adopted);
     }
   }
 
-  private ShardRecovery(
-      Path from, List<SoundSnapshots.Found> snapshots, Path to, Consumer<String> progress)
+  ShardRecovery(Path from, List<Origin> origins, Path to, Consumer<String> progress)
       throws IOException {
+    this.from = from;
     this.to = to;
     this.progress = progress;
-    blockRoots.add(from.resolve(ShardDirectory.BLOCKS));
-    snapshots.forEach(found -> blockRoots.add(found.directory().resolve(SnapshotBlock.DIRECTORY)));
-    Files.createDirectories(to.resolve(ShardDirectory.BLOCKS));
-    Files.createDirectories(to.resolve(STAGING));
-    this.store =
-        PartStore.open(
-            new BlockDirectory(to.resolve(ShardDirectory.BLOCKS), DISK),
-            Runnable::run,
-            refused -> {});
+    this.snapshots = FoundSnapshot.list(from.resolve(ShardDirectory.SNAPSHOTS));
+    Path newBlocks = Files.createDirectories(to.resolve(ShardDirectory.BLOCKS));
+    Path staging = Files.createDirectories(to.resolve(STAGING));
+    this.store = PartStore.open(new BlockDirectory(newBlocks, DISK), Runnable::run, refused -> {});
     try {
-      this.state = load(snapshots);
-      this.shard = new Shard(state);
+      this.blocks = new BlockSalvage(blockRoots(), store, staging);
+      this.loaded = loadFirst(origins);
+      this.shard = new Shard(loaded.state);
+      noteManifest();
     } catch (IOException | RuntimeException | Error e) {
       store.close();
       throw e;
     }
   }
 
-  private ShardState load(List<SoundSnapshots.Found> snapshots) throws IOException {
+  private List<Path> blockRoots() {
+    Path live = from.resolve(ShardDirectory.BLOCKS);
+    List<Path> roots = new ArrayList<>(List.of(live));
+    snapshots.forEach(found -> roots.add(found.directory().resolve(SnapshotBlock.DIRECTORY)));
+    roots.add(live.resolve(Disk.QUARANTINE));
+    return roots;
+  }
+
+  private Loaded loadFirst(List<Origin> origins) throws IOException {
     ChunksHead chunks = new ChunksHead(to.resolve(ShardDirectory.CHUNKS_HEAD), Runnable::run);
-    if (snapshots.isEmpty()) {
-      return ShardState.empty(chunks, store);
+    for (Origin origin : origins) {
+      Path snapshot = origin.snapshot();
+      if (snapshot == null) {
+        break;
+      }
+      progress.accept("loading the snapshot " + snapshot.getFileName());
+      Path image = snapshot.resolve(ShardState.IMAGE_NAME);
+      try {
+        return load(origin, image, chunks);
+      } catch (IOException e) {
+        requireDamaged(image, e);
+        damage.add("snapshot " + snapshot.getFileName() + ": " + StoppedShard.describe(e));
+      }
     }
-    SnapshotManifest manifest = snapshots.getFirst().manifest();
-    progress.accept("loading the snapshot " + manifest.name());
-    Path staged = to.resolve(STAGING).resolve("snapshot");
-    for (SnapshotFile file : manifest.files()) {
-      linkOrCopy(snapshots.getFirst().directory(), staged, file.path());
-    }
-    return LoadedSnapshot.load(staged, manifest, store, chunks).state();
+    return new Loaded(Origin.EMPTY, ShardState.empty(chunks, store), Intervals.NONE);
   }
 
-  /** The shard, initially in the state of the newest snapshot. */
-  public Shard shard() {
-    return shard;
+  private Loaded load(Origin origin, Path image, ChunksHead chunks) throws IOException {
+    List<Path> directories = new ArrayList<>(List.of(image.resolveSibling(ShardState.CHUNKS_NAME)));
+    snapshots.forEach(found -> directories.add(found.directory().resolve(ShardState.CHUNKS_NAME)));
+    directories.addAll(BlockFiles.listIfExists(from.resolve(ShardDirectory.CHUNKS_HEAD)));
+    try (DamagedChunkFiles files = new DamagedChunkFiles(directories)) {
+      ChunkSalvage salvage = new ChunkSalvage(files);
+      ShardState state = ShardState.salvage(image, salvage, chunks, store);
+      long index = state.published().publishedIndex();
+      if (index != origin.position().index()) {
+        state.close();
+        throw new CorruptFile(
+            image, 0, "the state after entry " + origin.position().index(), "entry " + index);
+      }
+      return new Loaded(origin, state, salvage.lost());
+    }
   }
 
   /**
-   * Brings over the block of each part of the manifest, or else its parents. Each block is verified
-   * and compared with its certified checksum. Returns one line for each unusable copy.
+   * Rethrows the failure if the image is readable: then the new disk failed, and nothing is lost.
    */
-  public List<String> bringBlocks() throws IOException {
-    Manifest manifest = shard.manifest();
-    int done = 0;
-    for (ManifestPart part : manifest.parts()) {
-      BlockFacts facts = part.facts();
-      if (facts != null && !bring(part.ulid(), facts)) {
-        for (ManifestPart.Parent parent : part.parents()) {
-          boolean _ = bring(parent.ulid(), null);
-        }
-      }
-      done++;
-      progress.accept("block " + done + " of " + manifest.parts().size() + ": " + part.ulid());
-    }
-    return List.copyOf(flaws);
-  }
-
-  private boolean bring(Ulid ulid, @Nullable BlockFacts expected) throws IOException {
-    if (store.has(ulid)) {
-      return true;
-    }
-    for (Path blockRoot : blockRoots) {
-      Path block = blockRoot.resolve(ulid.toString());
-      if (Files.isDirectory(block) && bring(ulid, block, expected)) {
-        return true;
-      }
-    }
-    return false;
-  }
-
-  private boolean bring(Ulid ulid, Path block, @Nullable BlockFacts expected) throws IOException {
-    Path staged = to.resolve(STAGING).resolve(ulid.toString());
-    String flaw = "";
-    try {
-      stage(block, staged);
-      BlockFacts found = BlockFiles.verify(staged, bytes -> {});
-      if (expected != null && !found.checksum().equals(expected.checksum())) {
-        flaw = "other bytes than a majority had";
-      }
-    } catch (IOException e) {
-      flaw = String.valueOf(e.getMessage());
-      requireUnreadable(block, e);
-    }
-    if (!flaw.isEmpty()) {
-      flaws.add(block + ": " + flaw);
-      DISK.delete(staged);
-      return false;
-    }
-    store.adopt(ulid, staged);
-    return true;
-  }
-
-  private static void stage(Path block, Path staged) throws IOException {
-    for (BlockFile file : BlockFiles.of(block)) {
-      linkOrCopy(block, staged, file.name());
-    }
-    BlockFiles.complete(DISK, staged);
-    DISK.forceDirectory(staged.resolve(Block.CHUNKS));
-    DISK.forceDirectory(staged);
-  }
-
-  /**
-   * Rethrows the failure if the source is readable: then the new disk failed, and no data is lost.
-   */
-  private static void requireUnreadable(Path block, IOException failure) throws IOException {
+  private static void requireDamaged(Path image, IOException failure) throws IOException {
     if (failure instanceof CorruptFile) {
       return;
     }
     try {
-      var _ = BlockFiles.checksum(block, bytes -> {});
+      int _ = SnapshotFile.checksum(image);
+    } catch (AccessDeniedException denied) {
+      throw denied;
     } catch (IOException unreadable) {
       return;
     }
     throw failure;
   }
 
-  /** Puts a file at the same path below another directory, by a hard link or a forced copy. */
-  private static void linkOrCopy(Path from, Path to, String path) throws IOException {
-    Path made = to.resolve(path);
-    Files.createDirectories(made.resolveSibling(""));
-    BlockFiles.linkOrCopy(DISK, from.resolve(path), made);
+  /** Where the state comes from. */
+  public Origin origin() {
+    return loaded.origin;
   }
 
-  /** Parts of the manifest of which neither the block nor a stand-in is here. */
-  public List<Ulid> uncovered(long term, long index) throws IOException {
-    try (SnapshotWriter snapshot = SnapshotWriter.of(state, store, term, index, List.of())) {
-      return snapshot.uncovered();
+  /** Why the preferred origins could not be loaded, a line each. */
+  public List<String> damage() {
+    return List.copyOf(damage);
+  }
+
+  /** The shard, initially in the state of the {@link #origin}. */
+  public Shard shard() {
+    return shard;
+  }
+
+  /** Call after each entry that may change the manifest, so that dropped blocks stay dropped. */
+  public void noteManifest() {
+    Manifest manifest = shard.manifest();
+    named.addAll(manifest.blocks());
+    named.addAll(manifest.pendingBlocks());
+  }
+
+  /** Brings over the blocks of the manifest, and drops those of which nothing is left. */
+  public Outcome keepNamedBlocks() throws IOException {
+    bringNamed();
+    return new Outcome(dropUncovered(List.of()), List.of());
+  }
+
+  /**
+   * The same where entries are lost, which may have added blocks: every intact block that no
+   * manifest has named is kept too, unless another one was made from it.
+   */
+  public Outcome keepAllBlocks() throws IOException {
+    bringNamed();
+    List<BlockLineage> unnamed = new ArrayList<>();
+    List<Ulid> damaged = new ArrayList<>();
+    for (Ulid ulid : unnamedBlocks()) {
+      progress.accept("verifying block " + ulid + ", which the readable log does not name");
+      if (blocks.bring(ulid, null).isPresent()) {
+        unnamed.add(BlockLineage.of(ulid, blocks.metaOf(ulid).orElseThrow()));
+      } else {
+        damaged.add(ulid);
+      }
+    }
+    List<LostSamples> lost = dropUncovered(unnamed);
+    List<BlockLineage> all = new ArrayList<>(unnamed);
+    shard.manifest().parts().forEach(part -> all.add(BlockLineage.of(part)));
+    List<Ulid> adopted = new ArrayList<>();
+    for (BlockLineage block : unnamed) {
+      if (block.isReplacedBy(all)) {
+        store.remove(block.ulid());
+      } else {
+        BlockFacts facts = blocks.bring(block.ulid(), null).orElseThrow();
+        require(shard.importBlock(block.ulid(), block.minMs(), block.endMs(), facts));
+        adopted.add(block.ulid());
+      }
+    }
+    damaged.forEach(ulid -> lossOfUnnamed(ulid, all).ifPresent(lost::add));
+    publish();
+    return new Outcome(lost, adopted);
+  }
+
+  /** Older snapshots are left out: their other blocks have been merged or dropped. */
+  private Set<Ulid> unnamedBlocks() {
+    List<Path> roots = new ArrayList<>(List.of(from.resolve(ShardDirectory.BLOCKS)));
+    snapshots.stream()
+        .limit(1)
+        .filter(newest -> newest.index() > loaded.origin.position().index())
+        .forEach(newest -> roots.add(newest.directory().resolve(SnapshotBlock.DIRECTORY)));
+    Set<Ulid> names = blocks.namesIn(roots);
+    names.removeAll(named);
+    shard.manifest().parts().forEach(part -> part.sources().forEach(names::remove));
+    return names;
+  }
+
+  private Optional<LostSamples> lossOfUnnamed(Ulid ulid, List<BlockLineage> kept) {
+    Optional<BlockMeta> meta = blocks.metaOf(ulid);
+    if (meta.isEmpty()) {
+      return Optional.of(LostSamples.ofAnyTime(blocks.flawOf(ulid)));
+    }
+    BlockLineage block = BlockLineage.of(ulid, meta.get());
+    return block.isReplacedBy(kept) ? Optional.empty() : Optional.of(lossOf(block));
+  }
+
+  private LostSamples lossOf(BlockLineage block) {
+    return new LostSamples(block.minMs(), block.endMs() - 1, blocks.flawOf(block.ulid()));
+  }
+
+  /** Brings the block of each part, or else its parents. */
+  private void bringNamed() throws IOException {
+    // The new history has one member, so an intact block needs no other votes.
+    for (Ulid pending : shard.manifest().pendingBlocks()) {
+      blocks.bring(pending, null).ifPresent(facts -> shard.built(pending, facts));
+    }
+    publish();
+    List<ManifestPart> parts = shard.manifest().parts();
+    for (int i = 0; i < parts.size(); i++) {
+      ManifestPart part = parts.get(i);
+      progress.accept("verifying block " + (i + 1) + " of " + parts.size() + ": " + part.ulid());
+      if (part.isBuilt() && blocks.bring(part.ulid(), part.facts()).isEmpty()) {
+        for (ManifestPart.Parent parent : part.parents()) {
+          var _ = blocks.bring(parent.ulid(), null);
+        }
+      }
+    }
+    // A part in memory that has lost chunks can't stand in for its certified block.
+    for (ImmutableHead part : loaded.state.published().parts()) {
+      ImmutableHeadRange range = part.range();
+      if (!shard.waiting().contains(range)
+          && loaded.lostChunks.overlaps(range.fromMs(), range.upToMs() - 1)) {
+        loaded.state.head().forget(range.ulid());
+      }
+    }
+    publish();
+  }
+
+  /** Drops the parts that have no samples here, and those that the given blocks replace. */
+  private List<LostSamples> dropUncovered(List<BlockLineage> unnamed) throws IOException {
+    List<LostSamples> lost = new ArrayList<>();
+    List<Ulid> dropped = new ArrayList<>();
+    List<Ulid> uncovered;
+    try (SnapshotWriter snapshot = snapshot(0, List.of())) {
+      uncovered = snapshot.uncovered();
+    }
+    for (ManifestPart part : shard.manifest().parts()) {
+      BlockLineage block = BlockLineage.of(part);
+      if (part.isBuilt() && block.isReplacedBy(unnamed)) {
+        dropped.add(part.ulid());
+      } else if (uncovered.contains(part.ulid())) {
+        dropped.add(part.ulid());
+        lost.add(lossOf(block));
+      }
+    }
+    if (!dropped.isEmpty()) {
+      require(shard.drop(dropped));
+      publish();
+    }
+    lost.addAll(lostChunks());
+    return lost;
+  }
+
+  /** Chunks that have gone into a block since the image are not lost. */
+  private List<LostSamples> lostChunks() {
+    long fromMs =
+        shard.waiting().stream()
+            .filter(range -> range.kind() == ImmutableHeadRange.Kind.IN_ORDER)
+            .mapToLong(ImmutableHeadRange::fromMs)
+            .min()
+            .orElse(shard.cutUpToMs());
+    List<LostSamples> lost = new ArrayList<>();
+    for (Interval range : loaded.lostChunks.ranges()) {
+      if (range.maxMs() >= fromMs) {
+        lost.add(
+            new LostSamples(
+                range.minMs(), range.maxMs(), "those of the series whose head chunks are damaged"));
+      }
+    }
+    return lost;
+  }
+
+  private static void require(ManifestChange change) throws IOException {
+    if (change instanceof ManifestChange.Refused(String reason)) {
+      throw new IOException("the list of blocks can't be changed: " + reason);
     }
   }
 
-  public int blockCount() {
-    return store.names().size();
+  private void publish() {
+    shard.publish(shard.publishedIndex() + 1);
   }
 
-  public void writeSnapshot(UUID id, long term, long index, List<String> members)
-      throws IOException {
-    progress.accept("writing the snapshot " + term + "_" + index);
-    SnapshotDirectory snapshots =
+  private SnapshotWriter snapshot(long term, List<String> members) {
+    return SnapshotWriter.of(loaded.state, store, term, shard.publishedIndex(), members);
+  }
+
+  /**
+   * Writes the published state as the new directory's snapshot, and makes the directory durable.
+   */
+  public void writeSnapshot(UUID id, long term, List<String> members) throws IOException {
+    progress.accept("writing the snapshot " + term + "_" + shard.publishedIndex());
+    SnapshotDirectory directory =
         SnapshotDirectory.open(to.resolve(ShardDirectory.SNAPSHOTS), id, DISK, _ -> false);
-    try (SnapshotWriter snapshot = SnapshotWriter.of(state, store, term, index, members)) {
-      SnapshotManifest _ = snapshot.writeTo(snapshots);
+    try (SnapshotWriter snapshot = snapshot(term, members)) {
+      Set<Ulid> unneeded = new HashSet<>(store.names());
+      snapshot.writeTo(directory).blocks().forEach(block -> unneeded.remove(block.ulid()));
+      for (Ulid ulid : unneeded) {
+        store.remove(ulid);
+      }
     }
-  }
-
-  /** Deletes the staging directory and forces the new directories. */
-  public void finish() throws IOException {
     DISK.delete(to.resolve(STAGING));
     DISK.forceDirectory(to.resolve(ShardDirectory.BLOCKS));
     DISK.forceDirectory(to);
+  }
+
+  /**
+   * Moves the new snapshot and blocks into the old directory, and the old ones into {@code aside}.
+   * The snapshot goes first: it must be the newest, and has all that an interruption would need.
+   */
+  public void replaceOld(Path aside) throws IOException {
+    Path root = Files.createDirectories(from.resolve(ShardDirectory.SNAPSHOTS));
+    DISK.forceDirectory(from);
+    for (FoundSnapshot written : FoundSnapshot.list(to.resolve(ShardDirectory.SNAPSHOTS))) {
+      moveInto(root, written.directory());
+    }
+    Path oldSnapshots = Files.createDirectories(aside.resolve(ShardDirectory.SNAPSHOTS));
+    for (FoundSnapshot old : snapshots) {
+      moveInto(oldSnapshots, old.directory());
+    }
+    if (Files.exists(from.resolve(ShardDirectory.BLOCKS))) {
+      moveInto(aside, from.resolve(ShardDirectory.BLOCKS));
+    }
+    moveInto(from, to.resolve(ShardDirectory.BLOCKS));
+    DISK.forceDirectory(root);
+  }
+
+  private static void moveInto(Path directory, Path moved) throws IOException {
+    DISK.rename(moved, directory.resolve(moved.getFileName()));
+    DISK.forceDirectory(directory);
   }
 
   @Override

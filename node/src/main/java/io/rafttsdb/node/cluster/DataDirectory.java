@@ -22,6 +22,10 @@ public final class DataDirectory implements IdentityStore, AutoCloseable {
   private static final String IDENTITY = "identity";
   private static final String IDENTITY_TMP = "identity.tmp";
 
+  private static final String WITHOUT_IDENTITY =
+      ". If there is no copy of it, replace this node (raft-tsdb replace-node); if it is the only"
+          + " one, raft-tsdb recover makes a new data directory of this one";
+
   /**
    * Allowed in an empty directory. A fresh ext4 volume has lost+found. Dot files are ignored too,
    * since NAS devices and file browsers create them.
@@ -82,7 +86,8 @@ public final class DataDirectory implements IdentityStore, AutoCloseable {
         throw new StartRefused(
             ("data directory " + path.toAbsolutePath() + " has no file " + IDENTITY)
                 + (", but is not empty: it holds " + found)
-                + "; put the file back, or give an empty directory (--storage.tsdb.path)");
+                + "; put the file back, or give an empty directory (--storage.tsdb.path)"
+                + (shardsIn(path) > 0 ? WITHOUT_IDENTITY : ""));
       }
       return new Identity.Empty(name);
     }
@@ -104,7 +109,8 @@ public final class DataDirectory implements IdentityStore, AutoCloseable {
     } catch (Malformed e) {
       throw new StartRefused(
           ("identity file " + file.toAbsolutePath() + " " + e.getMessage())
-              + "; it is damaged or from another version: put back the right one",
+              + "; it is damaged or from another version: put back the right one"
+              + WITHOUT_IDENTITY,
           e);
     }
   }

@@ -2,27 +2,24 @@ package io.rafttsdb.node.cluster;
 
 import io.rafttsdb.node.cluster.Identity.ClusterMember;
 import io.rafttsdb.node.cluster.Identity.ClusterShape;
-import io.rafttsdb.node.cluster.Recovery.OldMember;
 import io.rafttsdb.node.config.NodeConfig;
-import io.rafttsdb.raft.LogRepair;
-import io.rafttsdb.raft.ReplicaConfig;
 import io.rafttsdb.raft.ReplicaRecovery;
+import io.rafttsdb.raft.ReplicaRepair.StoppedNode;
 import io.rafttsdb.raft.log.DirectoryLock;
 import io.rafttsdb.raft.log.DirectoryRefused;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Creates a one-node cluster from a member's data. An interrupted run leaves no usable data
- * directory.
+ * Works on the data directory of a stopped node: repairs it, or creates a one-node cluster from it.
+ * An interrupted recovery leaves no usable data directory.
  */
 public final class Recovery {
 
@@ -42,7 +39,7 @@ public final class Recovery {
       RandomGenerator random,
       Consumer<String> progress)
       throws IOException, StartRefused, DirectoryRefused {
-    OldMember old = OldMember.of(from);
+    OldMember old = OldMember.of(from, config);
     for (int shard = 0; shard < old.shards(); shard++) {
       Path directory = DataDirectory.shard(from, shard);
       if (!Files.isDirectory(directory)) {
@@ -68,14 +65,13 @@ public final class Recovery {
       List<ReplicaRecovery.Report> reports =
           ReplicaRecovery.run(
               old.clusterId(),
-              clusterId,
-              IntStream.range(0, old.shards())
-                  .mapToObj(shard -> DataDirectory.shard(from, shard))
-                  .toList(),
-              IntStream.range(0, old.shards())
-                  .mapToObj(shard -> DataDirectory.shard(directory.path(), shard))
-                  .toList(),
-              self.inRaft(),
+              shardsOf(from, old.shards()),
+              new ReplicaRecovery.NewNode(
+                  clusterId,
+                  shardsOf(directory.path(), old.shards()),
+                  self.inRaft(),
+                  config.settings(),
+                  config.firstSettings(old.blockRangeMs())),
               acceptLoss,
               progress);
       directory.save(
@@ -88,35 +84,56 @@ public final class Recovery {
     }
   }
 
-  /**
-   * Checks each shard's log and, if {@code acceptLoss}, cuts off the damage. An intact log gives an
-   * empty entry.
-   */
-  public static List<Optional<LogRepair>> repairLogs(Path directory, boolean acceptLoss)
-      throws IOException, StartRefused, DirectoryRefused {
-    OldMember member = OldMember.of(directory);
-    List<Optional<LogRepair>> logs = new ArrayList<>();
-    try (DirectoryLock _ = DirectoryLock.take(directory)) {
-      for (int shard = 0; shard < member.shards(); shard++) {
-        logs.add(
-            LogRepair.repair(
-                DataDirectory.shard(directory, shard),
-                ReplicaConfig.groupId(member.clusterId(), shard),
-                acceptLoss));
-      }
-    }
-    return logs;
+  private static List<Path> shardsOf(Path directory, int shards) {
+    return IntStream.range(0, shards)
+        .mapToObj(shard -> DataDirectory.shard(directory, shard))
+        .toList();
   }
 
-  record OldMember(UUID clusterId, int shards) {
+  /** Identifies the configured node for a repair. */
+  public static StoppedNode stoppedNode(NodeConfig config) throws IOException, StartRefused {
+    Path directory = config.storagePath();
+    Identity identity = DataDirectory.identityOf(directory).orElse(null);
+    OldMember member = OldMember.of(directory, identity, config);
+    Identity.Joined joined = identity instanceof Identity.Joined found ? found : null;
+    if (joined != null) {
+      var _ = StartsFile.read(directory); // refuses as a start does
+    }
+    return new StoppedNode(
+        member.clusterId(),
+        shardsOf(directory, member.shards()),
+        joined == null ? null : joined.self().inRaft(),
+        joined != null
+            && joined.origin() == Identity.Origin.FOUNDED
+            && joined.members().size() == 1,
+        config.firstSettings(member.blockRangeMs()));
+  }
 
-    /** Reads the identity without changing the directory. */
-    static OldMember of(Path directory) throws IOException, StartRefused {
-      Optional<Identity> identity = DataDirectory.identityOf(directory);
-      return switch (identity.orElse(null)) {
-        case Identity.Joined joined -> new OldMember(joined.clusterId(), joined.shape().shards());
+  private record OldMember(UUID clusterId, int shards, long blockRangeMs) {
+
+    /** Reads the directory without changing it. A recovery can do without the identity file. */
+    static OldMember of(Path directory, NodeConfig config) throws IOException, StartRefused {
+      try {
+        return of(directory, DataDirectory.identityOf(directory).orElse(null), config);
+      } catch (StartRefused e) {
+        UUID clusterId =
+            ReplicaRecovery.groupIn(DataDirectory.shard(directory, 0)).orElseThrow(() -> e);
+        return new OldMember(
+            clusterId, DataDirectory.shardsIn(directory), config.firstBlockRangeMs());
+      }
+    }
+
+    static OldMember of(Path directory, @Nullable Identity identity, NodeConfig config)
+        throws StartRefused {
+      return switch (identity) {
+        case Identity.Joined joined ->
+            new OldMember(
+                joined.clusterId(), joined.shape().shards(), joined.shape().blockRangeMs());
         case Identity.Removed removed ->
-            new OldMember(removed.clusterId(), Math.max(1, DataDirectory.shardsIn(directory)));
+            new OldMember(
+                removed.clusterId(),
+                Math.max(1, DataDirectory.shardsIn(directory)),
+                config.firstBlockRangeMs());
         case null, default ->
             throw new StartRefused(
                 directory.toAbsolutePath()

@@ -69,8 +69,9 @@ record StartsFile(
     } catch (Malformed e) {
       throw new StartRefused(
           ("the file " + file.toAbsolutePath() + " " + e.getMessage())
-              + "; it is damaged or from a newer version: put back the whole data directory as it"
-              + " was last, or empty it and have this node replaced (raft-tsdb replace-node)",
+              + "; it is damaged or from a newer version: if this is the only node, delete the"
+              + " file; otherwise empty the data directory and have this node replaced (raft-tsdb"
+              + " replace-node)",
           e);
     }
   }

@@ -18,6 +18,7 @@ import io.rafttsdb.node.monitor.HeadGauge;
 import io.rafttsdb.node.monitor.Instruments;
 import io.rafttsdb.node.monitor.NodeMetrics;
 import io.rafttsdb.node.query.AdminEndpoints.ShardFanOut;
+import io.rafttsdb.raft.CheckedShard;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.RaftNode;
 import io.rafttsdb.raft.RaftNode.ShardSetup;
@@ -179,7 +180,7 @@ final class ShardFanOutTest {
       setups.add(new ShardSetup(config, peers, peers, () -> Long.MAX_VALUE));
     }
     return RaftNode.start(
-        setups,
+        CheckedShard.all(setups),
         new UlidSource(InstantSource.system(), new Random(1), () -> true),
         (reason, cause) -> {
           throw new AssertionError(reason, cause);

@@ -2,6 +2,7 @@ package io.rafttsdb.raft.log;
 
 import io.rafttsdb.raft.log.DirectoryRefused.AccessDenied;
 import io.rafttsdb.raft.log.DirectoryRefused.DirectoryInUse;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
@@ -14,7 +15,7 @@ import java.nio.file.StandardOpenOption;
  * Locks a directory for one replica. Ratis takes its own lock, but only after the log has been
  * checked and perhaps truncated, which must not happen to the log of a running process.
  */
-public final class DirectoryLock implements AutoCloseable {
+public final class DirectoryLock implements Closeable {
   public static final String FILE_NAME = "lock";
 
   private final FileChannel channel;

@@ -21,8 +21,9 @@ public abstract sealed class DirectoryRefused extends Exception {
 
   /** The advice for a replica whose files can no longer be trusted. */
   static final String REBUILD =
-      "The other members have this data: remove this node from the cluster, delete its directory,"
-          + " and let it join anew.";
+      "If the other members form a majority, they have this data: stop this node, set its"
+          + " directory aside, and let it join anew (raft-tsdb replace-node). If this is the only"
+          + " node, raft-tsdb repair shows what is left.";
 
   /** Another process, or another replica of this one, works on the directory. */
   public static final class DirectoryInUse extends DirectoryRefused {
@@ -49,23 +50,42 @@ public abstract sealed class DirectoryRefused extends Exception {
    * lose acknowledged data, so the node has to be rebuilt from the others.
    */
   public static final class DamagedLog extends DirectoryRefused {
+    private final String damage;
+
+    private DamagedLog(String damage) {
+      super(damage + ". " + REBUILD);
+      this.damage = damage;
+    }
+
     DamagedLog(Path file, long offset, long index, CommitMark mark, String reason) {
-      super(
+      this(
           String.format(
-              Locale.ROOT,
-              "damaged log: %s at offset %s, index %s: %s. Entries up to index %s are known to"
-                  + " be committed, so this is no torn write. %s",
-              file,
-              offset,
-              index,
-              reason,
-              mark.index(),
-              REBUILD));
+                  Locale.ROOT,
+                  "damaged log: %s at offset %s, index %s: %s",
+                  file,
+                  offset,
+                  index,
+                  reason)
+              + (mark.index() < 0
+                  ? ""
+                  : ". Entries up to index " + mark.index() + " are known to be committed"));
     }
 
     /** Without the commit mark it is unknown what may be missing. */
     DamagedLog(Path markFile, String reason) {
-      super("damaged commit mark: " + markFile + ": " + reason + ". " + REBUILD);
+      this("damaged commit mark: " + markFile + ": " + reason);
+    }
+
+    /** What is wrong, without the advice. */
+    public String damage() {
+      return damage;
+    }
+
+    /** The same, with the damage of the snapshots that would have made up for it. */
+    public DamagedLog with(List<String> snapshots) {
+      return snapshots.isEmpty()
+          ? this
+          : new DamagedLog(damage + ". Also damaged: " + String.join("; ", snapshots));
     }
   }
 

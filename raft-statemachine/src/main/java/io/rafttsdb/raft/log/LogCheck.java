@@ -1,7 +1,6 @@
 package io.rafttsdb.raft.log;
 
 import io.rafttsdb.raft.log.DirectoryRefused.DamagedLog;
-import io.rafttsdb.raft.log.LogContents.HardState;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -14,7 +13,6 @@ import java.util.Set;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.server.protocol.TermIndex;
-import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,7 +20,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Checks the whole log before Ratis opens it, since Ratis rejects a torn tail like any corruption.
  * Damage that may affect an acknowledged entry prevents the start; a tail that was never
- * acknowledged is truncated.
+ * acknowledged is truncated. Judging changes nothing, so {@code raft-tsdb repair} asks it too.
  *
  * <ul>
  *   <li>Zeros to the end of the open segment are preallocated space. A bad record there above the
@@ -31,7 +29,10 @@ import org.slf4j.LoggerFactory;
  *       that ends below the mark or begins after the snapshot, a missing segment, no term and vote,
  *       or no valid mark.
  *   <li>But a damaged closed segment that the snapshot covers is deleted with all earlier ones, as
- *       are the segments before a gap that it covers.
+ *       are the segments before a gap that it covers. If the open segment is damaged and the
+ *       snapshot covers the whole log, the log is deleted.
+ *   <li>A term below the log's is raised, and a file of members that contradicts the log is
+ *       deleted.
  *   <li>A log that does not lead up to the snapshot is deleted. The node then stopped between
  *       receiving the snapshot and resetting its log, and Ratis could append nothing to it.
  * </ul>
@@ -56,6 +57,13 @@ public final class LogCheck {
   /** Whether the log has an entry of another term at the snapshot's index. */
   private boolean contradictsSnapshot;
 
+  /** What Ratis's file of members holds; null if it is missing or unreadable. */
+  private @Nullable LogEntryProto filedMembers;
+
+  private boolean contradictsMembers;
+  private long lastIndex = -1;
+  private long lastTerm;
+
   private LogCheck(Path directory, CommitMark mark, TermIndex snapshot, int entryBytesMax) {
     this.directory = directory;
     this.mark = mark;
@@ -65,13 +73,13 @@ public final class LogCheck {
   }
 
   /**
-   * Checks the log of a group and repairs what may be repaired.
+   * Checks the log of a group, and notes what {@link #repair} has to do before a start.
    *
    * @param directory Ratis's {@code current} directory of the group
    * @param snapshot the last entry of the snapshot that the replica starts from; index -1 without
    *     one
    */
-  public static Checked run(
+  public static LogCheck judge(
       Path directory, @Nullable CommitMark mark, TermIndex snapshot, int entryBytesMax)
       throws IOException, DamagedLog {
     List<SegmentFile> segments = SegmentFile.list(directory);
@@ -81,16 +89,26 @@ public final class LogCheck {
       throw check.damaged(directory, 0, 0, "there is a log or a snapshot, but no commit mark");
     }
     check.checkVotes(!segments.isEmpty());
+    check.filedMembers = HardState.members(directory).orElse(null);
     check.checkSegments(check.withoutLeftovers(segments));
-    for (Repair repair : check.repairs) {
+    check.checkMembersFile();
+    return check;
+  }
+
+  /** Repairs what puts no acknowledged entry at stake. Call it once. */
+  public Checked repair() throws IOException {
+    for (Repair repair : repairs) {
       repair.run();
     }
     for (Path foreign : SegmentFile.listForeign(directory)) {
       hide(directory, foreign);
     }
-    check.noteMembersFile();
-    return new Checked(
-        List.copyOf(check.repairs), Set.copyOf(check.voters), HardState.isIn(directory));
+    long term = Math.max(lastTerm, snapshotTerm);
+    if (HardState.term(directory).orElse(term) < term) {
+      LOG.warn("this node's term in {} is below that of its log; it is now {}", directory, term);
+      HardState.raise(directory, term);
+    }
+    return new Checked(List.copyOf(repairs), Set.copyOf(voters), HardState.isIn(directory));
   }
 
   /**
@@ -109,12 +127,36 @@ public final class LogCheck {
     }
   }
 
-  /** Ratis ignores a damaged configuration file; the voters are unknown then. */
-  private void noteMembersFile() throws IOException {
-    try {
-      HardState.configuration(directory).ifPresent(this::noteVoters);
-    } catch (InvalidProtocolBufferException e) {
-      LOG.warn("the file of members in {} is damaged", directory, e);
+  private void note(LogEntryProto entry) {
+    noteVoters(entry);
+    lastIndex = entry.getIndex();
+    lastTerm = entry.getTerm();
+    contradictsSnapshot |= lastIndex == snapshotIndex && lastTerm != snapshotTerm;
+    LogEntryProto filed = filedMembers;
+    if (filed != null && filed.getIndex() == lastIndex && lastIndex <= mark.index()) {
+      contradictsMembers = !filed.getConfigurationEntry().equals(entry.getConfigurationEntry());
+    }
+  }
+
+  /**
+   * Ratis takes the members from the log too. Only a leader's snapshot can bring members from
+   * beyond the log, so a node that has always been alone has none.
+   */
+  private void checkMembersFile() {
+    LogEntryProto filed = filedMembers;
+    boolean isUnreadable = filed == null && HardState.hasMembers(directory);
+    boolean isBeyondLog =
+        filed != null
+            && voters.size() == 1
+            && filed.getConfigurationEntry().getPeersCount() == 1
+            && filed.getIndex() > Math.max(lastIndex, snapshotIndex);
+    if (!voters.isEmpty() && (isUnreadable || contradictsMembers || isBeyondLog)) {
+      Path file = directory.resolve(HardState.MEMBERS_FILE_NAME);
+      repairs.add(new Repair(file, 0, 0, "it is damaged, and the log has the members"));
+    } else if (filed != null) {
+      noteVoters(filed);
+    }
+    if (isUnreadable) {
       voters.add(UNKNOWN_VOTER);
     }
   }
@@ -132,14 +174,14 @@ public final class LogCheck {
   }
 
   /** Without the file of term and vote, this node could vote twice in a term. */
-  private void checkVotes(boolean hasSegments) throws DamagedLog {
+  private void checkVotes(boolean hasSegments) throws IOException, DamagedLog {
     boolean started = mark.index() >= 0 || snapshotIndex >= 0 || hasSegments;
-    if (started && !HardState.isIn(directory)) {
+    if (started && HardState.term(directory).isEmpty()) {
       throw damaged(
           directory.resolve(HardState.FILE_NAME),
           0,
           0,
-          "the file with this node's term and vote is missing");
+          "the file with this node's term and vote is missing or damaged");
     }
   }
 
@@ -215,8 +257,7 @@ public final class LogCheck {
   private long checkSegment(SegmentFile segment, boolean isLast) throws IOException, DamagedLog {
     try (SegmentReader reader = new SegmentReader(segment, entryBytesMax)) {
       for (LogEntryProto entry = reader.next(); entry != null; entry = reader.next()) {
-        noteVoters(entry);
-        contradictsSnapshot |= entry.getIndex() == snapshotIndex && entry.getTerm() != snapshotTerm;
+        note(entry);
       }
       String flaw = reader.flaw();
       long bad = reader.lastIndex() + 1;
@@ -237,13 +278,26 @@ public final class LogCheck {
       }
       if (segment.isOpen() && flaw != null) {
         if (bad <= mark.index()) {
-          throw damaged(segment.path(), reader.soundBytes(), bad, flaw);
+          DamagedLog damage = damaged(segment.path(), reader.soundBytes(), bad, flaw);
+          if (mark.index() > snapshotIndex || goesBeyondSnapshot(reader)) {
+            throw damage;
+          }
+          return bad - 1; // it ends before the snapshot, which replaces it
         }
         long keptBytes = bad == segment.startIndex() ? 0 : reader.soundBytes();
         repairs.add(new Repair(segment.path(), keptBytes, bad, flaw));
       }
       return reader.lastIndex();
     }
+  }
+
+  /** The mark lags, so entries after the damage may be acknowledged although it is below them. */
+  private boolean goesBeyondSnapshot(SegmentReader damaged) throws IOException {
+    LogEntryProto entry = damaged.nextAfterAnyDamage();
+    while (entry != null && entry.getIndex() <= snapshotIndex) {
+      entry = damaged.nextAfterAnyDamage();
+    }
+    return entry != null;
   }
 
   private void delete(SegmentFile segment, String reason) {

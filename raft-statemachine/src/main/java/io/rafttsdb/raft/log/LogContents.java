@@ -1,15 +1,11 @@
 package io.rafttsdb.raft.log;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
 import io.rafttsdb.raft.log.LogContents.Flaw;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
-import java.util.Locale;
-import java.util.Optional;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.jspecify.annotations.Nullable;
 
@@ -18,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param lastIndex of the last valid entry; the snapshot's where the log has none beyond it
  * @param lastTerm of that entry
- * @param flaw why it ends there; null where the records just end
+ * @param flaw where it breaks off; null where the records just end
  */
 public record LogContents(long lastIndex, long lastTerm, @Nullable Flaw flaw) {
 
@@ -27,14 +23,8 @@ public record LogContents(long lastIndex, long lastTerm, @Nullable Flaw flaw) {
    *
    * @param file the damaged segment, or the one after a gap
    * @param offset length of the file's valid prefix
-   * @param mayBeTorn whether a crash alone may have caused it, provided nothing here was committed
    */
-  public record Flaw(Path file, long offset, long index, String reason, boolean mayBeTorn) {
-    @Override
-    public String toString() {
-      return file + " at offset " + offset + ", index " + index + ": " + reason;
-    }
-  }
+  public record Flaw(Path file, long offset, long index) {}
 
   /**
    * Reads a log from the entry after a snapshot on.
@@ -59,8 +49,7 @@ public record LogContents(long lastIndex, long lastTerm, @Nullable Flaw flaw) {
   private LogContents with(SegmentFile segment, boolean isLast, int entryBytesMax)
       throws IOException {
     if (segment.startIndex() > lastIndex + 1) {
-      String reason = "it begins only at index " + segment.startIndex();
-      Flaw gap = new Flaw(segment.path(), 0, lastIndex + 1, reason, false);
+      Flaw gap = new Flaw(segment.path(), 0, lastIndex + 1);
       return new LogContents(lastIndex, lastTerm, gap);
     }
     try (SegmentReader reader = new SegmentReader(segment, entryBytesMax)) {
@@ -72,50 +61,12 @@ public record LogContents(long lastIndex, long lastTerm, @Nullable Flaw flaw) {
           term = entry.getTerm();
         }
       }
-      String reason = reader.flaw();
-      if (reason == null && segment.isOpen() && !isLast) {
-        reason = "an open segment before another one";
-      }
-      if (reason == null) {
+      if (reader.flaw() == null && (isLast || !segment.isOpen())) {
         return new LogContents(index, term, null);
       }
-      boolean mayBeTorn = segment.isOpen() && isLast;
-      Flaw found =
-          new Flaw(segment.path(), reader.soundBytes(), reader.lastIndex() + 1, reason, mayBeTorn);
+      Flaw found = new Flaw(segment.path(), reader.soundBytes(), reader.lastIndex() + 1);
       return new LogContents(index, term, found);
     }
-  }
-
-  /** Describes lost committed entries, a line per loss; the mark is null if missing or damaged. */
-  public List<String> losses(@Nullable CommitMark mark) {
-    String cause = flaw == null ? "the log ends" : flaw.toString();
-    if (mark == null) {
-      return List.of(
-          String.format(
-              Locale.ROOT,
-              "the commit mark is missing or damaged: nobody knows whether entries after index"
-                  + " %s were committed (%s)",
-              lastIndex,
-              cause));
-    }
-    if (lastIndex < mark.index()) {
-      return List.of(
-          String.format(
-              Locale.ROOT,
-              "entries %s to %s were committed and can't be read, perhaps more after them (%s)",
-              lastIndex + 1,
-              mark.index(),
-              cause));
-    }
-    if (flaw != null && !flaw.mayBeTorn) {
-      return List.of(
-          String.format(
-              Locale.ROOT,
-              "entries from index %s on can't be read; they may have been committed (%s)",
-              flaw.index,
-              cause));
-    }
-    return List.of();
   }
 
   /** Truncates the log at its first bad record, saving the rest in {@code aside}. Idempotent. */
@@ -140,6 +91,15 @@ public record LogContents(long lastIndex, long lastTerm, @Nullable Flaw flaw) {
     DurableFiles.force(directory);
   }
 
+  /** Moves the whole log into {@code aside}, newest segment first. */
+  public static void setAside(Path directory, Path aside) throws IOException {
+    for (SegmentFile segment : SegmentFile.list(directory).reversed()) {
+      move(segment.path(), aside);
+    }
+    DurableFiles.force(aside);
+    DurableFiles.force(directory);
+  }
+
   private static void cut(SegmentFile segment, Flaw flaw, Path aside) throws IOException {
     if (flaw.index() <= segment.startIndex()) {
       move(segment.path(), aside);
@@ -159,41 +119,5 @@ public record LogContents(long lastIndex, long lastTerm, @Nullable Flaw flaw) {
 
   private static void move(Path file, Path aside) throws IOException {
     Files.move(file, aside.resolve(file.getFileName()), StandardCopyOption.ATOMIC_MOVE);
-  }
-
-  /** Ratis's file with a node's term and vote, as org.apache.ratis.server.storage reads it. */
-  public static final class HardState {
-
-    static final String FILE_NAME = "raft-meta";
-    private static final String MEMBERS_FILE_NAME = "raft-meta.conf";
-
-    private HardState() {}
-
-    public static boolean isIn(Path directory) {
-      return Files.exists(directory.resolve(FILE_NAME));
-    }
-
-    /** The last applied configuration entry, which may have been purged from the log. */
-    static Optional<LogEntryProto> configuration(Path directory) throws IOException {
-      Path file = directory.resolve(MEMBERS_FILE_NAME);
-      return Files.exists(file)
-          ? Optional.of(LogEntryProto.parseFrom(Files.readAllBytes(file)))
-          : Optional.empty();
-    }
-
-    /** Creates a group's directory and starts it at a term in which this node has not voted. */
-    public static void begin(Path directory, long term) throws IOException {
-      Files.createDirectories(directory);
-      DurableFiles.replace(
-          directory.resolve(FILE_NAME),
-          directory.resolve(FILE_NAME + ".new"),
-          ("term=" + term + "\nvotedFor=\n").getBytes(ISO_8859_1));
-      for (Path above = directory; above != null; above = above.getParent()) {
-        DurableFiles.force(above);
-        if (above.endsWith("raft")) {
-          break;
-        }
-      }
-    }
   }
 }

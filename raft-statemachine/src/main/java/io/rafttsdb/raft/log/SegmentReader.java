@@ -1,6 +1,7 @@
 package io.rafttsdb.raft.log;
 
 import java.io.BufferedInputStream;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -25,9 +26,12 @@ final class SegmentReader implements AutoCloseable {
   private static final int CHECKSUM_BYTES = 4;
   private static final int VARINT_BYTES_MAX = 5;
 
+  /** The first byte of every entry: protobuf's tag of the field {@code term}. */
+  private static final byte TERM_TAG = 0x08;
+
   private final SegmentFile segment;
   private final int entryBytesMax;
-  private final InputStream in;
+  private InputStream in;
   private final CRC32C crc = new CRC32C();
   private byte[] record = new byte[4096];
   private long offset;
@@ -84,6 +88,59 @@ final class SegmentReader implements AutoCloseable {
       return end(first < 0 ? null : flawAfterZero());
     }
     return readRecord(first);
+  }
+
+  /**
+   * The next valid entry, as {@link #next}, even if damaged records come before it. The damage may
+   * have hit a length, so the record is searched for by its checksum.
+   */
+  @Nullable LogEntryProto nextAfterAnyDamage() throws IOException {
+    LogEntryProto entry = next();
+    if (entry != null || flaw == null) {
+      return entry;
+    }
+    byte[] bytes = Files.readAllBytes(segment.path());
+    for (int start = Math.toIntExact(offset) + 1; start < bytes.length; start++) {
+      long index = indexOfRecordAt(bytes, start);
+      if (index > lastIndex) {
+        in.close();
+        in = new ByteArrayInputStream(bytes, start, bytes.length - start);
+        offset = start;
+        lastIndex = index - 1;
+        hasEnded = false;
+        flaw = null;
+        entry = next();
+        if (entry != null) {
+          return entry;
+        }
+      }
+    }
+    return null;
+  }
+
+  /** The index in the valid record that starts here; -1 if none does. */
+  private long indexOfRecordAt(byte[] bytes, int start) {
+    int body = start;
+    long length = 0;
+    do {
+      length |= (bytes[body] & 0x7fL) << (7 * (body - start));
+    } while (bytes[body++] < 0 && body < bytes.length && body - start < VARINT_BYTES_MAX);
+    if (length == 0
+        || length > Math.min(entryBytesMax, bytes.length - body - CHECKSUM_BYTES)
+        || bytes[body] != TERM_TAG) {
+      return -1;
+    }
+    int bodyEnd = body + (int) length;
+    crc.reset();
+    crc.update(bytes, start, bodyEnd - start);
+    if (ByteBuffer.wrap(bytes).getInt(bodyEnd) != (int) crc.getValue()) {
+      return -1;
+    }
+    try {
+      return LogEntryProto.parser().parseFrom(bytes, body, (int) length).getIndex();
+    } catch (InvalidProtocolBufferException e) {
+      return -1;
+    }
   }
 
   private @Nullable LogEntryProto end(@Nullable String reason) {

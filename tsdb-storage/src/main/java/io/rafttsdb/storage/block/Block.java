@@ -100,7 +100,7 @@ public final class Block implements BlockReader, Closeable {
   }
 
   /** Reads meta.json. If the directory is named by a ULID, the two must match. */
-  static BlockMeta readMeta(Path directory) throws IOException {
+  public static BlockMeta readMeta(Path directory) throws IOException {
     Path file = directory.resolve(META);
     BlockMeta meta = BlockMeta.read(file);
     String name = String.valueOf(directory.getFileName());

@@ -33,9 +33,11 @@ final class ChunkInput {
 
   private final FileScanner input;
   private final HeadContents head;
+  private final @Nullable ChunkSalvage salvage;
   private long namedCount;
 
-  ChunkInput(FileScanner input, HeadContents head) {
+  ChunkInput(FileScanner input, HeadContents head, @Nullable ChunkSalvage salvage) {
+    this.salvage = salvage;
     this.input = input;
     this.head = head;
   }
@@ -115,6 +117,10 @@ final class ChunkInput {
     long place = input.uvarint();
     if (place != ImageFormat.CARRIED) {
       checkNamed(place, length);
+      if (salvage != null) {
+        Chunk found = salvage.read(ref, place, times.encoding, times.minMs, times.maxMs, facts);
+        return head.chunks.append(ref, inMemory(found, previous, samplesBefore));
+      }
       namedCount++;
       return new DiskChunk(
           times.encoding,
@@ -125,10 +131,15 @@ final class ChunkInput {
           place,
           facts);
     }
-    byte[] bytes = carried(facts);
+    Chunk chunk = new Chunk(times.encoding, times.minMs, times.maxMs, carried(facts));
+    return inMemory(chunk, previous, samplesBefore);
+  }
+
+  private static MemoryChunk inMemory(
+      Chunk chunk, @Nullable HeadChunk previous, long samplesBefore) {
     MemoryChunk closed =
-        new MemoryChunk(times.encoding, previous, samplesBefore, times.minMs, bytes);
-    closed.close(bytes, times.maxMs);
+        new MemoryChunk(chunk.encoding(), previous, samplesBefore, chunk.minMs(), chunk.data());
+    closed.close(chunk.data(), chunk.maxMs());
     return closed;
   }
 
@@ -166,6 +177,11 @@ final class ChunkInput {
       throw input.corrupt(expected + " before", found.toString());
     }
     return bytes;
+  }
+
+  /** The ranges of the chunks of a series that were just read and could not be salvaged. */
+  Intervals takeLost(long ref) {
+    return salvage == null ? Intervals.NONE : salvage.takeLost(ref);
   }
 
   long namedCount() {

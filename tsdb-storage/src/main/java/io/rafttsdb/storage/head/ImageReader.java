@@ -2,6 +2,7 @@ package io.rafttsdb.storage.head;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rafttsdb.storage.block.Intervals;
 import io.rafttsdb.storage.block.Intervals.Interval;
 import io.rafttsdb.storage.file.ChannelFile;
 import io.rafttsdb.storage.file.FileScanner;
@@ -60,9 +61,9 @@ public final class ImageReader {
   private final List<ImmutableInOrderHead> parts = new ArrayList<>();
   private final List<ImmutableOutOfOrderHead> outOfOrderParts = new ArrayList<>();
 
-  private ImageReader(FileScanner input, HeadContents head) {
+  private ImageReader(FileScanner input, HeadContents head, @Nullable ChunkSalvage salvage) {
     this.input = input;
-    this.chunks = new ChunkInput(input, head);
+    this.chunks = new ChunkInput(input, head, salvage);
     this.head = head;
   }
 
@@ -73,6 +74,18 @@ public final class ImageReader {
 
   /** Reads an image that may refer to chunks in the store's files. */
   public static Head read(Path file, ChunkStore store) throws IOException {
+    return load(file, store, null);
+  }
+
+  /**
+   * Reads an image, and copies what is left of the chunks that it refers to into an empty store.
+   */
+  public static Head salvage(Path file, ChunkStore store, ChunkSalvage salvage) throws IOException {
+    return load(file, store, salvage);
+  }
+
+  private static Head load(Path file, ChunkStore store, @Nullable ChunkSalvage salvage)
+      throws IOException {
     try (ChannelFile image = ChannelFile.open(file, bytes -> {})) {
       if (image.sizeBytes() < SIZE_BYTES_MIN) {
         throw new CorruptFile(
@@ -83,7 +96,7 @@ public final class ImageReader {
       }
       FileScanner input = new FileScanner(image, 0, image.sizeBytes(), WINDOW_BYTES);
       HeadContents head = new HeadContents(Head.RING_NOTES, store);
-      ImageReader reader = new ImageReader(input, head);
+      ImageReader reader = new ImageReader(input, head, salvage);
       input.startChecksum();
       long index = reader.readAll();
       input.checkChecksum("the image");
@@ -231,7 +244,7 @@ public final class ImageReader {
       throw input.corrupt("the labels of series " + ref, "none");
     }
     MemSeries series = chunks.series(ref, labels);
-    readIntervals(ref, headDeletes);
+    readIntervals(ref, headDeletes, chunks.takeLost(ref));
     OutOfOrder others = chunks.outOfOrder();
     if (series.newest() == null && others.isEmpty()) {
       throw input.corrupt("samples of series " + ref, "none");
@@ -241,8 +254,10 @@ public final class ImageReader {
     }
   }
 
-  private void readIntervals(long ref, HeadDeletes.Rows deletes) throws IOException {
-    for (Interval each : chunks.intervals().ranges()) {
+  private void readIntervals(long ref, HeadDeletes.Rows deletes, Intervals lost)
+      throws IOException {
+    Intervals read = chunks.intervals();
+    for (Interval each : (lost.isEmpty() ? read : read.with(lost)).ranges()) {
       deletes.add(ref, each.minMs(), each.maxMs());
     }
   }
@@ -257,8 +272,9 @@ public final class ImageReader {
       HeadDeletes.Rows all = new HeadDeletes.Rows();
       readSeries(ref -> {
         readPartSeries(ref, range, totals);
-        readIntervals(ref, before);
-        readIntervals(ref, all);
+        Intervals lost = chunks.takeLost(ref);
+        readIntervals(ref, before, lost);
+        readIntervals(ref, all, lost);
       });
       deletes = deletes.and(all.build());
       parts.addFirst(
@@ -341,7 +357,7 @@ public final class ImageReader {
           throw input.corrupt("samples in " + range, "none, or others");
         }
         samples.add(read);
-        readIntervals(ref, later);
+        readIntervals(ref, later, Intervals.NONE);
       });
       ImmutableOutOfOrderHead.Builder part = new ImmutableOutOfOrderHead.Builder(series.size());
       part.add(series.toArray(MemSeries[]::new), samples.toArray(OutOfOrder[]::new), series.size());

@@ -2,6 +2,7 @@ package io.rafttsdb.storage.shard;
 
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.file.LocalDisk;
+import io.rafttsdb.storage.head.ChunkSalvage;
 import io.rafttsdb.storage.head.ChunkStore;
 import io.rafttsdb.storage.head.Head;
 import io.rafttsdb.storage.head.HeadQuerier;
@@ -59,6 +60,18 @@ public final class ShardState implements Closeable {
     try {
       Head head = ImageReader.read(snapshot.resolve(IMAGE_NAME), store);
       return new ShardState(head, blocks, chunks.disk());
+    } catch (Throwable e) {
+      store.close();
+      throw e;
+    }
+  }
+
+  /** Loads an image with those of its full chunks that can still be read, which are copied. */
+  public static ShardState salvage(
+      Path imageFile, ChunkSalvage salvage, ChunksHead chunks, Blocks blocks) throws IOException {
+    ChunkStore store = chunks.empty();
+    try {
+      return new ShardState(ImageReader.salvage(imageFile, store, salvage), blocks, chunks.disk());
     } catch (Throwable e) {
       store.close();
       throw e;

@@ -10,7 +10,6 @@ import io.rafttsdb.storage.model.CorruptFile.FormatTooOld;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.part.BlockFiles;
 import io.rafttsdb.storage.snapshot.SnapshotManifest.SnapshotBlock;
-import io.rafttsdb.storage.snapshot.SnapshotManifest.SnapshotFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,9 +41,8 @@ public final class SnapshotDirectory {
   public static final int KEPT = 2;
 
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotDirectory.class);
-  private static final Pattern NAME = Pattern.compile("\\d{1,18}_\\d{1,18}");
   private static final String TEMPORARY_SUFFIX = ".tmp";
-  private static final String DAMAGED_SUFFIX = ".damaged";
+  static final String DAMAGED_SUFFIX = ".damaged";
 
   /** The majority may be the side with the bug, so an outvoted node keeps its last snapshot. */
   private static final String DIVERGED_NAME = "diverged";
@@ -85,7 +83,7 @@ public final class SnapshotDirectory {
       String name = String.valueOf(directory.getFileName());
       if (name.endsWith(TEMPORARY_SUFFIX)) {
         snapshots.tryToDelete(directory);
-      } else if (isPublished(directory)) {
+      } else if (FoundSnapshot.isSnapshot(directory) && !name.endsWith(DAMAGED_SUFFIX)) {
         snapshots.check(directory, isOutOfFiles).ifPresent(valid::add);
       }
     }
@@ -98,17 +96,10 @@ public final class SnapshotDirectory {
     return snapshots;
   }
 
-  static boolean isPublished(Path directory) {
-    return NAME.matcher(String.valueOf(directory.getFileName())).matches();
-  }
-
   private Optional<SnapshotManifest> check(Path directory, Predicate<IOException> isOutOfFiles)
       throws IOException {
     try {
-      SnapshotManifest manifest = verify(directory);
-      if (directory.endsWith(manifest.name())) {
-        return Optional.of(manifest);
-      }
+      return Optional.of(new FoundSnapshot(directory).verify(clusterId));
     } catch (FormatTooNew | FormatTooOld e) {
       throw e; // intact, for another release
     } catch (IOException e) {
@@ -123,11 +114,7 @@ public final class SnapshotDirectory {
 
   /** Checks the bytes of the files that belong to no block, and the sizes of the blocks' files. */
   public SnapshotManifest verify(Path directory) throws IOException {
-    SnapshotManifest manifest = SoundSnapshots.read(directory, clusterId);
-    for (SnapshotBlock block : manifest.blocks()) {
-      block.check(directory);
-    }
-    return manifest;
+    return FoundSnapshot.verifyFiles(directory, clusterId);
   }
 
   /** Decodes the manifest of another node's snapshot, which must be of this cluster. */
@@ -298,52 +285,5 @@ public final class SnapshotDirectory {
 
   public synchronized void unpin(String name) {
     pinned.remove(name);
-  }
-
-  /**
-   * The result of a read-only scan: the snapshots whose own files are intact, newest first, and
-   * what is wrong with each of the others. Blocks are not checked.
-   */
-  public record SoundSnapshots(List<Found> list, List<String> damaged) {
-
-    public record Found(Path directory, SnapshotManifest manifest) {}
-
-    public SoundSnapshots {
-      list = List.copyOf(list);
-      damaged = List.copyOf(damaged);
-    }
-
-    /** Scans a directory of snapshots, which need not exist. */
-    public static SoundSnapshots of(Path root, UUID clusterId) throws IOException {
-      List<Found> found = new ArrayList<>();
-      List<String> damaged = new ArrayList<>();
-      if (Files.isDirectory(root)) {
-        for (Path directory : BlockFiles.list(root)) {
-          if (SnapshotDirectory.isPublished(directory)) {
-            try {
-              found.add(new Found(directory, read(directory, clusterId)));
-            } catch (FormatTooNew | FormatTooOld e) {
-              throw e; // intact, for another release
-            } catch (IOException e) {
-              damaged.add("snapshot " + directory + ": " + e.getMessage());
-            }
-          }
-        }
-      }
-      found.sort(Comparator.comparingLong((Found each) -> each.manifest.index()).reversed());
-      return new SoundSnapshots(found, damaged);
-    }
-
-    private static SnapshotManifest read(Path directory, UUID clusterId) throws IOException {
-      SnapshotManifest manifest = SnapshotManifest.read(directory);
-      if (!manifest.clusterId().equals(clusterId)) {
-        throw new IOException(
-            "it is of the cluster " + manifest.clusterId() + ", expected " + clusterId);
-      }
-      for (SnapshotFile file : manifest.files()) {
-        file.check(directory);
-      }
-      return manifest;
-    }
   }
 }

@@ -3,6 +3,7 @@ package io.rafttsdb.storage.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.file.CrashingDisk;
 import io.rafttsdb.storage.file.CrashingDisk.Variant;
 import io.rafttsdb.storage.file.Disk;
@@ -10,7 +11,6 @@ import io.rafttsdb.storage.file.Disk.DiskFile;
 import io.rafttsdb.storage.file.StoppingDisk;
 import io.rafttsdb.storage.model.CorruptFile.FormatTooNew;
 import io.rafttsdb.storage.shard.ShardState;
-import io.rafttsdb.storage.snapshot.SnapshotDirectory.SoundSnapshots;
 import io.rafttsdb.storage.snapshot.SnapshotManifest.SnapshotFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -161,7 +161,7 @@ class SnapshotPublishTest {
     assertThatThrownBy(() -> open(disk, root))
         .isInstanceOf(FormatTooNew.class)
         .hasMessageContainingAll(file.toString(), "upgrade");
-    assertThatThrownBy(() -> SoundSnapshots.of(root.resolve("snapshots"), CLUSTER))
+    assertThatThrownBy(() -> Shard.inspect(root, CLUSTER, _ -> false))
         .isInstanceOf(FormatTooNew.class);
     assertThat(file).exists();
   }

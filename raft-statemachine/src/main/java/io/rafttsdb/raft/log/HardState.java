@@ -1,0 +1,104 @@
+package io.rafttsdb.raft.log;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Properties;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Ratis's files beside the log, as org.apache.ratis.server.storage reads them: one with the node's
+ * term and vote, and one with the members. Neither has a checksum.
+ */
+public final class HardState {
+
+  static final String FILE_NAME = "raft-meta";
+  static final String MEMBERS_FILE_NAME = "raft-meta.conf";
+
+  /** Equals no member's id, so that the node votes for nobody in that term. */
+  private static final String FORGOTTEN_VOTE = "unknown";
+
+  private HardState() {}
+
+  static boolean isIn(Path directory) {
+    return Files.exists(directory.resolve(FILE_NAME));
+  }
+
+  /** The node's term; empty if the file is missing, or if Ratis could not read it. */
+  public static OptionalLong term(Path directory) throws IOException {
+    if (!isIn(directory)) {
+      return OptionalLong.empty();
+    }
+    Properties values = new Properties();
+    try (InputStream in = Files.newInputStream(directory.resolve(FILE_NAME))) {
+      values.load(in);
+      long term = Long.parseLong(values.getProperty("term", ""));
+      return values.containsKey("votedFor") ? OptionalLong.of(term) : OptionalLong.empty();
+    } catch (IllegalArgumentException damaged) {
+      return OptionalLong.empty();
+    }
+  }
+
+  static boolean hasMembers(Path directory) {
+    return Files.exists(directory.resolve(MEMBERS_FILE_NAME));
+  }
+
+  /**
+   * The last applied configuration entry, which may have been purged from the log; empty if the
+   * file is missing or holds no such entry.
+   */
+  public static Optional<LogEntryProto> members(Path directory) throws IOException {
+    if (!hasMembers(directory)) {
+      return Optional.empty();
+    }
+    try {
+      byte[] bytes = Files.readAllBytes(directory.resolve(MEMBERS_FILE_NAME));
+      return Optional.of(LogEntryProto.parseFrom(bytes))
+          .filter(entry -> entry.getConfigurationEntry().getPeersCount() > 0);
+    } catch (InvalidProtocolBufferException damaged) {
+      return Optional.empty();
+    }
+  }
+
+  /** Replaces the file of members; without an entry, deletes it. */
+  public static void writeMembers(Path directory, @Nullable LogEntryProto entry)
+      throws IOException {
+    Path file = directory.resolve(MEMBERS_FILE_NAME);
+    if (entry == null) {
+      Files.deleteIfExists(file);
+    } else {
+      DurableFiles.replace(file, directory.resolve(FILE_NAME + ".new"), entry.toByteArray());
+    }
+  }
+
+  /** Creates a group's directory and starts it at a term in which this node has not voted. */
+  public static void begin(Path directory, long term) throws IOException {
+    Files.createDirectories(directory);
+    write(directory, term, "");
+    for (Path above = directory; above != null; above = above.getParent()) {
+      DurableFiles.force(above);
+      if (above.endsWith("raft")) {
+        break;
+      }
+    }
+  }
+
+  /** Moves on to a term in which this node may have voted. */
+  static void raise(Path directory, long term) throws IOException {
+    write(directory, term, FORGOTTEN_VOTE);
+  }
+
+  private static void write(Path directory, long term, String vote) throws IOException {
+    DurableFiles.replace(
+        directory.resolve(FILE_NAME),
+        directory.resolve(FILE_NAME + ".new"),
+        ("term=" + term + "\nvotedFor=" + vote + "\n").getBytes(ISO_8859_1));
+  }
+}

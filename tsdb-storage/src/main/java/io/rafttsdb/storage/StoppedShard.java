@@ -1,0 +1,105 @@
+package io.rafttsdb.storage;
+
+import io.rafttsdb.storage.SnapshotTaker.Position;
+import io.rafttsdb.storage.model.CorruptFile.FormatTooNew;
+import io.rafttsdb.storage.model.CorruptFile.FormatTooOld;
+import io.rafttsdb.storage.snapshot.FoundSnapshot;
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** The directory of a stopped shard, as a start would judge its snapshots. It is only read. */
+public final class StoppedShard {
+
+  private final Path directory;
+  private final UUID id;
+  private final List<FoundSnapshot> snapshots;
+  private final List<String> damage = new ArrayList<>();
+  private final Origin start;
+
+  /**
+   * A state from which the log can be replayed.
+   *
+   * @param snapshot its directory; null for the empty state
+   */
+  public record Origin(@Nullable Path snapshot, Position position) {
+    static final Origin EMPTY = new Origin(null, new Position(0, Shard.NOTHING_PUBLISHED));
+
+    static Origin of(FoundSnapshot found) {
+      return new Origin(found.directory(), new Position(found.term(), found.index()));
+    }
+  }
+
+  StoppedShard(Path directory, UUID id, Predicate<IOException> isOutOfFiles) throws IOException {
+    this.directory = directory;
+    this.id = id;
+    this.snapshots = FoundSnapshot.list(directory.resolve(ShardDirectory.SNAPSHOTS));
+    this.start = findStart(isOutOfFiles);
+  }
+
+  private Origin findStart(Predicate<IOException> isOutOfFiles) throws IOException {
+    for (FoundSnapshot found : snapshots) {
+      if (found.isSetAside()) {
+        damage.add("snapshot " + found.directory() + " was set aside by an earlier start");
+        continue;
+      }
+      try {
+        var _ = found.verify(id);
+        return Origin.of(found);
+      } catch (FormatTooNew | FormatTooOld | AccessDeniedException e) {
+        throw e; // the snapshot itself may be intact
+      } catch (IOException e) {
+        if (isOutOfFiles.test(e)) {
+          throw e;
+        }
+        damage.add("snapshot " + found.directory().getFileName() + ": " + describe(e));
+      }
+    }
+    return Origin.EMPTY;
+  }
+
+  static String describe(IOException damage) {
+    return damage instanceof NoSuchFileException missing
+        ? missing.getFile() + " is missing"
+        : String.valueOf(damage.getMessage());
+  }
+
+  /** What a start would load: the newest intact snapshot, or else the empty state. */
+  public Origin start() {
+    return start;
+  }
+
+  /** What is wrong with the snapshots that are newer than the {@link #start}, a line each. */
+  public List<String> damage() {
+    return List.copyOf(damage);
+  }
+
+  /** All snapshots of this cluster, intact or not, newest first, and then the empty state. */
+  public List<Origin> origins() throws IOException {
+    List<Origin> origins = new ArrayList<>();
+    for (FoundSnapshot found : snapshots) {
+      if (!found.isOfAnotherCluster(id)) {
+        origins.add(Origin.of(found));
+      }
+    }
+    origins.add(Origin.EMPTY);
+    return origins;
+  }
+
+  /**
+   * Starts a new directory from the first of the origins whose image is intact.
+   *
+   * @param origins in order of preference, including the empty state
+   */
+  public ShardRecovery recoverInto(Path to, List<Origin> origins, Consumer<String> progress)
+      throws IOException {
+    return new ShardRecovery(directory, origins, to, progress);
+  }
+}
