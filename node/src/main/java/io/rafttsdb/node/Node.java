@@ -420,6 +420,11 @@ public final class Node implements AutoCloseable {
     }
   }
 
+  /** What {@link #awaitEnd} would return now, for tests that must not wait. */
+  Optional<NodeEnd> ended() {
+    return end.isDone() ? Optional.of(end.join()) : Optional.empty();
+  }
+
   /** The first shard's replica, for tests that need more than the API allows. */
   Optional<ShardReplica> replica() {
     return slot.replica();

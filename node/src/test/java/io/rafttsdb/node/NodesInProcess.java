@@ -185,6 +185,11 @@ public final class NodesInProcess implements AutoCloseable {
     }
   }
 
+  /** Why a node has ended by itself, as after a refused start; empty while it runs. */
+  public Optional<NodeEnd> endOf(int node) {
+    return Objects.requireNonNull(nodes[node], "not running").ended();
+  }
+
   public void setClock(int node, Duration ahead) {
     clockSetByMs.get(node).set(ahead.toMillis());
   }
