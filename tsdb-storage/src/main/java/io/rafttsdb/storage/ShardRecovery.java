@@ -174,7 +174,7 @@ public final class ShardRecovery implements Closeable {
   public void noteManifest() {
     Manifest manifest = shard.manifest();
     named.addAll(manifest.blocks());
-    named.addAll(manifest.pendingBlocks());
+    manifest.compactions().forEach(ordered -> named.add(ordered.result()));
   }
 
   /** Brings over the blocks of the manifest, and drops those of which nothing is left. */

@@ -76,7 +76,7 @@ public final class BlockSweeper {
   public void named(Manifest manifest) {
     if (!unknown.isEmpty()) {
       manifest.blocks().forEach(unknown::remove);
-      manifest.pendingBlocks().forEach(unknown::remove);
+      manifest.compactions().forEach(ordered -> unknown.remove(ordered.result()));
       manifest.parts().forEach(part -> part.sources().forEach(unknown::remove));
     }
   }
