@@ -104,6 +104,10 @@ public record BlockMeta(Ulid ulid, long minMs, long endMs, Stats stats, Compacti
     }
   }
 
+  public BlockMeta withRange(long fromMs, long toMs) {
+    return new BlockMeta(ulid, fromMs, toMs, stats, compaction);
+  }
+
   public BlockMeta withTombstones(long count) {
     return new BlockMeta(ulid, minMs, endMs, stats.withTombstones(count), compaction);
   }

@@ -142,7 +142,12 @@ public final class BlockKeeper {
       return false;
     }
     if (!found.equals(certified)) {
-      return attempt(ulid, () -> setAsideDiffering(ulid, found, certified));
+      // The cached facts may be those of an earlier block of this name: only the disk can tell.
+      return attempt(
+          ulid,
+          () -> {
+            boolean _ = verify(part);
+          });
     }
     forget(ulid);
     part.parents().forEach(parent -> forget(parent.ulid()));

@@ -3,6 +3,7 @@ package io.rafttsdb.storage.shard;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.block.BlockDirectory;
 import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.manifest.BlockFacts;
@@ -143,6 +144,30 @@ class BlockKeeperTest {
     assertThat(keeper.counts.differing.sum()).isEqualTo(1);
     assertThat(directory.resolve("blocks/quarantine")).isNotEmptyDirectory();
     assertThat(asked).contains(PART);
+  }
+
+  /** A node of an older release imports a block under the name that it had in a backup. */
+  @Test
+  void aNameThatComesBackWithOtherBytesIsNotSetAside() throws Exception {
+    workUntilNothingIsLeft();
+    BlockFacts first = builtFacts(PART);
+    certify(first);
+    workUntilNothingIsLeft();
+    assertThat(tsdb.drop(List.of(PART))).isInstanceOf(ManifestChange.Accepted.class);
+    tsdb.publish(1002);
+    BlockFacts second;
+    try (Lease old = store.acquire(PART).orElseThrow()) {
+      store.remove(PART);
+      second = builder.rewrite(PART, old.block().meta().withRange(0, RANGE_MS / 2), old.block());
+    }
+    assertThat(second).isNotEqualTo(first);
+    assertThat(tsdb.importBlock(PART, 0, RANGE_MS / 2, second))
+        .isInstanceOf(ManifestChange.Accepted.class);
+    tsdb.publish(1003);
+
+    workUntilNothingIsLeft();
+    assertThat(store.has(PART)).isTrue();
+    assertThat(keeper.counts.differing.sum()).isZero();
   }
 
   /** As one whose version was damaged, and which so looks like that of a newer program. */
