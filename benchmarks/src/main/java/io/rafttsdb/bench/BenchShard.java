@@ -2,7 +2,7 @@ package io.rafttsdb.bench;
 
 import io.rafttsdb.raft.log.DurableFiles;
 import io.rafttsdb.storage.BlockImport;
-import io.rafttsdb.storage.BlockImport.Rewritten.Staged;
+import io.rafttsdb.storage.BlockImport.Staged;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.ShardSnapshot;
 import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.UUID;
 
 /**
@@ -124,9 +125,12 @@ final class BenchShard implements Closeable {
     }
     try (BlockImport foreign =
         Shard.beginImport(exported.resolve(name.toString()), BlockLabels.NONE, List.of(tsdb))) {
-      BackupBlock block = ((Staged) foreign.rewrite(0)).block();
-      tsdb.importBlock(block.ulid(), block.minMs(), block.endMs(), block.facts());
-      publish();
+      SplittableRandom random = new SplittableRandom(name.low());
+      Staged staged = foreign.stage(0, () -> new Ulid(random.nextLong() >>> 1, random.nextLong()));
+      for (BackupBlock block : staged.pieces()) {
+        tsdb.importBlock(block.ulid(), block.minMs(), block.endMs(), block.facts());
+        publish();
+      }
     }
   }
 

@@ -2,6 +2,7 @@ package io.rafttsdb.cli;
 
 import io.rafttsdb.cli.ClusterOptions.Request;
 import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.model.BlockLabels;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
@@ -34,9 +35,12 @@ record BlockUploader(ClusterOptions cluster, Progress progress) {
   private static final Pattern FILE =
       Pattern.compile("index|meta\\.json|tombstones|chunks/[0-9]{6}");
 
-  /** Whether the cluster has this block, or one that it was compacted into. */
-  boolean isKnown(Ulid block) throws IOException, InterruptedException {
-    return state(block).bool("known");
+  /** A block's result as one word, and its samples that lost to other values in the cluster. */
+  record Outcome(String result, long conflicts) {}
+
+  /** Whether the cluster is sure to have all samples of a block, without seeing it. */
+  boolean isKnown(Path block, BlockLabels labels) throws IOException, InterruptedException {
+    return state(Shard.importId(block, labels)).bool("known");
   }
 
   private JsonObject state(Ulid block) throws IOException, InterruptedException {
@@ -63,10 +67,24 @@ record BlockUploader(ClusterOptions cluster, Progress progress) {
 
   /** Uploads and imports a block with extra labels; returns the outcome as one word. */
   String send(Path block, BlockLabels labels) throws IOException, InterruptedException {
+    return sendAnyway(block, labels).result();
+  }
+
+  /** The same, but the cluster refuses the block if it would exceed the retention by size. */
+  Outcome sendIfItFits(Path block, BlockLabels labels) throws IOException, InterruptedException {
+    return send(block, labels, cluster.request("POST", IMPORT).with("check_size", true));
+  }
+
+  Outcome sendAnyway(Path block, BlockLabels labels) throws IOException, InterruptedException {
+    return send(block, labels, cluster.request("POST", IMPORT));
+  }
+
+  private Outcome send(Path block, BlockLabels labels, Request request)
+      throws IOException, InterruptedException {
     Ulid name = Ulid.parse(String.valueOf(block.getFileName()));
-    if (isKnown(labels.nameOf(name))) {
+    if (isKnown(block, labels)) {
       progress.add(sizeOf(block));
-      return "present";
+      return new Outcome("present", 0);
     }
     JsonObject there = state(name);
     if (!labels.isEmpty() && !there.has("takesLabels")) {
@@ -83,15 +101,19 @@ record BlockUploader(ClusterOptions cluster, Progress progress) {
       send(name, path, file, from);
     }
     progress.step("the cluster takes " + name);
-    Request request = cluster.request("POST", IMPORT);
     labels.extra().forEach((label, value) -> request.with("extra_label", label + "=" + value));
-    return result(request.with("block", name));
+    return outcome(request.with("block", name));
   }
 
   /** Sends the request to import a single block, and returns the outcome. */
   static String result(Request request) throws IOException, InterruptedException {
-    JsonObject answer = request.within(IMPORT_LIMIT).data();
-    return answer.list("blocks", block -> block.text("result")).getFirst();
+    return outcome(request).result();
+  }
+
+  private static Outcome outcome(Request request) throws IOException, InterruptedException {
+    JsonObject block = request.within(IMPORT_LIMIT).data().list("blocks", each -> each).getFirst();
+    return new Outcome(
+        block.text("result"), block.has("conflicts") ? block.number("conflicts") : 0);
   }
 
   private void send(Ulid block, String path, Path file, long from)

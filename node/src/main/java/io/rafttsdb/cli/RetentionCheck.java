@@ -92,7 +92,7 @@ record RetentionCheck(Settings settings, int shards, List<Span> stored, Instant 
     return Stream.concat(byTime(added).stream(), bySize(added).stream()).toList();
   }
 
-  private Optional<Loss> byTime(List<Span> added) {
+  Optional<Loss> byTime(List<Span> added) {
     if (settings.retentionMs() == Settings.UNLIMITED) {
       return Optional.empty();
     }
@@ -129,7 +129,7 @@ record RetentionCheck(Settings settings, int shards, List<Span> stored, Instant 
   }
 
   /** Stored blocks are lost too if the added ones are newer. */
-  private Optional<Loss> bySize(List<Span> added) {
+  Optional<Loss> bySize(List<Span> added) {
     List<Span> newestFirst =
         Stream.concat(stored.stream(), added.stream())
             .sorted(Comparator.comparingLong(Span::endMs).reversed())

@@ -1,14 +1,13 @@
 package io.rafttsdb.cli;
 
+import io.rafttsdb.cli.RetentionCheck.Span;
 import io.rafttsdb.cli.ShutdownHook.TemporaryDirectory;
 import io.rafttsdb.cli.format.SampleBlocks;
-import io.rafttsdb.cli.format.SampleBlocks.NamedBlock;
 import io.rafttsdb.cli.format.SampleOutput.ExactText;
 import io.rafttsdb.cli.format.SampleReader;
 import io.rafttsdb.cli.format.SampleReader.ReadingReport;
 import io.rafttsdb.node.ingest.exposition.ExpositionParser.Family;
 import io.rafttsdb.promql.ast.Quoting;
-import io.rafttsdb.raft.log.DurableFiles;
 import io.rafttsdb.storage.model.BlockLabels;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -17,6 +16,7 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
@@ -24,34 +24,39 @@ import picocli.CommandLine.Model.CommandSpec;
 
 /**
  * Builds blocks from the samples of a text, one block in memory at a time, and imports them. The
- * cluster would not retain samples before {@code keptFrom}, and would refuse those after {@code
- * newest}. The scratch directory needs 20 bytes per sample, plus room for one block.
+ * cluster would refuse samples after {@code newest}. The scratch directory needs 20 bytes per
+ * sample, and the blocks take the samples' place there.
  */
-record TextImport(ClusterOptions cluster, Instant keptFrom, Instant newest, Path scratchParent) {
+record TextImport(ClusterOptions cluster, ImportLosses losses, Instant newest, Path scratchParent) {
 
   private static final String FAMILIES = "/api/v1/import/prometheus";
   private static final int FAMILIES_TAKEN = 204;
 
-  /** Returns whether the whole text was valid. A size of 0 means unknown. */
+  /** Returns whether the whole text was imported. A size of 0 means unknown. */
   boolean run(InputStream in, long sizeBytes, SampleReader text)
       throws IOException, InterruptedException {
     try (TemporaryDirectory scratch = new TemporaryDirectory(scratchParent)) {
       SampleBlocks blocks = new SampleBlocks(scratch.directory("samples"));
       ReadingReport report = new ReadingReport();
       long wrongTimes = read(in, sizeBytes, text, blocks, report);
-      long old = blocks.dropBefore(keptFrom.toEpochMilli());
-      try (Progress sending =
-          Progress.of(cluster.command(), Progress.Unit.SAMPLES, blocks.left())) {
-        send(blocks, scratch.directory("blocks"), sending);
-        if (old > 0) {
-          sending.say(
-              (Humanize.samples(old) + " left out, from before " + keptFrom)
-                  + (", and the cluster keeps none for so long. See " + RaftTsdb.calledAs())
-                  + " settings retention_time=...");
-        }
+      long old = blocks.dropBefore(losses.keptFrom().toEpochMilli());
+      List<BuiltBlock> built = build(blocks, scratch.directory("blocks"));
+      List<Span> spans = new ArrayList<>();
+      for (BuiltBlock block : built) {
+        spans.add(ImportLosses.spanOf(block.path()));
       }
-      sendFamilies(report.families());
-      return report.wrongCount() + wrongTimes == 0;
+      long samples = built.stream().mapToLong(BuiltBlock::samples).sum();
+      try (Progress sending = Progress.of(cluster.command(), Progress.Unit.SAMPLES, samples)) {
+        if (!losses.admits(spans, sending)) {
+          return false;
+        }
+        send(built, sending);
+        if (old > 0) {
+          losses.leftOut(Humanize.samples(old), sending);
+        }
+        sendFamilies(report.families());
+        return losses.conclude(sending) && report.wrongCount() + wrongTimes == 0;
+      }
     }
   }
 
@@ -105,39 +110,44 @@ record TextImport(ClusterOptions cluster, Instant keptFrom, Instant newest, Path
     }
   }
 
-  private void send(SampleBlocks blocks, Path directory, Progress progress)
+  /** {@code repeated} samples were left out for another value at the same time in the text. */
+  private record BuiltBlock(Path path, long samples, long repeated) {}
+
+  /** All blocks are built before any is sent, since the retention by size depends on their sum. */
+  private List<BuiltBlock> build(SampleBlocks blocks, Path directory)
+      throws IOException, InterruptedException {
+    List<BuiltBlock> built = new ArrayList<>();
+    try (Progress progress = Progress.of(cluster.command(), Progress.Unit.SAMPLES, blocks.left())) {
+      progress.step("building blocks");
+      blocks.make(block -> {
+        long repeated = block.refused();
+        block
+            .writeTo(directory)
+            .ifPresent(
+                path -> built.add(new BuiltBlock(path, block.samples() - repeated, repeated)));
+        progress.add(block.samples());
+      });
+    }
+    return built;
+  }
+
+  private void send(List<BuiltBlock> built, Progress progress)
       throws IOException, InterruptedException {
     BlockUploader.Totals totals = new BlockUploader.Totals();
     BlockUploader sender = new BlockUploader(cluster, Progress.hidden(cluster.command()));
-    long samples = blocks.left();
-    LongAdder refused = new LongAdder(); // for another value at the same time
-    blocks.make(block -> {
-      progress.step(block.name().toString());
-      totals.add(send(sender, block, directory));
-      refused.add(block.refused());
+    for (BuiltBlock block : built) {
+      progress.step("sending " + block.path().getFileName());
+      totals.add(losses.send(sender, block.path(), BlockLabels.NONE));
       progress.add(block.samples());
-    });
-    progress.say(Humanize.samples(samples - refused.sum()) + " in " + totals);
-    if (refused.sum() > 0) {
+    }
+    long samples = built.stream().mapToLong(BuiltBlock::samples).sum();
+    progress.say(Humanize.samples(samples) + " in " + totals);
+    long repeated = built.stream().mapToLong(BuiltBlock::repeated).sum();
+    if (repeated > 0) {
       progress.say(
-          Humanize.samples(refused.sum())
-              + " left out: the text has another value of the same series and time"
-              + " before");
+          Humanize.samples(repeated)
+              + " left out: the text has another value of the same series and time before");
     }
-  }
-
-  private static String send(BlockUploader sender, NamedBlock block, Path directory)
-      throws IOException, InterruptedException {
-    if (sender.isKnown(block.name())) {
-      return "present";
-    }
-    Optional<Path> written = block.writeTo(directory);
-    if (written.isEmpty()) {
-      return "empty";
-    }
-    String result = sender.send(written.get(), BlockLabels.NONE);
-    DurableFiles.delete(written.get());
-    return result;
   }
 
   /** Shows how a text would be imported: its first samples, and what is wrong with it. */

@@ -292,7 +292,8 @@ final class TransferCommandsTest {
           asked.add(exchange.getRequestMethod());
           byte[] answer =
               """
-              {"settings":{"retention_time":"none"},"data":{"known":false,"files":{}}}\
+              {"settings":{"retention_time":"none"},"shards":["0"],"blocks":[],\
+              "data":{"known":false,"files":{}}}\
               """
                   .getBytes(UTF_8);
           exchange.sendResponseHeaders(200, answer.length);
@@ -328,7 +329,7 @@ final class TransferCommandsTest {
         .containsPattern(downsampled.getFileName() + ", .*: refused: it was downsampled by Thanos")
         .contains("block " + damaged.getFileName() + ": refused: its meta.json describes no block")
         .contains("warning: blocks " + same.getFileName() + " and " + block.getFileName() + " are")
-        .contains("4 blocks: 2 imported, 2 refused");
+        .contains("4 blocks: 1 imported, 1 present, 2 refused");
   }
 
   /** A directory with the block that a text becomes; each of its times is some days ago. */

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.storage.BlockImport;
-import io.rafttsdb.storage.BlockImport.Rewritten;
+import io.rafttsdb.storage.BlockImport.Staged;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.ShardSnapshot;
 import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
@@ -32,6 +32,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -103,23 +104,19 @@ class ImportClusterTest {
   }
 
   private BackupBlock rewritten(ShardReplica replica, int number) throws Exception {
-    return rewrite(replica, foreignBlock(number)) instanceof Rewritten.Staged(var block)
-        ? block
-        : fail();
+    List<BackupBlock> pieces = rewrite(replica, foreignBlock(number)).pieces();
+    assertThat(pieces).hasSize(1);
+    return pieces.getFirst();
   }
 
-  private static Rewritten rewrite(ShardReplica replica, Path block) throws Exception {
+  private static Staged rewrite(ShardReplica replica, Path block) throws Exception {
     try (BlockImport begun = begin(replica, block)) {
-      return begun.rewrite(0);
+      return begun.stage(0, replica::drawName);
     }
   }
 
   private static BlockImport begin(ShardReplica replica, Path block) throws IOException {
     return Shard.beginImport(block, BlockLabels.NONE, List.of(replica.storage()));
-  }
-
-  private static BackupBlock fail() {
-    throw new AssertionError("expected a block that was written anew");
   }
 
   private static long samples(ShardReplica replica) {
@@ -164,7 +161,7 @@ class ImportClusterTest {
                   assertThat(samples(each)).isEqualTo(10);
                 }));
     assertThat(result(cluster.leader().importBlock(block))).isEqualTo(new CommandResult.Done());
-    assertThat(rewrite(here, foreignBlock(0))).isEqualTo(new Rewritten.Known());
+    assertThat(rewrite(here, foreignBlock(0)).pieces()).isEmpty();
     BlockFacts wrong = new BlockFacts(block.facts().checksum(), 1, 1, 1, 1);
     assertThat(
             result(
@@ -186,13 +183,13 @@ class ImportClusterTest {
     BackupBlock kept = rewritten(here, 0);
     BackupBlock givenUp;
     try (BlockImport begun = begin(here, foreignBlock(1))) {
-      givenUp = begun.rewrite(0) instanceof Rewritten.Staged(var block) ? block : fail();
+      givenUp = begun.stage(0, here::drawName).pieces().getFirst();
       assertThat(here.hasBlock(givenUp.ulid())).isTrue();
       begun.release();
     }
     await().atMost(TestCluster.PATIENCE).until(() -> !here.hasBlock(givenUp.ulid()));
     assertThat(here.hasBlock(kept.ulid())).isTrue();
-    assertThat(rewritten(here, 1)).isEqualTo(givenUp); // the same bytes again
+    assertThat(rewritten(here, 1).ulid()).isNotEqualTo(givenUp.ulid());
   }
 
   @Test
@@ -232,7 +229,9 @@ class ImportClusterTest {
     Files.write(chunks, bytes);
     ShardReplica here = cluster.leader();
     assertThatThrownBy(() -> rewrite(here, foreignBlock(0))).isInstanceOf(IOException.class);
-    assertThat(here.hasBlock(ulid(0))).isFalse();
+    try (Stream<Path> files = Files.walk(root.resolve("cluster"))) {
+      assertThat(files.filter(file -> file.endsWith("meta.json"))).isEmpty();
+    }
     assertThatThrownBy(() -> rewrite(here, foreign)).isInstanceOf(IOException.class);
   }
 

@@ -1,22 +1,35 @@
 package io.rafttsdb.storage;
 
 import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
+import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.block.BlockMeta;
+import io.rafttsdb.storage.block.BlockReader;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.ManifestPart;
+import io.rafttsdb.storage.model.BlockLimits;
+import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.ForeignBlock;
+import io.rafttsdb.storage.shard.ImportNames;
+import io.rafttsdb.storage.shard.MissingSamples;
+import io.rafttsdb.storage.shard.part.BlockSplitter;
+import io.rafttsdb.storage.shard.part.PartDeletes;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /**
- * A block of another system on its way into the shards of this node: each shard's part is rewritten
- * on its disk before a log entry names it. The sweeper spares a part during the work and for a
- * while after, then removes it unless it has entered the manifest. Shards are given by number. Not
- * thread-safe.
+ * A block of another system, or of a backup, on its way into the shards of this node. What a shard
+ * lacks of it is written to that shard's disk as new blocks, the <em>pieces</em>, before log
+ * entries name them. The sweeper spares a piece until it is released, then removes it unless it has
+ * entered the manifest. Shards are given by number. Not thread-safe.
  */
 public final class BlockImport implements AutoCloseable {
 
@@ -25,22 +38,31 @@ public final class BlockImport implements AutoCloseable {
 
   private final ForeignBlock foreign;
   private final List<ShardDirectory> shards;
+  private final Map<Ulid, ShardDirectory> held = new HashMap<>();
 
   BlockImport(ForeignBlock foreign, List<ShardDirectory> shards) {
     this.foreign = foreign;
     this.shards = shards;
   }
 
-  public sealed interface Rewritten {
-    /** The block is on this node's disk under its final name, verified and forced. */
-    record Staged(BackupBlock block) implements Rewritten {}
+  /**
+   * What became of a shard's part of the block.
+   *
+   * @param pieces on this node's disk, verified and forced; oldest first
+   * @param wasThere whether the shard had any of the samples already
+   * @param isRepaired whether this very block was missing or damaged here, and has been put back
+   * @param conflicts samples at whose time the shard's blocks have another value, which stays
+   */
+  public record Staged(
+      List<BackupBlock> pieces, boolean wasThere, boolean isRepaired, long conflicts) {
+    public Staged {
+      pieces = List.copyOf(pieces);
+    }
+  }
 
-    /** The shard already has the block, or one that it was merged into. */
-    record Known() implements Rewritten {}
-
-    record Empty() implements Rewritten {}
-
-    record Refused(String reason) implements Rewritten {}
+  /** Whether a shard is sure to have its part of a block, judging by the names of its blocks. */
+  static boolean isKnown(Ulid part, ShardDirectory shard) {
+    return new ImportNames(part, shard.state.manifest()).areAllThere(shard.missing.list());
   }
 
   public long endMs() {
@@ -52,69 +74,161 @@ public final class BlockImport implements AutoCloseable {
     return foreign.shards();
   }
 
-  /** The outcome of {@link #rewrite}, if it is clear beforehand that nothing is to be written. */
-  public Optional<Rewritten> judge(int shard) {
-    Manifest manifest = shards.get(shard).state.manifest();
-    Ulid name = foreign.nameIn(shard);
-    Optional<ManifestPart> part = manifest.part(name);
-    if (part.isPresent()) {
-      return Optional.of(isSame(part.get()) ? new Rewritten.Known() : otherKnown());
-    }
-    if (manifest.compaction(name).isPresent()) {
-      return Optional.of(otherKnown());
-    }
-    return manifest.isTaken(name) ? Optional.of(new Rewritten.Known()) : Optional.empty();
-  }
-
-  private Rewritten otherKnown() {
-    return new Rewritten.Refused("another block of the name " + foreign.ulid() + " is there");
-  }
-
-  /** Sample counts are comparable only if nothing is deleted, relabeled or split among shards. */
-  private boolean isSame(ManifestPart part) {
-    BlockFacts facts = part.facts();
-    BlockMeta meta = foreign.meta();
-    return facts != null
-        && part.minMs() == meta.minMs()
-        && part.endMs() == meta.endMs()
-        && (meta.stats().tombstones() > 0
-            || !foreign.isWhole()
-            || facts.samples() == meta.stats().samples());
-  }
-
   /**
-   * Rewrites a shard's part: the same range, without deleted samples, and with every chunk
-   * verified. It is held until {@link #release} or {@link #close}.
+   * Writes what a shard lacks as pieces within its {@link BlockLimits}, without deleted samples and
+   * with every chunk verified. They are held until {@link #release} or {@link #close}.
+   *
+   * @param names gives a new ULID at every call
    */
-  public Rewritten rewrite(int shard) throws IOException, InterruptedException {
-    Optional<Rewritten> judged = judge(shard);
-    if (judged.isPresent()) {
-      return judged.get();
-    }
+  public Staged stage(int shard, Supplier<Ulid> names) throws IOException, InterruptedException {
     ShardDirectory directory = shards.get(shard);
-    Ulid name = foreign.nameIn(shard);
-    directory.sweeper.hold(name);
-    directory.store.remove(name); // left by an abandoned import
+    boolean isRepaired = repair(directory);
+    if (isKnown(foreign.idIn(shard), directory)) {
+      return new Staged(List.of(), true, isRepaired, 0);
+    }
+    BlockLimits limits = BlockLimits.of(settings(directory), shards.size());
+    // Read before the comparison, so that a delete from now on invalidates the names.
+    ImportNames recognizable = new ImportNames(foreign.idIn(shard), directory.state.manifest());
+    MissingSamples missing = findMissing(shard, limits.blockRangeMs());
+    Pieces pieces = new Pieces(directory, missing, names, recognizable);
     BlockMeta meta = foreign.meta();
-    BlockFacts facts = directory.builder.rewrite(name, meta, foreign.part(shard));
-    return facts.isEmpty()
-        ? new Rewritten.Empty()
-        : new Rewritten.Staged(new BackupBlock(name, meta.minMs(), meta.endMs(), facts));
+    long expectedBytes = (long) (foreign.sizeBytes() * missing.share());
+    new BlockSplitter(limits, missing.ranges())
+        .write(meta.minMs(), meta.endMs(), expectedBytes, pieces);
+    return new Staged(pieces.written, missing.overlapsStored(), isRepaired, missing.conflicts());
   }
 
-  /** No entry is in flight any more, so parts that no manifest names may go at once. */
-  public void release() {
-    for (int shard : shards()) {
-      shards.get(shard).sweeper.release(foreign.nameIn(shard));
+  private static Settings settings(ShardDirectory directory) {
+    return Objects.requireNonNull(directory.state.published().settings(), "no settings yet");
+  }
+
+  /** A backup has the cluster's own blocks byte for byte, so it can replace a damaged one. */
+  private boolean repair(ShardDirectory directory) throws IOException {
+    Optional<ManifestPart> own = directory.state.manifest().part(foreign.ulid());
+    return own.isPresent()
+        && !directory.keeper.verify(own.get())
+        && directory.missing.putBack(foreign.ulid(), foreign.directory());
+  }
+
+  /** A damaged block of the shard is quarantined, and its samples then count as missing. */
+  private MissingSamples findMissing(int shard, long blockRangeMs)
+      throws IOException, InterruptedException {
+    try {
+      return compare(shard, blockRangeMs);
+    } catch (IOException e) {
+      ShardDirectory directory = shards.get(shard);
+      boolean isAnyDamaged = false;
+      for (ManifestPart part : overlapping(directory.state.manifest())) {
+        isAnyDamaged |= !directory.keeper.verify(part);
+      }
+      if (!isAnyDamaged) {
+        throw e;
+      }
+      return compare(shard, blockRangeMs);
     }
   }
 
-  /** Parts that were not released stay for a while, since their entries may be in flight. */
+  private MissingSamples compare(int shard, long blockRangeMs)
+      throws IOException, InterruptedException {
+    ShardDirectory directory = shards.get(shard);
+    Manifest manifest = directory.state.manifest();
+    List<Lease> leases = new ArrayList<>();
+    try {
+      List<BlockReader> stored = new ArrayList<>();
+      for (ManifestPart part : overlapping(manifest)) {
+        Optional<Lease> lease = directory.store.acquire(part.ulid());
+        if (lease.isPresent()) {
+          leases.add(lease.get());
+          stored.add(new PartDeletes(manifest.deletesOf(part)).over(lease.get().block()));
+        }
+      }
+      return MissingSamples.find(foreign.part(shard), foreign.meta(), stored, blockRangeMs);
+    } finally {
+      leases.forEach(Lease::close);
+    }
+  }
+
+  private List<ManifestPart> overlapping(Manifest manifest) {
+    BlockMeta meta = foreign.meta();
+    return manifest.parts().stream()
+        .filter(part -> part.isBuilt() && part.overlaps(meta.minMs(), meta.endMs()))
+        .toList();
+  }
+
+  /** The pieces of one shard. */
+  private final class Pieces implements BlockSplitter.Output {
+
+    private final ShardDirectory directory;
+    private final MissingSamples samples;
+    private final Supplier<Ulid> names;
+    private final ImportNames recognizable;
+    private final List<BackupBlock> written = new ArrayList<>();
+
+    Pieces(
+        ShardDirectory directory,
+        MissingSamples samples,
+        Supplier<Ulid> names,
+        ImportNames recognizable) {
+      this.directory = directory;
+      this.samples = samples;
+      this.names = names;
+      this.recognizable = recognizable;
+    }
+
+    @Override
+    public long write(long minMs, long endMs, boolean isLast)
+        throws IOException, InterruptedException {
+      // Samples that were left out stay only as long as the blocks that have them.
+      Ulid name =
+          samples.overlapsStored()
+              ? names.get()
+              : recognizable.of(names.get(), written.size(), isLast);
+      held.put(name, directory);
+      directory.sweeper.hold(name);
+      BlockFacts facts =
+          directory.builder.rewrite(name, foreign.meta().withRange(minMs, endMs), samples);
+      if (facts.isEmpty()) {
+        throw new IOException("its index promises samples that its chunks do not have");
+      }
+      written.add(new BackupBlock(name, minMs, endMs, facts));
+      return facts.sizeBytes();
+    }
+
+    @Override
+    public void discard() throws IOException {
+      BackupBlock piece = written.removeLast();
+      directory.store.remove(piece.ulid());
+      release(piece);
+    }
+  }
+
+  /** Whether a shard's blocks would still be within the retention by size with these pieces. */
+  public boolean fits(int shard, List<BackupBlock> pieces) {
+    ShardDirectory directory = shards.get(shard);
+    long bytes =
+        directory.state.manifest().parts().stream().mapToLong(ManifestPart::sizeBytes).sum()
+            + pieces.stream().mapToLong(piece -> piece.facts().sizeBytes()).sum();
+    return bytes <= directory.setup.policy().shareOf(settings(directory).retentionBytes());
+  }
+
+  /** No entry for this piece is in flight, so it may go at once unless the manifest names it. */
+  public void release(BackupBlock piece) {
+    ShardDirectory directory = held.remove(piece.ulid());
+    if (directory != null) {
+      directory.sweeper.release(piece.ulid());
+    }
+  }
+
+  /** The same for all pieces. */
+  public void release() {
+    held.forEach((name, directory) -> directory.sweeper.release(name));
+    held.clear();
+  }
+
+  /** Pieces that were not released stay for a while, since their entries may be in flight. */
   @Override
   public void close() {
-    for (int shard : shards()) {
-      shards.get(shard).sweeper.releaseAfter(foreign.nameIn(shard), STAGED_MAX);
-    }
+    held.forEach((name, directory) -> directory.sweeper.releaseAfter(name, STAGED_MAX));
     foreign.close();
   }
 }

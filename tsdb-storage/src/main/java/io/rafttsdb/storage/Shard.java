@@ -40,6 +40,7 @@ import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;
 import io.rafttsdb.storage.model.SeriesView;
 import io.rafttsdb.storage.model.Settings;
+import io.rafttsdb.storage.model.ShardRouting;
 import io.rafttsdb.storage.model.Transaction;
 import io.rafttsdb.storage.model.Transaction.KeyValue;
 import io.rafttsdb.storage.model.Ulid;
@@ -59,6 +60,7 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -158,6 +160,22 @@ public final class Shard implements Closeable {
       throws IOException {
     List<ShardDirectory> directories = shards.stream().map(Shard::directory).toList();
     return new BlockImport(ForeignBlock.open(block, labels, shards.size()), directories);
+  }
+
+  /** Identifies the samples of a block that is to be imported with these labels. */
+  public static Ulid importId(Path block, BlockLabels labels) throws IOException {
+    return ForeignBlock.idOf(block, labels);
+  }
+
+  /**
+   * Whether the shards of a node, given in order, are sure to have all samples of the block with
+   * this {@link #importId}. If not, they may still have them: only an import compares.
+   */
+  public static boolean hasImported(Ulid id, List<Shard> shards) {
+    int count = shards.size();
+    return IntStream.range(0, count)
+        .allMatch(
+            i -> BlockImport.isKnown(ShardRouting.partOf(id, i, count), shards.get(i).directory()));
   }
 
   /** A directory for what {@link ShardSnapshot#writeBackup} writes of a node's shards. */
@@ -389,13 +407,13 @@ public final class Shard implements Closeable {
 
   /** Captures the state after the last published entry. Call only between two entries. */
   public ShardSnapshot snapshot() {
-    return new ShardSnapshot(state, state.queries().blocks());
+    return new ShardSnapshot(state, state.queries().blocks(), 1);
   }
 
   /** As {@link #snapshot}, and keeps the files of the present blocks until it is closed. */
   public ShardSnapshot snapshotForBackup() {
     // Hold the blocks first: any block removed in between has already left the manifest.
-    return new ShardSnapshot(state, directory().store.hold());
+    return new ShardSnapshot(state, directory().store.hold(), directory().setup.policy().shards());
   }
 
   /** The snapshots on disk, from which the shard restarts. */

@@ -7,6 +7,7 @@ import io.rafttsdb.storage.head.HeadSnapshot;
 import io.rafttsdb.storage.head.ImageWriter;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.ManifestPart;
+import io.rafttsdb.storage.model.BlockLimits;
 import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.QueryFailure.MissingBlock;
 import io.rafttsdb.storage.model.RateLimiter;
@@ -41,8 +42,11 @@ public final class ShardSnapshot implements AutoCloseable {
   final HeadSnapshot head;
   final Disk disk;
   private final Blocks blocks;
+  private final int shards;
 
-  ShardSnapshot(ShardState state, Blocks blocks) {
+  /** {@code shards} share the retention size, which limits the blocks of a backup. */
+  ShardSnapshot(ShardState state, Blocks blocks, int shards) {
+    this.shards = shards;
     this.head = state.head().snapshot();
     this.disk = state.disk();
     this.blocks = blocks;
@@ -88,8 +92,8 @@ public final class ShardSnapshot implements AutoCloseable {
 
   /**
    * For a {@link Shard#snapshotForBackup}, whose blocks stay meanwhile: as {@link #writeBlocks}, at
-   * bounded rates, and describes what was written. Throws {@link MissingBlock} if a block is not on
-   * this node.
+   * bounded rates and within the {@link BlockLimits}, and describes what was written. Throws {@link
+   * MissingBlock} if a block is not on this node.
    *
    * @param term of the entry
    * @param directory may have blocks of other shards. On the file system of the shard's blocks
@@ -100,8 +104,12 @@ public final class ShardSnapshot implements AutoCloseable {
       long term, Path directory, Optional<Ulid> headName, RateLimiter writing, RateLimiter reading)
       throws IOException, InterruptedException {
     List<BackupBlock> written = new ArrayList<>();
-    for (Ulid ulid :
-        new BlockExport(head, blocks, disk, directory, writing::await).write(headName)) {
+    BlockExport export = new BlockExport(head, blocks, disk, directory, writing::await);
+    Settings settings = head.settings();
+    if (settings != null) {
+      export = export.within(BlockLimits.of(settings, shards));
+    }
+    for (Ulid ulid : export.write(headName)) {
       written.add(describe(directory.resolve(ulid.toString()), ulid, reading));
     }
     written.sort(Comparator.comparingLong(BackupBlock::minMs).thenComparing(BackupBlock::ulid));

@@ -171,23 +171,26 @@ public final class BackupEndpoints {
     List<Imports.Done> blocks =
         isSent
             ? importUploaded(shards, request)
-            : imports.run(shards, directory(request), extraLabels(request));
+            : imports.run(shards, directory(request), importOptions(request));
     return success(new JsonObject().with("blocks", blocks, BackupEndpoints::json));
   }
 
   private static JsonObject json(Imports.Done block) {
     String result = block.result().name().toLowerCase(Locale.ROOT);
-    return new JsonObject().with("ulid", block.ulid()).with("result", result);
+    return new JsonObject()
+        .with("ulid", block.ulid())
+        .with("result", result)
+        .with("conflicts", block.conflicts());
   }
 
   /** Imports an uploaded block, then deletes it unless the import may be retried. */
   private List<Imports.Done> importUploaded(List<ShardReplica> shards, HttpRequest request)
       throws ApiError, BackupFailure, InterruptedException {
     Ulid block = block(request);
-    Map<String, String> extraLabels = extraLabels(request);
+    Imports.Options options = importOptions(request);
     boolean isOver = true;
     try {
-      return imports.run(shards, uploads.of(block), extraLabels);
+      return imports.run(shards, uploads.of(block), options);
     } catch (BackupFailure e) {
       isOver = e.kind() == BackupFailure.Kind.REFUSED;
       throw e;
@@ -196,6 +199,14 @@ public final class BackupEndpoints {
         delete(block);
       }
     }
+  }
+
+  private static Imports.Options importOptions(HttpRequest request) throws ApiError {
+    String checksSize = new ReadParameters(request).text("check_size");
+    if (!List.of("", "true", "false").contains(checksSize)) {
+      throw ApiError.badParameter("check_size", "expected true or false, got " + checksSize);
+    }
+    return new Imports.Options(extraLabels(request), checksSize.equals("true"));
   }
 
   /** Parses {@code extra_label} as the text import does. */
@@ -219,7 +230,8 @@ public final class BackupEndpoints {
     }
   }
 
-  private HttpReply uploaded(HttpRequest request) throws ApiError {
+  private HttpReply uploaded(HttpRequest request)
+      throws ApiError, BackupFailure, InterruptedException {
     Ulid block = block(request);
     boolean isKnown = Imports.isKnown(shards(), block);
     try {

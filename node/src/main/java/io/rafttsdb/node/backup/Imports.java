@@ -10,11 +10,10 @@ import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.raft.log.DurableFiles;
 import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.BlockImport;
-import io.rafttsdb.storage.BlockImport.Rewritten;
+import io.rafttsdb.storage.BlockImport.Staged;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
 import io.rafttsdb.storage.model.BlockLabels;
-import io.rafttsdb.storage.model.ShardRouting;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -27,9 +26,12 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -40,9 +42,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Imports foreign blocks, one at a time: splits a block among the shards, rewrites the parts, has a
- * majority of the voters fetch them, and commits each part through its shard's log. An interrupted
- * import may be retried.
+ * Imports foreign blocks, one at a time: splits a block among the shards, writes what each shard
+ * lacks as new blocks, has a majority of the voters fetch them, and commits each through its
+ * shard's log. An interrupted import may be retried.
  *
  * <p>Rewriting costs a write of every byte, but otherwise there would be two kinds of blocks, and
  * tombstones that the log does not know.
@@ -65,24 +67,52 @@ final class Imports {
     this.clock = clock;
   }
 
-  /** Whether every shard has its part of the block, or a block that the part was compacted into. */
-  static boolean isKnown(List<ShardReplica> shards, Ulid block) {
-    return shards.stream()
-        .allMatch(shard -> {
-          Ulid part = ShardRouting.partOf(block, shard.shard(), shards.size());
-          return shard.storage().manifest().isTaken(part);
-        });
+  /** Whether the cluster is sure to have all samples of a block; see {@link Shard#importId}. */
+  static boolean isKnown(List<ShardReplica> shards, Ulid id)
+      throws BackupFailure, InterruptedException {
+    try {
+      for (ShardReplica shard : shards) {
+        long _ = shard.awaitReadable(BARRIER_LIMIT); // a delete may just have been acknowledged
+      }
+    } catch (ReplicaFailure.Unavailable e) {
+      throw new BackupFailure(Kind.NOT_NOW, String.valueOf(e.getMessage()));
+    }
+    return Shard.hasImported(id, shards.stream().map(ShardReplica::storage).toList());
   }
 
   enum Result {
     IMPORTED,
-    /** It was imported before. */
+    /** It is one of the cluster's own blocks, and has replaced a damaged or missing copy. */
+    REPAIRED,
+    /** The cluster has all its samples. */
     PRESENT,
+    /** The cluster has samples at all its times, but some with other values. */
+    CONFLICTING,
     /** It has no samples left. */
     EMPTY
   }
 
-  record Done(Ulid ulid, Result result) {}
+  /** {@code conflicts} counts the samples at whose time the cluster's blocks have another value. */
+  record Done(Ulid ulid, Result result, long conflicts) {
+
+    static Done of(Ulid ulid, Collection<Staged> parts) {
+      long conflicts = parts.stream().mapToLong(Staged::conflicts).sum();
+      Result result = Result.EMPTY;
+      if (parts.stream().anyMatch(Staged::isRepaired)) {
+        result = Result.REPAIRED;
+      } else if (parts.stream().anyMatch(part -> !part.pieces().isEmpty())) {
+        result = Result.IMPORTED;
+      } else if (conflicts > 0) {
+        result = Result.CONFLICTING;
+      } else if (parts.stream().anyMatch(Staged::wasThere)) {
+        result = Result.PRESENT;
+      }
+      return new Done(ulid, result, conflicts);
+    }
+  }
+
+  /** {@code checksSize} refuses a block that would take a shard above the retention by size. */
+  record Options(Map<String, String> extraLabels, boolean checksSize) {}
 
   /** Prepares all shards for the blocks of a backup. Idempotent. */
   void restore(List<ShardReplica> shards, BackupDescription backup)
@@ -109,7 +139,7 @@ final class Imports {
   }
 
   /** Imports the blocks oldest first. If one fails, those before it stay imported. */
-  List<Done> run(List<ShardReplica> shards, Path directory, Map<String, String> extraLabels)
+  List<Done> run(List<ShardReplica> shards, Path directory, Options options)
       throws BackupFailure, InterruptedException {
     if (!exclusive.tryAcquire()) {
       throw new BackupFailure(Kind.NOT_NOW, "another import is under way on this node");
@@ -119,7 +149,7 @@ final class Imports {
       for (Path block : blocks(directory)) {
         Ulid ulid = Ulid.parse(String.valueOf(block.getFileName()));
         try {
-          done.add(new Done(ulid, importBlock(shards, ulid, block, extraLabels)));
+          done.add(importBlock(shards, ulid, block, options));
         } catch (IOException e) {
           throw new BackupFailure(Kind.REFUSED, "block " + ulid + ": " + why(e));
         }
@@ -150,14 +180,13 @@ final class Imports {
     return Ulid.isUlid(String.valueOf(directory.getFileName())) && Files.isDirectory(directory);
   }
 
-  private Result importBlock(
-      List<ShardReplica> all, Ulid ulid, Path directory, Map<String, String> extraLabels)
+  private Done importBlock(List<ShardReplica> all, Ulid ulid, Path directory, Options options)
       throws BackupFailure, IOException, InterruptedException {
     ThanosMeta thanos = ThanosMeta.read(directory);
     if (thanos.isDownsampled()) {
       throw new BackupFailure(Kind.REFUSED, "block " + ulid + " " + thanos.whyNotTaken());
     }
-    BlockLabels labels = BlockLabels.of(thanos.labels(), extraLabels);
+    BlockLabels labels = BlockLabels.of(thanos.labels(), options.extraLabels());
     List<Shard> storages = all.stream().map(ShardReplica::storage).toList();
     try (BlockImport foreign = Shard.beginImport(directory, labels, storages)) {
       Instant end = Instant.ofEpochMilli(foreign.endMs());
@@ -168,20 +197,13 @@ final class Imports {
       }
       List<ShardReplica> shards = foreign.shards().stream().map(all::get).toList();
       try {
-        Result result = importParts(shards, foreign);
-        log.info("{} block {} of {} {}", result, ulid, directory, labels);
-        foreign.release();
-        return result;
+        Map<ShardReplica, Staged> parts = stage(shards, foreign, options);
+        enter(parts, foreign);
+        Done done = Done.of(ulid, parts.values());
+        log.info("{} block {} of {} {}", done.result(), ulid, directory, labels);
+        return done;
       } catch (ReplicaFailure.Unavailable e) {
         throw new BackupFailure(Kind.NOT_NOW, "block " + ulid + ": " + e.getMessage());
-      } catch (BackupFailure e) {
-        if (e.kind() == Kind.REFUSED) {
-          foreign.release();
-        }
-        throw e;
-      } catch (IOException e) {
-        foreign.release();
-        throw e;
       }
     }
   }
@@ -190,43 +212,53 @@ final class Imports {
     return e instanceof NoSuchFileException ? "there is no " + e.getMessage() : e.getMessage() + "";
   }
 
-  /** Every shard checks the block before any writes its part, and all write before any commits. */
-  private Result importParts(List<ShardReplica> shards, BlockImport foreign)
+  /** All shards write their pieces before any commits one, so a bad block leaves nothing. */
+  private static Map<ShardReplica, Staged> stage(
+      List<ShardReplica> shards, BlockImport foreign, Options options)
       throws BackupFailure, IOException, ReplicaFailure.Unavailable, InterruptedException {
-    for (ShardReplica shard : shards) {
-      long _ = shard.awaitReadable(BARRIER_LIMIT);
-      if (foreign.judge(shard.shard()).orElse(null) instanceof Rewritten.Refused refused) {
-        throw refused(shards, shard, refused);
+    Map<ShardReplica, Staged> parts = new LinkedHashMap<>();
+    try {
+      for (ShardReplica shard : shards) {
+        long _ = shard.awaitReadable(BARRIER_LIMIT);
+        Staged part = foreign.stage(shard.shard(), shard::drawName);
+        if (options.checksSize()
+            && !part.pieces().isEmpty()
+            && !foreign.fits(shard.shard(), part.pieces())) {
+          throw new BackupFailure(
+              Kind.REFUSED,
+              ("with this block, shard " + shard.shard() + " would exceed its share of")
+                  + " retention_size and drop its oldest blocks; raise that setting");
+        }
+        parts.put(shard, part);
+      }
+      return parts;
+    } finally {
+      if (parts.size() < shards.size()) {
+        foreign.release();
       }
     }
-    Map<ShardReplica, BackupBlock> staged = new LinkedHashMap<>();
-    Result result = Result.EMPTY;
-    for (ShardReplica shard : shards) {
-      switch (foreign.rewrite(shard.shard())) {
-        case Rewritten.Known known -> result = Result.PRESENT;
-        case Rewritten.Empty empty -> {}
-        case Rewritten.Refused refused -> throw refused(shards, shard, refused);
-        case Rewritten.Staged(BackupBlock block) -> staged.put(shard, block);
-      }
-    }
-    for (Map.Entry<ShardReplica, BackupBlock> part : staged.entrySet()) {
-      enter(part.getKey(), part.getValue());
-    }
-    return staged.isEmpty() ? result : Result.IMPORTED;
   }
 
-  private void enter(ShardReplica shard, BackupBlock part)
+  /** After a failure, only a piece whose entry may be in flight stays on the disk. */
+  private void enter(Map<ShardReplica, Staged> parts, BlockImport foreign)
       throws BackupFailure, ReplicaFailure.Unavailable, InterruptedException {
-    awaitMajority(shard, part);
-    commands.enter(shard, part);
-    // Otherwise this node might delete the part before applying the entry that names it.
-    long _ = shard.awaitReadable(BARRIER_LIMIT);
-  }
-
-  private static BackupFailure refused(
-      List<ShardReplica> shards, ShardReplica shard, Rewritten.Refused refused) {
-    String of = shards.size() == 1 ? "" : "shard " + shard.shard() + ": ";
-    return new BackupFailure(Kind.REFUSED, of + refused.reason());
+    Set<BackupBlock> unproposed = new HashSet<>();
+    parts.values().forEach(part -> unproposed.addAll(part.pieces()));
+    try {
+      for (Map.Entry<ShardReplica, Staged> part : parts.entrySet()) {
+        ShardReplica shard = part.getKey();
+        for (BackupBlock piece : part.getValue().pieces()) {
+          awaitMajority(shard, piece);
+          unproposed.remove(piece);
+          commands.enter(shard, piece);
+          // Otherwise this node might delete the piece before applying the entry that names it.
+          long _ = shard.awaitReadable(BARRIER_LIMIT);
+          foreign.release(piece);
+        }
+      }
+    } finally {
+      unproposed.forEach(foreign::release);
+    }
   }
 
   /** Waits until a majority of the voters has the block on disk, which may take hours. */

@@ -9,7 +9,6 @@ import io.rafttsdb.node.simulation.Ledger.Place;
 import io.rafttsdb.node.simulation.Request.Sample;
 import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.storage.BlockImport;
-import io.rafttsdb.storage.BlockImport.Rewritten;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.ShardSnapshot;
 import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
@@ -32,7 +31,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.Function;
 
 /** The commands that come neither from senders nor from the planner of blocks. */
 record Operator(
@@ -111,14 +109,12 @@ record Operator(
       }
     }
     Path block = writeBlock(samples);
-    List<Rewritten> parts = stage(block, shard -> shard.steady);
-    assertThat(stage(block, shard -> shard.twin)).isEqualTo(parts);
-    for (int i = 0; i < shards.size(); i++) {
-      TwinShard shard = shards.get(i);
-      if (parts.get(i) instanceof Rewritten.Staged(BackupBlock part)) {
-        var command =
-            new LogCommand.ImportBlock(part.ulid(), part.minMs(), part.endMs(), part.facts());
-        assertThat(shard.commit(command).command()).isEqualTo(new CommandResult.Done());
+    List<Shard> storages = shards.stream().map(shard -> shard.steady.storage()).toList();
+    try (BlockImport staging = Shard.beginImport(block, BlockLabels.NONE, storages)) {
+      for (int i : staging.shards()) {
+        for (BackupBlock piece : staging.stage(i, names::next).pieces()) {
+          enter(shards.get(i), piece);
+        }
       }
     }
     for (Sample sample : samples) {
@@ -141,17 +137,14 @@ record Operator(
     return directory.resolve(name.toString());
   }
 
-  /** Writes each shard's part of a block on one node. */
-  private List<Rewritten> stage(Path block, Function<TwinShard, SimulatedReplica> node)
+  /** The twin fetches a piece that the other node has written, and an entry names it. */
+  private static void enter(TwinShard shard, BackupBlock piece)
       throws IOException, InterruptedException {
-    List<Shard> storages = shards.stream().map(node).map(SimulatedReplica::storage).toList();
-    List<Rewritten> parts = new ArrayList<>();
-    try (BlockImport staging = Shard.beginImport(block, BlockLabels.NONE, storages)) {
-      for (int i = 0; i < shards.size(); i++) {
-        parts.add(staging.shards().contains(i) ? staging.rewrite(i) : new Rewritten.Empty());
-      }
-    }
-    return parts;
+    BlockSource source = new BlockSource(shard.steady.storage().servedFiles());
+    shard.twin.storage().blocks().stage(piece.ulid(), piece.facts(), source);
+    var command =
+        new LogCommand.ImportBlock(piece.ulid(), piece.minMs(), piece.endMs(), piece.facts());
+    assertThat(shard.commit(command).command()).isEqualTo(new CommandResult.Done());
   }
 
   /** Commits a rule's result together with its state, if no other node has done so first. */

@@ -63,7 +63,7 @@ public record BlockLabels(SortedMap<String, String> external, SortedMap<String, 
         .toList();
   }
 
-  /** The ULID of a block imported with these labels (docs/format/routing.md); unchanged if none. */
+  /** Identifies a block imported with these labels (docs/format/routing.md); its ULID if none. */
   public Ulid nameOf(Ulid block) {
     if (isEmpty()) {
       return block;

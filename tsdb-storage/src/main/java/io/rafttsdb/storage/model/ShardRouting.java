@@ -18,10 +18,7 @@ public final class ShardRouting {
     return shardOf(add(begin(), canonical, 0, canonical.length), shards);
   }
 
-  /**
-   * The ULID of a shard's part of an imported block. With several shards it is derived, since a
-   * backup keeps the blocks of all shards in one directory.
-   */
+  /** Identifies a shard's part of an imported block. */
   public static Ulid partOf(Ulid block, int shard, int shards) {
     return shards == 1 ? block : block.derived(new byte[] {(byte) shard});
   }

@@ -61,7 +61,7 @@ public record Ulid(long high, long low) implements Comparable<Ulid> {
   }
 
   /** Another ULID of the same time, from this one and some distinguishing bytes. */
-  Ulid derived(byte[] difference) {
+  public Ulid derived(byte[] difference) {
     long timeMask = ~0xffffL;
     ByteBuffer bytes = ByteBuffer.allocate(2 * Long.BYTES + difference.length);
     bytes.putLong(high).putLong(low).put(difference);

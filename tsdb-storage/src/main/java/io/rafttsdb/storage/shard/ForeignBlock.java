@@ -6,12 +6,18 @@ import io.rafttsdb.storage.block.BlockMeta;
 import io.rafttsdb.storage.block.BlockReader;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.model.BlockLabels;
+import io.rafttsdb.storage.model.Sha256;
 import io.rafttsdb.storage.model.ShardRouting;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.part.RelabeledBlock;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.DigestInputStream;
+import java.security.MessageDigest;
 import java.util.BitSet;
 import java.util.Iterator;
 import java.util.List;
@@ -24,9 +30,12 @@ public final class ForeignBlock implements AutoCloseable {
   /** Size of a shard's symbol filter. A false positive only costs a few bytes in its block. */
   private static final int SYMBOL_BITS = 1 << 23;
 
+  /** Magic, version and checksum. */
+  private static final int NO_TOMBSTONES_BYTES = 9;
+
+  private final Ulid id;
   private final Block block;
   private final Lease lease;
-  private final BlockLabels labels;
   private final int shards;
 
   /** The block's series after relabeling. */
@@ -35,10 +44,10 @@ public final class ForeignBlock implements AutoCloseable {
   /** For each shard that has series, a filter of their symbols by hash. */
   private final SortedMap<Integer, BitSet> symbols = new TreeMap<>();
 
-  private ForeignBlock(Block block, Lease lease, BlockLabels labels, int shards) {
+  private ForeignBlock(Ulid id, Block block, Lease lease, int shards) {
+    this.id = id;
     this.block = block;
     this.lease = lease;
-    this.labels = labels;
     this.shards = shards;
     this.all = block;
   }
@@ -49,8 +58,9 @@ public final class ForeignBlock implements AutoCloseable {
     if (!Ulid.isUlid(String.valueOf(directory.getFileName()))) {
       throw new IOException(directory + " is no directory of a block: its name is no ULID");
     }
+    Ulid id = idOf(directory, labels);
     Block block = Block.openForeign(directory);
-    ForeignBlock foreign = new ForeignBlock(block, block.acquire(), labels, shards);
+    ForeignBlock foreign = new ForeignBlock(id, block, block.acquire(), shards);
     try {
       if (!labels.isEmpty()) {
         foreign.all = RelabeledBlock.of(block, labels::on, labels.strings());
@@ -106,13 +116,35 @@ public final class ForeignBlock implements AutoCloseable {
     return List.copyOf(symbols.keySet());
   }
 
-  /** Whether the block is imported as it is, neither split among shards nor relabeled. */
-  public boolean isWhole() {
-    return shards == 1 && labels.isEmpty();
+  public Path directory() {
+    return block.directory();
   }
 
-  public Ulid nameIn(int shard) {
-    return ShardRouting.partOf(labels.nameOf(ulid()), shard, shards);
+  /** Of index and chunks. */
+  public long sizeBytes() {
+    return block.sizeBytes();
+  }
+
+  /** Identifies the samples that the block has for a shard. */
+  public Ulid idIn(int shard) {
+    return ShardRouting.partOf(id, shard, shards);
+  }
+
+  /**
+   * Identifies the samples of a block under these labels. Its ULID alone does not: two backups may
+   * have the same block, one of them with tombstones.
+   */
+  public static Ulid idOf(Path directory, BlockLabels labels) throws IOException {
+    Ulid id = labels.nameOf(Ulid.parse(String.valueOf(directory.getFileName())));
+    Path tombstones = directory.resolve(Block.TOMBSTONES);
+    if (!Files.exists(tombstones) || Files.size(tombstones) <= NO_TOMBSTONES_BYTES) {
+      return id;
+    }
+    MessageDigest digest = Sha256.newDigest();
+    try (InputStream in = new DigestInputStream(Files.newInputStream(tombstones), digest)) {
+      long _ = in.transferTo(OutputStream.nullOutputStream());
+    }
+    return id.derived(digest.digest());
   }
 
   public BlockReader part(int shard) {

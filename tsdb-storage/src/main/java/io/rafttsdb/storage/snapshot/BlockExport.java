@@ -8,6 +8,7 @@ import io.rafttsdb.storage.head.ImmutableHead;
 import io.rafttsdb.storage.manifest.Manifest.BlockDelete;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.manifest.ManifestPart.Parent;
+import io.rafttsdb.storage.model.BlockLimits;
 import io.rafttsdb.storage.model.ImmutableHeadRange;
 import io.rafttsdb.storage.model.QueryFailure.MissingBlock;
 import io.rafttsdb.storage.model.Ulid;
@@ -15,15 +16,19 @@ import io.rafttsdb.storage.shard.compact.Compactor;
 import io.rafttsdb.storage.shard.compact.PacedDisk;
 import io.rafttsdb.storage.shard.compact.PacedDisk.Pace;
 import io.rafttsdb.storage.shard.part.BlockFiles;
+import io.rafttsdb.storage.shard.part.BlockSplitter;
 import io.rafttsdb.storage.shard.part.Blocks;
+import io.rafttsdb.storage.shard.part.OccupiedRanges;
 import io.rafttsdb.storage.shard.part.PartDeletes;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.nio.ByteBuffer;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes and forces a shard's state as blocks that Prometheus or promtool can open. Existing blocks
@@ -37,6 +42,7 @@ public final class BlockExport {
   private final Path directory;
   private final Blocks blocks;
   private final Compactor compactor;
+  private @Nullable BlockLimits limits;
   private final List<Ulid> written = new ArrayList<>();
 
   /**
@@ -50,10 +56,16 @@ public final class BlockExport {
     this.compactor = new Compactor(disk, directory, pace);
   }
 
+  /** Splits the blocks that are written from memory where they would exceed these limits. */
+  public BlockExport within(BlockLimits wanted) {
+    limits = wanted;
+    return this;
+  }
+
   /**
    * Returns the names of the blocks, in manifest order.
    *
-   * @param headName name for the Head's block; empty to leave the Head out
+   * @param headName name for the Head's first block; empty to leave the Head out
    * @throws MissingBlock if a block is not on this node
    * @throws InterruptedException if the pace or an interrupt stopped the export
    */
@@ -84,8 +96,52 @@ public final class BlockExport {
 
   private void build(Ulid ulid, BlockReader source, long minMs, long endMs)
       throws IOException, InterruptedException {
-    if (compactor.build(ulid, source, minMs, endMs, List.of()).isPresent()) {
-      written.add(ulid);
+    Pieces pieces = new Pieces(ulid, source);
+    BlockLimits wanted = limits;
+    if (wanted == null) {
+      long _ = pieces.write(minMs, endMs, true);
+      return;
+    }
+    long sizeBytes = 0;
+    if (wanted.permits(minMs, endMs, sizeBytes)) {
+      sizeBytes = pieces.write(minMs, endMs, true);
+      if (wanted.permits(minMs, endMs, sizeBytes)) {
+        return;
+      }
+      pieces.discard();
+    }
+    OccupiedRanges occupied = new OccupiedRanges(wanted.blockRangeMs(), minMs, endMs);
+    occupied.addAll(source);
+    new BlockSplitter(wanted, occupied).write(minMs, endMs, sizeBytes, pieces);
+  }
+
+  /** The blocks of one source. The first has the given name, the others derived ones. */
+  private final class Pieces implements BlockSplitter.Output {
+
+    private final Ulid first;
+    private final BlockReader source;
+    private final int before = written.size();
+
+    Pieces(Ulid first, BlockReader source) {
+      this.first = first;
+      this.source = source;
+    }
+
+    @Override
+    public long write(long minMs, long endMs, boolean isLast)
+        throws IOException, InterruptedException {
+      byte[] start = ByteBuffer.allocate(Long.BYTES).putLong(minMs).array();
+      Ulid name = written.size() == before ? first : first.derived(start);
+      if (compactor.build(name, source, minMs, endMs, List.of()).isEmpty()) {
+        return 0;
+      }
+      written.add(name);
+      return BlockFiles.countedBytes(BlockFiles.of(directory.resolve(name.toString())));
+    }
+
+    @Override
+    public void discard() throws IOException {
+      disk.delete(directory.resolve(written.removeLast().toString()));
     }
   }
 

@@ -93,7 +93,7 @@ class ForeignBlockTest {
         PartStore store = store()) {
       assertThat(block.shards()).containsExactly(0, 1, 2);
       for (int shard : block.shards()) {
-        Ulid name = block.nameIn(shard);
+        Ulid name = block.idIn(shard);
         names.add(name);
         BlockFacts facts = builder(store).rewrite(name, block.meta(), block.part(shard));
         List<Labels> series = series(root.resolve("parts").resolve(name.toString()), shard);
@@ -117,7 +117,7 @@ class ForeignBlockTest {
     try (ForeignBlock block = ForeignBlock.open(foreign, external, shards);
         PartStore store = store()) {
       for (int shard : block.shards()) {
-        Ulid name = block.nameIn(shard);
+        Ulid name = block.idIn(shard);
         assertThat(name).isEqualTo(ShardRouting.partOf(external.nameOf(NAME), shard, 16));
         BlockFacts _ = builder(store).rewrite(name, block.meta(), block.part(shard));
         List<Labels> series = series(root.resolve("parts").resolve(name.toString()), shard);
@@ -154,7 +154,7 @@ class ForeignBlockTest {
     try (ForeignBlock block = ForeignBlock.open(foreign, BlockLabels.NONE, 1);
         PartStore store = store()) {
       assertThat(block.shards()).containsExactly(0);
-      assertThat(block.nameIn(0)).isEqualTo(NAME);
+      assertThat(block.idIn(0)).isEqualTo(NAME);
       BlockFacts facts = builder(store).rewrite(NAME, block.meta(), block.part(0));
       assertThat(facts.samples()).isEqualTo(2 * SERIES);
     }

@@ -1,0 +1,208 @@
+package io.rafttsdb.cli;
+
+import io.rafttsdb.cli.RetentionCheck.Span;
+import io.rafttsdb.node.backup.ThanosMeta;
+import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.storage.model.BlockLabels;
+import io.rafttsdb.storage.model.Ulid;
+import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Imports the blocks of a directory, oldest first. A refused block does not stop the others. */
+record DirectoryImport(
+    ClusterOptions cluster, ImportLosses losses, Map<String, String> labels, boolean isDryRun) {
+
+  private static final String META = "meta.json";
+  private static final String REFUSED = "refused";
+
+  /** The compaction hint with which Prometheus marks a block of out-of-order samples. */
+  private static final String OUT_OF_ORDER = "from-out-of-order";
+
+  /** A local block. One with out-of-order samples is expected to overlap others. */
+  private record Found(
+      Path path,
+      Instant start,
+      Instant end,
+      boolean isOutOfOrder,
+      ThanosMeta thanos,
+      BlockLabels labels) {
+
+    static Found of(Path path, Map<String, String> extraLabels) throws IOException {
+      JsonObject meta = JsonObject.parse(Files.readAllBytes(path.resolve(META)));
+      ThanosMeta thanos = ThanosMeta.read(path);
+      return new Found(
+          path,
+          Instant.ofEpochMilli(meta.number("minTime")),
+          Instant.ofEpochMilli(meta.number("maxTime")),
+          isOutOfOrder(meta),
+          thanos,
+          BlockLabels.of(thanos.labels(), extraLabels));
+    }
+
+    private static boolean isOutOfOrder(JsonObject meta) throws IOException {
+      return meta.has("compaction")
+          && meta.object("compaction").has("hints")
+          && meta.object("compaction").texts("hints").contains(OUT_OF_ORDER);
+    }
+
+    String name() {
+      return String.valueOf(path.getFileName());
+    }
+
+    boolean overlaps(Found other) {
+      return start.isBefore(other.end) && other.start.isBefore(end);
+    }
+  }
+
+  static List<Path> blocks(Path directory) throws IOException {
+    if (isBlock(directory)) {
+      return List.of(directory);
+    }
+    try (Stream<Path> listed = Files.list(directory)) {
+      return listed.filter(DirectoryImport::isBlock).sorted().toList();
+    }
+  }
+
+  private static boolean isBlock(Path directory) {
+    return Ulid.isUlid(String.valueOf(directory.getFileName()))
+        && Files.exists(directory.resolve(META));
+  }
+
+  /** Imports what it can; returns false if anything was left out. */
+  boolean run(Path directory) throws IOException, InterruptedException {
+    List<String> unreadable = new ArrayList<>();
+    List<Found> all = read(directory, unreadable);
+    List<Found> kept =
+        all.stream().filter(found -> found.end().isAfter(losses.keptFrom())).toList();
+    List<Span> spans = new ArrayList<>();
+    for (Found found : kept) {
+      if (!found.thanos().isDownsampled()) {
+        spans.add(ImportLosses.spanOf(found.path()));
+      }
+    }
+    long bytes = spans.stream().mapToLong(Span::sizeBytes).sum();
+    BlockUploader.Totals totals = new BlockUploader.Totals();
+    try (Progress progress = Progress.of(cluster.command(), Progress.Unit.BYTES, bytes)) {
+      unreadable.forEach(problem -> {
+        progress.say(problem);
+        totals.add(REFUSED);
+      });
+      warnOfOverlaps(progress, kept);
+      if (!losses.admits(spans, progress)) {
+        return false;
+      }
+      BlockUploader sender = new BlockUploader(cluster, progress);
+      for (int i = 0; i < kept.size(); i++) {
+        String place = "block " + (i + 1) + " of " + kept.size();
+        totals.add(take(sender, progress, place, kept.get(i)));
+      }
+      progress.say(totals.toString());
+      reportOmissions(progress, directory, all, kept.size());
+      return losses.conclude(progress) && totals.count(REFUSED) == 0;
+    }
+  }
+
+  /** Reads each block's metadata, oldest first, and adds failures to {@code unreadable}. */
+  private List<Found> read(Path directory, List<String> unreadable) throws IOException {
+    List<Found> all = new ArrayList<>();
+    for (Path block : blocks(directory)) {
+      try {
+        all.add(Found.of(block, labels));
+      } catch (IOException e) {
+        String why =
+            e instanceof FileSystemException ? CommandErrors.text(e) : "describes no block";
+        unreadable.add("block " + block.getFileName() + ": refused: its " + META + " " + why);
+      }
+    }
+    all.sort(Comparator.comparing(Found::start));
+    return all;
+  }
+
+  /** Imports a block, prints the outcome and returns it as a short label. */
+  private String take(BlockUploader sender, Progress progress, String place, Found found)
+      throws IOException, InterruptedException {
+    String result;
+    String why = "";
+    try {
+      result = send(sender, found);
+    } catch (ClusterOptions.Refused e) {
+      result = REFUSED;
+      why = ": " + e.getMessage();
+    }
+    progress.say(
+        (place + ": " + found.name() + (found.labels().isEmpty() ? "" : " of " + found.labels()))
+            + (", " + found.start() + " to " + found.end() + ": " + result + why));
+    return result;
+  }
+
+  private String send(BlockUploader sender, Found found) throws IOException, InterruptedException {
+    if (found.thanos().isDownsampled()) {
+      throw new ClusterOptions.Refused("it " + found.thanos().whyNotTaken());
+    }
+    if (isDryRun) {
+      return "not sent";
+    }
+    try {
+      return losses.send(sender, found.path(), found.labels());
+    } catch (NoSuchFileException e) {
+      throw new IOException(
+          ("found block " + found.path() + " at first, and then no more: a Prometheus runs on this")
+              + " directory and has merged it. Run the command again, or import a snapshot",
+          e);
+    }
+  }
+
+  /**
+   * Overlapping blocks without labels may come from different servers, whose series would merge.
+   */
+  private static void warnOfOverlaps(Progress progress, List<Found> byStart) {
+    @Nullable Found longest = null;
+    for (Found found : byStart) {
+      if (!found.labels().isEmpty() || found.isOutOfOrder() || found.thanos().isDownsampled()) {
+        continue;
+      }
+      if (longest != null && longest.overlaps(found)) {
+        progress.say(
+            ("warning: blocks " + longest.name() + " and " + found.name() + " are of the same time")
+                + " and have no external labels. If they are of two servers, series of the same"
+                + " labels become one: import each server's blocks by themselves, with --label"
+                + " NAME=VALUE");
+        return;
+      }
+      longest = longest == null || found.end().isAfter(longest.end()) ? found : longest;
+    }
+  }
+
+  private void reportOmissions(Progress progress, Path directory, List<Found> all, int kept) {
+    if (kept < all.size()) {
+      losses.leftOut(Humanize.count(all.size() - kept, "block"), progress);
+    }
+    if (Files.isDirectory(directory.resolve("wal"))) {
+      String newest =
+          all.stream()
+              .map(Found::end)
+              .max(Comparator.naturalOrder())
+              .map(Object::toString)
+              .orElse("the first block");
+      progress.say(
+          ("What came after "
+                  + newest
+                  + " is not in blocks yet, but in a write-ahead log, which is")
+              + " not read. To have it too, let the running Prometheus make a snapshot, and import"
+              + " that as well:");
+      progress.say("  curl -XPOST http://PROMETHEUS/api/v1/admin/tsdb/snapshot");
+      progress.say(
+          "  " + RaftTsdb.calledAs() + " import " + directory.resolve("snapshots") + "/NAME");
+    }
+  }
+}

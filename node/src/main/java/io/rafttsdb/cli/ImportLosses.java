@@ -1,0 +1,147 @@
+package io.rafttsdb.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.rafttsdb.cli.BlockUploader.Outcome;
+import io.rafttsdb.cli.DropBlockCommand.LostBlock;
+import io.rafttsdb.cli.RetentionCheck.Loss;
+import io.rafttsdb.cli.RetentionCheck.Span;
+import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.storage.model.BlockLabels;
+import io.rafttsdb.storage.model.Settings;
+import java.io.IOException;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Watches for the ways in which an import can end without its samples being readable: retention,
+ * other values at the same times, and a lost block in the same range. For one import.
+ */
+final class ImportLosses {
+
+  static final String ACCEPT_LOSS = "--accept-loss";
+
+  private final ClusterOptions cluster;
+  private final RetentionCheck retention;
+  private final boolean acceptsLoss;
+  private final List<Span> imported = new ArrayList<>();
+  private boolean isAnyTooOld;
+  private long conflicts;
+
+  ImportLosses(ClusterOptions cluster, Instant now, boolean acceptsLoss)
+      throws IOException, InterruptedException {
+    this.cluster = cluster;
+    this.retention = RetentionCheck.of(cluster, now);
+    this.acceptsLoss = acceptsLoss;
+  }
+
+  static Span spanOf(Path block) throws IOException {
+    JsonObject meta = JsonObject.parse(Files.readAllBytes(block.resolve("meta.json")));
+    return new Span(meta.number("minTime"), meta.number("maxTime"), BlockUploader.sizeOf(block));
+  }
+
+  /** The start of the retention period; older samples would be dropped right after the import. */
+  Instant keptFrom() {
+    long retentionMs = retention.settings().retentionMs();
+    return retentionMs == Settings.UNLIMITED
+        ? Instant.ofEpochMilli(Long.MIN_VALUE)
+        : retention.now().minusMillis(retentionMs);
+  }
+
+  /** Reports samples or blocks that were not sent because they are before {@link #keptFrom}. */
+  void leftOut(String what, Progress progress) {
+    isAnyTooOld = true;
+    progress.say(
+        (what + " left out, from before " + keptFrom() + ": the cluster keeps nothing that old.")
+            + (" See " + RaftTsdb.calledAs() + " settings retention_time=..."));
+  }
+
+  /**
+   * Reports what retention would drop, and returns whether to go on. Under the retention by size an
+   * import also pushes out blocks that the cluster has, so there it stops.
+   */
+  boolean admits(List<Span> blocks, Progress progress) {
+    retention
+        .byTime(blocks)
+        .ifPresent(loss -> {
+          isAnyTooOld = true;
+          progress.say(loss + ". To keep them, import again after: " + command(loss));
+        });
+    // Where blocks overlap, the cluster may have the samples already. It checks those itself.
+    List<Span> surelyNew =
+        blocks.stream()
+            .filter(block -> retention.stored().stream().noneMatch(old -> overlap(block, old)))
+            .toList();
+    Loss loss = surelyNew.isEmpty() ? null : retention.bySize(surelyNew).orElse(null);
+    if (loss == null) {
+      return true;
+    }
+    progress.say(loss.toString());
+    if (!acceptsLoss) {
+      progress.say(
+          "Nothing was imported. Pass " + ACCEPT_LOSS + ", or make room: " + command(loss));
+    }
+    return acceptsLoss;
+  }
+
+  private static String command(Loss loss) {
+    return RaftTsdb.calledAs() + " settings " + loss.sufficient();
+  }
+
+  private static boolean overlap(Span one, Span other) {
+    return one.minMs() < other.endMs() && other.minMs() < one.endMs();
+  }
+
+  /** Imports a block, and returns the outcome as one word. */
+  String send(BlockUploader sender, Path block, BlockLabels labels)
+      throws IOException, InterruptedException {
+    Outcome outcome =
+        acceptsLoss ? sender.sendAnyway(block, labels) : sender.sendIfItFits(block, labels);
+    imported.add(spanOf(block));
+    conflicts += outcome.conflicts();
+    return outcome.result();
+  }
+
+  /** Reports what is not readable after the import, and returns whether that is acceptable. */
+  boolean conclude(Progress progress) throws IOException, InterruptedException {
+    if (conflicts > 0) {
+      progress.say(
+          (Humanize.samples(conflicts) + " left out: the cluster has other values at the same")
+              + " times. To replace those, delete them and import again");
+    }
+    List<LostBlock> lost = lostBlocks();
+    for (LostBlock block : lost) {
+      progress.say("Queries still fail, because no node has " + block);
+      progress.say(
+          ("To keep what was imported of that range and give up the rest: " + RaftTsdb.calledAs())
+              + (" drop-block " + block.ulid() + " " + ACCEPT_LOSS));
+    }
+    return lost.isEmpty() && (acceptsLoss || (conflicts == 0 && !isAnyTooOld));
+  }
+
+  /** Those that overlap the import. A node of an older release can't tell. */
+  private List<LostBlock> lostBlocks() throws IOException, InterruptedException {
+    if (imported.isEmpty()) {
+      return List.of();
+    }
+    HttpResponse<String> answer = cluster.request("GET", DropBlockCommand.LOST_BLOCKS).send();
+    if (answer.statusCode() == 404) {
+      return List.of();
+    }
+    if (answer.statusCode() != 200) {
+      throw new IOException(
+          "can't tell whether the samples are readable: " + answer.body().strip());
+    }
+    return JsonObject.parse(answer.body().getBytes(UTF_8))
+        .object("data")
+        .list("blocks", LostBlock::of)
+        .stream()
+        .filter(lost ->
+            imported.stream().anyMatch(b -> overlap(b, new Span(lost.minMs(), lost.endMs(), 0))))
+        .toList();
+  }
+}

@@ -1,0 +1,124 @@
+package io.rafttsdb.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.rafttsdb.node.NodesInProcess;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** An import ends with 0 only if its samples can be read, whatever happened to them before. */
+final class ImportAgainTest {
+
+  @TempDir Path directory;
+  private ImportCluster cluster;
+
+  @BeforeEach
+  void start() throws Exception {
+    cluster = new ImportCluster(directory, 1, "");
+  }
+
+  @AfterEach
+  void stop() {
+    cluster.close();
+  }
+
+  private void post(String path) throws Exception {
+    assertThat(cluster.nodes.post(0, "/api/v1/admin/tsdb/" + path, new byte[0]).statusCode())
+        .isEqualTo(204);
+  }
+
+  /** A copy, since a backup on the node shares its files with the blocks. */
+  private String backup() throws Exception {
+    String name = cluster.ran("snapshot").strip();
+    Path copy = directory.resolve(name);
+    ImportCluster.copy(cluster.nodes.dataOf(0).resolve("backups").resolve(name), copy);
+    return copy.toString();
+  }
+
+  private static String line(String series, int hour, long value) {
+    return series + " " + value + " " + ImportCluster.time(hour).toEpochMilli();
+  }
+
+  @Test
+  void aValueIsCorrectedByDeletingAndImportingAgain() throws Exception {
+    cluster.ran("import", cluster.file(List.of(line("meter", 0, 0), line("meter", 40, 999))));
+    String corrected = cluster.file(List.of(line("meter", 0, 0), line("meter", 40, 40)));
+    assertThat(cluster.failed("import", corrected))
+        .contains("1 conflicting, 1 present", "1 sample left out: the cluster has other values");
+
+    post("delete_series?match%5B%5D=meter");
+    assertThat(cluster.ran("import", corrected)).contains("2 imported");
+    post("clean_tombstones");
+    assertThat(cluster.values("meter")).containsExactly("0", "40");
+    assertThat(cluster.ran("import", corrected)).contains("2 present");
+  }
+
+  @Test
+  void aBackupUndoesADeleteAndReplacesADamagedBlock() throws Exception {
+    cluster.ran("import", cluster.file(List.of(line("kept", 0, 1), line("mistake", 0, 2))));
+    String backup = backup();
+    assertThat(cluster.ran("import", backup)).contains("1 block: 1 present");
+
+    cluster.damage(0, cluster.blocks().getFirst().text("ulid"));
+    assertThat(cluster.ran("import", backup)).contains("1 block: 1 repaired");
+    assertThat(cluster.values("mistake")).containsExactly("2");
+
+    post("delete_series?match%5B%5D=mistake");
+    post("clean_tombstones");
+    assertThat(cluster.ran("import", backup)).contains("1 block: 1 imported");
+    assertThat(cluster.values("mistake")).containsExactly("2");
+
+    // The block that is damaged now is newer than the backup, and may have had more samples.
+    await().atMost(NodesInProcess.LIMIT).until(() -> cluster.blocks().size() == 1);
+    String merged = cluster.blocks().getFirst().text("ulid");
+    Path blocks = cluster.directoryOf(0, merged).resolveSibling(".");
+    await()
+        .atMost(NodesInProcess.LIMIT)
+        .until(() -> blocks.toFile().list((_, name) -> name.startsWith("0")).length == 1);
+    cluster.damage(0, merged);
+    assertThat(cluster.failed("import", backup)).contains("drop-block " + merged);
+    cluster.ran("drop-block", merged, "--accept-loss");
+    assertThat(cluster.values("{__name__=~\"kept|mistake\"}")).containsExactly("1", "2");
+    cluster.ran("snapshot");
+  }
+
+  /** About 8 KB for every hour. */
+  private String noise(String series, int fromHour, int hours) throws Exception {
+    Random random = new Random(1);
+    List<String> lines = new ArrayList<>();
+    long startMs = ImportCluster.time(fromHour).toEpochMilli();
+    for (int i = 0; i < hours * 1000; i++) {
+      lines.add(series + " " + random.nextDouble() + " " + (startMs + i * 3600L));
+    }
+    return cluster.file(lines);
+  }
+
+  @Test
+  void nothingIsImportedThatWouldMakeRetentionDropBlocks() throws Exception {
+    cluster.ran("settings", "retention_size=24KB");
+    String first = noise("first", 0, 2);
+    cluster.ran("import", first);
+    assertThat(cluster.ran("import", backup())).as("not counted twice").contains("1 present");
+
+    String newer = noise("newer", 64, 2);
+    assertThat(cluster.failed("import", newer))
+        .contains("retention_size=24KB would drop", "Nothing was imported");
+    assertThat(cluster.failed("import", noise("overlapping", 0, 2)))
+        .contains("would exceed its share of retention_size");
+    assertThat(cluster.blocks()).hasSize(1);
+
+    cluster.ran("import", newer, "--accept-loss");
+    assertThat(cluster.values("newer")).hasSize(2000);
+
+    String old = cluster.text("old", -1000, 1);
+    assertThat(cluster.failed("import", old)).contains("1 sample left out, from before");
+    cluster.ran("import", old, "--accept-loss");
+  }
+}

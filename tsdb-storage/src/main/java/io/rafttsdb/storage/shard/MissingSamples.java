@@ -1,0 +1,168 @@
+package io.rafttsdb.storage.shard;
+
+import io.rafttsdb.storage.block.BlockMeta;
+import io.rafttsdb.storage.block.BlockReader;
+import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
+import io.rafttsdb.storage.block.merge.SeriesMerge;
+import io.rafttsdb.storage.block.merge.SeriesMerge.SortedMerge;
+import io.rafttsdb.storage.chunk.Chunk.CorruptChunk;
+import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.SampleCursor;
+import io.rafttsdb.storage.model.Samples.SampleKind;
+import io.rafttsdb.storage.shard.part.OccupiedRanges;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.Iterator;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * What a block that is being imported has, and a shard's blocks lack: the series with a missing
+ * sample, and the block ranges with one. Only those are imported, so that undoing a delete from a
+ * backup does not double the shard's size, which could make retention drop its oldest blocks.
+ *
+ * <p>Needs one bit per series. As a {@link BlockReader} it has those series in full.
+ */
+public final class MissingSamples implements BlockReader {
+
+  private final BlockReader source;
+  private final BlockMeta meta;
+  private final OccupiedRanges ranges;
+
+  /** By the series' position in the source. */
+  private final BitSet incomplete = new BitSet();
+
+  private long chunks;
+  private long equal;
+  private long conflicts;
+
+  private MissingSamples(BlockReader source, BlockMeta meta, long blockRangeMs) {
+    this.source = source;
+    this.meta = meta;
+    this.ranges = new OccupiedRanges(blockRangeMs, meta.minMs(), meta.endMs());
+  }
+
+  /**
+   * Compares the samples of the series that both sides have. A read error may be of either side.
+   *
+   * @param stored the shard's overlapping blocks with their deletes, in manifest order
+   */
+  public static MissingSamples find(
+      BlockReader source, BlockMeta meta, List<BlockReader> stored, long blockRangeMs)
+      throws IOException, InterruptedException {
+    MissingSamples missing = new MissingSamples(source, meta, blockRangeMs);
+    try {
+      missing.compareWith(new StoredSeries(stored));
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
+    } catch (CorruptChunk e) {
+      throw new IOException("a chunk can't be decoded: " + e.getMessage(), e);
+    }
+    return missing;
+  }
+
+  private void compareWith(StoredSeries stored) throws IOException, InterruptedException {
+    int position = 0;
+    for (Iterator<ChunkSeries> all = source.series(); all.hasNext(); position++) {
+      if (Thread.interrupted()) {
+        throw new InterruptedException("while block " + meta.ulid() + " was compared");
+      }
+      ChunkSeries series = all.next();
+      List<ChunkSeries> there = stored.advanceTo(series.labels());
+      if (there.isEmpty() ? ranges.add(series) : compare(series, there)) {
+        incomplete.set(position);
+        chunks += series.chunks().size();
+      }
+    }
+  }
+
+  /** Returns whether a sample is missing. */
+  private boolean compare(ChunkSeries series, List<ChunkSeries> there) {
+    SampleCursor wanted = SeriesMerge.cursor(List.of(series), meta.minMs(), meta.endMs() - 1);
+    SampleCursor stored = SeriesMerge.cursor(there, meta.minMs(), meta.endMs() - 1);
+    boolean isAnyMissing = false;
+    while (wanted.next()) {
+      long timestampMs = wanted.timestampMs();
+      if (!stored.seek(timestampMs) || stored.timestampMs() != timestampMs) {
+        ranges.add(timestampMs);
+        isAnyMissing = true;
+      } else if (haveSameValue(wanted, stored)) {
+        equal++;
+      } else {
+        conflicts++;
+      }
+    }
+    return isAnyMissing;
+  }
+
+  private static boolean haveSameValue(SampleCursor one, SampleCursor other) {
+    if (one.kind() != other.kind()) {
+      return false;
+    }
+    return one.kind() == SampleKind.FLOAT
+        ? one.valueBits() == other.valueBits()
+        : one.histogram().sameSample(other.histogram());
+  }
+
+  public OccupiedRanges ranges() {
+    return ranges;
+  }
+
+  /** Whether the shard has a sample at the time of any of the block's. */
+  public boolean overlapsStored() {
+    return equal + conflicts > 0;
+  }
+
+  /** Samples that can't be imported, because the shard has another value at their time. */
+  public long conflicts() {
+    return conflicts;
+  }
+
+  /** About what share of the block the series with missing samples take, from 0 to 1. */
+  public double share() {
+    return Math.min(1, (double) chunks / Math.max(1, meta.stats().chunks()));
+  }
+
+  @Override
+  public Iterator<String> symbols() throws IOException {
+    return source.symbols();
+  }
+
+  @Override
+  public Iterator<ChunkSeries> series() throws IOException {
+    AtomicInteger position = new AtomicInteger();
+    return BlockReader.stream(source.series())
+        .filter(_ -> incomplete.get(position.getAndIncrement()))
+        .iterator();
+  }
+
+  /** Looks up series in several blocks, in the order of their labels. */
+  private static final class StoredSeries {
+
+    private final Iterator<List<ChunkSeries>> rest;
+    private List<ChunkSeries> current = List.of();
+
+    StoredSeries(List<BlockReader> blocks) throws IOException {
+      List<Iterator<ChunkSeries>> series = new ArrayList<>();
+      for (BlockReader block : blocks) {
+        series.add(block.series());
+      }
+      rest = new SortedMerge<>(series, ChunkSeries::labels, Comparator.<Labels>naturalOrder());
+    }
+
+    /** The series with these labels in each block that has it. */
+    List<ChunkSeries> advanceTo(Labels labels) {
+      while ((current.isEmpty() || currentLabels().compareTo(labels) < 0) && rest.hasNext()) {
+        current = rest.next();
+      }
+      return !current.isEmpty() && currentLabels().equals(labels) ? current : List.of();
+    }
+
+    private Labels currentLabels() {
+      return current.getFirst().labels();
+    }
+  }
+}

@@ -1,0 +1,356 @@
+package io.rafttsdb.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rafttsdb.storage.BlockImport.Staged;
+import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
+import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Accepted;
+import io.rafttsdb.storage.manifest.ManifestPart;
+import io.rafttsdb.storage.model.BlockLabels;
+import io.rafttsdb.storage.model.BlockLimits;
+import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.Matcher;
+import io.rafttsdb.storage.model.RateLimiter;
+import io.rafttsdb.storage.model.SampleBatch;
+import io.rafttsdb.storage.model.SampleCursor;
+import io.rafttsdb.storage.model.Selection;
+import io.rafttsdb.storage.model.Selection.SelectedSeries;
+import io.rafttsdb.storage.model.SeriesView;
+import io.rafttsdb.storage.model.Settings;
+import io.rafttsdb.storage.model.Ulid;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** After an import the shard has the block's samples, in blocks that are within its limits. */
+final class BlockImportTest {
+
+  private static final long RANGE_MS = Settings.BLOCK_RANGE_DEFAULT_MS;
+  private static final long YEAR_MS = 365 * 12 * RANGE_MS;
+
+  @TempDir private Path root;
+  private BlockShard shard;
+  private Shard tsdb;
+  private Random random = new Random(1);
+  private final Set<Ulid> entered = new HashSet<>();
+
+  private record Place(String series, long timestampMs) {}
+
+  private record Foreign(Path directory, Map<Place, Long> samples) {}
+
+  @BeforeEach
+  void open() throws IOException {
+    shard = BlockShard.open(root.resolve("shard"));
+    tsdb = shard.tsdb();
+    tsdb.blocks().replayTo(-1);
+  }
+
+  @AfterEach
+  void close() throws IOException {
+    shard.close();
+  }
+
+  private Ulid name() {
+    return new Ulid(random.nextLong() >>> 2, random.nextLong());
+  }
+
+  private void publish() {
+    tsdb.publish(shard.applied() + 1);
+  }
+
+  private BlockLimits retain(long timeMs, long bytes) {
+    Settings settings = new Settings(RANGE_MS, YEAR_MS, timeMs, bytes, 2);
+    assertThat(tsdb.configure(settings)).isTrue();
+    publish();
+    return BlockLimits.of(settings, 1);
+  }
+
+  /** Series s0, s1 and so on, with values that depend only on the place and barely compress. */
+  private static Map<Place, Long> samples(int series, long fromMs, long endMs, long stepMs) {
+    Map<Place, Long> samples = new LinkedHashMap<>();
+    for (long ms = fromMs; ms < endMs; ms += stepMs) {
+      for (int i = 0; i < series; i++) {
+        samples.put(new Place("s" + i, ms), new Random(ms * 31 + i).nextLong() >>> 2);
+      }
+    }
+    return samples;
+  }
+
+  private static void append(Shard to, Map<Place, Long> samples) {
+    SampleBatch.Builder batch = new SampleBatch.Builder();
+    samples.forEach((place, bits) ->
+        batch.series(Labels.of("__name__", place.series)).sample(place.timestampMs, bits));
+    var _ = to.append(batch.build());
+    to.publish(to.publishedIndex() + 1);
+  }
+
+  private Foreign foreign(Map<Place, Long> samples) throws Exception {
+    Ulid name = name();
+    try (Shard other = new Shard()) {
+      other.configure(new Settings(16 * RANGE_MS, YEAR_MS));
+      append(other, samples);
+      try (ShardSnapshot snapshot = other.snapshot()) {
+        var _ = snapshot.writeBlocks(root, name);
+      }
+    }
+    return new Foreign(root.resolve(name.toString()), samples);
+  }
+
+  private Staged importBlock(Path block) throws Exception {
+    return importBlock(block, Integer.MAX_VALUE);
+  }
+
+  /** Stops after some pieces, as an import that is interrupted. */
+  private Staged importBlock(Path block, int piecesMax) throws Exception {
+    try (BlockImport begun = Shard.beginImport(block, BlockLabels.NONE, List.of(tsdb))) {
+      Staged staged = begun.stage(0, this::name);
+      for (BackupBlock piece : staged.pieces().stream().limit(piecesMax).toList()) {
+        assertThat(entered.add(piece.ulid())).as("a new name").isTrue();
+        assertThat(tsdb.importBlock(piece.ulid(), piece.minMs(), piece.endMs(), piece.facts()))
+            .isInstanceOf(Accepted.class);
+        publish();
+      }
+      begun.release();
+      return staged;
+    }
+  }
+
+  private boolean isKnown(Path block) throws IOException {
+    return Shard.hasImported(Shard.importId(block, BlockLabels.NONE), List.of(tsdb));
+  }
+
+  private void delete(String series, long minMs, long maxMs) {
+    Matcher matcher = new Matcher(Matcher.Type.EQUAL, "__name__", series);
+    assertThat(tsdb.delete(List.of(matcher), minMs, maxMs)).isInstanceOf(Accepted.class);
+    publish();
+  }
+
+  private void compact(List<Ulid> sources) throws Exception {
+    Ulid result = name();
+    shard.orderCompaction(result, sources);
+    shard.built(result, shard.buildCompaction(result));
+    tsdb.blocks().sweep();
+  }
+
+  private List<Ulid> blocks() {
+    return tsdb.manifest().parts().stream().map(ManifestPart::ulid).toList();
+  }
+
+  private Map<Place, Long> stored() {
+    Map<Place, Long> samples = new HashMap<>();
+    Selection all = new Selection(List.of(), Long.MIN_VALUE, Long.MAX_VALUE);
+    try (SelectedSeries selected = tsdb.select(List.of(all), 100)) {
+      for (SeriesView series : selected.series().getFirst()) {
+        for (SampleCursor cursor = series.samples(); cursor.next(); ) {
+          samples.put(
+              new Place(series.labels().metricName(), cursor.timestampMs()), cursor.valueBits());
+        }
+      }
+    }
+    return samples;
+  }
+
+  private List<BackupBlock> backUp(Path directory) throws Exception {
+    RateLimiter fast = new RateLimiter(Long.MAX_VALUE, System::nanoTime);
+    try (ShardSnapshot snapshot = tsdb.snapshotForBackup()) {
+      return snapshot
+          .writeBackup(1, Files.createDirectory(directory), Optional.of(name()), fast, fast)
+          .blocks();
+    }
+  }
+
+  private Path backUpOnlyBlock(String name) throws Exception {
+    List<BackupBlock> blocks = backUp(root.resolve(name));
+    assertThat(blocks).hasSize(1);
+    return root.resolve(name).resolve(blocks.getFirst().ulid().toString());
+  }
+
+  /** Replaces the file, so that the hard links of a backup stay intact. */
+  private void damage(Ulid block) throws IOException {
+    Path file = shard.store.directory().of(block).resolve("chunks/000001");
+    byte[] bytes = Files.readAllBytes(file);
+    bytes[bytes.length - 6] ^= 1;
+    Files.delete(file);
+    Files.write(file, bytes);
+  }
+
+  private static long sampleCount(List<BackupBlock> blocks) {
+    return blocks.stream().mapToLong(block -> block.facts().samples()).sum();
+  }
+
+  private static void assertWithin(BlockLimits limits, List<BackupBlock> blocks) {
+    assertThat(blocks)
+        .allMatch(block -> limits.permits(block.minMs(), block.endMs(), block.facts().sizeBytes()));
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3, 4, 5, 6})
+  void whateverCameBeforeAnImportItsSamplesAreThere(long seed) throws Exception {
+    random = new Random(seed);
+    BlockLimits limits =
+        retain((20 + random.nextInt(200)) * RANGE_MS, 5_000 + random.nextInt(50_000));
+    List<Foreign> foreigns = new ArrayList<>();
+    for (int i = 0; i < 3; i++) {
+      long stepMs = RANGE_MS / (1 + random.nextInt(8));
+      long fromMs = (random.nextInt(30) - 15) * RANGE_MS + stepMs;
+      long endMs = fromMs + (1 + random.nextInt(12)) * RANGE_MS;
+      foreigns.add(foreign(samples(1 + random.nextInt(4), fromMs, endMs, stepMs)));
+    }
+    for (int step = 0; step < 25; step++) {
+      Foreign block = foreigns.get(random.nextInt(foreigns.size()));
+      List<Ulid> blocks = blocks();
+      long fromMs = (random.nextInt(40) - 20) * RANGE_MS;
+      switch (random.nextInt(blocks.isEmpty() ? 3 : 7)) {
+        case 0 -> assertWithin(limits, importBlock(block.directory, random.nextInt(3)).pieces());
+        case 3 -> delete("s" + random.nextInt(4), fromMs, fromMs + 9 * RANGE_MS);
+        case 4 -> shard.drop(blocks.get(random.nextInt(blocks.size())));
+        case 5 -> compact(blocks.subList(0, 1 + random.nextInt(blocks.size())));
+        default -> {
+          boolean wasThere = stored().entrySet().containsAll(block.samples.entrySet());
+          Staged staged = importBlock(block.directory);
+          assertThat(staged.pieces().isEmpty()).isEqualTo(wasThere);
+          assertWithin(limits, staged.pieces());
+          assertThat(stored()).containsAllEntriesOf(block.samples);
+        }
+      }
+      for (Foreign each : foreigns) {
+        if (isKnown(each.directory)) {
+          assertThat(stored()).containsAllEntriesOf(each.samples);
+        }
+      }
+    }
+  }
+
+  @Test
+  void aBlockStaysKnownWhenItsPiecesAreMergedAndUntilADelete() throws Exception {
+    retain(40 * RANGE_MS, Settings.UNLIMITED);
+    Foreign block = foreign(samples(2, 0, 12 * RANGE_MS, RANGE_MS / 4));
+    assertThat(importBlock(block.directory).pieces()).hasSize(3);
+    compact(blocks());
+    assertThat(isKnown(block.directory)).isTrue();
+
+    delete("s1", 5 * RANGE_MS, 6 * RANGE_MS - 1);
+    compact(blocks());
+    assertThat(isKnown(block.directory)).isFalse();
+    assertThat(sampleCount(importBlock(block.directory).pieces())).as("only those").isEqualTo(4);
+    assertThat(stored()).isEqualTo(block.samples);
+  }
+
+  @Test
+  void anInterruptedImportGoesOnWithTheRemainingPieces() throws Exception {
+    retain(40 * RANGE_MS, Settings.UNLIMITED);
+    Foreign block = foreign(samples(2, 0, 12 * RANGE_MS, RANGE_MS / 4));
+    importBlock(block.directory, 2);
+    assertThat(isKnown(block.directory)).isFalse();
+    assertThat(importBlock(block.directory).pieces()).hasSize(1);
+    assertThat(stored()).isEqualTo(block.samples);
+  }
+
+  @Test
+  void aDenseStretchIsSplitFurtherAndGapsAreSkipped() throws Exception {
+    BlockLimits limits = retain(Settings.UNLIMITED, 100_000);
+    Map<Place, Long> samples = samples(1, -300 * 12 * RANGE_MS, -300 * 12 * RANGE_MS + 1, 1);
+    samples.putAll(samples(4, 0, 8 * RANGE_MS, RANGE_MS / 100));
+    List<BackupBlock> pieces = importBlock(foreign(samples).directory).pieces();
+    assertWithin(limits, pieces);
+    assertThat(pieces).hasSizeBetween(5, 9);
+    assertThat(stored()).isEqualTo(samples);
+  }
+
+  @Test
+  void otherValuesAreCountedAndStay() throws Exception {
+    Foreign first = foreign(samples(1, 0, 10, 1));
+    importBlock(first.directory);
+    Map<Place, Long> corrected = samples(1, 0, 10, 1);
+    corrected.put(new Place("s0", 3), 7L);
+    assertThat(importBlock(foreign(corrected).directory))
+        .isEqualTo(new Staged(List.of(), true, false, 1));
+    assertThat(stored()).isEqualTo(first.samples);
+  }
+
+  @Test
+  void aBlockWithTombstonesDoesNotStandForTheSameWithout() throws Exception {
+    Foreign block = foreign(samples(2, 0, 10, 1));
+    importBlock(block.directory);
+    Path before = backUpOnlyBlock("before");
+    delete("s1", 0, 10);
+    Path after = backUpOnlyBlock("after");
+    shard.drop(blocks().getFirst());
+
+    importBlock(after);
+    assertThat(isKnown(after)).isTrue();
+    assertThat(isKnown(before)).isFalse();
+    importBlock(before);
+    assertThat(stored()).isEqualTo(block.samples);
+  }
+
+  @Test
+  void aBackupReplacesADamagedBlockAndBringsBackWhatWasDeleted() throws Exception {
+    Foreign block = foreign(samples(2, 0, 10, 1));
+    importBlock(block.directory);
+    Ulid own = blocks().getFirst();
+    Path backup = backUpOnlyBlock("backup");
+    delete("s0", 0, 10);
+    damage(own);
+
+    Staged staged = importBlock(backup);
+    assertThat(staged.isRepaired()).isTrue();
+    assertThat(sampleCount(staged.pieces())).isEqualTo(10);
+    assertThat(tsdb.blocks().missing()).isEmpty();
+    assertThat(stored()).isEqualTo(block.samples);
+  }
+
+  @Test
+  void samplesOfADamagedBlockDoNotCountAsPresent() throws Exception {
+    Foreign block = foreign(samples(2, 0, 10, 1));
+    importBlock(block.directory);
+    Ulid own = blocks().getFirst();
+    Path file = shard.store.directory().of(own).resolve("chunks/000001");
+    byte[] bytes = Files.readAllBytes(file);
+    bytes[bytes.length - 6] ^= 1;
+    Files.write(file, bytes, StandardOpenOption.WRITE);
+
+    assertThat(sampleCount(importBlock(foreign(block.samples).directory).pieces())).isEqualTo(20);
+    assertThat(tsdb.blocks().missing()).containsExactly(own);
+    assertThat(isKnown(block.directory)).isFalse();
+    shard.drop(own);
+    assertThat(stored()).isEqualTo(block.samples);
+  }
+
+  @Test
+  void aLateSampleDoesNotStretchTheBlockThatABackupMakesOfTheHead() throws Exception {
+    BlockLimits limits = retain(180 * RANGE_MS, Settings.UNLIMITED);
+    append(tsdb, samples(3, 144 * RANGE_MS, 145 * RANGE_MS, RANGE_MS / 10));
+    append(tsdb, samples(1, 5, 6, 1));
+    List<BackupBlock> blocks = backUp(root.resolve("backup"));
+    assertWithin(limits, blocks);
+    assertThat(blocks).hasSize(2);
+    assertThat(sampleCount(blocks)).isEqualTo(31);
+  }
+
+  @Test
+  void aLargeHeadIsBackedUpInBlockRanges() throws Exception {
+    BlockLimits limits = retain(Settings.UNLIMITED, 1000);
+    append(tsdb, samples(3, RANGE_MS / 2, 2 * RANGE_MS, RANGE_MS / 10));
+    List<BackupBlock> blocks = backUp(root.resolve("backup"));
+    assertWithin(limits, blocks);
+    assertThat(sampleCount(blocks)).isEqualTo(45);
+    assertThat(root.resolve("backup").toFile().list()).hasSize(2);
+  }
+}
