@@ -8,16 +8,25 @@ import io.rafttsdb.storage.model.AppendResult.Judged;
 import io.rafttsdb.storage.model.AppendResult.Reason;
 import io.rafttsdb.storage.model.AppendResult.Refused;
 import io.rafttsdb.storage.model.ClusterVersions;
+import io.rafttsdb.storage.model.CutResult;
 import io.rafttsdb.storage.model.ImmutableHeadRange;
 import io.rafttsdb.storage.model.ImmutableHeadRange.Kind;
 import io.rafttsdb.storage.model.IngestSettings;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Beyond a limit new series alone are refused, and the others go on. */
 final class SeriesLimitsTest {
@@ -34,14 +43,18 @@ final class SeriesLimitsTest {
         .isTrue();
   }
 
-  private Judged write(long timestampMs, String... names) {
+  private static SampleBatch batch(long timestampMs, String... names) {
     SampleBatch.Builder batch = new SampleBatch.Builder();
     for (String name : names) {
       batch
           .series(Labels.of("__name__", name.substring(0, 1), "of", name))
           .sample(timestampMs, Double.doubleToRawLongBits(1));
     }
-    Judged judged = (Judged) storage.append(batch.build());
+    return batch.build();
+  }
+
+  private Judged write(long timestampMs, String... names) {
+    Judged judged = (Judged) storage.append(batch(timestampMs, names));
     storage.publish(++index);
     return judged;
   }
@@ -83,6 +96,78 @@ final class SeriesLimitsTest {
     assertThat(write(T0 + 3 * RANGE_MS, "a3").stored()).isZero();
     raise(ClusterVersions.DIGESTS, ClusterVersions.DIGESTS);
     assertThat(write(T0 + 3 * RANGE_MS, "a3").stored()).isOne();
+  }
+
+  private void delete(String metric, long minMs, long maxMs) {
+    storage.delete(List.of(new Matcher(Matcher.Type.EQUAL, "__name__", metric)), minMs, maxMs);
+    storage.publish(++index);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {IngestSettings.SERIES_MAX, IngestSettings.SERIES_OF_METRIC_MAX})
+  void deletedSeriesMakeRoomAtOnceAndComeBackLikeNewOnes(String limit) {
+    raise(1, ClusterVersions.RECOVERY);
+    limit(limit, 2, 1);
+    write(T0 + 2, "a1", "a2");
+    write(T0 + 1, "a2"); // out of order
+    delete("a", T0 + 2, Long.MAX_VALUE);
+    assertThat(write(T0 + 3, "a3", "a4").stored()).as("a2 has a sample left").isOne();
+    delete("a", T0, T0 + 2);
+    assertThat(write(T0 + 2, "a1").repeated()).as("a repeat stays deleted").isOne();
+    assertThat(write(T0 + 4, "a1", "a2", "a3").refused())
+        .extracting(Refused::row)
+        .containsExactly(1);
+  }
+
+  @Test
+  void deletedSeriesCountUntilTheClusterVersionIsRaised() {
+    raise(1, ClusterVersions.RECOVERY - 1);
+    limit(IngestSettings.SERIES_MAX, 1, 1);
+    write(T0, "a1");
+    delete("a", Long.MIN_VALUE, Long.MAX_VALUE);
+    assertThat(write(T0, "b1").stored()).isZero();
+    raise(ClusterVersions.RECOVERY, ClusterVersions.RECOVERY);
+    assertThat(write(T0, "b1").stored()).isOne();
+  }
+
+  /** No image says which series are deleted, so a node that starts from one must find the same. */
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3, 4})
+  void aRestartedNodeDecidesAlikeAfterDeletes(long seed, @TempDir Path directory)
+      throws IOException {
+    Random random = new Random(seed);
+    raise(1, ClusterVersions.RECOVERY);
+    limit(seed % 2 == 0 ? IngestSettings.SERIES_MAX : IngestSettings.SERIES_OF_METRIC_MAX, 3, 1);
+    long nowMs = T0;
+    for (int step = 0; step < 60; step++) {
+      nowMs += RANGE_MS / 5;
+      long pastMs = nowMs - random.nextLong(RANGE_MS);
+      if (random.nextInt(3) == 0) {
+        delete(random.nextBoolean() ? "a" : "b", random.nextBoolean() ? 0 : pastMs, nowMs);
+      }
+      Ulid block = new Ulid(2, step);
+      if (storage.cut((nowMs / RANGE_MS - 1) * RANGE_MS, block) instanceof CutResult.Done) {
+        storage.built(block, new BlockFacts(Digest.of(new byte[Digest.BYTES]), 1, 2, 2, 2));
+      }
+      for (long fromMs : storage.state.published().outOfOrderRanges()) {
+        Ulid late = new Ulid(fromMs, step);
+        storage.cutOutOfOrder(
+            List.of(new ImmutableHeadRange(late, Kind.OUT_OF_ORDER, fromMs, fromMs + RANGE_MS)));
+        storage.built(late, new BlockFacts(Digest.of(new byte[Digest.BYTES]), 1, 2, 2, 2));
+      }
+      storage.publish(++index);
+      Path image = directory.resolve("image-" + step);
+      try (ShardSnapshot snapshot = storage.snapshot()) {
+        byte[] _ = Shards.writeImage(snapshot, image);
+      }
+      String[] names = new String[3];
+      Arrays.setAll(names, _ -> (random.nextBoolean() ? "a" : "b") + random.nextInt(5));
+      long timestampMs = random.nextInt(3) == 0 ? pastMs : nowMs;
+      try (Shard restarted = Shards.load(image)) {
+        assertThat(restarted.append(batch(timestampMs, names)))
+            .isEqualTo(write(timestampMs, names));
+      }
+    }
   }
 
   private void raise(int first, int last) {

@@ -77,6 +77,7 @@ final class BatchAppender {
     if (unknown != SampleBatch.NO_REF) {
       return new AppendResult.UnknownRef(unknown);
     }
+    contents.limits.prepare(settings.ingest());
     for (int start = 0; start < named.length; start += TOUCH_ROWS) {
       int end = Math.min(start + TOUCH_ROWS, named.length);
       contents.touched = MemSeries.touch(named, start, end);
@@ -136,15 +137,13 @@ final class BatchAppender {
       if (!isInOrder && !isNew(series, row, i)) {
         continue;
       }
+      Reason beyond = limitRefusal(series, row);
+      if (beyond != null) {
+        refuse(row, i, beyond);
+        continue;
+      }
       if (series == null) {
-        Labels labels = batch.definition(row);
-        Reason beyond =
-            contents.limits.refusal(labels, settings.ingest(), contents.totals.seriesCount());
-        if (beyond != null) {
-          refuse(row, i, beyond);
-          continue;
-        }
-        series = create(labels); // older states exclude it by its ref: no undo note
+        series = create(batch.definition(row)); // older states exclude it by its ref: no undo note
       } else if (!noted) {
         contents.ring.note(series.ref, series.total(), series.newestMs(), series.outOfOrder());
       }
@@ -160,6 +159,18 @@ final class BatchAppender {
       contents.stored(timestampMs);
       stored++;
     }
+  }
+
+  /** Checks a series that is about to get a sample, if it does not count towards the limits yet. */
+  private @Nullable Reason limitRefusal(@Nullable MemSeries series, int row) {
+    SeriesLimits limits = contents.limits;
+    if (series == null) {
+      return limits.refusal(
+          batch.definition(row), settings.ingest(), contents.totals.seriesCount());
+    }
+    return limits.isDeleted(series)
+        ? limits.readmit(series, settings.ingest(), contents.totals.seriesCount())
+        : null;
   }
 
   private boolean isDuplicate(MemSeries series, Sender sender, int i) {

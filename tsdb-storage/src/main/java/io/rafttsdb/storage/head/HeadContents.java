@@ -33,7 +33,7 @@ final class HeadContents {
   final OutOfOrderSeries outOfOrder;
   final ExemplarBuffer exemplars = new ExemplarBuffer();
   final Replicas replicas = new Replicas();
-  final SeriesLimits limits = new SeriesLimits(table, () -> this.clusterVersion);
+  final SeriesLimits limits = new SeriesLimits(table, immutableHeads, () -> this.clusterVersion);
   final DecisionDigest digest = new DecisionDigest(table);
 
   private @Nullable Settings settings;
@@ -245,6 +245,7 @@ final class HeadContents {
     for (ImmutableHeadRange range : wanted) {
       immutableHeads.add(outOfOrder.cut(range, immutableHeads.cutUpToMs()));
     }
+    limits.samplesRemoved();
     return new CutResult.Done(wanted);
   }
 

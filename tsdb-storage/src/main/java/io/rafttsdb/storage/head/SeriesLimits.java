@@ -11,33 +11,60 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks new series against this shard's share of the cluster's series limits. Existing series are
- * never rejected.
+ * never rejected. From {@link ClusterVersions#RECOVERY} on, {@link DeletedSeries} do not count, and
+ * one that gets another sample is checked like a new one.
  *
  * <p>The counts per metric are a cache that no snapshot holds, so they must always equal what a
  * restarted node would count. Every new series passes through here. Their sum therefore differs
- * from the number of live series exactly when some were dropped, by whatever command, and they are
- * then counted again.
+ * from the number of counted series exactly when some were dropped, by whatever command, and they
+ * are then counted again.
  *
  * <p>Owned by the apply thread.
  */
 final class SeriesLimits {
 
   private final SeriesTable table;
+  private final DeletedSeries deleted;
   private final IntSupplier clusterVersion;
   private @Nullable Map<String, Integer> byMetric;
   private long counted;
 
-  SeriesLimits(SeriesTable table, IntSupplier clusterVersion) {
+  SeriesLimits(SeriesTable table, ImmutableHeads immutableHeads, IntSupplier clusterVersion) {
+    this.deleted = new DeletedSeries(table, immutableHeads);
     this.table = table;
     this.clusterVersion = clusterVersion;
+  }
+
+  /** Call before each request. */
+  void prepare(IngestSettings settings) {
+    boolean hasLimit = settings.seriesMax() > 0 || settings.seriesOfMetricMax() > 0;
+    boolean isActive = hasLimit && clusterVersion.getAsInt() >= ClusterVersions.RECOVERY;
+    if (isActive && deleted.refresh() && deleted.count() > 0) {
+      byMetric = null;
+    }
+  }
+
+  /** Whether a series does not count, so that its next sample must pass {@link #readmit}. */
+  boolean isDeleted(MemSeries series) {
+    return deleted.contains(series);
+  }
+
+  /** As {@link #refusal}, for a deleted series. */
+  @Nullable Reason readmit(MemSeries series, IngestSettings settings, long live) {
+    Reason refusal = refusal(series.labels(), settings, live);
+    if (refusal == null) {
+      deleted.remove(series);
+    }
+    return refusal;
   }
 
   /**
    * Returns why a new series is rejected; otherwise counts it and returns null.
    *
-   * @param present the number of live series
+   * @param live the number of live series, deleted ones included
    */
-  @Nullable Reason refusal(Labels labels, IngestSettings settings, long present) {
+  @Nullable Reason refusal(Labels labels, IngestSettings settings, long live) {
+    long present = live - deleted.count();
     if (settings.seriesMax() > 0 && present >= settings.shareOf(settings.seriesMax())) {
       return Reason.SERIES_LIMIT;
     }
@@ -67,7 +94,7 @@ final class SeriesLimits {
   private Map<String, Integer> count() {
     Map<String, Integer> counts = new HashMap<>();
     table.forEach(series -> {
-      if (series.page.isLive(series.ref)) {
+      if (series.page.isLive(series.ref) && !deleted.contains(series)) {
         counts.merge(series.labels().metricName(), 1, Integer::sum);
       }
     });
@@ -77,5 +104,14 @@ final class SeriesLimits {
   /** Discards the counts, after a cut of the Head or a change of the limits. */
   void changed() {
     byMetric = null;
+    deleted.invalidate();
+  }
+
+  /** After a delete, or a cut of out-of-order samples, which may leave only deleted ones. */
+  void samplesRemoved() {
+    if (deleted.count() > 0) {
+      byMetric = null;
+    }
+    deleted.invalidate();
   }
 }

@@ -315,6 +315,9 @@ final class SeriesTable {
     /** One bit per series: it has out-of-order samples, so no cut drops it. Apply thread only. */
     private final BitSet pinned = new BitSet();
 
+    /** One bit per series, for {@link DeletedSeries}. Apply thread only. */
+    private final BitSet deleted = new BitSet();
+
     private int count;
 
     @Nullable MemSeries series(long ref) {
@@ -396,6 +399,18 @@ final class SeriesTable {
 
     void unpin(long ref) {
       pinned.clear((int) ref & MASK);
+    }
+
+    boolean isDeleted(long ref) {
+      return deleted.get((int) ref & MASK);
+    }
+
+    void setDeleted(long ref, boolean isDeleted) {
+      deleted.set((int) ref & MASK, isDeleted);
+    }
+
+    void clearDeleted() {
+      deleted.clear();
     }
 
     void drop(long ref) {

@@ -42,8 +42,8 @@ public final class ClusterVersions {
   public static final int HA_ANY_INTERVAL = DIGESTS;
 
   /**
-   * The manifest stores each delete once and limits their size, a block can be split, and an import
-   * is told from an earlier one whose samples are gone.
+   * The manifest stores each delete once and limits their size, a block can be split, and deleted
+   * series do not count towards the series limits.
    */
   public static final int RECOVERY = 7;
 
