@@ -111,7 +111,7 @@ final class MissingBlocks {
       return false;
     }
     if (room.urgentBytes() < certified.sizeBytes()) {
-      throw new IOException("not enough disk space to copy block %s from %s".formatted(ulid, copy));
+      throw new IOException("not enough disk space to copy block " + ulid + " from " + copy);
     }
     Disk disk = store.directory().disk();
     Path temporary = store.directory().creation(ulid);
@@ -120,7 +120,7 @@ final class MissingBlocks {
       BlockFiles.copyBlock(disk, copy, temporary);
       BlockFiles.complete(disk, temporary);
       if (!isIntact(temporary, certified)) {
-        throw new IOException("block %s changed while it was copied from %s".formatted(ulid, copy));
+        throw new IOException("block " + ulid + " changed while it was copied from " + copy);
       }
       store.adopt(ulid, temporary);
     } finally {

@@ -140,17 +140,16 @@ public final class LostBlocks {
     if (!holders.isEmpty()) {
       throw new ApiError(
           ApiError.Type.EXECUTION,
-          "block %s is not lost: it is on %s, and nodes that lack it fetch it from there"
-              .formatted(ulid, String.join(", ", holders)));
+          ("block " + ulid + " is not lost: it is on " + String.join(", ", holders))
+              + ", and nodes that lack it fetch it from there");
     }
     List<Report> silent = silent(reports);
     if (!silent.isEmpty()) {
       Report report = silent.getFirst();
       throw new ApiError(
           ApiError.Type.UNAVAILABLE,
-          ("%s may have block %s, but could not be asked (%s). Start that node, or remove it if it"
-                  + " is gone for good")
-              .formatted(report.node(), ulid, report.failure()));
+          (report.node() + " may have block " + ulid + ", but could not be asked (")
+              + (report.failure() + "). Start that node, or remove it if it is gone for good"));
     }
   }
 
