@@ -255,7 +255,12 @@ public final class Backups {
       String node = shards.getFirst().self().name();
       BackupState state = BackupState.of(tickets.getFirst().state());
       BackupDescription description = new BackupDescription(name, cluster, node, written, state);
-      var _ = into.publish(name, description.toBytes());
+      byte[] bytes = description.toBytes();
+      if (bytes.length > BackupDescription.BYTES_MAX) {
+        throw new IOException(
+            "the backup's description of " + bytes.length + " bytes would be too large to restore");
+      }
+      var _ = into.publish(name, bytes);
     } catch (IOException | InterruptedException | RuntimeException e) {
       into.abandon(name);
       throw e;
