@@ -39,7 +39,7 @@ class RestoreDrillTest {
 
   @RegisterExtension final Workshop workshop = new Workshop();
 
-  private final Launcher launcher = new Launcher(workshop);
+  private int runs;
   private final long nowMs = InstantSource.system().millis();
 
   private record Contents(
@@ -62,7 +62,7 @@ class RestoreDrillTest {
     Contents expected = Contents.of(leader);
     assertThat(expected.samples.values().stream().mapToInt(Map::size).sum()).isEqualTo(SAMPLES);
     String backups = Files.createDirectory(workshop.directory().resolve("backups")).toString();
-    launcher.run(0, "backup", "--to", backups, "--url", leader.http().toString());
+    run("backup", "--to", backups, "--url", leader.http().toString());
     old.killAll();
     for (NodeProcess each : old.nodes()) {
       Workshop.delete(each.data());
@@ -70,7 +70,7 @@ class RestoreDrillTest {
 
     Cluster restored = workshop.cluster("restored", 3, "admin-api = true").start();
     NodeProcess node = restored.others(restored.awaitLeader()).getFirst();
-    launcher.run(0, "restore", "--from", backups, "--latest", "--url", node.http().toString());
+    run("restore", "--from", backups, "--latest", "--url", node.http().toString());
     for (NodeProcess each : restored.nodes()) {
       assertThat(Contents.of(each)).as(each.name()).isEqualTo(expected);
     }
@@ -86,8 +86,7 @@ class RestoreDrillTest {
 
   private void fill(Cluster cluster, NodeProcess leader) throws Exception {
     String url = leader.http().toString();
-    launcher.run(
-        0,
+    run(
         "settings",
         "retention_time=400d",
         "retention_size=1GB",
@@ -103,7 +102,7 @@ class RestoreDrillTest {
         year.append("drill{shop=\"%s\"} %d %d\n".formatted(shop, day, nowMs - day * DAY_MS));
       }
     }
-    launcher.run(0, "import", file("year.prom", year.toString()), "--url", url);
+    run("import", file("year.prom", year.toString()), "--url", url);
     String rules =
         """
         groups:
@@ -112,7 +111,7 @@ class RestoreDrillTest {
               - {record: "shops:drill:sum", expr: sum(drill)}
               - {alert: ShopSilent, expr: absent(drill), for: 5m}
         """;
-    launcher.run(0, "rules", "load", file("shops.yml", rules), "--url", url);
+    run("rules", "load", file("shops.yml", rules), "--url", url);
     try (RaftTsdbClient client = cluster.client()) {
       for (long ageMs : List.of(0L, 10 * DAY_MS + HOUR_MS, 90 * DAY_MS + HOUR_MS)) {
         TimeSeries late =
@@ -137,7 +136,7 @@ class RestoreDrillTest {
   private void awaitRetentionAndCompaction(NodeProcess node) throws Exception {
     assertThat(node.post(SETTINGS + "?retention_time=500d").statusCode()).isEqualTo(200);
     String bait = "bait 1 %d\nbait 2 %d\n".formatted(nowMs - 480 * DAY_MS, nowMs - 300 * DAY_MS);
-    launcher.run(0, "import", file("bait.prom", bait), "--url", node.http().toString());
+    run("import", file("bait.prom", bait), "--url", node.http().toString());
     assertThat(node.post(SETTINGS + "?retention_time=400d").statusCode()).isEqualTo(200);
     Awaitility.await("the oldest block is dropped, and no blocks overlap")
         .atMost(LIMIT)
@@ -160,6 +159,13 @@ class RestoreDrillTest {
     return json(node, "/api/v1/cluster/blocks").getConfigList("blocks").stream()
         .sorted(Comparator.comparingLong(block -> block.getLong("minTimeMs")))
         .toList();
+  }
+
+  private void run(String... arguments) {
+    ServerProcess process =
+        workshop.process(++runs + "-" + arguments[0], NodeProcess.command(List.of(arguments)));
+    process.start();
+    assertThat(process.awaitExit()).as(process.describe()).isZero();
   }
 
   private static Config json(NodeProcess node, String path) throws IOException {
