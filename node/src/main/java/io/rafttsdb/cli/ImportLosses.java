@@ -28,6 +28,7 @@ final class ImportLosses {
   private final ClusterOptions cluster;
   private final RetentionCheck retention;
   private final boolean acceptsLoss;
+  private boolean isBackfill;
   private final List<Span> imported = new ArrayList<>();
   private boolean isAnyTooOld;
   private long conflicts;
@@ -37,6 +38,14 @@ final class ImportLosses {
     this.cluster = cluster;
     this.retention = RetentionCheck.of(cluster, now);
     this.acceptsLoss = acceptsLoss;
+  }
+
+  /** A backfill fills gaps: it expects to meet values that were recorded before. */
+  static ImportLosses ofBackfill(ClusterOptions cluster, Instant now)
+      throws IOException, InterruptedException {
+    ImportLosses losses = new ImportLosses(cluster, now, false);
+    losses.isBackfill = true;
+    return losses;
   }
 
   static Span spanOf(Path block) throws IOException {
@@ -82,8 +91,8 @@ final class ImportLosses {
     }
     progress.say(loss.toString());
     if (!acceptsLoss) {
-      progress.say(
-          "Nothing was imported. Pass " + ACCEPT_LOSS + ", or make room: " + command(loss));
+      String choice = isBackfill ? "Make room: " : "Pass " + ACCEPT_LOSS + ", or make room: ";
+      progress.say("Nothing was imported. " + choice + command(loss));
     }
     return acceptsLoss;
   }
@@ -120,7 +129,8 @@ final class ImportLosses {
           ("To keep what was imported of that range and give up the rest: " + RaftTsdb.calledAs())
               + (" drop-block " + block.ulid() + " " + ACCEPT_LOSS));
     }
-    return lost.isEmpty() && (acceptsLoss || (conflicts == 0 && !isAnyTooOld));
+    boolean isComplete = (conflicts == 0 || isBackfill) && !isAnyTooOld;
+    return lost.isEmpty() && (acceptsLoss || isComplete);
   }
 
   /** Those that overlap the import. A node of an older release can't tell. */

@@ -104,8 +104,9 @@ final class RulesBackfillCommand implements Callable<Integer> {
           cluster.out().flush();
           SampleReader evaluation =
               (in, sink, report) -> evaluate(client, group, rule, slots, sink);
+          ImportLosses losses = ImportLosses.ofBackfill(cluster, clock.instant());
           isAll &=
-              new TextImport(cluster, Instant.ofEpochMilli(slots.firstMs), clock.instant(), scratch)
+              new TextImport(cluster, losses, clock.instant(), scratch)
                   .run(InputStream.nullInputStream(), 0, evaluation);
         }
       }
