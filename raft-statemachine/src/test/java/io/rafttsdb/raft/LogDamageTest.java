@@ -339,7 +339,7 @@ class LogDamageTest {
   // ---- repair --accept-loss
 
   /** The log of a cluster's only member is replaced by a snapshot; any other one is truncated. */
-  private enum Role {
+  enum Role {
     ONLY_MEMBER,
     OTHER
   }
