@@ -229,7 +229,7 @@ class BlocksClusterTest {
         .atMost(TestCluster.PATIENCE)
         .untilAsserted(() ->
             assertThat(parts(cluster.leader()))
-                .allMatch(part -> part.endMs() - part.minMs() == RANGE_MS)
+                .anyMatch(part -> part.origin() == Origin.SPLIT)
                 .extracting(ManifestPart::sizeBytes)
                 .satisfies(
                     sizes -> assertThat(sizes.stream().mapToLong(s -> s).sum()).isLessThan(total)));

@@ -20,13 +20,13 @@ import io.rafttsdb.storage.shard.compact.CutPlanner;
 import io.rafttsdb.storage.shard.compact.CutPlanner.HeadSpan;
 import io.rafttsdb.storage.shard.compact.RetentionPlanner;
 import io.rafttsdb.storage.shard.compact.RetentionPlanner.RetentionPlan;
+import io.rafttsdb.storage.shard.compact.RetentionSplit;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -190,23 +190,21 @@ public final class BlockWork {
   /** The blocks to {@linkplain Shard#drop drop}, by a time that other nodes agree with. */
   public Retention dueDrops(Settings settings, long trustedNowMs) {
     Manifest manifest = state.manifest();
-    long shareBytes = directory.setup.policy().shareOf(settings.retentionBytes());
-    RetentionPlanner.Limits limits =
-        new RetentionPlanner.Limits(settings.retentionMs(), shareBytes);
-    BlockLimits sizes = limitsOf(settings);
-    Predicate<BlockEntry> isTooLarge =
-        block ->
-            sizes.isTooLarge(block.minMs(), block.endMs(), block.sizeBytes())
-                && manifest.part(block.ulid()).orElseThrow().isSplittable();
+    RetentionSplit splitter = new RetentionSplit(manifest, limitsOf(settings));
     Optional<ManifestPart> none = Optional.empty();
     return switch (RetentionPlanner.plan(
-        BlockEntry.built(manifest), limits, isTooLarge, trustedNowMs)) {
+        BlockEntry.built(manifest), retentionOf(settings), splitter, trustedNowMs)) {
       case RetentionPlan.Drop drop -> new Retention(drop.blocks(), none, none);
       case RetentionPlan.WaitsForSplit waits ->
           new Retention(waits.blocks(), none, manifest.part(waits.large()));
       case RetentionPlan.HeldBack back ->
           new Retention(List.of(), manifest.part(back.newest()), none);
     };
+  }
+
+  private RetentionPlanner.Limits retentionOf(Settings settings) {
+    long shareBytes = directory.setup.policy().shareOf(settings.retentionBytes());
+    return new RetentionPlanner.Limits(settings.retentionMs(), shareBytes);
   }
 
   private BlockLimits limitsOf(Settings settings) {
@@ -221,13 +219,18 @@ public final class BlockWork {
    */
   public Optional<Compaction> dueCompaction(Settings settings, Set<Ulid> overdue, long cleanUpTo) {
     Manifest manifest = state.manifest();
-    return CompactionPlanner.next(
-            manifest,
-            limitsOf(settings),
-            state.published().clusterVersion(),
-            ulid -> tombstones.of(manifest, ulid),
-            overdue,
-            cleanUpTo)
+    BlockLimits limits = limitsOf(settings);
+    int version = state.published().clusterVersion();
+    return new RetentionSplit(manifest, limits)
+        .due(retentionOf(settings), version)
+        .or(() ->
+            CompactionPlanner.next(
+                manifest,
+                limits,
+                version,
+                ulid -> tombstones.of(manifest, ulid),
+                overdue,
+                cleanUpTo))
         .map(plan -> new Compaction(plan.sources(), plan.splitAtMs()));
   }
 

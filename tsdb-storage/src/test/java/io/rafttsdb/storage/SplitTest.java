@@ -218,7 +218,8 @@ class SplitTest {
 
     assertThat(blocks.dueDrops(bySize, large.endMs()))
         .isEqualTo(new BlockWork.Retention(List.of(), Optional.empty(), Optional.of(large)));
-    assertThat(blocks.dueCompaction(bySize, Set.of(), 0).orElseThrow().splitAtMs()).hasSize(3);
+    assertThat(blocks.dueCompaction(bySize, Set.of(), 0).orElseThrow().splitAtMs())
+        .containsExactly(BASE_MS + RANGE_MS);
 
     fast.block(4);
     Settings byBoth = new Settings(RANGE_MS, 0, RANGE_MS, large.sizeBytes(), 2);

@@ -47,19 +47,23 @@ public record BlockSplit(Ulid source, List<Long> atMs, List<Ulid> results) {
     }
   }
 
-  /** Orders this split. */
+  /**
+   * Orders this split and cancels a merge of its source. That merge may be waiting for disk space
+   * which retention can only free after the split.
+   */
   public ManifestChange orderIn(Manifest manifest) {
     ManifestPart part = manifest.part(source).filter(ManifestPart::isSplittable).orElse(null);
     if (part == null) {
       return new Refused("no block " + source + " that can be split");
     }
-    if (manifest.isSource(source)) {
-      return new Refused("block " + source + " is being compacted");
+    if (manifest.isBeingSplit(source)) {
+      return new Refused("block " + source + " is being split");
     }
     if (atMs.getFirst() <= part.minMs() || atMs.getLast() >= part.endMs()) {
       return new Refused("expected boundaries within block " + source + ", got " + atMs);
     }
     List<OrderedCompaction> more = new ArrayList<>(manifest.compactions());
+    more.removeIf(each -> each.sources().contains(source));
     for (int i = 0; i < results.size(); i++) {
       if (manifest.isTaken(results.get(i))) {
         return new Refused("the name " + results.get(i) + " is taken");

@@ -94,6 +94,11 @@ public record Manifest(
     return compactions.stream().anyMatch(each -> each.sources().contains(ulid));
   }
 
+  public boolean isBeingSplit(Ulid ulid) {
+    return compactions.stream()
+        .anyMatch(each -> each.piece() != null && each.sources().contains(ulid));
+  }
+
   /** The pending deletes and those that parents refer to, each once, ascending. */
   Collection<BlockDelete> storedDeletes() {
     TreeMap<Long, BlockDelete> stored = new TreeMap<>();

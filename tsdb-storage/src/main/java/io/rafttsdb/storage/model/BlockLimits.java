@@ -37,6 +37,12 @@ public record BlockLimits(long blockRangeMs, int rangeFactor, long longestMs, lo
         bytes == Settings.UNLIMITED ? bytes : bytes / shards / RETENTION_PARTS);
   }
 
+  /** Whether blocks of this total size are sure to fit the shard's share of the retention size. */
+  public boolean retains(double totalBytes) {
+    return largestBytes == Settings.UNLIMITED
+        || totalBytes <= (double) largestBytes * RETENTION_PARTS;
+  }
+
   /** The lengths that compaction aims at, ascending from the block range. */
   public List<Long> rangesMs() {
     List<Long> ranges = new ArrayList<>(List.of(blockRangeMs));

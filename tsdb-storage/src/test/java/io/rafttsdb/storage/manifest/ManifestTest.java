@@ -229,11 +229,21 @@ final class ManifestTest {
   }
 
   @Test
+  void aSplitCancelsAMergeOfItsSource() {
+    Manifest merging = accepted(sampleWithSplits().compact(ulid(20), List.of(ulid(10))));
+
+    Manifest splitting = accepted(split(10, R + 1, 21).orderIn(merging));
+
+    assertThat(splitting.pendingBlocks()).contains(ulid(14), ulid(21), ulid(22));
+    assertRefused(splitting.built(ulid(20), facts(1)), "was ordered");
+  }
+
+  @Test
   void aSplitThatDoesNotFitIsRefused() {
     Manifest manifest = sampleWithSplits();
     assertRefused(split(7, 2 * R, 20).orderIn(manifest), "no block");
     assertRefused(split(3, 3 * R + 1, 20).orderIn(manifest), "no block");
-    assertRefused(split(11, 2 * R + 5, 20).orderIn(manifest), "is being compacted");
+    assertRefused(split(11, 2 * R + 5, 20).orderIn(manifest), "is being split");
     assertRefused(split(10, R, 20).orderIn(manifest), "expected boundaries within");
     assertRefused(split(10, 2 * R, 20).orderIn(manifest), "expected boundaries within");
     assertRefused(split(10, R + 1, 13).orderIn(manifest), "is taken");

@@ -42,9 +42,9 @@ import java.util.function.ToLongFunction;
  *       without changing which duplicate sample wins: a compaction never changes a query result.
  *   <li>Blocks with equal starts are ordered by ULID, not arbitrarily.
  *   <li>The ladder's factor is the caller's, and has no limit of ten ranges.
- *   <li>No result exceeds the {@link BlockLimits}. A block above the size limit is split before
- *       anything else is done. A run of overlaps that is too long or too large is split until its
- *       parts can be merged, and so is a block that is too long to be rewritten as one.
+ *   <li>No merge exceeds the {@link BlockLimits}. A run of overlaps that is too long or too large
+ *       is split until its parts can be merged, and so is a block that exceeds them when it is
+ *       rewritten. No split is planned that could take the shard over its retention size.
  * </ul>
  */
 public final class CompactionPlanner {
@@ -134,12 +134,9 @@ public final class CompactionPlanner {
     // If the step for overlaps finds nothing, those that are left can't be merged now.
     Set<Ulid> blocked = blockedOf(runs);
     List<BlockEntry> olders = byStart.subList(0, Math.max(0, byStart.size() - 1));
-    return byStart.stream()
-        .filter(block -> limits.isTooLarge(block.minMs(), block.endMs(), block.sizeBytes()))
-        .filter(block -> !block.excluded() && isSplittable.test(block.ulid()))
+    return runs.stream()
+        .flatMap(run -> ofOverlaps(run).stream())
         .findFirst()
-        .map(this::rewrite)
-        .or(() -> runs.stream().flatMap(run -> ofOverlaps(run).stream()).findFirst())
         .or(() -> firstFullWindow(olders, blocked).map(window -> planOf(Reason.RANGE, window)))
         .or(() -> newestWithTombstones(olders, blocked).map(this::rewrite));
   }
@@ -155,23 +152,29 @@ public final class CompactionPlanner {
     long rangeMs = limits.splitRangeMs(run.getFirst().minMs(), endMsOf(run), mergedBytes(run));
     return run.stream()
         .filter(block -> boundariesIn(block, rangeMs) > 0 && isSplittable.test(block.ulid()))
-        .findFirst()
-        .map(block -> split(block, rangeMs));
+        .flatMap(block -> split(block, rangeMs).stream())
+        .findFirst();
   }
 
   /**
-   * Rewrites a block without its deleted samples, in pieces if it exceeds the limits. Before the
-   * cluster can split blocks it is rewritten as one, since deletes must not wait for an upgrade.
+   * Rewrites a block without its deleted samples, in pieces if it exceeds the limits. If it can't
+   * be split it is rewritten as one, since deletes must not wait for an upgrade or for room.
    */
   private CompactionPlan rewrite(BlockEntry block) {
+    CompactionPlan whole = planOf(Reason.TOMBSTONES, List.of(block));
     return limits.permits(block.minMs(), block.endMs(), block.sizeBytes())
             || !isSplittable.test(block.ulid())
-        ? planOf(Reason.TOMBSTONES, List.of(block))
-        : split(block, limits.splitRangeMs(block.minMs(), block.endMs(), block.sizeBytes()));
+        ? whole
+        : split(block, limits.splitRangeMs(block.minMs(), block.endMs(), block.sizeBytes()))
+            .orElse(whole);
   }
 
-  /** Splits at the multiples of a range, or of a longer one if that gave too many pieces. */
-  private CompactionPlan split(BlockEntry block, long wantedMs) {
+  /**
+   * Splits at the multiples of a range, or of a longer one if that gave too many pieces. Empty if
+   * the pieces might make retention drop something: each repeats the labels of its series, so it
+   * can be almost as large as the block.
+   */
+  private Optional<CompactionPlan> split(BlockEntry block, long wantedMs) {
     long rangeMs = wantedMs;
     while (boundariesIn(block, rangeMs) >= BlockSplit.PIECES_MAX) {
       rangeMs *= limits.rangeFactor();
@@ -182,8 +185,13 @@ public final class CompactionPlanner {
         endMs = BlockLimits.pieceEndMs(endMs, block.endMs(), rangeMs)) {
       atMs.add(endMs);
     }
-    return new CompactionPlan(
-        Reason.SPLIT, List.of(block.ulid()), block.minMs(), block.endMs(), atMs);
+    long totalBytes = manifest.stream().mapToLong(BlockEntry::sizeBytes).sum();
+    if (!limits.retains(totalBytes + (double) atMs.size() * block.sizeBytes())) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new CompactionPlan(
+            Reason.SPLIT, List.of(block.ulid()), block.minMs(), block.endMs(), atMs));
   }
 
   private static long boundariesIn(BlockEntry block, long rangeMs) {

@@ -3,7 +3,7 @@ package io.rafttsdb.storage.shard.compact;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.Comparator;
 import java.util.List;
-import java.util.function.Predicate;
+import java.util.OptionalLong;
 
 /**
  * Chooses the blocks of a shard that are too old or too many: a pure function of its manifest, its
@@ -27,7 +27,7 @@ import java.util.function.Predicate;
  *       trusted time: one imported block with a wrong time, or one wrong clock, would otherwise
  *       expire all other blocks.
  *   <li>A block that is too large to lose as a whole is not dropped for its size while a part of it
- *       fits the limit: it must be split first.
+ *       fits the limit: it must be {@linkplain RetentionSplit split} first.
  *   <li>Blocks with equal ends are dropped in ULID order, not arbitrarily.
  * </ul>
  */
@@ -51,16 +51,16 @@ public final class RetentionPlanner {
     }
   }
 
-  /**
-   * Plans for all built blocks, in any order, using a time that other nodes agree with.
-   *
-   * @param isTooLarge whether a block is to be split, so that only its oldest pieces are dropped
-   */
+  /** Decides about the newest block that does not fit the size limit. */
+  public interface Splitter {
+
+    /** Where to split it, given how many of its bytes would fit; empty to drop it whole. */
+    OptionalLong splitAtMs(BlockEntry block, long fittingBytes);
+  }
+
+  /** Plans for all built blocks, in any order, using a time that other nodes agree with. */
   public static RetentionPlan plan(
-      List<BlockEntry> manifest,
-      Limits limits,
-      Predicate<BlockEntry> isTooLarge,
-      long trustedNowMs) {
+      List<BlockEntry> manifest, Limits limits, Splitter splitter, long trustedNowMs) {
     if (manifest.isEmpty()) {
       return new RetentionPlan.Drop(List.of());
     }
@@ -71,15 +71,21 @@ public final class RetentionPlanner {
     if (kept < newestFirst.size() && isAhead(newest.endMs(), trustedNowMs)) {
       return new RetentionPlan.HeldBack(newest.ulid(), newest.endMs());
     }
-    if (kept == keptByTime || !isTooLarge.test(newestFirst.get(kept))) {
+    if (kept == keptByTime) {
       return new RetentionPlan.Drop(oldestFirst(newestFirst, kept));
     }
     BlockEntry large = newestFirst.get(kept);
+    long keptBytes = newestFirst.stream().limit(kept).mapToLong(BlockEntry::sizeBytes).sum();
+    OptionalLong atMs = splitter.splitAtMs(large, limits.sizeBytes - keptBytes);
+    if (atMs.isEmpty()) {
+      return new RetentionPlan.Drop(oldestFirst(newestFirst, kept));
+    }
     // Blocks that overlap it may be newer than the pieces that will go.
     while (kept < keptByTime && newestFirst.get(kept).endMs() > large.minMs()) {
       kept++;
     }
-    return new RetentionPlan.WaitsForSplit(oldestFirst(newestFirst, kept), large.ulid());
+    return new RetentionPlan.WaitsForSplit(
+        oldestFirst(newestFirst, kept), large.ulid(), atMs.getAsLong());
   }
 
   private static List<Ulid> oldestFirst(List<BlockEntry> newestFirst, int from) {
@@ -124,7 +130,7 @@ public final class RetentionPlanner {
     }
 
     /** Blocks to drop now, the oldest first; more must go once a large block has been split. */
-    record WaitsForSplit(List<Ulid> blocks, Ulid large) implements RetentionPlan {
+    record WaitsForSplit(List<Ulid> blocks, Ulid large, long atMs) implements RetentionPlan {
       public WaitsForSplit {
         blocks = List.copyOf(blocks);
       }

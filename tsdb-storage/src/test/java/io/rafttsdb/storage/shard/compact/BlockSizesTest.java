@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
@@ -31,7 +32,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * The planners keep blocks within their limits, whatever blocks there are to begin with. A block is
- * modelled as samples of one byte each, whose value is the block that they came with.
+ * modelled as samples of one byte each, whose value is the block that they came with, and an index
+ * that every piece repeats.
  */
 class BlockSizesTest {
 
@@ -41,6 +43,7 @@ class BlockSizesTest {
   private final Map<Ulid, NavigableMap<Long, Ulid>> samples = new HashMap<>();
   private Manifest manifest = Manifest.EMPTY;
   private long names;
+  private long indexBytes;
 
   static LongStream seeds() {
     return LongStream.concat(LongStream.range(0, 60), new SplittableRandom().longs(10));
@@ -57,7 +60,8 @@ class BlockSizesTest {
 
   private BlockFacts factsOf(Ulid ulid, NavigableMap<Long, Ulid> content) {
     samples.put(ulid, content);
-    return new BlockFacts(new Digest(0, 0, 0, 0), content.size(), 1, 1, content.size());
+    return new BlockFacts(
+        new Digest(0, 0, 0, 0), indexBytes + content.size(), 1, 1, content.size());
   }
 
   private void enter(long minMs, long endMs, LongStream timestampsMs) {
@@ -87,19 +91,30 @@ class BlockSizesTest {
     return merged(manifest.parts().stream().map(ManifestPart::ulid).toList());
   }
 
-  /** Carries out the next compaction, and checks a merge's result; false if none is due. */
+  private long bytes() {
+    return manifest.parts().stream().mapToLong(ManifestPart::sizeBytes).sum();
+  }
+
+  /** Carries out the next compaction; false if none is due. */
   private boolean compact(BlockLimits limits, int clusterVersion, long cleanUpTo) {
-    CompactionPlan plan =
-        CompactionPlanner.next(manifest, limits, clusterVersion, _ -> 0, Set.of(), cleanUpTo)
-            .orElse(null);
+    return carryOut(
+        CompactionPlanner.next(manifest, limits, clusterVersion, _ -> 0, Set.of(), cleanUpTo),
+        limits);
+  }
+
+  /** Checks the result of a merge. Only a size limit can make a rewrite keep a block whole. */
+  private boolean carryOut(Optional<CompactionPlan> due, BlockLimits limits) {
+    CompactionPlan plan = due.orElse(null);
     if (plan == null) {
       return false;
     }
     NavigableMap<Long, Ulid> content = merged(plan.sources());
     if (plan.splitAtMs().isEmpty()) {
-      assertThat(limits.permits(plan.minMs(), plan.endMs(), content.size()))
-          .as("%s of %s bytes within %s", plan, content.size(), limits)
-          .isTrue();
+      if (plan.sources().size() > 1 || limits.largestBytes() == Long.MAX_VALUE) {
+        assertThat(limits.permits(plan.minMs(), plan.endMs(), content.size()))
+            .as("%s of %s bytes within %s", plan, content.size(), limits)
+            .isTrue();
+      }
       accept(manifest.compact(name(), plan.sources()));
     } else {
       List<Ulid> pieces = Stream.generate(this::name).limit(plan.splitAtMs().size() + 1).toList();
@@ -121,7 +136,7 @@ class BlockSizesTest {
   }
 
   private static BlockLimits randomLimits(SplittableRandom random) {
-    long largestBytes = random.nextInt(4) == 0 ? Long.MAX_VALUE : random.nextLong(400);
+    long largestBytes = random.nextInt(3) == 0 ? Long.MAX_VALUE : random.nextLong(1000);
     return new BlockLimits(
         RANGE_MS, random.nextInt(2, 5), random.nextLong(RANGE_MS, 1000), largestBytes);
   }
@@ -139,12 +154,27 @@ class BlockSizesTest {
     compactAll(limits, ClusterVersions.RECOVERY, 0);
 
     assertThat(visible()).isEqualTo(before);
+    if (limits.largestBytes() == Long.MAX_VALUE) {
+      assertNoOverlaps();
+    }
+  }
+
+  private void assertNoOverlaps() {
     for (ManifestPart part : manifest.parts()) {
-      assertThat(limits.isTooLarge(part.minMs(), part.endMs(), part.sizeBytes())).isFalse();
       assertThat(manifest.parts().stream().filter(o -> o.overlaps(part.minMs(), part.endMs())))
-          .as("no overlap is left")
           .containsExactly(part);
     }
+  }
+
+  @Test
+  void overlapsThatAreTooLargeTogetherAreSplitAndMerged() {
+    enter(0, 320, LongStream.range(0, 320));
+    enter(100, 260, LongStream.range(100, 260));
+
+    compactAll(new BlockLimits(RANGE_MS, 2, 1000, 300), ClusterVersions.RECOVERY, 0);
+
+    assertNoOverlaps();
+    assertThat(manifest.parts()).allMatch(part -> part.sizeBytes() <= 300);
   }
 
   @ParameterizedTest
@@ -159,7 +189,66 @@ class BlockSizesTest {
     assertThat(manifest.deletes()).isEmpty();
   }
 
-  /** As the leader does it: first what retention drops, then one compaction. */
+  /** As the leader does it: first what retention drops, then one compaction. Counts these. */
+  private int retain(long limitBytes) {
+    BlockLimits limits = new BlockLimits(RANGE_MS, 2, 10_000, limitBytes / 10);
+    RetentionPlanner.Limits retention = new RetentionPlanner.Limits(Long.MAX_VALUE, limitBytes);
+    for (int steps = 0; ; steps++) {
+      assertThat(steps).as("compactions without an end").isLessThan(2000);
+      RetentionPlan plan =
+          RetentionPlanner.plan(
+              BlockEntry.built(manifest),
+              retention,
+              new RetentionSplit(manifest, limits),
+              Long.MAX_VALUE);
+      accept(
+          manifest.drop(
+              plan instanceof RetentionPlan.WaitsForSplit waits
+                  ? waits.blocks()
+                  : ((RetentionPlan.Drop) plan).blocks()));
+      if (!carryOut(
+              new RetentionSplit(manifest, limits).due(retention, ClusterVersions.RECOVERY), limits)
+          && !compact(limits, ClusterVersions.RECOVERY, manifest.lastDelete())) {
+        return steps;
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void aShardUnderItsLimitLosesNothingHoweverLargeTheIndex(long seed) {
+    SplittableRandom random = new SplittableRandom(seed);
+    indexBytes = random.nextLong(2000);
+    enterBlocks(random);
+    if (random.nextBoolean()) {
+      accept(manifest.delete(NOTHING, Long.MIN_VALUE, Long.MAX_VALUE));
+    }
+    NavigableMap<Long, Ulid> before = visible();
+
+    retain(random.nextLong(bytes(), 3 * bytes()));
+
+    assertThat(visible()).isEqualTo(before);
+    assertThat(manifest.deletes()).isEmpty();
+  }
+
+  /**
+   * With an index of half the block, a tenth of the samples must go for a twentieth of its size.
+   */
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void beingALittleOverTheLimitCostsLittleDespiteALargeIndex(long seed) {
+    SplittableRandom random = new SplittableRandom(seed);
+    long endMs = RANGE_MS * random.nextLong(32, 256);
+    indexBytes = random.nextLong(endMs);
+    enter(0, endMs, LongStream.range(0, endMs));
+    long limitBytes = bytes() * 95 / 100;
+
+    assertThat(retain(limitBytes)).as("splits").isBetween(1, 3);
+
+    assertThat(bytes()).isLessThanOrEqualTo(limitBytes);
+    assertThat((long) visible().size()).isGreaterThan(endMs * 3 / 4);
+  }
+
   @ParameterizedTest
   @MethodSource("seeds")
   void retentionBySizeKeepsNineTenthsOfTheLimit(long seed) {
@@ -171,21 +260,8 @@ class BlockSizesTest {
       enter(minMs, endMs, LongStream.range(minMs, endMs));
     }
     long limitBytes = random.nextLong(10 * RANGE_MS, endMs);
-    BlockLimits limits = new BlockLimits(RANGE_MS, 2, 10_000, limitBytes / 10);
 
-    do {
-      RetentionPlan plan =
-          RetentionPlanner.plan(
-              BlockEntry.built(manifest),
-              new RetentionPlanner.Limits(Long.MAX_VALUE, limitBytes),
-              block -> limits.isTooLarge(block.minMs(), block.endMs(), block.sizeBytes()),
-              endMs);
-      accept(
-          manifest.drop(
-              plan instanceof RetentionPlan.WaitsForSplit waits
-                  ? waits.blocks()
-                  : ((RetentionPlan.Drop) plan).blocks()));
-    } while (compact(limits, ClusterVersions.RECOVERY, 0));
+    retain(limitBytes);
 
     assertThat((long) visible().size()).isBetween(limitBytes - limitBytes / 10, limitBytes);
     assertThat(visible().firstKey()).as("the newest stay").isEqualTo(endMs - visible().size());
@@ -201,17 +277,18 @@ class BlockSizesTest {
             RetentionPlanner.plan(
                 BlockEntry.built(manifest),
                 new RetentionPlanner.Limits(Long.MAX_VALUE, 900),
-                block -> block.sizeBytes() > 90,
+                new RetentionSplit(manifest, new BlockLimits(RANGE_MS, 2, 1000, 90)),
                 1000))
-        .isEqualTo(new RetentionPlan.WaitsForSplit(List.of(new Ulid(0, 1)), new Ulid(0, 3)));
+        .isEqualTo(new RetentionPlan.WaitsForSplit(List.of(new Ulid(0, 1)), new Ulid(0, 3), 160));
   }
 
   @Test
   void aBlockThatSpansAllOfTimeIsSplitInSteps() {
     enter(Long.MIN_VALUE, Long.MAX_VALUE, LongStream.range(0, 100));
 
-    compactAll(new BlockLimits(RANGE_MS, 16, 1000, 30), ClusterVersions.RECOVERY, 0);
+    assertThat(retain(90)).as("splits").isLessThan(100);
 
-    assertThat(manifest.parts()).hasSize(5).allMatch(part -> part.sizeBytes() == RANGE_MS);
+    assertThat(visible().keySet())
+        .containsExactlyElementsOf(LongStream.range(20, 100).boxed().toList());
   }
 }

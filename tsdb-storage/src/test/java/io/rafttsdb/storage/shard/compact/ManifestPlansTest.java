@@ -91,7 +91,7 @@ class ManifestPlansTest {
         RetentionPlanner.plan(
             BlockEntry.built(manifest),
             new RetentionPlanner.Limits(100, Long.MAX_VALUE),
-            _ -> false,
+            new RetentionSplit(manifest, RANGES),
             1000);
     assertThat(plan).isEqualTo(new RetentionPlan.Drop(List.of(old)));
     accept(manifest.drop(((RetentionPlan.Drop) plan).blocks()));

@@ -8,6 +8,7 @@ import io.rafttsdb.storage.shard.compact.RetentionPlanner.Limits;
 import io.rafttsdb.storage.shard.compact.RetentionPlanner.RetentionPlan;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -16,6 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Manifests as text: {@code A0-20/5} is the block A of [0, 20) with 5 bytes. */
 class RetentionPlannerTest {
 
+  private static final RetentionPlanner.Splitter NO_SPLITS = (_, _) -> OptionalLong.empty();
   private static final long ANY = Long.MAX_VALUE;
 
   @ParameterizedTest
@@ -64,11 +66,11 @@ class RetentionPlannerTest {
   void nothingGoesWhileTheNewestBlockIsInTheFuture() {
     List<BlockEntry> manifest = List.of(block("A0-20/1"), block("Z0-900000/1"));
     Limits limits = new Limits(100, ANY);
-    assertThat(RetentionPlanner.plan(manifest, limits, _ -> false, 299_999))
+    assertThat(RetentionPlanner.plan(manifest, limits, NO_SPLITS, 299_999))
         .isEqualTo(new RetentionPlan.HeldBack(new Ulid(0, 'Z'), 900_000));
-    assertThat(RetentionPlanner.plan(manifest, limits, _ -> false, 300_000))
+    assertThat(RetentionPlanner.plan(manifest, limits, NO_SPLITS, 300_000))
         .isEqualTo(new RetentionPlan.Drop(List.of(new Ulid(0, 'A'))));
-    assertThat(RetentionPlanner.plan(manifest, new Limits(ANY, ANY), _ -> false, 0))
+    assertThat(RetentionPlanner.plan(manifest, new Limits(ANY, ANY), NO_SPLITS, 0))
         .as("nothing to hold back")
         .isEqualTo(new RetentionPlan.Drop(List.of()));
   }
@@ -79,11 +81,11 @@ class RetentionPlannerTest {
         new BlockEntry(new Ulid(0, 1), Long.MIN_VALUE, Long.MIN_VALUE + 1, 1, 1, 0, 1, false);
     BlockEntry newest = new BlockEntry(new Ulid(0, 2), 0, Long.MAX_VALUE, 1, 1, 0, 1, false);
     List<BlockEntry> both = List.of(oldest, newest);
-    assertThat(RetentionPlanner.plan(both, new Limits(10, ANY), _ -> false, Long.MAX_VALUE))
+    assertThat(RetentionPlanner.plan(both, new Limits(10, ANY), NO_SPLITS, Long.MAX_VALUE))
         .isEqualTo(new RetentionPlan.Drop(List.of(oldest.ulid())));
-    assertThat(RetentionPlanner.plan(both, new Limits(10, ANY), _ -> false, Long.MIN_VALUE))
+    assertThat(RetentionPlanner.plan(both, new Limits(10, ANY), NO_SPLITS, Long.MIN_VALUE))
         .isInstanceOf(RetentionPlan.HeldBack.class);
-    assertThat(RetentionPlanner.plan(List.of(oldest), new Limits(ANY, ANY), _ -> false, 0))
+    assertThat(RetentionPlanner.plan(List.of(oldest), new Limits(ANY, ANY), NO_SPLITS, 0))
         .isEqualTo(new RetentionPlan.Drop(List.of()));
   }
 
@@ -98,7 +100,7 @@ class RetentionPlannerTest {
     for (String text : manifest.isEmpty() ? new String[0] : manifest.split(" ", -1)) {
       blocks.add(block(text));
     }
-    RetentionPlan plan = RetentionPlanner.plan(blocks, limits, _ -> false, 1_000);
+    RetentionPlan plan = RetentionPlanner.plan(blocks, limits, NO_SPLITS, 1_000);
     return ((RetentionPlan.Drop) plan)
         .blocks().stream()
             .map(ulid -> Character.toString((char) ulid.low()))
