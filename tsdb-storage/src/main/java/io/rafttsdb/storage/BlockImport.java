@@ -1,9 +1,7 @@
 package io.rafttsdb.storage;
 
 import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
-import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.block.BlockMeta;
-import io.rafttsdb.storage.block.BlockReader;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.ManifestPart;
@@ -13,8 +11,8 @@ import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.ForeignBlock;
 import io.rafttsdb.storage.shard.ImportNames;
 import io.rafttsdb.storage.shard.MissingSamples;
+import io.rafttsdb.storage.shard.StoredParts;
 import io.rafttsdb.storage.shard.part.BlockSplitter;
-import io.rafttsdb.storage.shard.part.PartDeletes;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,6 +22,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A block of another system, or of a backup, on its way into the shards of this node. What a shard
@@ -39,6 +38,7 @@ public final class BlockImport implements AutoCloseable {
   private final ForeignBlock foreign;
   private final List<ShardDirectory> shards;
   private final Map<Ulid, ShardDirectory> held = new HashMap<>();
+  private final Map<Integer, List<Ulid>> notCompared = new HashMap<>();
 
   BlockImport(ForeignBlock foreign, List<ShardDirectory> shards) {
     this.foreign = foreign;
@@ -90,7 +90,10 @@ public final class BlockImport implements AutoCloseable {
     // Read before the comparison, so that a delete from now on invalidates the names.
     ImportNames recognizable = new ImportNames(foreign.idIn(shard), directory.state.manifest());
     MissingSamples missing = findMissing(shard, limits.blockRangeMs());
-    Pieces pieces = new Pieces(directory, missing, names, recognizable);
+    // Samples that were left out stay only as long as the blocks that have them, and a block that
+    // was not compared may come back with other values.
+    boolean isComplete = !missing.overlapsStored() && notCompared(shard).isEmpty();
+    Pieces pieces = new Pieces(directory, missing, names, isComplete ? recognizable : null);
     BlockMeta meta = foreign.meta();
     long expectedBytes = (long) (foreign.sizeBytes() * missing.share());
     new BlockSplitter(limits, missing.ranges())
@@ -131,20 +134,11 @@ public final class BlockImport implements AutoCloseable {
   private MissingSamples compare(int shard, long blockRangeMs)
       throws IOException, InterruptedException {
     ShardDirectory directory = shards.get(shard);
-    Manifest manifest = directory.state.manifest();
-    List<Lease> leases = new ArrayList<>();
-    try {
-      List<BlockReader> stored = new ArrayList<>();
-      for (ManifestPart part : overlapping(manifest)) {
-        Optional<Lease> lease = directory.store.acquire(part.ulid());
-        if (lease.isPresent()) {
-          leases.add(lease.get());
-          stored.add(new PartDeletes(manifest.deletesOf(part)).over(lease.get().block()));
-        }
-      }
-      return MissingSamples.find(foreign.part(shard), foreign.meta(), stored, blockRangeMs);
-    } finally {
-      leases.forEach(Lease::close);
+    BlockMeta meta = foreign.meta();
+    try (StoredParts stored =
+        StoredParts.open(directory.state, directory.store, meta.minMs(), meta.endMs())) {
+      notCompared.put(shard, stored.unreadable());
+      return MissingSamples.find(foreign.part(shard), meta, stored.readers(), blockRangeMs);
     }
   }
 
@@ -161,14 +155,14 @@ public final class BlockImport implements AutoCloseable {
     private final ShardDirectory directory;
     private final MissingSamples samples;
     private final Supplier<Ulid> names;
-    private final ImportNames recognizable;
+    private final @Nullable ImportNames recognizable;
     private final List<BackupBlock> written = new ArrayList<>();
 
     Pieces(
         ShardDirectory directory,
         MissingSamples samples,
         Supplier<Ulid> names,
-        ImportNames recognizable) {
+        @Nullable ImportNames recognizable) {
       this.directory = directory;
       this.samples = samples;
       this.names = names;
@@ -178,11 +172,8 @@ public final class BlockImport implements AutoCloseable {
     @Override
     public long write(long minMs, long endMs, boolean isLast)
         throws IOException, InterruptedException {
-      // Samples that were left out stay only as long as the blocks that have them.
       Ulid name =
-          samples.overlapsStored()
-              ? names.get()
-              : recognizable.of(names.get(), written.size(), isLast);
+          recognizable == null ? names.get() : recognizable.of(names.get(), written.size(), isLast);
       held.put(name, directory);
       directory.sweeper.hold(name);
       BlockFacts facts =
@@ -191,6 +182,10 @@ public final class BlockImport implements AutoCloseable {
         throw new IOException("its index promises samples that its chunks do not have");
       }
       written.add(new BackupBlock(name, minMs, endMs, facts));
+      if (directory.setup.room().bytes() < 0) {
+        throw new IOException(
+            "not enough disk space on this node for its pieces: free some, then try again");
+      }
       return facts.sizeBytes();
     }
 
@@ -202,7 +197,18 @@ public final class BlockImport implements AutoCloseable {
     }
   }
 
-  /** Whether a shard's blocks would still be within the retention by size with these pieces. */
+  /**
+   * The overlapping blocks that {@link #stage} could not read on this node. Their samples counted
+   * as missing, which is right only if no other node has these blocks either.
+   */
+  public List<Ulid> notCompared(int shard) {
+    return notCompared.getOrDefault(shard, List.of());
+  }
+
+  /**
+   * Whether a shard's blocks would still be within the retention by size with these pieces. A lost
+   * block counts, as it does for retention until it is dropped.
+   */
   public boolean fits(int shard, List<BackupBlock> pieces) {
     ShardDirectory directory = shards.get(shard);
     long bytes =

@@ -1,9 +1,11 @@
 package io.rafttsdb.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.rafttsdb.storage.BlockImport.Staged;
 import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
+import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Accepted;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.BlockLabels;
@@ -18,6 +20,7 @@ import io.rafttsdb.storage.model.Selection.SelectedSeries;
 import io.rafttsdb.storage.model.SeriesView;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.storage.shard.part.BlockFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,9 +31,11 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -155,7 +160,7 @@ final class BlockImportTest {
   private Map<Place, Long> stored() {
     Map<Place, Long> samples = new HashMap<>();
     Selection all = new Selection(List.of(), Long.MIN_VALUE, Long.MAX_VALUE);
-    try (SelectedSeries selected = tsdb.select(List.of(all), 100)) {
+    try (SelectedSeries selected = tsdb.select(List.of(all), 1000)) {
       for (SeriesView series : selected.series().getFirst()) {
         for (SampleCursor cursor = series.samples(); cursor.next(); ) {
           samples.put(
@@ -331,6 +336,159 @@ final class BlockImportTest {
     assertThat(isKnown(block.directory)).isFalse();
     shard.drop(own);
     assertThat(stored()).isEqualTo(block.samples);
+  }
+
+  /** Ten series for each hour, with names that take far more space than their samples. */
+  private static Map<Place, Long> shortLived(int hours) {
+    Map<Place, Long> samples = new LinkedHashMap<>();
+    for (int hour = 0; hour < hours; hour++) {
+      for (int i = 0; i < 10; i++) {
+        samples.put(new Place(hour + "_" + i + "x".repeat(200), hour * RANGE_MS / 2), 1L);
+      }
+    }
+    return samples;
+  }
+
+  private static long sizeOf(Path block) throws IOException {
+    return BlockFiles.countedBytes(BlockFiles.of(block));
+  }
+
+  private static long sizeOf(List<BackupBlock> blocks) {
+    return blocks.stream().mapToLong(block -> block.facts().sizeBytes()).sum();
+  }
+
+  @Test
+  void anImportedPieceHasOnlyItsOwnSymbols() throws Exception {
+    Foreign block = foreign(shortLived(32));
+    retain(Settings.UNLIMITED, 2 * sizeOf(block.directory));
+    assertThat(importBlock(block.directory).pieces()).hasSizeGreaterThan(4);
+    Settings settings = Objects.requireNonNull(tsdb.settings());
+    tsdb.blocks().dueDrops(settings, YEAR_MS).expired().forEach(shard::drop);
+    assertThat(stored().size()).isEqualTo(block.samples.size());
+  }
+
+  @Test
+  void aPieceOfABackupHasOnlyItsOwnSymbols() throws Exception {
+    long wholeBytes = sizeOf(foreign(shortLived(16)).directory);
+    retain(10 * RANGE_MS, Settings.UNLIMITED);
+    append(tsdb, shortLived(16));
+    List<BackupBlock> blocks = backUp(root.resolve("backup"));
+    assertThat(blocks).hasSize(8);
+    assertThat(sizeOf(blocks)).isLessThan(2 * wholeBytes);
+  }
+
+  @Test
+  void aPieceLacksTheSymbolsOfASeriesWhoseChunkOnlySpansIt() throws Exception {
+    retain(10 * RANGE_MS, Settings.UNLIMITED);
+    Map<Place, Long> samples = samples(1, 0, 3 * RANGE_MS, RANGE_MS);
+    samples.put(new Place("x".repeat(1000), 0), 1L);
+    samples.put(new Place("x".repeat(1000), 2 * RANGE_MS), 1L);
+    assertThat(importBlock(foreign(samples).directory).pieces())
+        .map(piece -> piece.facts().sizeBytes() > 1000)
+        .containsExactly(true, false, true);
+  }
+
+  @Test
+  void piecesThatRepeatTheIndexOfLongLivedSeriesMayNotFitWhereTheBlockWould() throws Exception {
+    Foreign block = foreign(samples(20, 0, 16 * RANGE_MS, RANGE_MS));
+    retain(Settings.UNLIMITED, 2 * sizeOf(block.directory));
+    try (BlockImport begun = Shard.beginImport(block.directory, BlockLabels.NONE, List.of(tsdb))) {
+      assertThat(begun.fits(0, begun.stage(0, this::name).pieces())).isFalse();
+    }
+  }
+
+  @Test
+  void stagingStopsWhenAPieceReachesTheReserveOfTheDisk() throws Exception {
+    retain(10 * RANGE_MS, Settings.UNLIMITED);
+    Foreign block = foreign(samples(1, 0, 4 * RANGE_MS, RANGE_MS));
+    List<Ulid> named = new ArrayList<>();
+    Supplier<Ulid> names =
+        () -> {
+          named.add(name());
+          shard.reserveBytes = named.size() < 2 ? 0 : shard.roomBytes + 1;
+          return named.getLast();
+        };
+    shard.roomBytes = 1 << 30;
+    try (BlockImport begun = Shard.beginImport(block.directory, BlockLabels.NONE, List.of(tsdb))) {
+      assertThatIOException()
+          .isThrownBy(() -> begun.stage(0, names))
+          .withMessageContaining("not enough disk space");
+    }
+    assertThat(named).hasSize(2);
+  }
+
+  private Foreign withOtherValue(Map<Place, Long> samples, Place place) throws Exception {
+    Map<Place, Long> corrected = new LinkedHashMap<>(samples);
+    corrected.put(place, 7L);
+    return foreign(corrected);
+  }
+
+  @Test
+  void aMergeThatThisNodeHasNotBuiltIsComparedThroughItsSources() throws Exception {
+    importBlock(foreign(samples(1, 0, 10, 1)).directory);
+    importBlock(foreign(samples(1, RANGE_MS, RANGE_MS + 10, 1)).directory);
+    delete("s0", 9, 9);
+    Ulid merged = name();
+    shard.orderCompaction(merged, blocks());
+    BlockFacts facts = shard.buildCompaction(merged);
+    shard.store.remove(merged);
+    shard.built(merged, facts);
+
+    Foreign corrected = withOtherValue(samples(1, 0, 10, 1), new Place("s0", 3));
+    Staged staged = importBlock(corrected.directory);
+    assertThat(staged.conflicts()).isEqualTo(1);
+    assertThat(staged.pieces()).as("for the deleted sample").hasSize(1);
+    shard.rebuild(merged);
+    assertThat(isKnown(corrected.directory)).isFalse();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aBlockThatIsStillInMemoryIsCompared(boolean isBuiltElsewhere) throws Exception {
+    Ulid cut = shard.cutOff(0);
+    if (isBuiltElsewhere) {
+      BlockFacts facts = shard.build(cut);
+      shard.store.remove(cut);
+      shard.built(cut, facts);
+    }
+    Foreign corrected = foreign(Map.of(new Place("a", BlockShard.BASE_MS), 7L));
+    assertThat(importBlock(corrected.directory)).isEqualTo(new Staged(List.of(), true, false, 1));
+  }
+
+  @Test
+  void anImportThatCouldNotReadABlockSaysSoAndIsNotKnownAfterwards() throws Exception {
+    Foreign first = foreign(samples(1, 0, 10, 1));
+    importBlock(first.directory);
+    Ulid own = blocks().getFirst();
+    shard.store.remove(own);
+
+    Path corrected = withOtherValue(first.samples, new Place("s0", 3)).directory;
+    try (BlockImport begun = Shard.beginImport(corrected, BlockLabels.NONE, List.of(tsdb))) {
+      assertThat(begun.stage(0, this::name).pieces()).hasSize(1);
+      assertThat(begun.notCompared(0)).containsExactly(own);
+    }
+    importBlock(corrected);
+    assertThat(isKnown(corrected)).isFalse();
+  }
+
+  private void openAnother(String directory) throws IOException {
+    shard.close();
+    shard = BlockShard.open(root.resolve(directory));
+    tsdb = shard.tsdb();
+  }
+
+  @Test
+  void backupsOfABlockInMemoryFromBeforeAndAfterADeleteAreToldApart() throws Exception {
+    Ulid cut = shard.cutOff(0);
+    backUp(root.resolve("before"));
+    delete("a", BlockShard.BASE_MS, BlockShard.BASE_MS + RANGE_MS / 2);
+    backUp(root.resolve("after"));
+    openAnother("new");
+
+    importBlock(root.resolve("after/" + cut));
+    assertThat(isKnown(root.resolve("before/" + cut))).isFalse();
+    importBlock(root.resolve("before/" + cut));
+    assertThat(stored()).hasSize(10);
   }
 
   @Test

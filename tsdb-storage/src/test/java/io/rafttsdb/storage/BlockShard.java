@@ -11,6 +11,7 @@ import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Accepted;
 import io.rafttsdb.storage.model.AppendResult;
 import io.rafttsdb.storage.model.BlockPolicy;
 import io.rafttsdb.storage.model.CutResult;
+import io.rafttsdb.storage.model.DiskRoom;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.RemoteShard;
@@ -53,6 +54,9 @@ final class BlockShard implements AutoCloseable {
 
   long roomBytes = Long.MAX_VALUE;
 
+  /** How much of that room only urgent work may use. */
+  long reserveBytes;
+
   /** Its clock, which stands unless a test moves it. */
   long nanos;
 
@@ -65,7 +69,17 @@ final class BlockShard implements AutoCloseable {
             directory,
             CLUSTER,
             "test",
-            () -> roomBytes,
+            new DiskRoom() {
+              @Override
+              public long bytes() {
+                return roomBytes - reserveBytes;
+              }
+
+              @Override
+              public long urgentBytes() {
+                return roomBytes;
+              }
+            },
             _ -> false,
             List::of,
             new BlockPolicy(Long.MAX_VALUE, 1),

@@ -58,11 +58,13 @@ final class Imports {
   /** How far in the future a block may end: one with a wrong time would hold retention back. */
   private static final Duration AHEAD_MAX = Duration.ofMinutes(10);
 
+  private final PeerClient peers;
   private final ShardCommands commands;
   private final InstantSource clock;
   private final Semaphore exclusive = new Semaphore(1);
 
   Imports(PeerClient peers, InstantSource clock) {
+    this.peers = peers;
     this.commands = new ShardCommands(peers);
     this.clock = clock;
   }
@@ -213,7 +215,7 @@ final class Imports {
   }
 
   /** All shards write their pieces before any commits one, so a bad block leaves nothing. */
-  private static Map<ShardReplica, Staged> stage(
+  private Map<ShardReplica, Staged> stage(
       List<ShardReplica> shards, BlockImport foreign, Options options)
       throws BackupFailure, IOException, ReplicaFailure.Unavailable, InterruptedException {
     Map<ShardReplica, Staged> parts = new LinkedHashMap<>();
@@ -221,13 +223,16 @@ final class Imports {
       for (ShardReplica shard : shards) {
         long _ = shard.awaitReadable(BARRIER_LIMIT);
         Staged part = foreign.stage(shard.shard(), shard::drawName);
+        List<Ulid> lost = foreign.notCompared(shard.shard());
+        requireLost(shard, lost);
         if (options.checksSize()
             && !part.pieces().isEmpty()
             && !foreign.fits(shard.shard(), part.pieces())) {
           throw new BackupFailure(
               Kind.REFUSED,
               ("with this block, shard " + shard.shard() + " would exceed its share of")
-                  + " retention_size and drop its oldest blocks; raise that setting");
+                  + " retention_size and drop its oldest blocks; raise that setting"
+                  + (lost.isEmpty() ? "" : ", or first drop-block what is lost: " + lost));
         }
         parts.put(shard, part);
       }
@@ -235,6 +240,20 @@ final class Imports {
     } finally {
       if (parts.size() < shards.size()) {
         foreign.release();
+      }
+    }
+  }
+
+  /** A block that another node has may hold other values, which would hide the imported ones. */
+  private void requireLost(ShardReplica shard, List<Ulid> notCompared)
+      throws BackupFailure, InterruptedException {
+    for (Ulid block : notCompared) {
+      List<String> holders = LostBlocks.holders(peers, shard, block);
+      if (!holders.isEmpty()) {
+        throw new BackupFailure(
+            Kind.NOT_NOW,
+            ("this node has yet to fetch block " + block + ", which has samples of the same time:")
+                + (" try again later, or on " + String.join(" or ", holders)));
       }
     }
   }

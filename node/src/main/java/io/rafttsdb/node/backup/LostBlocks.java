@@ -79,7 +79,7 @@ public final class LostBlocks {
     for (ShardReplica shard : admin.shards()) {
       awaitReadable(shard);
       List<Ulid> missing = shard.storage().blocks().missing();
-      List<Report> reports = missing.isEmpty() ? List.of() : reports(shard, null);
+      List<Report> reports = missing.isEmpty() ? List.of() : reports(peers, shard, null);
       for (Ulid ulid : missing) {
         if (holders(reports, ulid).isEmpty()) {
           List<String> silent = silent(reports).stream().map(Report::node).toList();
@@ -135,7 +135,7 @@ public final class LostBlocks {
     if (!part.isBuilt()) {
       throw new ApiError(ApiError.Type.EXECUTION, "block " + ulid + " has not been built yet");
     }
-    List<Report> reports = reports(shard, ulid);
+    List<Report> reports = reports(peers, shard, ulid);
     List<String> holders = holders(reports, ulid);
     if (!holders.isEmpty()) {
       throw new ApiError(
@@ -186,7 +186,13 @@ public final class LostBlocks {
     return reports.stream().filter(report -> report.failure() != null).toList();
   }
 
-  private List<Report> reports(ShardReplica shard, @Nullable Ulid searched)
+  /** The members that have a block, among those that answer. */
+  static List<String> holders(PeerClient peers, ShardReplica shard, Ulid ulid)
+      throws InterruptedException {
+    return holders(reports(peers, shard, null), ulid);
+  }
+
+  private static List<Report> reports(PeerClient peers, ShardReplica shard, @Nullable Ulid searched)
       throws InterruptedException {
     List<Report> reports = new ArrayList<>();
     for (Member member : shard.membership().present().all()) {
@@ -194,7 +200,7 @@ public final class LostBlocks {
         List<String> missing =
             member.id().equals(shard.self().id())
                 ? missingHere(shard, searched)
-                : missingOn(member, shard, searched);
+                : missingOn(peers, member, shard, searched);
         reports.add(new Report(member.name(), missing, null));
       } catch (IOException | ReplicaFailure.Unavailable e) {
         reports.add(new Report(member.name(), List.of(), reason(e)));
@@ -207,7 +213,8 @@ public final class LostBlocks {
     return Objects.requireNonNullElse(e.getMessage(), e.toString());
   }
 
-  private List<String> missingOn(Member member, ShardReplica shard, @Nullable Ulid searched)
+  private static List<String> missingOn(
+      PeerClient peers, Member member, ShardReplica shard, @Nullable Ulid searched)
       throws IOException, InterruptedException {
     CommandAnswer answer =
         searched == null

@@ -18,17 +18,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.DigestInputStream;
 import java.security.MessageDigest;
-import java.util.BitSet;
 import java.util.Iterator;
 import java.util.List;
-import java.util.SortedMap;
-import java.util.TreeMap;
+import java.util.SortedSet;
+import java.util.TreeSet;
 
 /** A block to be imported from another system, split by shard. Not thread-safe. */
 public final class ForeignBlock implements AutoCloseable {
-
-  /** Size of a shard's symbol filter. A false positive only costs a few bytes in its block. */
-  private static final int SYMBOL_BITS = 1 << 23;
 
   /** Magic, version and checksum. */
   private static final int NO_TOMBSTONES_BYTES = 9;
@@ -41,8 +37,7 @@ public final class ForeignBlock implements AutoCloseable {
   /** The block's series after relabeling. */
   private BlockReader all;
 
-  /** For each shard that has series, a filter of their symbols by hash. */
-  private final SortedMap<Integer, BitSet> symbols = new TreeMap<>();
+  private final SortedSet<Integer> withSeries = new TreeSet<>();
 
   private ForeignBlock(Ulid id, Block block, Lease lease, int shards) {
     this.id = id;
@@ -75,29 +70,16 @@ public final class ForeignBlock implements AutoCloseable {
 
   private void divide() throws IOException {
     if (shards == 1) {
-      symbols.put(0, new BitSet());
+      withSeries.add(0);
       return;
     }
     try {
       for (Iterator<ChunkSeries> each = all.series(); each.hasNext(); ) {
-        ChunkSeries series = each.next();
-        int shard = ShardRouting.shardOf(series.labels(), shards);
-        BitSet named = symbols.computeIfAbsent(shard, none -> new BitSet());
-        series
-            .labels()
-            .forEach((name, value) -> {
-              named.set(bit(name));
-              named.set(bit(value));
-            });
+        withSeries.add(ShardRouting.shardOf(each.next().labels(), shards));
       }
     } catch (UncheckedIOException e) {
       throw new IOException(e.getCause());
     }
-  }
-
-  private static int bit(String symbol) {
-    int hash = symbol.hashCode() * 0x9e3779b9;
-    return (hash >>> 9) & (SYMBOL_BITS - 1);
   }
 
   public Ulid ulid() {
@@ -113,7 +95,7 @@ public final class ForeignBlock implements AutoCloseable {
   }
 
   public List<Integer> shards() {
-    return List.copyOf(symbols.keySet());
+    return List.copyOf(withSeries);
   }
 
   public Path directory() {
@@ -132,31 +114,35 @@ public final class ForeignBlock implements AutoCloseable {
 
   /**
    * Identifies the samples of a block under these labels. Its ULID alone does not: two backups may
-   * have the same block, one of them with tombstones.
+   * have the same block from before and after a delete. The later one then has tombstones or, if it
+   * was written from memory, fewer samples in its meta.json.
    */
   public static Ulid idOf(Path directory, BlockLabels labels) throws IOException {
-    Ulid id = labels.nameOf(Ulid.parse(String.valueOf(directory.getFileName())));
+    Ulid name = labels.nameOf(Ulid.parse(String.valueOf(directory.getFileName())));
+    Ulid id = name.derived(sha256(directory.resolve(Block.META)));
     Path tombstones = directory.resolve(Block.TOMBSTONES);
-    if (!Files.exists(tombstones) || Files.size(tombstones) <= NO_TOMBSTONES_BYTES) {
-      return id;
-    }
+    boolean hasTombstones =
+        Files.exists(tombstones) && Files.size(tombstones) > NO_TOMBSTONES_BYTES;
+    return hasTombstones ? id.derived(sha256(tombstones)) : id;
+  }
+
+  private static byte[] sha256(Path file) throws IOException {
     MessageDigest digest = Sha256.newDigest();
-    try (InputStream in = new DigestInputStream(Files.newInputStream(tombstones), digest)) {
+    try (InputStream in = new DigestInputStream(Files.newInputStream(file), digest)) {
       long _ = in.transferTo(OutputStream.nullOutputStream());
     }
-    return id.derived(digest.digest());
+    return digest.digest();
   }
 
+  /** A shard's series, with the symbols of all. */
   public BlockReader part(int shard) {
-    return shards == 1 ? all : new Part(this, shard, symbols.getOrDefault(shard, new BitSet()));
+    return shards == 1 ? all : new Part(this, shard);
   }
 
-  private record Part(ForeignBlock block, int shard, BitSet named) implements BlockReader {
+  private record Part(ForeignBlock block, int shard) implements BlockReader {
     @Override
     public Iterator<String> symbols() throws IOException {
-      return BlockReader.stream(block.all.symbols())
-          .filter(symbol -> symbol.isEmpty() || named.get(bit(symbol)))
-          .iterator();
+      return block.all.symbols();
     }
 
     @Override

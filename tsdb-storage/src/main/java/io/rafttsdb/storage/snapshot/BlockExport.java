@@ -1,6 +1,7 @@
 package io.rafttsdb.storage.snapshot;
 
 import io.rafttsdb.storage.block.Block.Lease;
+import io.rafttsdb.storage.block.BlockMeta;
 import io.rafttsdb.storage.block.BlockReader;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.head.HeadSnapshot;
@@ -99,12 +100,12 @@ public final class BlockExport {
     Pieces pieces = new Pieces(ulid, source);
     BlockLimits wanted = limits;
     if (wanted == null) {
-      long _ = pieces.write(minMs, endMs, true);
+      long _ = pieces.writeWhole(minMs, endMs);
       return;
     }
     long sizeBytes = 0;
     if (wanted.permits(minMs, endMs, sizeBytes)) {
-      sizeBytes = pieces.write(minMs, endMs, true);
+      sizeBytes = pieces.writeWhole(minMs, endMs);
       if (wanted.permits(minMs, endMs, sizeBytes)) {
         return;
       }
@@ -127,12 +128,21 @@ public final class BlockExport {
       this.source = source;
     }
 
+    /** As the node builds its own block, so that a backup has the same bytes. */
+    long writeWhole(long minMs, long endMs) throws IOException, InterruptedException {
+      return added(first, compactor.build(first, source, minMs, endMs, List.of()));
+    }
+
     @Override
     public long write(long minMs, long endMs, boolean isLast)
         throws IOException, InterruptedException {
       byte[] start = ByteBuffer.allocate(Long.BYTES).putLong(minMs).array();
       Ulid name = written.size() == before ? first : first.derived(start);
-      if (compactor.build(name, source, minMs, endMs, List.of()).isEmpty()) {
+      return added(name, compactor.piece(name, source, minMs, endMs, List.of()));
+    }
+
+    private long added(Ulid name, Optional<BlockMeta> built) throws IOException {
+      if (built.isEmpty()) {
         return 0;
       }
       written.add(name);

@@ -15,6 +15,7 @@ import io.rafttsdb.storage.model.BlockLabels;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Settings;
+import io.rafttsdb.storage.model.Sha256;
 import io.rafttsdb.storage.model.ShardRouting;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.compact.Compactor;
@@ -118,7 +119,9 @@ class ForeignBlockTest {
         PartStore store = store()) {
       for (int shard : block.shards()) {
         Ulid name = block.idIn(shard);
-        assertThat(name).isEqualTo(ShardRouting.partOf(external.nameOf(NAME), shard, 16));
+        byte[] meta = Sha256.newDigest().digest(Files.readAllBytes(foreign.resolve("meta.json")));
+        assertThat(name)
+            .isEqualTo(ShardRouting.partOf(external.nameOf(NAME).derived(meta), shard, 16));
         BlockFacts _ = builder(store).rewrite(name, block.meta(), block.part(shard));
         List<Labels> series = series(root.resolve("parts").resolve(name.toString()), shard);
         assertThat(series).allMatch(labels -> ShardRouting.shardOf(labels, shards) == shard);
@@ -150,11 +153,11 @@ class ForeignBlockTest {
   }
 
   @Test
-  void oneShardTakesABlockAsItIsUnderItsName() throws Exception {
+  void oneShardTakesTheWholeBlock() throws Exception {
     try (ForeignBlock block = ForeignBlock.open(foreign, BlockLabels.NONE, 1);
         PartStore store = store()) {
       assertThat(block.shards()).containsExactly(0);
-      assertThat(block.idIn(0)).isEqualTo(NAME);
+      assertThat(block.idIn(0)).isEqualTo(ForeignBlock.idOf(foreign, BlockLabels.NONE));
       BlockFacts facts = builder(store).rewrite(NAME, block.meta(), block.part(0));
       assertThat(facts.samples()).isEqualTo(2 * SERIES);
     }

@@ -84,8 +84,14 @@ public final class Compactor {
    */
   public Optional<BlockMeta> piece(Ulid ulid, Source source, long minMs, long endMs)
       throws IOException, InterruptedException {
-    BlockReader within = new TimeSlice(source.chunks, minMs, endMs);
-    return build(ulid, within, minMs, endMs, source.meta.compaction().hints());
+    return piece(ulid, source.chunks, minMs, endMs, source.meta.compaction().hints());
+  }
+
+  /** Like {@link #build}, but with only the symbols of the series that are written. */
+  public Optional<BlockMeta> piece(
+      Ulid ulid, BlockReader part, long minMs, long endMs, List<String> hints)
+      throws IOException, InterruptedException {
+    return build(ulid, new TimeSlice(part, minMs, endMs), minMs, endMs, hints);
   }
 
   /** Prometheus's rules (tsdb/compact.go, CompactBlockMetas); hints common to all are kept. */

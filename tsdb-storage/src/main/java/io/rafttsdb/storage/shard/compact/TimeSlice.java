@@ -1,13 +1,17 @@
 package io.rafttsdb.storage.shard.compact;
 
 import io.rafttsdb.storage.block.BlockReader;
+import io.rafttsdb.storage.block.merge.SeriesMerge;
+import io.rafttsdb.storage.chunk.Chunk.CorruptChunk;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.HashSet;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Set;
 
 /**
- * The series of a block that have a chunk in [minMs, endMs), and only their symbols. With all
+ * The series of a block that have a sample in [minMs, endMs), and only their symbols. With all
  * symbols, the pieces of a block whose series come and go would be far larger than the block.
  */
 record TimeSlice(BlockReader block, long minMs, long endMs) implements BlockReader {
@@ -31,8 +35,24 @@ record TimeSlice(BlockReader block, long minMs, long endMs) implements BlockRead
     return BlockReader.stream(block.series()).filter(this::isWithin).iterator();
   }
 
+  /** Reads a chunk only if the bounds do not tell: it may span the range, or be deleted. */
   private boolean isWithin(ChunkSeries series) {
-    return series.chunks().stream()
-        .anyMatch(chunk -> chunk.minMs() < endMs && minMs <= chunk.maxMs());
+    if (series.chunks().stream().noneMatch(c -> c.minMs() < endMs && minMs <= c.maxMs())) {
+      return false;
+    }
+    if (series.deleted().isEmpty()
+        && series.chunks().stream().anyMatch(c -> contains(c.minMs()) || contains(c.maxMs()))) {
+      return true;
+    }
+    try {
+      return SeriesMerge.cursor(List.of(series), minMs, endMs - 1).next();
+    } catch (CorruptChunk e) {
+      throw new UncheckedIOException(
+          new IOException("a chunk of " + series.labels() + ": " + e.getMessage(), e));
+    }
+  }
+
+  private boolean contains(long timestampMs) {
+    return minMs <= timestampMs && timestampMs < endMs;
   }
 }

@@ -82,15 +82,13 @@ public record PartBuilder(PartStore store, Compactor compactor, LongConsumer bef
 
   /**
    * Rewrites a part of a foreign block as a block of this store, then verifies and opens it. It
-   * keeps the time range, and leaves out deleted samples and those outside the range. If no sample
-   * is left, no block is written and the facts are empty.
+   * keeps the time range, and leaves out deleted samples, those outside the range, and unused
+   * symbols. If no sample is left, no block is written and the facts are empty.
    */
   public BlockFacts rewrite(Ulid name, BlockMeta foreign, BlockReader part)
       throws IOException, InterruptedException {
-    return added(
-        name,
-        compactor.build(
-            name, part, foreign.minMs(), foreign.endMs(), foreign.compaction().hints()));
+    Compactor.Source source = new Compactor.Source(foreign, part);
+    return added(name, compactor.piece(name, source, foreign.minMs(), foreign.endMs()));
   }
 
   private BlockFacts merge(Ulid result, List<Parent> parents)
