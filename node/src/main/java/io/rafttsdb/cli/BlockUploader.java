@@ -65,12 +65,7 @@ record BlockUploader(ClusterOptions cluster, Progress progress) {
     return block.relativize(file).toString().replace('\\', '/');
   }
 
-  /** Uploads and imports a block with extra labels; returns the outcome as one word. */
-  String send(Path block, BlockLabels labels) throws IOException, InterruptedException {
-    return sendAnyway(block, labels).result();
-  }
-
-  /** The same, but the cluster refuses the block if it would exceed the retention by size. */
+  /** Uploads and imports a block, unless it would exceed the retention by size. */
   Outcome sendIfItFits(Path block, BlockLabels labels) throws IOException, InterruptedException {
     return send(block, labels, cluster.request("POST", IMPORT).with("check_size", true));
   }

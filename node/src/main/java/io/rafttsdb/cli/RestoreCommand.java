@@ -47,6 +47,9 @@ final class RestoreCommand implements Callable<Integer> {
 
   static final String RESTORE = "/api/v1/admin/tsdb/restore";
 
+  /** The result of a block that would exceed the retention by size, and of those after it. */
+  private static final String NO_ROOM = "left out";
+
   @Option(
       names = "--from",
       required = true,
@@ -113,7 +116,7 @@ final class RestoreCommand implements Callable<Integer> {
           "this backup is from an earlier release and has no rules, settings or metadata: load the"
               + " rules and change the settings yourself");
     }
-    return finish(backup.name() + ": " + totals, state.omissions(), sizes);
+    return finish(backup.name() + ": " + totals, state.omissions(), totals.count(NO_ROOM), sizes);
   }
 
   /** Prints what would be lost; true if that is nothing, or if the user has accepted it. */
@@ -175,7 +178,7 @@ final class RestoreCommand implements Callable<Integer> {
       for (int i = 0; i < blocks.size(); i++) {
         String name = blocks.get(i).ulid().toString();
         Path block = directory.resolve(name);
-        String result = isSent ? sender.send(block, BlockLabels.NONE) : take(block, progress);
+        String result = totals.count(NO_ROOM) > 0 ? NO_ROOM : importBlock(block, isSent, sender);
         progress.say("block " + (i + 1) + " of " + blocks.size() + ": " + name + " " + result);
         totals.add(result);
         sizes.look();
@@ -184,17 +187,43 @@ final class RestoreCommand implements Callable<Integer> {
     return totals;
   }
 
+  private String importBlock(Path block, boolean isSent, BlockUploader sender)
+      throws IOException, InterruptedException {
+    try {
+      if (!isSent) {
+        return take(block, sender.progress());
+      }
+      return acceptsLoss
+          ? sender.sendAnyway(block, BlockLabels.NONE).result()
+          : sender.sendIfItFits(block, BlockLabels.NONE).result();
+    } catch (ClusterOptions.Refused e) {
+      if (!String.valueOf(e.getMessage()).contains("retention_size")) {
+        throw e;
+      }
+      return NO_ROOM; // rules and metadata are restored all the same
+    }
+  }
+
   /** Has the node import a block from its own disk. */
   private String take(Path block, Progress progress) throws IOException, InterruptedException {
     progress.step(String.valueOf(block.getFileName()));
     Request request = cluster.request("POST", BlockUploader.IMPORT);
-    String result = BlockUploader.result(request.with("dir", block));
+    String result =
+        BlockUploader.result(request.with("dir", block).with("check_size", !acceptsLoss));
     progress.add(1);
     return result;
   }
 
-  private boolean finish(String summary, List<String> omissions, SizeLimitWatch sizes) {
+  private boolean finish(
+      String summary, List<String> omissions, int leftOut, SizeLimitWatch sizes) {
     List<String> lacking = new ArrayList<>(omissions);
+    if (leftOut > 0) {
+      cluster.say(
+          "the blocks take more space in this cluster than in the backup, and the next one would"
+              + " exceed retention_size. Raise it and run the restore again, or add --accept-loss"
+              + " to let the oldest blocks be dropped");
+      lacking.add("the newest " + Humanize.count(leftOut, "block"));
+    }
     if (sizes.isExceeded() && !acceptsLoss) {
       cluster.say(
           "the blocks take more space in this cluster than in the backup, and retention_size drops"

@@ -97,18 +97,16 @@ record RetentionCheck(Settings settings, int shards, List<Span> stored, Instant 
       return Optional.empty();
     }
     long keptFromMs = now.toEpochMilli() - settings.retentionMs();
-    // A long block is split as it enters, and its pieces then expire one by one.
+    // A block is split as it enters, at least at the multiples of the longest compaction range, and
+    // its pieces then expire one by one.
     BlockLimits limits = BlockLimits.of(settings, shards);
     List<Span> lost = new ArrayList<>();
     for (Span block : added) {
-      long firstEndMs =
+      long rangeMs =
           limits.permits(block.minMs, block.endMs, block.sizeBytes)
-              ? block.endMs
-              : BlockLimits.pieceEndMs(
-                  block.minMs,
-                  block.endMs,
-                  limits.splitRangeMs(block.minMs, block.endMs, block.sizeBytes));
-      if (firstEndMs <= keptFromMs) {
+              ? limits.rangesMs().getLast()
+              : limits.splitRangeMs(block.minMs, block.endMs, block.sizeBytes);
+      if (BlockLimits.pieceEndMs(block.minMs, block.endMs, rangeMs) <= keptFromMs) {
         lost.add(block);
       }
     }

@@ -7,9 +7,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Notices when a shard goes over its share of the retention size while blocks are added. {@link
- * RetentionCheck} can't rule that out: blocks are split as they enter, each piece has its own
- * index, and shards fill unevenly.
+ * Notices when a shard goes over its share of the retention size while blocks are added. A node
+ * refuses a block that does not fit, but release 0.1.0 does not, and new samples take space too.
  */
 final class SizeLimitWatch {
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.NodesInProcess;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -98,6 +99,26 @@ final class ImportAgainTest {
       lines.add(series + " " + random.nextDouble() + " " + (startMs + i * 3600L));
     }
     return cluster.file(lines);
+  }
+
+  /** Each shard gets half of the limit, and the only series is in one of them. */
+  @Test
+  void aRestoreStopsBeforeABlockThatWouldMakeRetentionDropOthers() throws Exception {
+    cluster.ran("import", noise("meter", 0, 2));
+    cluster.ran("import", noise("meter", 64, 2));
+    String backup = backup();
+    cluster.close();
+    cluster =
+        new ImportCluster(
+            Files.createDirectory(directory.resolve("new")),
+            1,
+            "shards = 2, storage.retention-size = 48KiB");
+
+    assertThat(cluster.failed("restore", "--from", backup))
+        .contains("would exceed retention_size", "1 imported, 1 left out")
+        .doesNotContain("drops the oldest");
+    cluster.ran("settings", "retention_size=none");
+    assertThat(cluster.ran("restore", "--from", backup)).contains("1 imported, 1 present");
   }
 
   @Test

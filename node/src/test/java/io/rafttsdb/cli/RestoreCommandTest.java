@@ -235,7 +235,8 @@ final class RestoreCommandTest {
             .sum();
     NodesInProcess fresh = start("shards = 2, storage.retention-size = " + (bytes + 50) + "B");
     assertThat(refused(fresh, "restore", "--from", backup.toString()))
-        .contains("retention_size drops the oldest", "rules shop: added");
+        .contains("would exceed retention_size", "rules shop: added")
+        .doesNotContain("drops the oldest");
 
     ran(fresh, "settings", "retention_size=none");
     ran(fresh, "restore", "--from", backup.toString());

@@ -53,7 +53,9 @@ final class RetentionCheckTest {
 
   @Test
   void aBlockAcrossTheLimitIsKeptUnlessItIsSplit() throws IOException {
-    assertThat(check("10d", "none").losses(List.of(hoursAgo(250, 234, 1)))).isEmpty();
+    // The longest compaction range is 16 hours, and a multiple of it was 240 hours ago.
+    assertThat(check("245h", "none").losses(List.of(hoursAgo(250, 234, 1)))).isEmpty();
+    assertThat(check("10d", "none").losses(List.of(hoursAgo(250, 234, 1)))).hasSize(1);
     assertThat(check("10d", "none").losses(List.of(hoursAgo(300, 0, 1))))
         .map(Loss::to)
         .containsExactly(NOW.minus(Duration.ofDays(10)));
