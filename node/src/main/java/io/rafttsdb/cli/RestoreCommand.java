@@ -6,11 +6,13 @@ import io.rafttsdb.cli.RetentionCheck.Loss;
 import io.rafttsdb.cli.RetentionCheck.Span;
 import io.rafttsdb.node.backup.BackupDescription;
 import io.rafttsdb.node.backup.BackupState;
+import io.rafttsdb.node.config.PrometheusDuration;
 import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
 import io.rafttsdb.storage.model.BlockLabels;
 import java.io.IOException;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -49,6 +51,8 @@ final class RestoreCommand implements Callable<Integer> {
 
   /** The result of a block that would exceed the retention by size, and of those after it. */
   private static final String NO_ROOM = "left out";
+
+  private static final String RETENTION_TIME = "retention_time";
 
   @Option(
       names = "--from",
@@ -140,13 +144,27 @@ final class RestoreCommand implements Callable<Integer> {
       return true;
     }
     if (!losses.isEmpty()) {
-      String changes = losses.stream().map(Loss::sufficient).collect(Collectors.joining(" "));
-      cluster.say("To keep them, first raise the retention at least this far:");
+      String changes =
+          losses.stream().map(loss -> remedy(loss, backup)).collect(Collectors.joining(" "));
+      cluster.say("To keep them, first raise the retention:");
       cluster.say("  " + StateRestore.settingsCommand(cluster, changes));
     }
     cluster.say(
         "not done: nothing was changed. To restore without those samples, add --accept-loss");
     return false;
+  }
+
+  /** The least retention time that suffices today drops history tomorrow, unlike the backup's. */
+  private static String remedy(Loss loss, BackupDescription backup) {
+    BackupState state = Objects.requireNonNullElse(backup.state(), BackupState.NONE);
+    String saved = state.settings().get(RETENTION_TIME);
+    String prefix = RETENTION_TIME + "=";
+    if (saved == null || !loss.sufficient().startsWith(prefix)) {
+      return loss.sufficient();
+    }
+    Duration least = PrometheusDuration.parse(loss.sufficient().substring(prefix.length()));
+    boolean isLonger = saved.equals("none") || PrometheusDuration.parse(saved).compareTo(least) > 0;
+    return isLonger ? prefix + saved : loss.sufficient();
   }
 
   /** Closes the time before the backup's end, and returns whether the node can read the backup. */

@@ -184,7 +184,7 @@ final class RestoreCommandTest {
 
     assertThat(refused(fresh, "restore", "--from", backup.toString()))
         .contains(
-            "retention_time=15d would drop samples of 2 blocks", "settings retention_time=201d");
+            "retention_time=15d would drop samples of 2 blocks", "settings retention_time=365d");
     assertThat(settings(fresh)).isEqualTo(before);
     assertThat(json(fresh, ClusterOptions.STATUS).number("blocks")).isZero();
 
