@@ -101,11 +101,7 @@ record BlockUploader(ClusterOptions cluster, Progress progress) {
   }
 
   /** Sends the request to import a single block, and returns the outcome. */
-  static String result(Request request) throws IOException, InterruptedException {
-    return outcome(request).result();
-  }
-
-  private static Outcome outcome(Request request) throws IOException, InterruptedException {
+  static Outcome outcome(Request request) throws IOException, InterruptedException {
     JsonObject block = request.within(IMPORT_LIMIT).data().list("blocks", each -> each).getFirst();
     return new Outcome(
         block.text("result"), block.has("conflicts") ? block.number("conflicts") : 0);

@@ -1,8 +1,11 @@
 package io.rafttsdb.cli;
 
 import io.rafttsdb.cli.RetentionCheck.Span;
+import io.rafttsdb.node.backup.BackupCatalog;
 import io.rafttsdb.node.backup.ThanosMeta;
 import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.storage.BackupDirectory;
+import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
 import io.rafttsdb.storage.model.BlockLabels;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
@@ -13,8 +16,10 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -81,9 +86,14 @@ record DirectoryImport(
   /** Imports what it can; returns false if anything was left out. */
   boolean run(Path directory) throws IOException, InterruptedException {
     List<String> unreadable = new ArrayList<>();
+    Map<String, BackupBlock> described = described(directory);
     List<Found> all = read(directory, unreadable);
+    List<String> order = List.copyOf(described.keySet());
     List<Found> kept =
-        all.stream().filter(found -> found.end().isAfter(losses.keptFrom())).toList();
+        all.stream()
+            .filter(found -> found.end().isAfter(losses.keptFrom()))
+            .sorted(Comparator.comparingInt(found -> order.indexOf(found.name())))
+            .toList();
     List<Span> spans = new ArrayList<>();
     for (Found found : kept) {
       if (!found.thanos().isDownsampled()) {
@@ -97,19 +107,38 @@ record DirectoryImport(
         progress.say(problem);
         totals.add(REFUSED);
       });
-      warnOfOverlaps(progress, kept);
+      if (described.isEmpty()) {
+        warnOfOverlaps(progress, kept);
+      }
       if (!losses.admits(spans, progress)) {
         return false;
       }
       BlockUploader sender = new BlockUploader(cluster, progress);
       for (int i = 0; i < kept.size(); i++) {
         String place = "block " + (i + 1) + " of " + kept.size();
-        totals.add(take(sender, progress, place, kept.get(i)));
+        Found found = kept.get(i);
+        totals.add(take(sender, progress, place, found, described.get(found.name())));
       }
       progress.say(totals.toString());
       reportOmissions(progress, directory, all, kept.size());
       return losses.conclude(progress) && totals.count(REFUSED) == 0;
     }
+  }
+
+  /** If the directory is a backup, its blocks by name, in the order in which to import them. */
+  private Map<String, BackupBlock> described(Path directory) {
+    Map<String, BackupBlock> blocks = new LinkedHashMap<>();
+    try {
+      if (Files.exists(directory.resolve(BackupDirectory.DESCRIPTION))
+          && BackupCatalog.of(directory) instanceof BackupCatalog.One backup) {
+        backup.description().blocks().forEach(block -> blocks.put(block.ulid().toString(), block));
+      }
+    } catch (IOException e) {
+      cluster.say(
+          ("warning: the blocks can't be compared with " + BackupDirectory.DESCRIPTION + ": ")
+              + CommandErrors.text(e));
+    }
+    return blocks;
   }
 
   /** Reads each block's metadata, oldest first, and adds failures to {@code unreadable}. */
@@ -129,11 +158,19 @@ record DirectoryImport(
   }
 
   /** Imports a block, prints the outcome and returns it as a short label. */
-  private String take(BlockUploader sender, Progress progress, String place, Found found)
+  private String take(
+      BlockUploader sender,
+      Progress progress,
+      String place,
+      Found found,
+      @Nullable BackupBlock described)
       throws IOException, InterruptedException {
     String result;
     String why = "";
     try {
+      if (described != null && !isDryRun) {
+        verify(found, described);
+      }
       result = send(sender, found);
     } catch (ClusterOptions.Refused e) {
       result = REFUSED;
@@ -143,6 +180,14 @@ record DirectoryImport(
         (place + ": " + found.name() + (found.labels().isEmpty() ? "" : " of " + found.labels()))
             + (", " + found.start() + " to " + found.end() + ": " + result + why));
     return result;
+  }
+
+  private static void verify(Found found, BackupBlock described) throws ClusterOptions.Refused {
+    Optional<String> damage = described.damageIn(found.path().resolveSibling(""));
+    if (damage.isPresent()) {
+      throw new ClusterOptions.Refused(
+          "it is damaged: " + damage.get() + ". Import these samples from another backup");
+    }
   }
 
   private String send(BlockUploader sender, Found found) throws IOException, InterruptedException {

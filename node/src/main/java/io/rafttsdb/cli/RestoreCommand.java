@@ -1,6 +1,7 @@
 package io.rafttsdb.cli;
 
 import io.rafttsdb.cli.BackupChoice.Chosen;
+import io.rafttsdb.cli.BlockUploader.Outcome;
 import io.rafttsdb.cli.ClusterOptions.Request;
 import io.rafttsdb.cli.RetentionCheck.Loss;
 import io.rafttsdb.cli.RetentionCheck.Span;
@@ -13,7 +14,6 @@ import java.io.IOException;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,7 +30,7 @@ import picocli.CommandLine.Option;
     description = {
       "Restores a backup into a new cluster of any size: first the settings, then the blocks,"
           + " then metric metadata and rules. Settings and rules that the new cluster was given"
-          + " are kept. Refuses if the retention would drop any block.",
+          + " are kept. Refuses if a block is damaged, or the retention would drop one.",
       "The cluster must have no samples from before the end of the backup, and its nodes need"
           + " --web.enable-admin-api. Writes can continue where the backup ends. If interrupted,"
           + " run it again to resume."
@@ -79,12 +79,17 @@ final class RestoreCommand implements Callable<Integer> {
 
   @Option(
       names = "--accept-loss",
-      description = "Go on even if the retention drops blocks, or the backup lacks some.")
+      description =
+          "Go on even if the retention drops blocks, some are missing or damaged, or samples may"
+              + " come back with other values.")
   private boolean acceptsLoss;
 
   @Mixin private ClusterOptions cluster;
 
   private final InstantSource clock = InstantSource.system();
+
+  /** Samples that lost to another value, though the backup does not record that they should. */
+  private long unexplainedConflicts;
 
   @Override
   public Integer call() throws IOException, InterruptedException {
@@ -95,13 +100,12 @@ final class RestoreCommand implements Callable<Integer> {
 
   private boolean restore(Chosen chosen) throws IOException, InterruptedException {
     BackupDescription backup = chosen.backup().description();
-    List<BackupBlock> blocks = new ArrayList<>(backup.blocks());
-    blocks.removeIf(block -> chosen.backup().missing().contains(block.ulid()));
     StateRestore state =
         new StateRestore(cluster, Objects.requireNonNullElse(backup.state(), BackupState.NONE));
     RetentionCheck retention =
         RetentionCheck.of(cluster, clock.instant()).withSettings(state.plannedSettings());
     cluster.say("restoring " + chosen.directory());
+    List<BackupBlock> blocks = new BackupCheck(cluster, chosen).intactBlocks();
     if (!mayGoOn(backup, blocks, retention)) {
       return false;
     }
@@ -109,7 +113,7 @@ final class RestoreCommand implements Callable<Integer> {
     boolean isOnNode = prepare(chosen.directory(), backup);
     state.restoreSettings(retention.shards());
     SizeLimitWatch sizes = new SizeLimitWatch(cluster, retention.settings(), retention.shards());
-    BlockUploader.Totals totals = importBlocks(chosen.directory(), blocks, isOnNode, sizes);
+    BlockUploader.Totals totals = importBlocks(chosen, blocks, isOnNode, sizes);
     state.restoreMetadata();
     if (!skipsRules) {
       state.restoreRules();
@@ -126,21 +130,18 @@ final class RestoreCommand implements Callable<Integer> {
   /** Prints what would be lost; true if that is nothing, or if the user has accepted it. */
   private boolean mayGoOn(
       BackupDescription backup, List<BackupBlock> blocks, RetentionCheck retention) {
-    List<BackupBlock> missing = new ArrayList<>(backup.blocks());
-    missing.removeAll(blocks);
-    for (BackupBlock block : missing) {
+    boolean isIntact = blocks.size() == backup.blocks().size();
+    if (!isIntact) {
       cluster.say(
-          ("block " + block.ulid() + " is missing or truncated, with samples from ")
-              + (Instant.ofEpochMilli(block.minMs())
-                  + " to "
-                  + Instant.ofEpochMilli(block.endMs())));
+          "To get those samples, restore another backup, or import one that has them after this"
+              + " restore");
     }
     // Earlier blocks are from an interrupted run. Later ones come under the restored retention too.
     List<Span> all = new ArrayList<>(retention.withStoredFrom(backup.upToMs()).stored());
     blocks.forEach(each -> all.add(new Span(each.minMs(), each.endMs(), each.facts().sizeBytes())));
     List<Loss> losses = retention.withStoredFrom(Long.MAX_VALUE).losses(all);
     losses.forEach(loss -> cluster.say(loss.toString()));
-    if (acceptsLoss || (missing.isEmpty() && losses.isEmpty())) {
+    if (acceptsLoss || (isIntact && losses.isEmpty())) {
       return true;
     }
     if (!losses.isEmpty()) {
@@ -182,8 +183,9 @@ final class RestoreCommand implements Callable<Integer> {
   }
 
   private BlockUploader.Totals importBlocks(
-      Path directory, List<BackupBlock> blocks, boolean isOnNode, SizeLimitWatch sizes)
+      Chosen chosen, List<BackupBlock> blocks, boolean isOnNode, SizeLimitWatch sizes)
       throws IOException, InterruptedException {
+    Path directory = chosen.directory();
     BlockUploader.Totals totals = new BlockUploader.Totals();
     // The node also denies having a backup that is there, but incomplete.
     boolean isSent = !isOnNode && blocks.stream().allMatch(block -> block.isIn(directory));
@@ -196,8 +198,18 @@ final class RestoreCommand implements Callable<Integer> {
       for (int i = 0; i < blocks.size(); i++) {
         String name = blocks.get(i).ulid().toString();
         Path block = directory.resolve(name);
-        String result = totals.count(NO_ROOM) > 0 ? NO_ROOM : importBlock(block, isSent, sender);
+        Outcome outcome =
+            totals.count(NO_ROOM) > 0
+                ? new Outcome(NO_ROOM, 0)
+                : importBlock(block, isSent, sender);
+        String result = outcome.result();
         progress.say("block " + (i + 1) + " of " + blocks.size() + ": " + name + " " + result);
+        if (outcome.conflicts() > 0 && !chosen.backup().description().isOutranked(blocks.get(i))) {
+          unexplainedConflicts += outcome.conflicts();
+          progress.say(
+              ("block " + name + ": " + Humanize.samples(outcome.conflicts()) + " left out, since")
+                  + " the cluster has other values at the same times");
+        }
         totals.add(result);
         sizes.look();
       }
@@ -205,31 +217,31 @@ final class RestoreCommand implements Callable<Integer> {
     return totals;
   }
 
-  private String importBlock(Path block, boolean isSent, BlockUploader sender)
+  private Outcome importBlock(Path block, boolean isSent, BlockUploader sender)
       throws IOException, InterruptedException {
     try {
       if (!isSent) {
         return take(block, sender.progress());
       }
       return acceptsLoss
-          ? sender.sendAnyway(block, BlockLabels.NONE).result()
-          : sender.sendIfItFits(block, BlockLabels.NONE).result();
+          ? sender.sendAnyway(block, BlockLabels.NONE)
+          : sender.sendIfItFits(block, BlockLabels.NONE);
     } catch (ClusterOptions.Refused e) {
       if (!String.valueOf(e.getMessage()).contains("retention_size")) {
         throw e;
       }
-      return NO_ROOM; // rules and metadata are restored all the same
+      return new Outcome(NO_ROOM, 0); // rules and metadata are restored all the same
     }
   }
 
   /** Has the node import a block from its own disk. */
-  private String take(Path block, Progress progress) throws IOException, InterruptedException {
+  private Outcome take(Path block, Progress progress) throws IOException, InterruptedException {
     progress.step(String.valueOf(block.getFileName()));
     Request request = cluster.request("POST", BlockUploader.IMPORT);
-    String result =
-        BlockUploader.result(request.with("dir", block).with("check_size", !acceptsLoss));
+    Outcome outcome =
+        BlockUploader.outcome(request.with("dir", block).with("check_size", !acceptsLoss));
     progress.add(1);
-    return result;
+    return outcome;
   }
 
   private boolean finish(
@@ -241,6 +253,13 @@ final class RestoreCommand implements Callable<Integer> {
               + " exceed retention_size. Raise it and run the restore again, or add --accept-loss"
               + " to let the oldest blocks be dropped");
       lacking.add("the newest " + Humanize.count(leftOut, "block"));
+    }
+    if (unexplainedConflicts > 0 && !acceptsLoss) {
+      cluster.say(
+          "the values that were kept may differ from what the old cluster served. To accept them,"
+              + " run the restore again with --accept-loss. To replace them, delete them and"
+              + " import the blocks named above");
+      lacking.add(Humanize.samples(unexplainedConflicts));
     }
     if (sizes.isExceeded() && !acceptsLoss) {
       cluster.say(

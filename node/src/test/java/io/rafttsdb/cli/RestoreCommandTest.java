@@ -7,13 +7,17 @@ import io.rafttsdb.client.MetricMetadata;
 import io.rafttsdb.client.RemoteWriteRequest;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.backup.BackupCatalog;
+import io.rafttsdb.node.backup.BackupDescription;
 import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
+import io.rafttsdb.storage.ShardSnapshot.ShardBackup;
 import io.rafttsdb.storage.model.ClusterVersions;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -226,6 +230,81 @@ final class RestoreCommandTest {
     assertThat(samples(fresh)).contains("m 1 ");
   }
 
+  /** In-order samples win over an import, and an import over later out-of-order samples. */
+  @Test
+  void overlappingBlocksComeBackWithTheValuesThatWereServed() throws Exception {
+    NodesInProcess source = start("");
+    ran(source, "settings", "out_of_order_window=1h");
+    long fromMs = NOW_MS - 600_000;
+    var _ = source.write(0, "m", fromMs + 2000, 1, NodesInProcess.LIMIT);
+    var _ = source.write(0, "m", fromMs + 4000, 1, NodesInProcess.LIMIT);
+    String text = "m 2 %d\nm 2 %d\nm 2 %d\n".formatted(fromMs, fromMs + 1000, fromMs + 2000);
+    ran(source, "import", Files.writeString(directory.resolve("two.prom"), text).toString());
+    var _ = source.write(0, "m", fromMs + 1000, 3, NodesInProcess.LIMIT);
+    var _ = source.write(0, "m", fromMs + 3000, 3, NodesInProcess.LIMIT);
+    var _ = source.write(0, "other", fromMs + 4000, 1, NodesInProcess.LIMIT);
+    String served = samples(source);
+    assertThat(served).containsSubsequence("m 2 ", "m 2 ", "m 1 ", "m 3 ", "m 1 ");
+    Path to = Files.createDirectory(directory.resolve("overlapping"));
+    Path made = Path.of(ran(source, "backup", "--to", to.toString()).strip());
+
+    NodesInProcess fresh = start("");
+    ran(fresh, "restore", "--from", made.toString());
+    assertThat(samples(fresh)).isEqualTo(served);
+
+    BackupDescription described = read(made).description();
+    ShardBackup shard = described.shards().getFirst();
+    ShardBackup unranked =
+        new ShardBackup(
+            1, 1, shard.settings(), shard.upToMs(), shard.newestMs(), shard.blocks(), List.of());
+    Files.write(
+        made.resolve("raft-tsdb.json"),
+        new BackupDescription(described.name(), "old", "a", List.of(unranked), null).toBytes());
+    assertThat(refused(fresh, "restore", "--from", made.toString()))
+        .contains("may differ from what the old cluster served", "--accept-loss");
+    ran(fresh, "restore", "--from", made.toString(), "--accept-loss");
+  }
+
+  @Test
+  void aDamagedBlockIsTreatedLikeAMissingOne() throws Exception {
+    Path damaged = copy(directory.resolve("damaged"));
+    List<BackupBlock> blocks = read(damaged).description().blocks();
+    Path meta = damaged.resolve(blocks.get(0).ulid() + "/meta.json");
+    String end = "\"maxTime\": " + blocks.get(0).endMs();
+    Files.writeString(meta, Files.readString(meta).replace(end, end.replace(": 1", ": 2")));
+    Path chunks = damaged.resolve(blocks.get(1).ulid() + "/chunks/000001");
+    byte[] bytes = Files.readAllBytes(chunks);
+    bytes[bytes.length - 6] ^= 1;
+    Files.write(chunks, bytes);
+    String[] named =
+        blocks.stream()
+            .limit(2)
+            .map(block ->
+                (block.ulid() + " is damaged, with samples from ")
+                    + Instant.ofEpochMilli(block.minMs()))
+            .toArray(String[]::new);
+    NodesInProcess fresh = start("");
+
+    assertThat(refused(fresh, "restore", "--from", damaged.toString()))
+        .contains(named)
+        .contains("another backup", "nothing was changed", "--accept-loss");
+    assertThat(json(fresh, ClusterOptions.STATUS).number("blocks")).isZero();
+
+    // The node does not read an incomplete backup, so now the command verifies it.
+    Path tombstones = damaged.resolve(blocks.get(1).ulid() + "/tombstones");
+    Path aside = Files.move(tombstones, directory.resolve("tombstones"));
+    assertThat(refused(fresh, "restore", "--from", damaged.toString())).contains(named[0]);
+    Files.move(aside, tombstones);
+
+    assertThat(ran(fresh, "restore", "--from", damaged.toString(), "--accept-loss"))
+        .contains(named)
+        .contains("1 block: 1 imported", "rules shop: added");
+    assertThat(refused(fresh, "import", damaged.toString()))
+        .contains("it is damaged: its checksum differs", "2 refused");
+    ran(fresh, "import", backup.toString());
+    assertThat(samples(fresh)).isEqualTo(samples(old));
+  }
+
   /** Each shard gets half of the limit, and the only series is in one of them. */
   @Test
   void aShardThatOverflowsItsShareFailsTheRestore() throws Exception {
@@ -241,6 +320,15 @@ final class RestoreCommandTest {
     ran(fresh, "settings", "retention_size=none");
     ran(fresh, "restore", "--from", backup.toString());
     assertThat(samples(fresh)).isEqualTo(samples(old));
+  }
+
+  @Test
+  void aFirstBlockThatAloneExceedsItsShardsShareFailsTheRestore() throws Exception {
+    long oneBlock = read(backup).description().blocks().getFirst().facts().sizeBytes();
+    NodesInProcess fresh =
+        start("shards = 4, storage.retention-size = " + (3 * oneBlock + 50) + "B");
+    assertThat(refused(fresh, "restore", "--from", backup.toString()))
+        .contains("3 blocks: 3 left out", "exceed retention_size", "rules shop: added");
   }
 
   @Test

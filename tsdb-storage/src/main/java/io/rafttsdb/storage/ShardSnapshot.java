@@ -8,6 +8,7 @@ import io.rafttsdb.storage.head.ImageWriter;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.BlockLimits;
+import io.rafttsdb.storage.model.CorruptFile;
 import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.QueryFailure.MissingBlock;
 import io.rafttsdb.storage.model.RateLimiter;
@@ -109,7 +110,8 @@ public final class ShardSnapshot implements AutoCloseable {
     if (settings != null) {
       export = export.within(BlockLimits.of(settings, shards));
     }
-    for (Ulid ulid : export.write(headName)) {
+    List<Ulid> precedence = export.writeByPrecedence(headName);
+    for (Ulid ulid : precedence) {
       written.add(describe(directory.resolve(ulid.toString()), ulid, reading));
     }
     written.sort(Comparator.comparingLong(BackupBlock::minMs).thenComparing(BackupBlock::ulid));
@@ -125,7 +127,8 @@ public final class ShardSnapshot implements AutoCloseable {
         head.settings(),
         upToMs,
         upToMs == Long.MIN_VALUE ? upToMs : upToMs - 1,
-        written);
+        written,
+        precedence);
   }
 
   /** A linked block has the facts that a majority certified; others are read. */
@@ -163,6 +166,8 @@ public final class ShardSnapshot implements AutoCloseable {
    * @param newestMs time of the newest sample, before {@code upToMs}; {@link Long#MIN_VALUE}
    *     without any
    * @param blocks oldest first
+   * @param precedence their names, the winner on equal timestamps first; empty in backups of
+   *     release 0.1.0 and before
    */
   public record ShardBackup(
       long term,
@@ -170,10 +175,12 @@ public final class ShardSnapshot implements AutoCloseable {
       @Nullable Settings settings,
       long upToMs,
       long newestMs,
-      List<BackupBlock> blocks) {
+      List<BackupBlock> blocks,
+      List<Ulid> precedence) {
 
     public ShardBackup {
       blocks = List.copyOf(blocks);
+      precedence = List.copyOf(precedence);
       if (newestMs > upToMs || (newestMs == upToMs && upToMs != Long.MIN_VALUE)) {
         throw new IllegalArgumentException(
             "newest sample at " + newestMs + ", expected one before " + upToMs);
@@ -193,6 +200,23 @@ public final class ShardSnapshot implements AutoCloseable {
       } catch (IOException e) {
         return false;
       }
+    }
+
+    /** Reads all its files in a backup, and says what is wrong with them; empty if nothing is. */
+    public Optional<String> damageIn(Path backup) {
+      Path directory = backup.resolve(ulid.toString());
+      // Opening checks the tombstones, which the checksum does not cover.
+      try (Block _ = Block.open(directory)) {
+        return BlockFiles.checksum(directory, _ -> {}).equals(facts.checksum())
+            ? Optional.empty()
+            : Optional.of("its checksum differs from the one in " + BackupDirectory.DESCRIPTION);
+      } catch (IOException e) {
+        return Optional.of(e instanceof CorruptFile ? "" + e.getMessage() : e.toString());
+      }
+    }
+
+    public boolean overlaps(BackupBlock other) {
+      return minMs < other.endMs && other.minMs < endMs;
     }
   }
 }

@@ -12,9 +12,13 @@ import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +42,7 @@ public record BackupDescription(
 
   private static final String FORMAT = "raft-tsdb backup";
   private static final long VERSION = 1;
+  private static final String PRECEDENCE = "precedence";
 
   /** The checksum covers all bytes before this line. */
   private static final String CRC_LINE = ",\n  \"crc32c\" : \"";
@@ -60,10 +65,61 @@ public record BackupDescription(
     return shards.stream().mapToLong(ShardBackup::newestMs).max().orElse(Long.MIN_VALUE);
   }
 
+  /**
+   * In the order in which to import them: oldest first, except that a block comes before those of
+   * its shard that it overlaps and wins over, since an import keeps the value that came first.
+   */
   public List<BackupBlock> blocks() {
+    List<BackupBlock> all = new ArrayList<>();
+    Map<Ulid, Long> dueMs = new HashMap<>();
+    for (ShardBackup shard : shards) {
+      List<BackupBlock> ranked = byPrecedence(shard);
+      long[] due = ranked.stream().mapToLong(BackupBlock::minMs).toArray();
+      for (int i = ranked.size() - 1; i >= 0; i--) {
+        for (int loser = i + 1; loser < ranked.size(); loser++) {
+          if (ranked.get(i).overlaps(ranked.get(loser))) {
+            due[i] = Math.min(due[i], due[loser]);
+          }
+        }
+        dueMs.put(ranked.get(i).ulid(), due[i]);
+      }
+      all.addAll(ranked);
+    }
+    all.sort(Comparator.comparingLong(block -> dueMs.getOrDefault(block.ulid(), block.minMs())));
+    return List.copyOf(all);
+  }
+
+  /**
+   * Without a recorded order, blocks rank by their time of creation. The last one made is the
+   * Head's, which wins unless it may hold out-of-order samples.
+   */
+  private static List<BackupBlock> byPrecedence(ShardBackup shard) {
+    List<BackupBlock> ranked = new ArrayList<>(shard.blocks());
+    if (!shard.precedence().isEmpty()) {
+      Map<Ulid, Integer> ranks = new HashMap<>();
+      shard.precedence().forEach(ulid -> ranks.put(ulid, ranks.size()));
+      ranked.sort(Comparator.comparingInt(block -> ranks.getOrDefault(block.ulid(), ranks.size())));
+      return ranked;
+    }
+    ranked.sort(Comparator.comparing(BackupBlock::ulid));
+    Settings settings = shard.settings();
+    if (!ranked.isEmpty() && settings != null && settings.outOfOrderWindowMs() == 0) {
+      ranked.addFirst(ranked.removeLast());
+    }
+    return ranked;
+  }
+
+  /** Whether the backup records that an overlapping block wins over this one. */
+  public boolean isOutranked(BackupBlock block) {
+    return shards.stream()
+        .filter(shard -> shard.precedence().contains(block.ulid()))
+        .flatMap(shard -> byPrecedence(shard).stream().takeWhile(other -> !other.equals(block)))
+        .anyMatch(block::overlaps);
+  }
+
+  public Optional<BackupBlock> block(Ulid ulid) {
     Stream<BackupBlock> all = shards.stream().flatMap(shard -> shard.blocks().stream());
-    return all.sorted(Comparator.comparingLong(BackupBlock::minMs).thenComparing(BackupBlock::ulid))
-        .toList();
+    return all.filter(block -> block.ulid().equals(ulid)).findFirst();
   }
 
   boolean isIn(Path backup) {
@@ -101,7 +157,8 @@ public record BackupDescription(
     if (shard.upToMs() != Long.MIN_VALUE) {
       json.with("upToMs", shard.upToMs()).with("newestMs", shard.newestMs());
     }
-    return json.with("blocks", shard.blocks(), BackupDescription::json);
+    json.with("blocks", shard.blocks(), BackupDescription::json);
+    return shard.precedence().isEmpty() ? json : json.with(PRECEDENCE, shard.precedence());
   }
 
   private static JsonObject json(BackupBlock block) {
@@ -170,10 +227,13 @@ public record BackupDescription(
             : null,
         hasSamples ? shard.number("upToMs") : Long.MIN_VALUE,
         hasSamples ? shard.number("newestMs") : Long.MIN_VALUE,
-        shard.list("blocks", BackupDescription::block));
+        shard.list("blocks", BackupDescription::readBlock),
+        shard.has(PRECEDENCE)
+            ? shard.texts(PRECEDENCE).stream().map(Ulid::parse).toList()
+            : List.of());
   }
 
-  private static BackupBlock block(JsonObject block) throws IOException {
+  private static BackupBlock readBlock(JsonObject block) throws IOException {
     return new BackupBlock(
         Ulid.parse(block.text("ulid")),
         block.number("minTimeMs"),

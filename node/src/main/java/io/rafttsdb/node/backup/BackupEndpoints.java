@@ -95,7 +95,7 @@ public final class BackupEndpoints {
         .add("GET", SNAPSHOT, handler(this::list))
         .add("DELETE", SNAPSHOT, handler(this::delete))
         .add("GET", SNAPSHOT + "/file", limited(filePermits, this::piece))
-        .add("GET", RESTORE, handler(this::catalog))
+        .add("GET", RESTORE, limited(permits, this::catalog))
         .add("GET", UPLOAD, handler(this::uploaded))
         .add("POST", UPLOAD, handler(this::upload));
   }
@@ -297,11 +297,21 @@ public final class BackupEndpoints {
     }
   }
 
-  /** Describes the backup in {@code dir} on this node, or lists the backups in it. */
-  private HttpReply catalog(HttpRequest request) throws ApiError {
+  /**
+   * Describes the backup in {@code dir} on this node, or lists the backups in it. With {@code
+   * block}, verifies that block of the backup instead.
+   */
+  private HttpReply catalog(HttpRequest request) throws ApiError, BackupFailure {
     var _ = admin.shards();
     Path directory = directory(request);
     try {
+      if (request.parameter("block") != null) {
+        BackupBlock block =
+            Imports.read(directory)
+                .block(block(request))
+                .orElseThrow(() -> ApiError.badParameter("block", "the backup has no such block"));
+        return success(new JsonObject().with("damage", block.damageIn(directory).orElse("")));
+      }
       return success(BackupCatalog.of(directory).toJson());
     } catch (IOException e) {
       throw new ApiError(ApiError.Type.EXECUTION, directory + " can't be read: " + e.getMessage());

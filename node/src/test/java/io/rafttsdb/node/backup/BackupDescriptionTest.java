@@ -17,6 +17,7 @@ import java.io.InputStream;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 final class BackupDescriptionTest {
@@ -34,8 +35,9 @@ final class BackupDescriptionTest {
                   1_700_000_000_001L,
                   1_700_000_000_000L,
                   List.of(
-                      block(2, -7_200_000, 0), block(1, 1_699_999_200_000L, 1_700_000_000_001L))),
-              new ShardBackup(0, -1, null, Long.MIN_VALUE, Long.MIN_VALUE, List.of())),
+                      block(2, -7_200_000, 0), block(1, 1_699_999_200_000L, 1_700_000_000_001L)),
+                  List.of()),
+              new ShardBackup(0, -1, null, Long.MIN_VALUE, Long.MIN_VALUE, List.of(), List.of())),
           null);
 
   private static final BackupDescription WITH_STATE =
@@ -62,6 +64,31 @@ final class BackupDescriptionTest {
     assertThat(BackupDescription.parse(BACKUP.toBytes())).isEqualTo(BACKUP);
     assertThat(BACKUP.upToMs()).isEqualTo(1_700_000_000_001L);
     assertThat(BACKUP.blocks()).extracting(BackupBlock::minMs).isSorted();
+  }
+
+  @Test
+  void blocksComeOldestFirstUnlessTheyWinOverAnOverlappingOne() throws IOException {
+    List<BackupBlock> blocks =
+        List.of(block(1, 0, 10), block(3, 10, 30), block(2, 20, 40), block(4, 35, 50));
+    List<Ulid> recorded = Stream.of(2, 4, 3, 1).map(number -> new Ulid(1, number)).toList();
+    BackupDescription backup = BackupDescription.parse(of(blocks, 0, recorded).toBytes());
+
+    assertThat(numbers(backup.blocks())).containsExactly(1L, 2L, 3L, 4L);
+    assertThat(numbers(blocks.stream().filter(backup::isOutranked).toList()))
+        .containsExactly(3L, 4L);
+    assertThat(numbers(of(blocks, 0, List.of()).blocks())).containsExactly(1L, 4L, 2L, 3L);
+    assertThat(numbers(of(blocks, 1, List.of()).blocks())).containsExactly(1L, 2L, 3L, 4L);
+    assertThat(blocks).noneMatch(of(blocks, 0, List.of())::isOutranked);
+  }
+
+  private static BackupDescription of(List<BackupBlock> blocks, long windowMs, List<Ulid> order) {
+    ShardBackup shard =
+        new ShardBackup(1, 1, new Settings(7_200_000, windowMs), 50, 49, blocks, order);
+    return new BackupDescription("name", "cluster", "node", List.of(shard), null);
+  }
+
+  private static List<Long> numbers(List<BackupBlock> blocks) {
+    return blocks.stream().map(block -> block.ulid().low()).toList();
   }
 
   /** A backup of this version must be readable for ever. */

@@ -25,6 +25,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -179,26 +180,46 @@ public final class HeadSnapshot implements AutoCloseable {
 
   /** The samples of the Head alone. Open chunks are copied up to their captured fill level. */
   public BlockReader samples() {
-    HeadReader reader = this::live;
+    HeadReader reader = () -> live(this::chunkSeries);
     return reader;
   }
 
-  private List<UnreadSeries> live() {
+  /** Those of {@link #samples} that win over every part on equal timestamps. */
+  public BlockReader inOrderSamples() {
+    HeadReader reader = () -> live(this::inOrderSeries);
+    return reader;
+  }
+
+  /** Those of {@link #samples} that lose to every part on equal timestamps. */
+  public BlockReader outOfOrderSamples() {
+    HeadReader reader =
+        () -> live((labels, i) -> outOfOrder(i).toChunkSeries(labels, state.rangeMs()));
+    return reader;
+  }
+
+  public boolean hasOutOfOrderSamples() {
+    return !state.outOfOrderRanges().isEmpty();
+  }
+
+  private List<UnreadSeries> live(BiFunction<Labels, Integer, ChunkSeries> read) {
     List<UnreadSeries> live = new ArrayList<>();
     for (int i = 0; i < count; i++) {
       if (isLive(i)) {
         int place = i;
         Labels labels = series[i].labels();
-        live.add(new UnreadSeries(labels, () -> chunkSeries(labels, place)));
+        live.add(new UnreadSeries(labels, () -> read.apply(labels, place)));
       }
     }
     return live;
   }
 
+  private ChunkSeries inOrderSeries(Labels labels, int i) {
+    return new ChunkSeries(labels, inOrder(i), state.deletes().of(series[i].ref));
+  }
+
   /** On equal timestamps the in-order sample wins over the out-of-order one. */
   private ChunkSeries chunkSeries(Labels labels, int i) {
-    Intervals deleted = state.deletes().of(series[i].ref);
-    ChunkSeries inOrder = new ChunkSeries(labels, inOrder(i), deleted);
+    ChunkSeries inOrder = inOrderSeries(labels, i);
     OutOfOrder others = outOfOrder(i);
     if (others.isEmpty()) {
       return inOrder;

@@ -83,6 +83,28 @@ public final class BlockExport {
     return List.copyOf(written);
   }
 
+  /**
+   * As {@link #write}, but of two blocks the earlier one wins on equal timestamps, as in queries.
+   * Where parts overlap the Head's in-order samples, those go first and its other samples last.
+   */
+  public List<Ulid> writeByPrecedence(Optional<Ulid> headName)
+      throws IOException, InterruptedException {
+    long minMs = head.stats().minMs();
+    long endMs = head.stats().maxMs() + 1;
+    if (headName.isEmpty()
+        || head.stats().sampleCount() == 0
+        || head.manifest().parts().stream().noneMatch(part -> part.overlaps(minMs, endMs))) {
+      return write(headName);
+    }
+    build(headName.get(), head.inOrderSamples(), minMs, endMs);
+    var _ = write(Optional.empty());
+    if (head.hasOutOfOrderSamples()) {
+      Ulid name = headName.get().derived(new byte[] {1});
+      build(name, head.outOfOrderSamples(), head.oldestMs(), endMs);
+    }
+    return List.copyOf(written);
+  }
+
   /** Exports a part from memory, or else from its block; false if neither is here. */
   private boolean export(Ulid ulid, PartDeletes deletes) throws IOException, InterruptedException {
     for (ImmutableHead each : head.immutableHeads()) {
