@@ -102,6 +102,7 @@ final class ReplicaMaintenance implements AutoCloseable {
       if (dismissed) {
         return false;
       }
+      ListenerTimer.release(raft.division());
       settings.check(ready);
       probe();
       keepMark();

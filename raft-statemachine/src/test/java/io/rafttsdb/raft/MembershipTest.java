@@ -125,6 +125,23 @@ class MembershipTest {
     await().atMost(PATIENCE).until(() -> cluster.leaderIndex() == to);
   }
 
+  /** The deadlock itself needs the timer to wake up within the append that promotes the node. */
+  @Test
+  void aListenerDoesNotWaitForItsTimerWhenItBecomesAVoter() throws Exception {
+    cluster = new TestCluster(root, 1);
+    cluster.startAll().awaitReady();
+    int second = cluster.startStranger();
+    makeListener(second);
+    var division = cluster.replica(second).raft().division();
+    await()
+        .atMost(PATIENCE)
+        .until(() -> ListenerTimer.endOf(division).filter(CompletableFuture::isDone).isPresent());
+    makeVoter(second);
+    await()
+        .atMost(PATIENCE)
+        .until(() -> ListenerTimer.endOf(division).filter(end -> !end.isDone()).isPresent());
+  }
+
   @Test
   void oneGrowsToThreeWhileItWrites() throws Exception {
     cluster = new TestCluster(root, 1);
