@@ -34,6 +34,7 @@ final class BlockSalvage {
   private final Path staging;
   private final Map<Ulid, List<Path>> copies = new HashMap<>();
   private final Map<Ulid, BlockFacts> brought = new HashMap<>();
+  private final Map<Ulid, Path> broughtFrom = new HashMap<>();
   private final Map<Ulid, String> flaws = new LinkedHashMap<>();
 
   /**
@@ -81,7 +82,12 @@ final class BlockSalvage {
     }
   }
 
-  /** Why a block could not be brought. */
+  /** The intact copy that was brought, if any. */
+  Optional<Path> sourceOf(Ulid ulid) {
+    return Optional.ofNullable(broughtFrom.get(ulid));
+  }
+
+  /** Why a block, or its preferred copy, could not be brought. */
   String flawOf(Ulid ulid) {
     return "block " + ulid + flaws.getOrDefault(ulid, " is missing");
   }
@@ -114,6 +120,7 @@ final class BlockSalvage {
     if (found != null && (certified == null || found.checksum().equals(certified.checksum()))) {
       store.adopt(ulid, staged);
       brought.put(ulid, found);
+      broughtFrom.put(ulid, copy);
     } else {
       flaws.putIfAbsent(ulid, " is damaged (its checksum is not the one that the log has)");
       disk.delete(staged);

@@ -2,6 +2,7 @@ package io.rafttsdb.storage;
 
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.manifest.BlockFacts;
+import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.CorruptFile;
 import io.rafttsdb.storage.model.DiskRoom;
@@ -18,7 +19,9 @@ import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongConsumer;
 import org.slf4j.Logger;
@@ -26,7 +29,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Finds the blocks of the manifest that this node can neither read nor rebuild, and puts one back
- * from a copy that has the certified checksum. Thread-safe.
+ * from a copy that has the certified checksum, or else the blocks that it was made from.
+ * Thread-safe.
  */
 final class MissingBlocks {
 
@@ -76,7 +80,8 @@ final class MissingBlocks {
 
   /**
    * Verifies a block, and if it is missing or damaged, tries the copies in the snapshots and in
-   * quarantine: a read error that has passed may have put an intact block there.
+   * quarantine: a read error that has passed may have put an intact block there. Then it tries the
+   * parents, which the older snapshot may still have.
    */
   void search(Ulid ulid) throws IOException {
     Optional<ManifestPart> part = state.manifest().part(ulid);
@@ -88,6 +93,39 @@ final class MissingBlocks {
         return;
       }
     }
+    putBackParents(part.get());
+  }
+
+  private record Copy(Path directory, Digest checksum) {}
+
+  /** Only all parents together stand in for a block and rebuild it. */
+  private synchronized void putBackParents(ManifestPart part) throws IOException {
+    if (!isMissing(part)) {
+      return;
+    }
+    Map<Ulid, Copy> copies = new LinkedHashMap<>();
+    for (ManifestPart.Parent parent : part.parents()) {
+      if (!isHere(parent.ulid())) {
+        Optional<Copy> copy = intactCopy(parent.ulid());
+        if (copy.isEmpty()) {
+          return;
+        }
+        copies.put(parent.ulid(), copy.get());
+      }
+    }
+    for (Map.Entry<Ulid, Copy> each : copies.entrySet()) {
+      restore(each.getKey(), each.getValue().directory(), each.getValue().checksum());
+    }
+  }
+
+  private Optional<Copy> intactCopy(Ulid ulid) throws IOException {
+    Optional<Digest> checksum = snapshots.checksumOf(ulid, state.manifest());
+    for (Path copy : localCopies(ulid)) {
+      if (checksum.isPresent() && isIntact(copy, checksum.get())) {
+        return Optional.of(new Copy(copy, checksum.get()));
+      }
+    }
+    return Optional.empty();
   }
 
   private List<Path> localCopies(Ulid ulid) throws IOException {
@@ -107,10 +145,15 @@ final class MissingBlocks {
   synchronized boolean putBack(Ulid ulid, Path copy) throws IOException {
     BlockFacts certified =
         state.manifest().part(ulid).filter(this::isMissing).map(ManifestPart::facts).orElse(null);
-    if (certified == null || !isIntact(copy, certified)) {
+    if (certified == null || !isIntact(copy, certified.checksum())) {
       return false;
     }
-    if (room.urgentBytes() < certified.sizeBytes()) {
+    restore(ulid, copy, certified.checksum());
+    return true;
+  }
+
+  private void restore(Ulid ulid, Path copy, Digest checksum) throws IOException {
+    if (room.urgentBytes() < BlockFiles.countedBytes(BlockFiles.of(copy))) {
       throw new IOException("not enough disk space to copy block " + ulid + " from " + copy);
     }
     Disk disk = store.directory().disk();
@@ -119,7 +162,7 @@ final class MissingBlocks {
       disk.delete(temporary);
       BlockFiles.copyBlock(disk, copy, temporary);
       BlockFiles.complete(disk, temporary);
-      if (!isIntact(temporary, certified)) {
+      if (!isIntact(temporary, checksum)) {
         throw new IOException("block " + ulid + " changed while it was copied from " + copy);
       }
       store.adopt(ulid, temporary);
@@ -127,13 +170,12 @@ final class MissingBlocks {
       disk.delete(temporary);
     }
     LOG.info("block {} was missing and has been restored from {}", ulid, copy);
-    return true;
   }
 
   /** Throws if that can't be told, because a file exists and can't be opened. */
-  private boolean isIntact(Path copy, BlockFacts certified) throws IOException {
+  private boolean isIntact(Path copy, Digest checksum) throws IOException {
     try {
-      return BlockFiles.checksum(copy, beforeRead).equals(certified.checksum());
+      return BlockFiles.checksum(copy, beforeRead).equals(checksum);
     } catch (CorruptFile | NoSuchFileException e) {
       return false;
     } catch (FileSystemException | ClosedByInterruptException e) {

@@ -160,7 +160,7 @@ public final class ShardRecovery implements Closeable {
     return loaded.origin;
   }
 
-  /** Why the preferred origins could not be loaded, a line each. */
+  /** The origins that could not be loaded, and the damaged blocks that cost no samples. */
   public List<String> damage() {
     return List.copyOf(damage);
   }
@@ -286,6 +286,8 @@ public final class ShardRecovery implements Closeable {
       } else if (uncovered.contains(part.ulid())) {
         dropped.add(part.ulid());
         lost.add(lossOf(block));
+      } else if (part.isBuilt()) {
+        noteIfDamaged(part.ulid());
       }
     }
     if (!dropped.isEmpty()) {
@@ -294,6 +296,16 @@ public final class ShardRecovery implements Closeable {
     }
     lost.addAll(lostChunks());
     return lost;
+  }
+
+  /** A start may not find what stands in for a block here, so this needs a repair too. */
+  private void noteIfDamaged(Ulid ulid) {
+    Optional<Path> source = blocks.sourceOf(ulid);
+    if (source.isEmpty()) {
+      damage.add(blocks.flawOf(ulid) + "; what it was made from is intact, and will rebuild it");
+    } else if (!source.get().equals(from.resolve(ShardDirectory.BLOCKS).resolve("" + ulid))) {
+      damage.add(blocks.flawOf(ulid) + "; the copy in " + source.get() + " is intact");
+    }
   }
 
   /** Chunks that have gone into a block since the image are not lost. */
