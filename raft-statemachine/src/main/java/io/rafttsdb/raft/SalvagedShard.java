@@ -46,6 +46,14 @@ final class SalvagedShard implements Closeable {
   private static final SettingsChange NO_RETENTION =
       new SettingsChange(null, Settings.UNLIMITED, Settings.UNLIMITED, null);
 
+  private static final SettingsChange NO_SIZE_LIMIT =
+      new SettingsChange(null, null, Settings.UNLIMITED, null);
+
+  /** They are stored with the rules, so no other shard has a copy. */
+  private static final String RULE_SETTINGS =
+      "alertmanagers, external_labels, external_url, alert_relabel_configs, evaluation_interval,"
+          + " rule_query_offset and rules_catch_up";
+
   final OfflineReplica replica;
   final ShardRecovery storage;
 
@@ -213,6 +221,7 @@ final class SalvagedShard implements Closeable {
     warnings.add(
         ("deletes and changes of rules after entry " + lastIndex + " are undone, and changes of")
             + " settings may be: check them, and delete again what has come back");
+    warnings.add("with shard 0, check these settings in particular: " + RULE_SETTINGS);
     noteLaterDeletes();
   }
 
@@ -228,6 +237,9 @@ final class SalvagedShard implements Closeable {
             endMs, Long.MAX_VALUE, cause + "; older samples that were not in a block yet go too"));
     warnings.add(
         "this shard's metric metadata is lost, and with shard 0 all rules: load them again");
+    warnings.add(
+        ("with shard 0, the settings " + RULE_SETTINGS + " are lost. No alert is sent until you")
+            + " set them again with `raft-tsdb settings`");
     warnings.add(
         "the list of deletes is lost: deleted samples that no compaction had removed yet come back");
     noteLaterDeletes();
@@ -251,7 +263,9 @@ final class SalvagedShard implements Closeable {
 
   /**
    * Gives the shards that lack entries the best known settings; all shards have the same. If these
-   * are not certain, no retention may drop the blocks that were just rescued.
+   * are not certain, no retention may drop the blocks that were just rescued. These may also
+   * overlap others, as a block and its pieces do, so the retention by size is turned off in any
+   * case.
    *
    * @param configured for a node on which no settings are left
    */
@@ -264,10 +278,28 @@ final class SalvagedShard implements Closeable {
             .orElse(null);
     boolean areBlocksAtRisk = shards.stream().anyMatch(each -> each.hasAdoptedBlocks);
     for (SalvagedShard each : shards) {
-      if (each.lacksEntries()) {
-        each.configure(certain == null ? each.guessSettings(configured, areBlocksAtRisk) : certain);
+      if (certain == null) {
+        if (each.lacksEntries()) {
+          each.configure(each.guessSettings(configured, areBlocksAtRisk));
+        }
+      } else if (areBlocksAtRisk && certain.retentionBytes() != Settings.UNLIMITED) {
+        // The first shard too, even if it is intact: the others copy its settings.
+        if (each.lacksEntries() || each.equals(shards.getFirst())) {
+          each.configure(each.withoutSizeLimit(certain));
+        }
+      } else if (each.lacksEntries()) {
+        each.configure(certain);
       }
     }
+  }
+
+  private Settings withoutSizeLimit(Settings settings) {
+    warnings.add(
+        "the retention by size is turned off, since the blocks that are kept may hold samples twice"
+            + " and push out the oldest ones. Check their size; `raft-tsdb settings "
+            + new SettingsChange(null, null, settings.retentionBytes(), null)
+            + "` turns it on again");
+    return NO_SIZE_LIMIT.over(settings);
   }
 
   private Settings guessSettings(Settings configured, boolean areBlocksAtRisk) {
