@@ -7,19 +7,17 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Objects;
-import java.util.Optional;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The record of the settings that a node's flags and file named at its last start
+ * The record of the value that a node's flags and file last named for each setting
  * (docs/format/configured.md). It tells a value that the operator has just changed from one that
  * {@code raft-tsdb settings} has made obsolete.
  */
-final class ConfiguredSettings {
+record ConfiguredSettings(long windowMs, long retentionMs, long retentionBytes, long rangeFactor) {
   private static final Logger LOG = LoggerFactory.getLogger(ConfiguredSettings.class);
 
   private static final String FILE_NAME = "configured";
@@ -27,55 +25,74 @@ final class ConfiguredSettings {
   private static final int VERSION = 1;
   private static final int CHECKSUM_OFFSET = 40;
   private static final int LENGTH = 44;
+
+  /** No start has named the setting. */
   private static final long NOT_NAMED = -1;
 
-  private ConfiguredSettings() {}
+  /** A start of which there is no record may have named it. */
+  private static final long UNKNOWN = -2;
+
+  /** The setting comes from another node or cluster, and this directory has seen no start since. */
+  private static final long INHERITED = -3;
+
+  /** For the directory of a founder, whose configuration gives the first settings. */
+  static final ConfiguredSettings NEW = all(NOT_NAMED);
+
+  /** For a directory that was recovered, or that joins a cluster. */
+  static final ConfiguredSettings OF_OTHERS = all(INHERITED);
+
+  static final ConfiguredSettings MISSING = all(UNKNOWN);
+
+  private static ConfiguredSettings all(long value) {
+    return new ConfiguredSettings(value, value, value, value);
+  }
 
   /** The configured values that are to replace the present settings of a single node. */
-  static SettingsChange toAdopt(
-      SettingsChange configured, Optional<SettingsChange> recorded, Settings present) {
-    return recorded
-        .map(earlier -> changed(configured, earlier))
-        .orElseGet(() -> withoutShorterRetention(configured, present))
+  SettingsChange toAdopt(SettingsChange configured, Settings present) {
+    return new SettingsChange(
+            changed(configured.outOfOrderWindowMs(), windowMs),
+            changedRetention(configured.retentionMs(), retentionMs, present.retentionMs()),
+            changedRetention(configured.retentionBytes(), retentionBytes, present.retentionBytes()),
+            changed(configured.rangeFactor(), rangeFactor))
         .differingFrom(present);
   }
 
-  private static SettingsChange changed(SettingsChange now, SettingsChange earlier) {
-    return new SettingsChange(
-        changed(now.outOfOrderWindowMs(), earlier.outOfOrderWindowMs()),
-        changed(now.retentionMs(), earlier.retentionMs()),
-        changed(now.retentionBytes(), earlier.retentionBytes()),
-        changed(now.rangeFactor(), earlier.rangeFactor()));
+  private static <T extends Number> @Nullable T changed(@Nullable T now, long earlier) {
+    return now == null || now.longValue() == earlier || earlier == INHERITED ? null : now;
   }
 
-  private static <T> @Nullable T changed(@Nullable T now, @Nullable T earlier) {
-    return Objects.equals(now, earlier) ? null : now;
+  private static @Nullable Long changedRetention(@Nullable Long now, long earlier, long present) {
+    return now != null && now < present && earlier == UNKNOWN ? null : changed(now, earlier);
   }
 
-  private static SettingsChange withoutShorterRetention(SettingsChange now, Settings present) {
-    return new SettingsChange(
-        now.outOfOrderWindowMs(),
-        unlessBelow(now.retentionMs(), present.retentionMs()),
-        unlessBelow(now.retentionBytes(), present.retentionBytes()),
-        now.rangeFactor());
+  /** The record after a start. A flag that is left out and comes back later has not changed. */
+  ConfiguredSettings after(SettingsChange configured) {
+    return new ConfiguredSettings(
+        latest(configured.outOfOrderWindowMs(), windowMs),
+        latest(configured.retentionMs(), retentionMs),
+        latest(configured.retentionBytes(), retentionBytes),
+        latest(configured.rangeFactor(), rangeFactor));
   }
 
-  private static @Nullable Long unlessBelow(@Nullable Long value, long present) {
-    return value == null || value < present ? null : value;
+  private static long latest(@Nullable Number now, long earlier) {
+    if (now != null) {
+      return now.longValue();
+    }
+    return earlier == INHERITED ? UNKNOWN : earlier;
   }
 
-  /** Empty if there is no record, or if it can't be read. */
-  static Optional<SettingsChange> read(Path directory) {
+  /** {@link #MISSING} if there is no record, or if it can't be read. */
+  static ConfiguredSettings read(Path directory) {
     Path file = directory.resolve(FILE_NAME);
     try {
-      return Files.exists(file) ? Optional.of(decode(Files.readAllBytes(file))) : Optional.empty();
+      return Files.exists(file) ? decode(Files.readAllBytes(file)) : MISSING;
     } catch (IOException e) {
       LOG.warn("{} can't be read and will be written again: {}", file, e.getMessage());
-      return Optional.empty();
+      return MISSING;
     }
   }
 
-  private static SettingsChange decode(byte[] content) throws IOException {
+  private static ConfiguredSettings decode(byte[] content) throws IOException {
     ByteBuffer bytes = ByteBuffer.wrap(content);
     if (content.length != LENGTH || bytes.getInt() != MAGIC || bytes.getInt() != VERSION) {
       throw new IOException("expected " + LENGTH + " bytes of version " + VERSION);
@@ -83,34 +100,18 @@ final class ConfiguredSettings {
     if (bytes.getInt(CHECKSUM_OFFSET) != checksum(content)) {
       throw new IOException("its checksum is wrong");
     }
-    Long windowMs = value(bytes);
-    Long retentionMs = value(bytes);
-    Long retentionBytes = value(bytes);
-    Long factor = value(bytes);
-    return new SettingsChange(
-        windowMs, retentionMs, retentionBytes, factor == null ? null : factor.intValue());
-  }
-
-  private static @Nullable Long value(ByteBuffer bytes) {
-    long value = bytes.getLong();
-    return value == NOT_NAMED ? null : value;
+    return new ConfiguredSettings(
+        bytes.getLong(), bytes.getLong(), bytes.getLong(), bytes.getLong());
   }
 
   /** Durably replaces the record. */
-  static void write(Path directory, SettingsChange configured) throws IOException {
+  void write(Path directory) throws IOException {
     byte[] content = new byte[LENGTH];
     ByteBuffer bytes = ByteBuffer.wrap(content).putInt(MAGIC).putInt(VERSION);
-    put(bytes, configured.outOfOrderWindowMs());
-    put(bytes, configured.retentionMs());
-    put(bytes, configured.retentionBytes());
-    put(bytes, configured.rangeFactor());
+    bytes.putLong(windowMs).putLong(retentionMs).putLong(retentionBytes).putLong(rangeFactor);
     bytes.putInt(checksum(content));
     DurableFiles.replace(
         directory.resolve(FILE_NAME), directory.resolve(FILE_NAME + ".tmp"), content);
-  }
-
-  private static void put(ByteBuffer bytes, @Nullable Number value) {
-    bytes.putLong(value == null ? NOT_NAMED : value.longValue());
   }
 
   private static int checksum(byte[] content) {

@@ -88,7 +88,11 @@ final class PreparedShard {
       this.log = checked.logAfter(new SnapshotTaker.Position(term, start)).repair();
       log.repairs().forEach(repair -> LOG.warn("log repaired: {}", repair));
       if (found.isEmpty()) {
-        ConfiguredSettings.write(directory, config.configured());
+        ConfiguredSettings first =
+            config.firstRole() == FirstRole.VOTER
+                ? ConfiguredSettings.NEW
+                : ConfiguredSettings.OF_OTHERS;
+        first.after(config.configured()).write(directory);
         mark.write(directory);
       }
       this.installer =

@@ -10,7 +10,6 @@ import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.HeadStats;
 import io.rafttsdb.storage.model.Settings;
-import io.rafttsdb.storage.model.Settings.SettingsChange;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -57,16 +56,10 @@ public final class ReplicaRecovery {
    * The only member of the new cluster.
    *
    * @param directories of its shards, in order, which must not exist
-   * @param configured the settings that its configuration names, which don't replace the recovered
-   *     ones
    * @param firstSettings those of a new cluster, in case none are left
    */
   public record NewNode(
-      UUID clusterId,
-      List<Path> directories,
-      Member self,
-      SettingsChange configured,
-      Settings firstSettings) {
+      UUID clusterId, List<Path> directories, Member self, Settings firstSettings) {
     public NewNode {
       directories = List.copyOf(directories);
     }
@@ -168,7 +161,7 @@ public final class ReplicaRecovery {
     UUID group = ReplicaConfig.groupId(node.clusterId, shard);
     CommitMark written = salvaged.writeSnapshot(group, node.self);
     HardState.begin(PreparedShard.logDirectory(directory, group), written.term());
-    ConfiguredSettings.write(directory, node.configured);
+    ConfiguredSettings.OF_OTHERS.write(directory); // the server's flags are not known here
     written.write(directory);
   }
 }

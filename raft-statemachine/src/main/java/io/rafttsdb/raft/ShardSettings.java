@@ -12,7 +12,6 @@ import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Settings.SettingsChange;
 import java.io.IOException;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
@@ -90,16 +89,16 @@ final class ShardSettings {
   private void compare() {
     Settings present = Objects.requireNonNull(storage.settings());
     SettingsChange configured = prepared.config.configured();
-    Optional<SettingsChange> recorded = ConfiguredSettings.read(prepared.config.directory());
-    SettingsChange changed = ConfiguredSettings.toAdopt(configured, recorded, present);
+    ConfiguredSettings recorded = ConfiguredSettings.read(prepared.config.directory());
+    SettingsChange changed = recorded.toAdopt(configured, present);
     if (raft.isAlone() && !adopted && !changed.equals(SettingsChange.NONE)) {
       if (propose(changed.over(present), () -> adopted = true)) {
         LOG.warn(
             "applying {} from this node's configuration, {}",
             changed,
-            recorded.isPresent()
-                ? "which has changed since the last start"
-                : "of whose earlier values there is no record");
+            recorded.equals(ConfiguredSettings.MISSING)
+                ? "of whose earlier values there is no record"
+                : "which has changed since the last start");
       }
       return;
     }
@@ -112,14 +111,15 @@ final class ShardSettings {
               + " `raft-tsdb settings {}` would change them",
           differing);
     }
-    if (!recorded.equals(Optional.of(configured))) {
-      writeRecord(configured);
+    ConfiguredSettings updated = recorded.after(configured);
+    if (!updated.equals(recorded)) {
+      writeRecord(updated);
     }
   }
 
-  private void writeRecord(SettingsChange configured) {
+  private void writeRecord(ConfiguredSettings updated) {
     try {
-      ConfiguredSettings.write(prepared.config.directory(), configured);
+      updated.write(prepared.config.directory());
     } catch (IOException e) {
       LOG.warn("the configured settings could not be recorded; the next start tries again", e);
     }

@@ -12,7 +12,7 @@ import io.rafttsdb.storage.model.Settings.SettingsChange;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Optional;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -143,11 +143,43 @@ class SettingsClusterTest {
     assertStays(expected);
   }
 
+  @Test
+  void aValueThatIsLeftOutForOneStartHasNotChanged() throws Exception {
+    startOne();
+    cluster.configured = THREE_DAYS;
+    restart();
+    awaitRecorded();
+    change(FIVE_DAYS);
+    cluster.configured = new SettingsChange(60_000L, null, null, null);
+    restart();
+    awaitRecorded();
+    Settings expected = cluster.configured.over(FIVE_DAYS.over(TestCluster.SETTINGS));
+
+    cluster.configured = THREE_DAYS;
+    restart();
+    assertStays(expected);
+  }
+
+  @Test
+  void inheritedSettingsAreNotShortenedByAFlagThatTheFirstStartLacked() {
+    Settings present = FIVE_DAYS.over(TestCluster.SETTINGS);
+    assertThat(ConfiguredSettings.OF_OTHERS.toAdopt(retention(9), present))
+        .isEqualTo(SettingsChange.NONE);
+    for (ConfiguredSettings first :
+        List.of(ConfiguredSettings.OF_OTHERS, ConfiguredSettings.MISSING)) {
+      ConfiguredSettings recorded = first.after(SettingsChange.NONE);
+      assertThat(recorded.toAdopt(THREE_DAYS, present)).isEqualTo(SettingsChange.NONE);
+      assertThat(recorded.toAdopt(retention(9), present)).isEqualTo(retention(9));
+      assertThat(recorded.after(THREE_DAYS).toAdopt(retention(2), present)).isEqualTo(retention(2));
+    }
+  }
+
   private void awaitRecorded() {
     await()
         .atMost(TestCluster.PATIENCE)
-        .until(() ->
-            ConfiguredSettings.read(cluster.directory(0)).equals(Optional.of(cluster.configured)));
+        .until(
+            () -> ConfiguredSettings.read(cluster.directory(0)),
+            recorded -> recorded.equals(recorded.after(cluster.configured)));
   }
 
   @Test

@@ -70,7 +70,6 @@ public final class Recovery {
                   clusterId,
                   shardsOf(directory.path(), old.shards()),
                   self.inRaft(),
-                  config.settings(),
                   config.firstSettings(old.blockRangeMs())),
               acceptLoss,
               progress);
