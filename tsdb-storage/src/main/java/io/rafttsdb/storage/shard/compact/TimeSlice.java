@@ -5,10 +5,9 @@ import io.rafttsdb.storage.block.merge.SeriesMerge;
 import io.rafttsdb.storage.chunk.Chunk.CorruptChunk;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.util.HashSet;
+import java.util.BitSet;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Set;
 
 /**
  * The series of a block that have a sample in [minMs, endMs), and only their symbols. With all
@@ -16,18 +15,26 @@ import java.util.Set;
  */
 record TimeSlice(BlockReader block, long minMs, long endMs) implements BlockReader {
 
+  /** 1 MiB, however many symbols there are. A collision only keeps a symbol that is not used. */
+  private static final int FILTER_BITS = 1 << 23;
+
   @Override
   public Iterator<String> symbols() throws IOException {
-    Set<String> used = new HashSet<>();
+    BitSet used = new BitSet(FILTER_BITS);
     series()
         .forEachRemaining(series ->
             series
                 .labels()
                 .forEach((name, value) -> {
-                  used.add(name);
-                  used.add(value);
+                  used.set(bit(name));
+                  used.set(bit(value));
                 }));
-    return BlockReader.stream(block.symbols()).filter(used::contains).iterator();
+    return BlockReader.stream(block.symbols()).filter(symbol -> used.get(bit(symbol))).iterator();
+  }
+
+  /** Java specifies this hash, so every node writes the same bytes. */
+  private static int bit(String symbol) {
+    return symbol.hashCode() & (FILTER_BITS - 1);
   }
 
   @Override
