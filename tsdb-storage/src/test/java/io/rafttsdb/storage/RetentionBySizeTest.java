@@ -63,11 +63,15 @@ class RetentionBySizeTest {
   }
 
   private void enterBlock(int fromRange, int endRange) throws Exception {
+    enterBlock("series_of_customer_", 50, fromRange, endRange);
+  }
+
+  private void enterBlock(String prefix, int series, int fromRange, int endRange) throws Exception {
     SampleBatch.Builder batch = new SampleBatch.Builder();
     for (long hour = 2L * fromRange; hour < 2L * endRange; hour++) {
-      for (int i = 0; i < 50; i++) {
+      for (int i = 0; i < series; i++) {
         batch
-            .series(Labels.of("__name__", "series_of_customer_" + i))
+            .series(Labels.of("__name__", prefix + i))
             .sample(hour * HOUR_MS, Double.doubleToLongBits((double) (hour / 3 + i)));
       }
     }
@@ -161,6 +165,42 @@ class RetentionBySizeTest {
 
     assertThat(bytes()).isLessThanOrEqualTo(limitBytes);
     assertThat(samples()).isGreaterThan(before * 8 / 10);
+  }
+
+  /** The time from which the blocks with this many series have samples, in hours. */
+  private long firstHourOf(int series) {
+    return parts().stream()
+            .filter(part -> Objects.requireNonNull(part.facts()).series() == series)
+            .mapToLong(ManifestPart::minMs)
+            .min()
+            .orElseThrow()
+        / HOUR_MS;
+  }
+
+  @Test
+  void theOldSamplesOfALargeBlockGoBeforeNewerBlocksWithinItsRange() throws Exception {
+    enterBlock("a", 20, 0, 256);
+    enterBlock("b", 4, 230, 250);
+    long limitBytes = bytes() * 995 / 1000;
+
+    settle(limitBytes);
+
+    assertThat(bytes()).isLessThanOrEqualTo(limitBytes);
+    assertThat(firstHourOf(4)).isEqualTo(460);
+    assertThat(firstHourOf(20)).isBetween(1L, 100L);
+  }
+
+  @Test
+  void twoLargeBlocksOverTheSameRangeBothLoseTheirOlderHalf() throws Exception {
+    enterBlock("a", 10, 0, 256);
+    enterBlock("b", 11, 0, 256);
+    long limitBytes = bytes() * 55 / 100;
+
+    settle(limitBytes);
+
+    assertThat(bytes()).isLessThanOrEqualTo(limitBytes);
+    assertThat(List.of(firstHourOf(10), firstHourOf(11)))
+        .allSatisfy(hour -> assertThat(hour).isBetween(200L, 350L));
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.rafttsdb.storage.shard.compact;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
@@ -28,6 +29,7 @@ import java.util.OptionalLong;
  *       expire all other blocks.
  *   <li>A block that is too large to lose as a whole is not dropped for its size while a part of it
  *       fits the limit: it must be {@linkplain RetentionSplit split} first.
+ *   <li>Such a block is also split before newer samples of the blocks that overlap it are dropped.
  *   <li>Blocks with equal ends are dropped in ULID order, not arbitrarily.
  * </ul>
  */
@@ -56,7 +58,22 @@ public final class RetentionPlanner {
 
     /** Where to split it, given how many of its bytes would fit; empty to drop it whole. */
     OptionalLong splitAtMs(BlockEntry block, long fittingBytes);
+
+    /**
+     * The split of a block that fits the limit, but has many samples before {@code lostUpToMs}, the
+     * time up to which other blocks are about to lose theirs.
+     *
+     * @param fitting the blocks that fit the limit
+     * @param all these and the blocks that do not
+     */
+    default Optional<Split> splitOfOlder(
+        List<BlockEntry> fitting, List<BlockEntry> all, long lostUpToMs, long limitBytes) {
+      return Optional.empty();
+    }
   }
+
+  /** A block and the time at which to split it in two. */
+  public record Split(BlockEntry block, long atMs) {}
 
   /** Plans for all built blocks, in any order, using a time that other nodes agree with. */
   public static RetentionPlan plan(
@@ -74,18 +91,27 @@ public final class RetentionPlanner {
     if (kept == keptByTime) {
       return new RetentionPlan.Drop(oldestFirst(newestFirst, kept));
     }
-    BlockEntry large = newestFirst.get(kept);
+    BlockEntry crossing = newestFirst.get(kept);
     long keptBytes = newestFirst.stream().limit(kept).mapToLong(BlockEntry::sizeBytes).sum();
-    OptionalLong atMs = splitter.splitAtMs(large, limits.sizeBytes - keptBytes);
-    if (atMs.isEmpty()) {
+    OptionalLong atMs = splitter.splitAtMs(crossing, limits.sizeBytes - keptBytes);
+    Split split =
+        splitter
+            .splitOfOlder(
+                newestFirst.subList(0, kept),
+                newestFirst.subList(0, keptByTime),
+                atMs.orElse(crossing.endMs()),
+                limits.sizeBytes)
+            .orElse(atMs.isEmpty() ? null : new Split(crossing, atMs.getAsLong()));
+    if (split == null) {
       return new RetentionPlan.Drop(oldestFirst(newestFirst, kept));
     }
-    // Blocks that overlap it may be newer than the pieces that will go.
-    while (kept < keptByTime && newestFirst.get(kept).endMs() > large.minMs()) {
+    // Blocks that overlap either may be newer than the pieces that will go.
+    long minMs = Math.min(crossing.minMs(), split.block.minMs());
+    while (kept < keptByTime && newestFirst.get(kept).endMs() > minMs) {
       kept++;
     }
     return new RetentionPlan.WaitsForSplit(
-        oldestFirst(newestFirst, kept), large.ulid(), atMs.getAsLong());
+        oldestFirst(newestFirst, kept), split.block.ulid(), split.atMs);
   }
 
   private static List<Ulid> oldestFirst(List<BlockEntry> newestFirst, int from) {

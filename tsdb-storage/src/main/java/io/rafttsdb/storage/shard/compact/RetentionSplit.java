@@ -6,6 +6,7 @@ import io.rafttsdb.storage.model.BlockLimits;
 import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.shard.compact.CompactionPlanner.CompactionPlan;
 import io.rafttsdb.storage.shard.compact.RetentionPlanner.RetentionPlan;
+import io.rafttsdb.storage.shard.compact.RetentionPlanner.Split;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -14,6 +15,9 @@ import java.util.OptionalLong;
  * Splits a large block that retention by size is about to drop, so that its newer samples stay.
  * Every piece repeats the labels of its series, so the block is split in two only: what is expected
  * to fit, and the rest. If the estimate was wrong, one of the two is split again.
+ *
+ * <p>Blocks are dropped by their ends, so a large block would outlast all blocks within its range.
+ * It is therefore split before they lose samples, and its older piece is dropped first.
  */
 public record RetentionSplit(Manifest manifest, BlockLimits limits)
     implements RetentionPlanner.Splitter {
@@ -43,9 +47,7 @@ public record RetentionSplit(Manifest manifest, BlockLimits limits)
     ManifestPart part = manifest.part(block.ulid()).orElseThrow();
     boolean isPiece = part.origin() == ManifestPart.Origin.SPLIT;
     // Dropping a piece of which so little fits costs no more than dropping any permitted block.
-    if (!part.isSplittable()
-        || !limits.isTooLarge(block.minMs(), block.endMs(), block.sizeBytes())
-        || (isPiece && fittingBytes <= limits.largestBytes())) {
+    if (!isLarge(block) || (isPiece && fittingBytes <= limits.largestBytes())) {
       return OptionalLong.empty();
     }
     // Leave some room, or the block would be written again for every new one.
@@ -59,5 +61,48 @@ public record RetentionSplit(Manifest manifest, BlockLimits limits)
     long first = Math.floorDiv(block.minMs(), rangeMs) + 1;
     long last = Math.floorDiv(block.endMs() - 1, rangeMs);
     return OptionalLong.of(Math.clamp(boundary, first, last) * rangeMs);
+  }
+
+  @Override
+  public Optional<Split> splitOfOlder(
+      List<BlockEntry> fitting, List<BlockEntry> all, long lostUpToMs, long limitBytes) {
+    // Older samples that would fit in a permitted block are not worth writing a large one again.
+    return fitting.stream()
+        .filter(block ->
+            block.sizeBytes() - bytesFrom(block, (double) lostUpToMs) > limits.largestBytes())
+        .filter(this::isLarge)
+        .min(BlockEntry.BY_START)
+        .map(block -> {
+          long shareBytes = (long) bytesFrom(block, fitsFromMs(all, limitBytes));
+          // With less, a piece would not be split but left to be dropped, and this one stays.
+          long fittingBytes = Math.max(shareBytes, limits.largestBytes() + 1);
+          return new Split(block, splitAtMs(block, fittingBytes).orElseThrow());
+        });
+  }
+
+  /** Estimates the earliest time from which the samples of all blocks together fit the limit. */
+  private double fitsFromMs(List<BlockEntry> blocks, long limitBytes) {
+    double tooEarlyMs = Long.MIN_VALUE;
+    double fitsMs = Long.MAX_VALUE;
+    for (int i = 0; i < Long.SIZE; i++) {
+      double middleMs = (tooEarlyMs + fitsMs) / 2;
+      if (blocks.stream().mapToDouble(block -> bytesFrom(block, middleMs)).sum() > limitBytes) {
+        tooEarlyMs = middleMs;
+      } else {
+        fitsMs = middleMs;
+      }
+    }
+    return fitsMs;
+  }
+
+  /** The bytes of a block from the given time on, if its samples are spread evenly. */
+  private static double bytesFrom(BlockEntry block, double fromMs) {
+    double lengthMs = Math.max(1, (double) block.endMs() - (double) block.minMs());
+    return block.sizeBytes() * Math.clamp((block.endMs() - fromMs) / lengthMs, 0, 1);
+  }
+
+  private boolean isLarge(BlockEntry block) {
+    return limits.isTooLarge(block.minMs(), block.endMs(), block.sizeBytes())
+        && manifest.part(block.ulid()).orElseThrow().isSplittable();
   }
 }

@@ -267,6 +267,38 @@ class BlockSizesTest {
     assertThat(visible().firstKey()).as("the newest stay").isEqualTo(endMs - visible().size());
   }
 
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void overlappingBlocksEndUpWithinTheLimit(long seed) {
+    SplittableRandom random = new SplittableRandom(seed);
+    indexBytes = random.nextLong(100);
+    enterBlocks(random);
+    long limitBytes = Math.max(1, bytes() * random.nextLong(20, 100) / 100);
+
+    assertThat(retain(limitBytes)).as("compactions").isLessThan(100);
+
+    assertThat(bytes()).isLessThanOrEqualTo(limitBytes);
+  }
+
+  @Test
+  void beforeTheUpgradeBlocksWithinALargeOneStayAndOlderOnesGo() {
+    enter(0, 20, LongStream.range(0, 20));
+    enter(20, 1000, LongStream.range(20, 1000));
+    enter(900, 920, LongStream.range(900, 920));
+    RetentionPlanner.Limits retention = new RetentionPlanner.Limits(Long.MAX_VALUE, 990);
+    BlockLimits limits = new BlockLimits(RANGE_MS, 2, 1000, 99);
+
+    assertThat(
+            RetentionPlanner.plan(
+                BlockEntry.built(manifest), retention, new RetentionSplit(manifest, limits), 1000))
+        .isEqualTo(new RetentionPlan.WaitsForSplit(List.of(new Ulid(0, 1)), new Ulid(0, 2), 80));
+
+    accept(manifest.drop(List.of(new Ulid(0, 1))));
+    RetentionSplit split = new RetentionSplit(manifest, limits);
+    assertThat(split.due(retention, ClusterVersions.DIGESTS)).isEmpty();
+    assertThat(split.due(retention, ClusterVersions.RECOVERY)).isPresent();
+  }
+
   @Test
   void blocksThatOverlapALargeOneWaitForItsSplitToo() {
     enter(0, 20, LongStream.range(0, 20));
