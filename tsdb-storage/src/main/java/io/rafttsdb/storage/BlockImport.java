@@ -9,6 +9,7 @@ import io.rafttsdb.storage.model.BlockLimits;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.ForeignBlock;
+import io.rafttsdb.storage.shard.HeadConflicts;
 import io.rafttsdb.storage.shard.ImportNames;
 import io.rafttsdb.storage.shard.MissingSamples;
 import io.rafttsdb.storage.shard.StoredParts;
@@ -51,7 +52,7 @@ public final class BlockImport implements AutoCloseable {
    * @param pieces on this node's disk, verified and forced; oldest first
    * @param wasThere whether the shard had any of the samples already
    * @param isRepaired whether this very block was missing or damaged here, and has been put back
-   * @param conflicts samples at whose time the shard's blocks have another value, which stays
+   * @param conflicts samples at whose time the shard has another value, which stays
    */
   public record Staged(
       List<BackupBlock> pieces, boolean wasThere, boolean isRepaired, long conflicts) {
@@ -89,16 +90,20 @@ public final class BlockImport implements AutoCloseable {
     BlockLimits limits = BlockLimits.of(settings(directory), shards.size());
     // Read before the comparison, so that a delete from now on invalidates the names.
     ImportNames recognizable = new ImportNames(foreign.idIn(shard), directory.state.manifest());
-    MissingSamples missing = findMissing(shard, limits.blockRangeMs());
-    // Samples that were left out stay only as long as the blocks that have them, and a block that
-    // was not compared may come back with other values.
-    boolean isComplete = !missing.overlapsStored() && notCompared(shard).isEmpty();
-    Pieces pieces = new Pieces(directory, missing, names, isComplete ? recognizable : null);
     BlockMeta meta = foreign.meta();
-    long expectedBytes = (long) (foreign.sizeBytes() * missing.share());
-    new BlockSplitter(limits, missing.ranges())
-        .write(meta.minMs(), meta.endMs(), expectedBytes, pieces);
-    return new Staged(pieces.written, missing.overlapsStored(), isRepaired, missing.conflicts());
+    // The Head before the blocks, so that samples that are cut off meanwhile are in one of them.
+    try (HeadConflicts head =
+        HeadConflicts.open(directory.state.published(), meta.minMs(), meta.endMs())) {
+      MissingSamples missing = findMissing(shard, head, limits.blockRangeMs());
+      // Samples that were left out stay only as long as the blocks that have them, and a block that
+      // was not compared may come back with other values.
+      boolean isComplete = !missing.overlapsStored() && notCompared(shard).isEmpty();
+      Pieces pieces = new Pieces(directory, missing, names, isComplete ? recognizable : null);
+      long expectedBytes = (long) (foreign.sizeBytes() * missing.share());
+      new BlockSplitter(limits, missing.ranges())
+          .write(meta.minMs(), meta.endMs(), expectedBytes, pieces);
+      return new Staged(pieces.written, missing.overlapsStored(), isRepaired, missing.conflicts());
+    }
   }
 
   private static Settings settings(ShardDirectory directory) {
@@ -114,10 +119,10 @@ public final class BlockImport implements AutoCloseable {
   }
 
   /** A damaged block of the shard is quarantined, and its samples then count as missing. */
-  private MissingSamples findMissing(int shard, long blockRangeMs)
+  private MissingSamples findMissing(int shard, HeadConflicts head, long blockRangeMs)
       throws IOException, InterruptedException {
     try {
-      return compare(shard, blockRangeMs);
+      return compare(shard, head, blockRangeMs);
     } catch (IOException e) {
       ShardDirectory directory = shards.get(shard);
       boolean isAnyDamaged = false;
@@ -127,18 +132,18 @@ public final class BlockImport implements AutoCloseable {
       if (!isAnyDamaged) {
         throw e;
       }
-      return compare(shard, blockRangeMs);
+      return compare(shard, head, blockRangeMs);
     }
   }
 
-  private MissingSamples compare(int shard, long blockRangeMs)
+  private MissingSamples compare(int shard, HeadConflicts head, long blockRangeMs)
       throws IOException, InterruptedException {
     ShardDirectory directory = shards.get(shard);
     BlockMeta meta = foreign.meta();
     try (StoredParts stored =
         StoredParts.open(directory.state, directory.store, meta.minMs(), meta.endMs())) {
       notCompared.put(shard, stored.unreadable());
-      return MissingSamples.find(foreign.part(shard), meta, stored.readers(), blockRangeMs);
+      return MissingSamples.find(foreign.part(shard), meta, stored.readers(), head, blockRangeMs);
     }
   }
 

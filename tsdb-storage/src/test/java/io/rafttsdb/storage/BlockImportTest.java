@@ -290,6 +290,26 @@ final class BlockImportTest {
   }
 
   @Test
+  void otherValuesInTheHeadAreCountedAndStay() throws Exception {
+    retain(Settings.UNLIMITED, Settings.UNLIMITED);
+    Map<Place, Long> expected = samples(3, 0, 10, 1);
+    for (long ms : List.of(8L, 2L, 3L, 6L)) {
+      append(tsdb, Map.of(new Place("s1", ms), 7L));
+      expected.put(new Place("s1", ms), 7L);
+    }
+    append(tsdb, samples(3, 5, 6, 1));
+
+    Foreign late = foreign(Map.of(new Place("s1", 2), 9L));
+    assertThat(importBlock(late.directory)).isEqualTo(new Staged(List.of(), true, false, 1));
+
+    Foreign all = foreign(samples(3, 0, 10, 1));
+    assertThat(importBlock(all.directory).conflicts()).isEqualTo(4);
+    assertThat(stored()).isEqualTo(expected);
+    assertThat(isKnown(all.directory)).isFalse();
+    assertThat(importBlock(all.directory)).isEqualTo(new Staged(List.of(), true, false, 4));
+  }
+
+  @Test
   void aBlockWithTombstonesDoesNotStandForTheSameWithout() throws Exception {
     Foreign block = foreign(samples(2, 0, 10, 1));
     importBlock(block.directory);

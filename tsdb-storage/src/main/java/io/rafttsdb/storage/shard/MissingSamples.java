@@ -3,6 +3,7 @@ package io.rafttsdb.storage.shard;
 import io.rafttsdb.storage.block.BlockMeta;
 import io.rafttsdb.storage.block.BlockReader;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
+import io.rafttsdb.storage.block.Intervals;
 import io.rafttsdb.storage.block.merge.SeriesMerge;
 import io.rafttsdb.storage.block.merge.SeriesMerge.SortedMerge;
 import io.rafttsdb.storage.chunk.Chunk.CorruptChunk;
@@ -24,12 +25,14 @@ import java.util.concurrent.atomic.AtomicInteger;
  * sample, and the block ranges with one. Only those are imported, so that undoing a delete from a
  * backup does not double the shard's size, which could make retention drop its oldest blocks.
  *
- * <p>Needs one bit per series. As a {@link BlockReader} it has those series in full.
+ * <p>Needs one bit per series. As a {@link BlockReader} it has those series in full, but for
+ * samples that conflict with the Head. One that the Head has too still counts as missing.
  */
 public final class MissingSamples implements BlockReader {
 
   private final BlockReader source;
   private final BlockMeta meta;
+  private final HeadConflicts head;
   private final OccupiedRanges ranges;
 
   /** By the series' position in the source. */
@@ -39,9 +42,11 @@ public final class MissingSamples implements BlockReader {
   private long equal;
   private long conflicts;
 
-  private MissingSamples(BlockReader source, BlockMeta meta, long blockRangeMs) {
+  private MissingSamples(
+      BlockReader source, BlockMeta meta, HeadConflicts head, long blockRangeMs) {
     this.source = source;
     this.meta = meta;
+    this.head = head;
     this.ranges = new OccupiedRanges(blockRangeMs, meta.minMs(), meta.endMs());
   }
 
@@ -49,11 +54,16 @@ public final class MissingSamples implements BlockReader {
    * Compares the samples of the series that both sides have. A read error may be of either side.
    *
    * @param stored the shard's overlapping blocks with their deletes, in manifest order
+   * @param head must stay open while the result is read
    */
   public static MissingSamples find(
-      BlockReader source, BlockMeta meta, List<BlockReader> stored, long blockRangeMs)
+      BlockReader source,
+      BlockMeta meta,
+      List<BlockReader> stored,
+      HeadConflicts head,
+      long blockRangeMs)
       throws IOException, InterruptedException {
-    MissingSamples missing = new MissingSamples(source, meta, blockRangeMs);
+    MissingSamples missing = new MissingSamples(source, meta, head, blockRangeMs);
     try {
       missing.compareWith(new StoredSeries(stored));
     } catch (UncheckedIOException e) {
@@ -72,7 +82,9 @@ public final class MissingSamples implements BlockReader {
       }
       ChunkSeries series = all.next();
       List<ChunkSeries> there = stored.advanceTo(series.labels());
-      if (there.isEmpty() ? ranges.add(series) : compare(series, there)) {
+      Intervals taken = head.of(series);
+      boolean isNew = there.isEmpty() && taken.isEmpty();
+      if (isNew ? ranges.add(series) : compare(series, there, taken)) {
         incomplete.set(position);
         chunks += series.chunks().size();
       }
@@ -80,15 +92,19 @@ public final class MissingSamples implements BlockReader {
   }
 
   /** Returns whether a sample is missing. */
-  private boolean compare(ChunkSeries series, List<ChunkSeries> there) {
+  private boolean compare(ChunkSeries series, List<ChunkSeries> there, Intervals taken) {
     SampleCursor wanted = SeriesMerge.cursor(List.of(series), meta.minMs(), meta.endMs() - 1);
     SampleCursor stored = SeriesMerge.cursor(there, meta.minMs(), meta.endMs() - 1);
     boolean isAnyMissing = false;
     while (wanted.next()) {
       long timestampMs = wanted.timestampMs();
       if (!stored.seek(timestampMs) || stored.timestampMs() != timestampMs) {
-        ranges.add(timestampMs);
-        isAnyMissing = true;
+        if (taken.contains(timestampMs)) {
+          conflicts++;
+        } else {
+          ranges.add(timestampMs);
+          isAnyMissing = true;
+        }
       } else if (haveSameValue(wanted, stored)) {
         equal++;
       } else {
@@ -98,7 +114,7 @@ public final class MissingSamples implements BlockReader {
     return isAnyMissing;
   }
 
-  private static boolean haveSameValue(SampleCursor one, SampleCursor other) {
+  static boolean haveSameValue(SampleCursor one, SampleCursor other) {
     if (one.kind() != other.kind()) {
       return false;
     }
@@ -136,6 +152,8 @@ public final class MissingSamples implements BlockReader {
     AtomicInteger position = new AtomicInteger();
     return BlockReader.stream(source.series())
         .filter(_ -> incomplete.get(position.getAndIncrement()))
+        .map(each ->
+            new ChunkSeries(each.labels(), each.chunks(), each.deleted().with(head.of(each))))
         .iterator();
   }
 
