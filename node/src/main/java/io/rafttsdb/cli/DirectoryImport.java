@@ -2,6 +2,7 @@ package io.rafttsdb.cli;
 
 import io.rafttsdb.cli.RetentionCheck.Span;
 import io.rafttsdb.node.backup.BackupCatalog;
+import io.rafttsdb.node.backup.BackupDescription;
 import io.rafttsdb.node.backup.ThanosMeta;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.BackupDirectory;
@@ -69,6 +70,9 @@ record DirectoryImport(
     }
   }
 
+  /** What a backup records about one of its blocks. */
+  private record Described(BackupBlock block, boolean isOutranked) {}
+
   static List<Path> blocks(Path directory) throws IOException {
     if (isBlock(directory)) {
       return List.of(directory);
@@ -86,8 +90,13 @@ record DirectoryImport(
   /** Imports what it can; returns false if anything was left out. */
   boolean run(Path directory) throws IOException, InterruptedException {
     List<String> unreadable = new ArrayList<>();
-    Map<String, BackupBlock> described = described(directory);
+    Map<String, Described> described = described(directory);
     List<Found> all = read(directory, unreadable);
+    described.forEach((name, each) -> {
+      if (!isBlock(directory.resolve(name))) {
+        unreadable.add(missing(each.block()));
+      }
+    });
     List<String> order = List.copyOf(described.keySet());
     List<Found> kept =
         all.stream()
@@ -126,19 +135,28 @@ record DirectoryImport(
   }
 
   /** If the directory is a backup, its blocks by name, in the order in which to import them. */
-  private Map<String, BackupBlock> described(Path directory) {
-    Map<String, BackupBlock> blocks = new LinkedHashMap<>();
+  private Map<String, Described> described(Path directory) {
+    Map<String, Described> blocks = new LinkedHashMap<>();
     try {
       if (Files.exists(directory.resolve(BackupDirectory.DESCRIPTION))
-          && BackupCatalog.of(directory) instanceof BackupCatalog.One backup) {
-        backup.description().blocks().forEach(block -> blocks.put(block.ulid().toString(), block));
+          && BackupCatalog.of(directory) instanceof BackupCatalog.One one) {
+        BackupDescription backup = one.description();
+        for (BackupBlock block : backup.blocks()) {
+          blocks.put(block.ulid().toString(), new Described(block, backup.isOutranked(block)));
+        }
       }
     } catch (IOException e) {
-      cluster.say(
-          ("warning: the blocks can't be compared with " + BackupDirectory.DESCRIPTION + ": ")
+      losses.unverified(
+          ("the blocks can't be compared with " + BackupDirectory.DESCRIPTION + ": ")
               + CommandErrors.text(e));
     }
     return blocks;
+  }
+
+  private static String missing(BackupBlock block) {
+    return ("block " + block.ulid() + ", " + Instant.ofEpochMilli(block.minMs()) + " to ")
+        + (Instant.ofEpochMilli(block.endMs()) + ": refused: its directory or its " + META)
+        + " is missing. Import these samples from another backup";
   }
 
   /** Reads each block's metadata, oldest first, and adds failures to {@code unreadable}. */
@@ -163,15 +181,15 @@ record DirectoryImport(
       Progress progress,
       String place,
       Found found,
-      @Nullable BackupBlock described)
+      @Nullable Described described)
       throws IOException, InterruptedException {
     String result;
     String why = "";
     try {
       if (described != null && !isDryRun) {
-        verify(found, described);
+        verify(found, described.block());
       }
-      result = send(sender, found);
+      result = send(sender, found, described != null && described.isOutranked());
     } catch (ClusterOptions.Refused e) {
       result = REFUSED;
       why = ": " + e.getMessage();
@@ -190,7 +208,8 @@ record DirectoryImport(
     }
   }
 
-  private String send(BlockUploader sender, Found found) throws IOException, InterruptedException {
+  private String send(BlockUploader sender, Found found, boolean isOutranked)
+      throws IOException, InterruptedException {
     if (found.thanos().isDownsampled()) {
       throw new ClusterOptions.Refused("it " + found.thanos().whyNotTaken());
     }
@@ -198,7 +217,7 @@ record DirectoryImport(
       return "not sent";
     }
     try {
-      return losses.send(sender, found.path(), found.labels());
+      return losses.send(sender, found.path(), found.labels(), isOutranked);
     } catch (NoSuchFileException e) {
       throw new IOException(
           ("found block " + found.path() + " at first, and then no more: a Prometheus runs on this")

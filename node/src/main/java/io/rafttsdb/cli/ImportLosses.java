@@ -31,7 +31,9 @@ final class ImportLosses {
   private boolean isBackfill;
   private final List<Span> imported = new ArrayList<>();
   private boolean isAnyTooOld;
+  private boolean isUnverified;
   private long conflicts;
+  private long outranked;
 
   ImportLosses(ClusterOptions cluster, Instant now, boolean acceptsLoss)
       throws IOException, InterruptedException {
@@ -67,6 +69,12 @@ final class ImportLosses {
     progress.say(
         (what + " left out, from before " + keptFrom() + ": the cluster keeps nothing that old.")
             + (" See " + RaftTsdb.calledAs() + " settings retention_time=..."));
+  }
+
+  /** Reports that the description of a backup can't be read. */
+  void unverified(String why) {
+    isUnverified = true;
+    cluster.say("warning: " + why);
   }
 
   /**
@@ -108,10 +116,20 @@ final class ImportLosses {
   /** Imports a block, and returns the outcome as one word. */
   String send(BlockUploader sender, Path block, BlockLabels labels)
       throws IOException, InterruptedException {
+    return send(sender, block, labels, false);
+  }
+
+  /** Conflicts are expected of a block that another block of its backup outranks. */
+  String send(BlockUploader sender, Path block, BlockLabels labels, boolean isOutranked)
+      throws IOException, InterruptedException {
     Outcome outcome =
         acceptsLoss ? sender.sendAnyway(block, labels) : sender.sendIfItFits(block, labels);
     imported.add(spanOf(block));
-    conflicts += outcome.conflicts();
+    if (isOutranked) {
+      outranked += outcome.conflicts();
+    } else {
+      conflicts += outcome.conflicts();
+    }
     return outcome.result();
   }
 
@@ -122,6 +140,16 @@ final class ImportLosses {
           (Humanize.samples(conflicts) + " left out: the cluster has other values at the same")
               + " times. To replace those, delete them and import again");
     }
+    if (outranked > 0) {
+      progress.say(
+          (Humanize.samples(outranked) + " left out where blocks of the backup overlap: the values")
+              + " that were there first stay");
+    }
+    if (isUnverified && !acceptsLoss) {
+      progress.say(
+          "Blocks of this backup may be missing or damaged, and where they overlap, other values"
+              + (" may have won. Import another backup, or pass " + ACCEPT_LOSS));
+    }
     List<LostBlock> lost = lostBlocks();
     for (LostBlock block : lost) {
       progress.say("Queries still fail, because no node has " + block);
@@ -129,7 +157,7 @@ final class ImportLosses {
           ("To keep what was imported of that range and give up the rest: " + RaftTsdb.calledAs())
               + (" drop-block " + block.ulid() + " " + ACCEPT_LOSS));
     }
-    boolean isComplete = (conflicts == 0 || isBackfill) && !isAnyTooOld;
+    boolean isComplete = (conflicts == 0 || isBackfill) && !isAnyTooOld && !isUnverified;
     return lost.isEmpty() && (acceptsLoss || isComplete);
   }
 

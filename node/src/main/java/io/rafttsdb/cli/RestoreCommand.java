@@ -52,6 +52,9 @@ final class RestoreCommand implements Callable<Integer> {
   /** The result of a block that would exceed the retention by size, and of those after it. */
   private static final String NO_ROOM = "left out";
 
+  /** How a node refuses such a block. Other refusals mention retention_size too. */
+  private static final String OVER_SIZE_LIMIT = "would exceed its share of retention_size";
+
   private static final String RETENTION_TIME = "retention_time";
 
   @Option(
@@ -227,7 +230,7 @@ final class RestoreCommand implements Callable<Integer> {
           ? sender.sendAnyway(block, BlockLabels.NONE)
           : sender.sendIfItFits(block, BlockLabels.NONE);
     } catch (ClusterOptions.Refused e) {
-      if (!String.valueOf(e.getMessage()).contains("retention_size")) {
+      if (!String.valueOf(e.getMessage()).contains(OVER_SIZE_LIMIT)) {
         throw e;
       }
       return new Outcome(NO_ROOM, 0); // rules and metadata are restored all the same

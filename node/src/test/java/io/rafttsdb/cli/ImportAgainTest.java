@@ -90,6 +90,39 @@ final class ImportAgainTest {
     cluster.ran("snapshot");
   }
 
+  @Test
+  void anIncompleteBackupIsReported() throws Exception {
+    cluster.ran("import", cluster.file(List.of(line("m", 0, 1), line("m", 64, 2))));
+    String first = cluster.blocks().getFirst().text("ulid");
+    String backup = backup();
+    String refusal = "block " + first + ", " + ImportCluster.time(0) + " to ";
+
+    Files.delete(Path.of(backup, first, "meta.json"));
+    assertThat(cluster.failed("import", backup)).contains(refusal, "1 refused", "1 present");
+    Files.move(Path.of(backup, first), directory.resolve("gone"));
+    assertThat(cluster.failed("import", backup)).contains(refusal, "1 refused");
+
+    Files.writeString(Path.of(backup, "raft-tsdb.json"), "{");
+    assertThat(cluster.failed("import", backup)).contains("can't be compared", "--accept-loss");
+    cluster.ran("import", backup, "--accept-loss");
+  }
+
+  @Test
+  void aBackupWhoseBlocksDisagreeIsIntact() throws Exception {
+    long nowMs = System.currentTimeMillis();
+    cluster.ran("import", cluster.file(List.of("m 9 " + (nowMs - 2000), "m 9 " + nowMs)));
+    var _ = cluster.nodes.write(0, "m", nowMs, 1, NodesInProcess.LIMIT);
+    assertThat(cluster.values("m")).containsExactly("9", "1");
+    String backup = backup();
+    cluster.close();
+    cluster = new ImportCluster(Files.createDirectory(directory.resolve("new")), 1, "");
+
+    assertThat(cluster.ran("import", backup))
+        .contains("1 sample left out where blocks of the backup overlap")
+        .doesNotContain("delete them");
+    assertThat(cluster.values("m")).containsExactly("9", "1");
+  }
+
   /** About 8 KB for every hour. */
   private String noise(String series, int fromHour, int hours) throws Exception {
     Random random = new Random(1);
