@@ -15,6 +15,7 @@ import io.rafttsdb.raft.log.CommitMark;
 import io.rafttsdb.raft.log.DurableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -58,6 +59,9 @@ final class DamageTest {
   /** Damage to any other kind of file costs a single node no sample. */
   private static final Set<Kind> WITHOUT_A_COPY =
       EnumSet.of(Kind.HEAD_CHUNKS, Kind.BLOCK_META, Kind.BLOCK_INDEX, Kind.BLOCK_CHUNKS);
+
+  /** What the others make of a member whose file {@code starts} is gone. */
+  private static final String OLDER_COPY = "an older copy of this node's disk";
 
   private static final Pattern RANGE = Pattern.compile("from (\\S+Z) (?:to (\\S+Z)|on)");
   private static final Pattern LOST_BLOCK = Pattern.compile("lost: block (\\w{26})");
@@ -443,11 +447,15 @@ final class DamageTest {
     String refusal;
     try {
       nodes.start(node, data, members);
-      eventually(
-          () -> nodes.endOf(node).isPresent() || nodes.get(node, "/-/ready").statusCode() == 200);
+      eventually(() -> nodes.endOf(node).isPresent() || hasDecided(nodes.get(node, "/-/ready")));
       NodeEnd end = nodes.endOf(node).orElse(null);
       if (end == null) {
-        return Optional.empty();
+        String state = nodes.get(node, "/-/ready").body();
+        if (!state.contains(OLDER_COPY)) {
+          return Optional.empty();
+        }
+        nodes.stop(node); // such a node keeps running, and has recorded its refusal
+        return Optional.of(state);
       }
       assertThat(end.kind()).as(end.reason()).isEqualTo(NodeEnd.Kind.START_REFUSED);
       nodes.stop(node);
@@ -458,6 +466,10 @@ final class DamageTest {
     System.out.println(refusal);
     assertThat(DataFiles.contents(data)).as("after a refused start").isEqualTo(before);
     return Optional.of(refusal);
+  }
+
+  private static boolean hasDecided(HttpResponse<String> ready) {
+    return ready.statusCode() == 200 || ready.body().contains(OLDER_COPY);
   }
 
   private static void eventually(Callable<Boolean> condition) {
