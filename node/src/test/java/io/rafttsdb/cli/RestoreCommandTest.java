@@ -236,10 +236,10 @@ final class RestoreCommandTest {
     NodesInProcess source = start("");
     ran(source, "settings", "out_of_order_window=1h");
     long fromMs = NOW_MS - 600_000;
-    var _ = source.write(0, "m", fromMs + 2000, 1, NodesInProcess.LIMIT);
-    var _ = source.write(0, "m", fromMs + 4000, 1, NodesInProcess.LIMIT);
     String text = "m 2 %d\nm 2 %d\nm 2 %d\n".formatted(fromMs, fromMs + 1000, fromMs + 2000);
     ran(source, "import", Files.writeString(directory.resolve("two.prom"), text).toString());
+    var _ = source.write(0, "m", fromMs + 2000, 1, NodesInProcess.LIMIT);
+    var _ = source.write(0, "m", fromMs + 4000, 1, NodesInProcess.LIMIT);
     var _ = source.write(0, "m", fromMs + 1000, 3, NodesInProcess.LIMIT);
     var _ = source.write(0, "m", fromMs + 3000, 3, NodesInProcess.LIMIT);
     var _ = source.write(0, "other", fromMs + 4000, 1, NodesInProcess.LIMIT);
