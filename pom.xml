@@ -36,6 +36,8 @@
     <!-- javac is done before the optimizing compiler pays. -->
     <javac.jit>-XX:TieredStopAtLevel=1</javac.jit>
     <test.forks>2</test.forks>
+    <!-- "all" adds the classes marked @Slow. -->
+    <test.scope>quick</test.scope>
     <!-- Most tests are over before the optimizing compiler pays. For others: -Dtest.jit=-XX:+TieredCompilation -->
     <test.jit>-XX:TieredStopAtLevel=1</test.jit>
     <!-- A test run with -Dtest=X in a module without X is no failure. -->
@@ -371,6 +373,7 @@
           <forkCount>${test.forks}</forkCount>
           <systemPropertyVariables>
             <rafttsdb.test.fork>${surefire.forkNumber}</rafttsdb.test.fork>
+            <rafttsdb.test.scope>${test.scope}</rafttsdb.test.scope>
           </systemPropertyVariables>
         </configuration>
       </plugin>
@@ -427,6 +430,18 @@
   </build>
 
   <profiles>
+    <!-- A test that is named with -Dtest runs even if it is slow. -->
+    <profile>
+      <id>named-tests</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <test.scope>all</test.scope>
+      </properties>
+    </profile>
     <!-- For the inner loop on a slow machine: javac alone, no checks, no coverage, no formatter. Nothing lands by it. -->
     <profile>
       <id>quick</id>

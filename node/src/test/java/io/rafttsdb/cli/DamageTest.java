@@ -10,6 +10,7 @@ import io.rafttsdb.cli.Program.Run;
 import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.node.NodeEnd;
 import io.rafttsdb.node.NodesInProcess;
+import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.cluster.StartRefused;
 import io.rafttsdb.raft.log.CommitMark;
 import io.rafttsdb.raft.log.DurableFiles;
@@ -51,6 +52,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * kind of file. {@code -Drafttsdb.damage.seed} picks other files and offsets, and {@code
  * -Drafttsdb.damage.cases} is a regular expression that selects cases by name.
  */
+@Slow
 final class DamageTest {
 
   private static final long SEED = Long.getLong("rafttsdb.damage.seed", 1);

@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.NodesInProcess;
+import io.rafttsdb.node.Slow;
 import io.rafttsdb.raft.log.DurableFiles;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A block is dropped only if every node confirms that it has no intact copy. */
+@Slow
 final class DropBlockCommandTest {
 
   @TempDir Path directory;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.Node;
+import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.cluster.FreePorts;
 import io.rafttsdb.node.config.ConfigReader;
 import java.net.InetAddress;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
 /** The commands that change the members, against nodes of this process: one grows to two. */
+@Slow
 final class MembersCommandTest {
 
   private static final Duration START_MAX = Duration.ofSeconds(30);

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.cli.Program.Run;
 import io.rafttsdb.node.NodesInProcess;
+import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.config.RuleSettings;
 import io.rafttsdb.raft.log.DurableFiles;
 import java.nio.file.Files;
@@ -17,6 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a damaged single node keeps of its blocks and settings, and what it says about the rest. */
+@Slow
 final class RepairCommandTest {
 
   /** A node compares its settings five times a second. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.Node;
+import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.cluster.FreePorts;
 import io.rafttsdb.node.config.ConfigReader;
 import io.rafttsdb.storage.model.ClusterVersions;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * {@code raft-tsdb settings} and its endpoint on two nodes of this process: one of them follows.
  */
+@Slow
 final class SettingsCommandTest {
 
   private static final Duration START_MAX = Duration.ofSeconds(30);

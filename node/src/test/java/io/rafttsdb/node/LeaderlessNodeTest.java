@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a node says whose other members are gone: of two, neither makes a majority. */
+@Slow
 final class LeaderlessNodeTest {
 
   private static final byte[] NOTHING = new byte[] {0}; // a snappy block of no bytes

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The node that receives a write relabels it, so it must not do that by rules it has outlived. */
+@Slow
 class OutdatedRelabelingTest {
 
   private static final String SETTINGS = "/api/v1/cluster/settings";

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Nodes that let in nobody but each other and their users. */
+@Slow
 final class SecuredClusterTest {
 
   @TempDir Path directory;

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three nodes of four shards, as their users see them. */
+@Slow
 final class SeveralShardsTest {
 
   private static final int SHARDS = 4;

@@ -38,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Three replicas that cut, build, compact and drop by themselves, with block ranges of a minute.
  * What becomes of a leader's work when it dies, BlocksTest of jepsen-like-tests shows.
  */
+@Slow
 class BlocksClusterTest {
   private static final long RANGE_MS = 60_000;
   private static final long START_MS = TestCluster.START_MS / RANGE_MS * RANGE_MS;

@@ -32,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A replica that missed more than the log has comes back, and gets the blocks that it lacks. With
  * {@code -Drafttsdb.longer=true} also one that lost everything, and one that has only its blocks.
  */
+@Slow
 class BlocksInstallTest {
   private static final long RANGE_MS = 60_000;
   private static final long START_MS = TestCluster.START_MS / RANGE_MS * RANGE_MS;

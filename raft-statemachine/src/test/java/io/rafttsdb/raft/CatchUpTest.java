@@ -20,6 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A node that was away comes back to a leader whose log has gone. */
+@Slow
 class CatchUpTest {
   private static final Duration LIMIT = Duration.ofSeconds(10);
 

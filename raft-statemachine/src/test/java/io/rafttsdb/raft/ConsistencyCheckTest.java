@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Replicas that compare their states; some get a change that no digest of decisions shows. */
+@Slow
 class ConsistencyCheckTest {
   @TempDir private Path root;
 

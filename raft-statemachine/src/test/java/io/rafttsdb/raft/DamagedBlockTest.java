@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A query that meets a damaged block says so, and the node gets the block again by itself. */
+@Slow
 class DamagedBlockTest {
   private static final long RANGE_MS = 60_000;
   private static final long START_MS = TestCluster.START_MS / RANGE_MS * RANGE_MS;

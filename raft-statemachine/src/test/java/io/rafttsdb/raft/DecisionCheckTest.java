@@ -25,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Replicas whose refs are shifted by a series that the log does not have. The periodic consistency
  * check is off, and no snapshot is due.
  */
+@Slow
 class DecisionCheckTest {
   @TempDir private Path root;
 

@@ -49,6 +49,7 @@ import org.junit.jupiter.api.io.TempDir;
  * acknowledged. In one process, since those of a node can't be configured so small. Longer: {@code
  * -Drafttsdb.everything.minutes=5}; again: {@code -Drafttsdb.everything.seed=7}.
  */
+@Slow
 class EverythingTest {
   private static final String MINUTES = "rafttsdb.everything.minutes";
   private static final String SKIPPED =

@@ -39,6 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Blocks of another shard come into three replicas, and a state of these goes out. */
+@Slow
 class ImportClusterTest {
   private static final int BLOCKS = 3;
   private static final long RANGE_MS = Settings.BLOCK_RANGE_DEFAULT_MS;

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A received snapshot and the log must fit together, whatever interrupts an install. */
+@Slow
 class InterruptedInstallTest {
   @TempDir private Path root;
 

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** A follower is sent a snapshot that ends after what it has applied, but before its log ends. */
+@Slow
 class LogBeyondSnapshotTest {
   @TempDir private Path root;
   private TestCluster cluster;

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Members come and go while a writer writes; what was acknowledged is on each of them. */
+@Slow
 class MembershipTest {
   private static final Duration LIMIT = Duration.ofSeconds(30);
 

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A leader gives its word, for a linearizable read or a write, only once it has a majority's. */
+@Slow
 class ReadIndexQuorumTest {
 
   /** A leader that hears nobody gives up after this: longer than it takes to stop some nodes. */

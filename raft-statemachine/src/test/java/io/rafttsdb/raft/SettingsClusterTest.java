@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Settings and the cluster version as entries of the log. */
+@Slow
 class SettingsClusterTest {
   private static final Duration TURNS_OF_THE_DUTIES = Duration.ofSeconds(1);
   private static final SettingsChange FIVE_DAYS = retention(5);

@@ -35,6 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three nodes of four shards each, on one port a node. */
+@Slow
 class ShardsTest {
   private static final UUID CLUSTER = new UUID(3, 4);
   private static final int NODES = 3;

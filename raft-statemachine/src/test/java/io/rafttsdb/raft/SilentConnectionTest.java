@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Open connections pass nothing any more and are never closed, while new ones would work. */
+@Slow
 class SilentConnectionTest {
   @TempDir private Path root;
   private TestCluster cluster;

@@ -2,6 +2,7 @@ package io.rafttsdb.jepsen.mutant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.node.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,6 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Quickly, what only the longer run of the mutants would find: a mistake that fits no more. */
+@Slow
 class MutantsTest {
 
   private static final Path HOME = Path.of("..");

@@ -3,6 +3,7 @@ package io.rafttsdb.node.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.config.NodeConfig.SecurityFiles;
 import io.rafttsdb.node.http.HttpServer.HttpLimits;
 import io.rafttsdb.node.security.NodeSecurity;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** All that the server does, over TLS, and what it says to those who may not ask. */
+@Slow
 final class SecuredHttpServerTest extends HttpServerTest {
 
   private static final String SECRET = "Authorization: Bearer x\r\n";

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.NodesInProcess;
+import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.http.ServerSecurity.UserLabel;
 import io.rafttsdb.node.ingest.RandomWrites.Protocol;
 import io.rafttsdb.node.security.TestAuthority;
@@ -30,6 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * No bytes and no headers get a series past the enforced label or the relabeling rules. All users
  * here are meant to store only series with {@code tenant="x"} and without the label {@code secret}.
  */
+@Slow
 final class UntrustedWritesTest {
 
   private static final String RULES = "- {regex: secret, action: labeldrop}";

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.node.HeadImages;
+import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.monitor.MemoryPool;
 import io.rafttsdb.node.monitor.NodeMetrics;
 import io.rafttsdb.node.query.QueryEndpoint.Query;
@@ -51,6 +52,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Dashboards that are refreshed get what an evaluation of all steps gives, whatever happened. */
+@Slow
 class RangeCacheTest {
 
   private static final long R = 10 * 60_000;

@@ -1,0 +1,27 @@
+package io.rafttsdb.node;
+
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+import org.junit.jupiter.api.condition.DisabledIf;
+
+/** A plain {@code mvn verify} leaves this class out, to stay within its time. CI runs it. */
+@Target(ElementType.TYPE)
+@Retention(RetentionPolicy.RUNTIME)
+@DisabledIf("io.rafttsdb.node.Slow$Choice#isLeftOut")
+public @interface Slow {
+
+  /** Maven sets the property. Any other runner runs every test that it is given. */
+  final class Choice {
+    private Choice() {}
+
+    static boolean isLeftOut() {
+      boolean isLeftOut = "quick".equals(System.getProperty("rafttsdb.test.scope"));
+      if (isLeftOut) {
+        System.out.println("skipped: slow; run it with -Dtest.scope=all, or name it with -Dtest");
+      }
+      return isLeftOut;
+    }
+  }
+}
