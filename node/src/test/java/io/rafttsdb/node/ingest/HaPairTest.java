@@ -544,6 +544,30 @@ final class HaPairTest {
     }
   }
 
+  /** One request both takes the series back and brings the samples that fill the gap. */
+  @ParameterizedTest
+  @ValueSource(ints = {2, 3, 8})
+  void aBacklogThatPassesALoneSampleFillsTheGapBeforeIt(int scrapesBeyond) throws Exception {
+    begin(IngestSettings.DEFAULT);
+    for (int missed = 3; missed < 20; missed++) {
+      String name = "missed_" + missed;
+      long loneMs = writeLoneSamples(name, 1, missed * SCRAPE_MS + SCRAPE_MS / 2);
+      long fromMs = T0 + 75_000 + SCRAPE_MS;
+      Scrapes backlog = scrapes("a", fromMs, SCRAPE_MS, missed + 1 + scrapesBeyond, null);
+      RawRequest series =
+          new RawRequest()
+              .raw(
+                  RawRequest.labels(
+                      "__name__", name, "__replica__", "a", "cluster", "c", "job", "a"));
+      backlog.timesMs.forEach(each -> series.field(RawRequest.SAMPLE, RawRequest.sample(each, 0)));
+      write(new RawRequest().field(RawRequest.SERIES, series.bytes()));
+      List<Long> expected = new ArrayList<>(backlog.timesMs);
+      expected.set(missed, loneMs); // it stands for the scrapes on both of its sides
+      expected.remove(missed - 1);
+      assertThat(storedTimes(name, fromMs, Long.MAX_VALUE)).as(name).isEqualTo(expected);
+    }
+  }
+
   @ParameterizedTest
   @ValueSource(ints = {2, 3, 4})
   void aServerTakesOverInTimeAfterOutagesInARow(int outages) throws Exception {

@@ -191,6 +191,7 @@ final class BatchAppender {
     boolean isOne = batch.histogram(last) == null && batch.valueBits(last) == UP;
     if (deduplicator.takeOver(series, sender, batch.timestampMs(last), isOne)) {
       contents.changedWithoutSamples();
+      correctGuessedInterval(series, row); // the takeover itself may have made a guess
     }
   }
 
