@@ -165,7 +165,8 @@ public final class Node implements AutoCloseable {
 
     ReplicaActivity activity = new ReplicaActivity(System::nanoTime);
     this.write =
-        new WriteEndpoint(slot, clock, head, this::refusal, transport, activity, instruments);
+        new WriteEndpoint(
+            slot, clockGauge.agreedClock(), head, this::refusal, transport, activity, instruments);
     this.store = new ClusterStore(slot, transport);
     this.settings =
         new SettingsEndpoint(slot, new LeaderProxy(transport), store, config.settings());

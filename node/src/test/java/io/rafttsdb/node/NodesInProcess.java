@@ -30,7 +30,8 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
@@ -46,7 +47,7 @@ public final class NodesInProcess implements AutoCloseable {
   private final String more;
   private final List<Integer> ports;
   private final @Nullable Node[] nodes;
-  private final List<AtomicLong> clockSetByMs = new ArrayList<>();
+  private final List<AtomicReference<LongSupplier>> clockSetByMs = new ArrayList<>();
   private final @Nullable SSLContext tls;
   private final String secret;
   private final Credentials credentials;
@@ -95,7 +96,7 @@ public final class NodesInProcess implements AutoCloseable {
     this.ports = FreePorts.take(2 * size);
     this.nodes = new Node[size];
     for (int i = 0; i < size; i++) {
-      clockSetByMs.add(new AtomicLong());
+      clockSetByMs.add(new AtomicReference<>(() -> 0));
     }
   }
 
@@ -132,11 +133,13 @@ public final class NodesInProcess implements AutoCloseable {
 
   /** Starts a node on a data directory and with what is said of members. */
   public void start(int node, Path data, String members) throws Exception {
-    AtomicLong setBy = clockSetByMs.get(node);
+    AtomicReference<LongSupplier> setBy = clockSetByMs.get(node);
     nodes[node] =
         Node.start(
             ConfigReader.read(configuration(node, data, members), Map.of()),
-            () -> Instant.ofEpochMilli(System.currentTimeMillis() + setBy.get()),
+            () ->
+                Instant.ofEpochMilli(
+                    System.currentTimeMillis() + Objects.requireNonNull(setBy.get()).getAsLong()),
             new Random(),
             (reason, cause) -> failures.add(reason));
   }
@@ -191,7 +194,12 @@ public final class NodesInProcess implements AutoCloseable {
   }
 
   public void setClock(int node, Duration ahead) {
-    clockSetByMs.get(node).set(ahead.toMillis());
+    setClock(node, ahead::toMillis);
+  }
+
+  /** The offset is asked for at every reading of the clock. */
+  public void setClock(int node, LongSupplier aheadMs) {
+    clockSetByMs.get(node).set(aheadMs);
   }
 
   public HttpResponse<String> get(int node, String path, String... headers) throws Exception {

@@ -1,6 +1,7 @@
 package io.rafttsdb.node.monitor;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.Collection;
@@ -39,6 +40,14 @@ public final class ClockGauge {
     Judged last = judged;
     long steadyMs = TimeUnit.NANOSECONDS.toMillis(nanos.getAsLong());
     return steadyMs + last.wallLessSteadyMs - last.verdict.offsetMs();
+  }
+
+  /**
+   * {@link #agreedTimeMs} as a clock. Samples are judged by it, because the wall clock may step
+   * between the check of {@link #refusal} and the decoding of a request.
+   */
+  public InstantSource agreedClock() {
+    return () -> Instant.ofEpochMilli(agreedTimeMs());
   }
 
   /**

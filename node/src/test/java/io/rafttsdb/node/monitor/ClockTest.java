@@ -65,6 +65,29 @@ final class ClockTest {
     }
   }
 
+  /** The clock is right whenever the node checks it, and steps just before any other reading. */
+  @Test
+  void aStepOfTheClockDuringAWriteDoesNotChangeWhichSamplesAreInBounds() throws Exception {
+    try (NodesInProcess nodes = new NodesInProcess(directory, 1, "")) {
+      nodes.startAll();
+      awaitClock(nodes, 0, "fit");
+      long now = System.currentTimeMillis();
+
+      nodes.setClock(0, () -> isBeingChecked() ? 0 : -HOUR.toMillis());
+      assertThat(nodes.write(0, "w", now, 1, NodesInProcess.LIMIT)).isEqualTo(stored());
+
+      nodes.setClock(0, () -> isBeingChecked() ? 0 : HOUR.toMillis());
+      assertThat(nodes.write(0, "w", now + HOUR.toMillis(), 2, NodesInProcess.LIMIT).toString())
+          .contains("out of bounds");
+    }
+  }
+
+  private static boolean isBeingChecked() {
+    String gauge = ClockGauge.class.getName();
+    return StackWalker.getInstance()
+        .walk(frames -> frames.anyMatch(frame -> frame.getClassName().equals(gauge)));
+  }
+
   private static void awaitClock(NodesInProcess nodes, int node, String verdict) {
     await()
         .atMost(NodesInProcess.LIMIT)
