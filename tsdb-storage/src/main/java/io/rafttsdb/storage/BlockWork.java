@@ -21,6 +21,7 @@ import io.rafttsdb.storage.shard.compact.CutPlanner.HeadSpan;
 import io.rafttsdb.storage.shard.compact.RetentionPlanner;
 import io.rafttsdb.storage.shard.compact.RetentionPlanner.RetentionPlan;
 import io.rafttsdb.storage.shard.compact.RetentionSplit;
+import io.rafttsdb.storage.shard.compact.SplitHistory;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -39,6 +40,7 @@ public final class BlockWork {
   private final ShardDirectory directory;
   private final ShardState state;
   private final TombstoneCounts tombstones;
+  private final SplitHistory splits = new SplitHistory();
 
   BlockWork(ShardDirectory directory) {
     this.directory = directory;
@@ -190,7 +192,7 @@ public final class BlockWork {
   /** The blocks to {@linkplain Shard#drop drop}, by a time that other nodes agree with. */
   public Retention dueDrops(Settings settings, long trustedNowMs) {
     Manifest manifest = state.manifest();
-    RetentionSplit splitter = new RetentionSplit(manifest, limitsOf(settings));
+    RetentionSplit splitter = new RetentionSplit(manifest, limitsOf(settings), splits);
     Optional<ManifestPart> none = Optional.empty();
     return switch (RetentionPlanner.plan(
         BlockEntry.built(manifest), retentionOf(settings), splitter, trustedNowMs)) {
@@ -221,7 +223,7 @@ public final class BlockWork {
     Manifest manifest = state.manifest();
     BlockLimits limits = limitsOf(settings);
     int version = state.published().clusterVersion();
-    return new RetentionSplit(manifest, limits)
+    return new RetentionSplit(manifest, limits, splits)
         .due(retentionOf(settings), version)
         .or(() ->
             CompactionPlanner.next(

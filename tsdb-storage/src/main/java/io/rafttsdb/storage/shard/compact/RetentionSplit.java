@@ -19,7 +19,7 @@ import java.util.OptionalLong;
  * <p>Blocks are dropped by their ends, so a large block would outlast all blocks within its range.
  * It is therefore split before they lose samples, and its older piece is dropped first.
  */
-public record RetentionSplit(Manifest manifest, BlockLimits limits)
+public record RetentionSplit(Manifest manifest, BlockLimits limits, SplitHistory history)
     implements RetentionPlanner.Splitter {
 
   /** The split that retention waits for, unless it is ordered already. It precedes any merge. */
@@ -33,6 +33,7 @@ public record RetentionSplit(Manifest manifest, BlockLimits limits)
       return Optional.empty();
     }
     ManifestPart large = manifest.part(waits.large()).orElseThrow();
+    history.add(large, manifest);
     return Optional.of(
         new CompactionPlan(
             CompactionPlan.Reason.SPLIT,
@@ -54,8 +55,9 @@ public record RetentionSplit(Manifest manifest, BlockLimits limits)
     long keptBytes = Math.max(fittingBytes - limits.largestBytes() / 2, fittingBytes / 2);
     double lengthMs = (double) block.endMs() - (double) block.minMs();
     // A stray sample can stretch a block over years without data; halving crosses them quickly.
-    double keptShare =
-        isPiece && lengthMs > BlockLimits.LONGEST_MS ? 0.5 : (double) keptBytes / block.sizeBytes();
+    // Where there are data it wastes space, since both halves stay and each repeats the index.
+    boolean halves = isPiece && lengthMs > BlockLimits.LONGEST_MS && history.hasBarelyShrunk(part);
+    double keptShare = halves ? 0.5 : (double) keptBytes / block.sizeBytes();
     long rangeMs = limits.blockRangeMs();
     long boundary = (long) Math.ceil((block.endMs() - keptShare * lengthMs) / rangeMs);
     long first = Math.floorDiv(block.minMs(), rangeMs) + 1;

@@ -38,10 +38,12 @@ import org.junit.jupiter.params.provider.MethodSource;
 class BlockSizesTest {
 
   private static final long RANGE_MS = 20;
+  private static final long DAY_MS = 86_400_000;
   private static final List<Matcher> NOTHING = List.of(new Matcher(Matcher.Type.EQUAL, "a", "b"));
 
   private final Map<Ulid, NavigableMap<Long, Ulid>> samples = new HashMap<>();
   private Manifest manifest = Manifest.EMPTY;
+  private final SplitHistory history = new SplitHistory();
   private long names;
   private long indexBytes;
 
@@ -199,7 +201,7 @@ class BlockSizesTest {
           RetentionPlanner.plan(
               BlockEntry.built(manifest),
               retention,
-              new RetentionSplit(manifest, limits),
+              new RetentionSplit(manifest, limits, history),
               Long.MAX_VALUE);
       accept(
           manifest.drop(
@@ -207,7 +209,9 @@ class BlockSizesTest {
                   ? waits.blocks()
                   : ((RetentionPlan.Drop) plan).blocks()));
       if (!carryOut(
-              new RetentionSplit(manifest, limits).due(retention, ClusterVersions.RECOVERY), limits)
+              new RetentionSplit(manifest, limits, history)
+                  .due(retention, ClusterVersions.RECOVERY),
+              limits)
           && !compact(limits, ClusterVersions.RECOVERY, manifest.lastDelete())) {
         return steps;
       }
@@ -290,11 +294,14 @@ class BlockSizesTest {
 
     assertThat(
             RetentionPlanner.plan(
-                BlockEntry.built(manifest), retention, new RetentionSplit(manifest, limits), 1000))
+                BlockEntry.built(manifest),
+                retention,
+                new RetentionSplit(manifest, limits, history),
+                1000))
         .isEqualTo(new RetentionPlan.WaitsForSplit(List.of(new Ulid(0, 1)), new Ulid(0, 2), 80));
 
     accept(manifest.drop(List.of(new Ulid(0, 1))));
-    RetentionSplit split = new RetentionSplit(manifest, limits);
+    RetentionSplit split = new RetentionSplit(manifest, limits, history);
     assertThat(split.due(retention, ClusterVersions.DIGESTS)).isEmpty();
     assertThat(split.due(retention, ClusterVersions.RECOVERY)).isPresent();
   }
@@ -309,9 +316,34 @@ class BlockSizesTest {
             RetentionPlanner.plan(
                 BlockEntry.built(manifest),
                 new RetentionPlanner.Limits(Long.MAX_VALUE, 900),
-                new RetentionSplit(manifest, new BlockLimits(RANGE_MS, 2, 1000, 90)),
+                new RetentionSplit(manifest, new BlockLimits(RANGE_MS, 2, 1000, 90), history),
                 1000))
         .isEqualTo(new RetentionPlan.WaitsForSplit(List.of(new Ulid(0, 1)), new Ulid(0, 3), 160));
+  }
+
+  @Test
+  void aLongPieceOfWhichAlmostAllFitsIsNotHalved() {
+    indexBytes = 500;
+    enter(0, 166 * DAY_MS, LongStream.range(0, 2000).map(i -> i * 166 * DAY_MS / 2000));
+
+    assertThat(retain(bytes() * 70 / 100)).as("splits").isEqualTo(2);
+
+    assertThat(visible().size()).as("1250 would fit").isBetween(1150, 1250);
+  }
+
+  @Test
+  void yearsWithHardlyAnySamplesAreCrossedInAFewSplits() {
+    long denseFromMs = 3650 * DAY_MS;
+    enter(
+        0,
+        denseFromMs + 20 * DAY_MS,
+        LongStream.concat(
+            LongStream.range(0, 120).map(month -> month * 30 * DAY_MS),
+            LongStream.range(0, 20_000).map(i -> denseFromMs + i * DAY_MS / 1000)));
+
+    assertThat(retain(bytes() * 98 / 100)).as("splits").isLessThan(15);
+
+    assertThat(visible().size()).isGreaterThan(17_500);
   }
 
   @Test

@@ -91,7 +91,7 @@ class ManifestPlansTest {
         RetentionPlanner.plan(
             BlockEntry.built(manifest),
             new RetentionPlanner.Limits(100, Long.MAX_VALUE),
-            new RetentionSplit(manifest, RANGES),
+            new RetentionSplit(manifest, RANGES, new SplitHistory()),
             1000);
     assertThat(plan).isEqualTo(new RetentionPlan.Drop(List.of(old)));
     accept(manifest.drop(((RetentionPlan.Drop) plan).blocks()));
