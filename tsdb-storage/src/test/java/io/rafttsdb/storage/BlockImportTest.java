@@ -279,6 +279,22 @@ final class BlockImportTest {
   }
 
   @Test
+  void samplesOutsideTheRangeInMetaJsonAreImportedToo() throws Exception {
+    retain(Settings.UNLIMITED, Settings.UNLIMITED);
+    Foreign block = foreign(samples(2, 1000, 1010, 1));
+    Path meta = block.directory.resolve("meta.json");
+    String narrowed =
+        Files.readString(meta)
+            .replace("\"minTime\": 1000", "\"minTime\": 1001")
+            .replace("\"maxTime\": 1010", "\"maxTime\": 1009");
+    assertThat(Files.writeString(meta, narrowed)).content().contains(": 1001", ": 1009");
+
+    importBlock(block.directory);
+
+    assertThat(stored()).isEqualTo(block.samples);
+  }
+
+  @Test
   void otherValuesAreCountedAndStay() throws Exception {
     Foreign first = foreign(samples(1, 0, 10, 1));
     importBlock(first.directory);

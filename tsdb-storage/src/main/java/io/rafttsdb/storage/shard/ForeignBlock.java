@@ -5,7 +5,10 @@ import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.block.BlockMeta;
 import io.rafttsdb.storage.block.BlockReader;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
+import io.rafttsdb.storage.block.merge.SeriesMerge;
+import io.rafttsdb.storage.chunk.Chunk.CorruptChunk;
 import io.rafttsdb.storage.model.BlockLabels;
+import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.Sha256;
 import io.rafttsdb.storage.model.ShardRouting;
 import io.rafttsdb.storage.model.Ulid;
@@ -37,6 +40,8 @@ public final class ForeignBlock implements AutoCloseable {
   /** The block's series after relabeling. */
   private BlockReader all;
 
+  private BlockMeta meta;
+
   private final SortedSet<Integer> withSeries = new TreeSet<>();
 
   private ForeignBlock(Ulid id, Block block, Lease lease, int shards) {
@@ -45,6 +50,7 @@ public final class ForeignBlock implements AutoCloseable {
     this.lease = lease;
     this.shards = shards;
     this.all = block;
+    this.meta = block.meta();
   }
 
   /** Opens a block, and reads which shards its series belong to under these labels. */
@@ -60,12 +66,46 @@ public final class ForeignBlock implements AutoCloseable {
       if (!labels.isEmpty()) {
         foreign.all = RelabeledBlock.of(block, labels::on, labels.strings());
       }
+      foreign.widenRange();
       foreign.divide();
       return foreign;
     } catch (IOException | RuntimeException | Error e) {
       foreign.close();
       throw e;
     }
+  }
+
+  /**
+   * Only samples within the range are imported, but meta.json has no checksum, and early versions
+   * of Prometheus wrote chunks beyond a block's end. Samples that the next block repeats are stored
+   * once.
+   */
+  private void widenRange() throws IOException {
+    try {
+      for (Iterator<ChunkSeries> each = block.series(); each.hasNext(); ) {
+        ChunkSeries series = each.next();
+        if (series.chunks().stream()
+            .anyMatch(chunk -> chunk.minMs() < meta.minMs() || chunk.maxMs() >= meta.endMs())) {
+          widenRangeTo(series);
+        }
+      }
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
+    } catch (CorruptChunk e) {
+      throw new IOException("a chunk can't be decoded: " + e.getMessage(), e);
+    }
+  }
+
+  /** Reads the samples, since a chunk's bounds in the index may be wider, or its edges deleted. */
+  private void widenRangeTo(ChunkSeries series) {
+    long minMs = meta.minMs();
+    long endMs = meta.endMs();
+    SampleCursor samples = SeriesMerge.cursor(List.of(series), Long.MIN_VALUE, Long.MAX_VALUE - 1);
+    while (samples.next()) {
+      minMs = Math.min(minMs, samples.timestampMs());
+      endMs = Math.max(endMs, samples.timestampMs() + 1);
+    }
+    meta = meta.withRange(minMs, endMs);
   }
 
   private void divide() throws IOException {
@@ -90,8 +130,9 @@ public final class ForeignBlock implements AutoCloseable {
     return meta().endMs();
   }
 
+  /** With a range that covers all samples, whatever meta.json says. */
   public BlockMeta meta() {
-    return block.meta();
+    return meta;
   }
 
   public List<Integer> shards() {
