@@ -50,6 +50,10 @@ final class BackupCheck {
         progress.add(block.facts().sizeBytes());
       }
     }
+    if (isHere) {
+      DirectoryImport.strays(directory, chosen.backup().description())
+          .forEach(stray -> cluster.say(DirectoryImport.skipped(stray)));
+    }
     if (isAnyUnverified) {
       cluster.say(
           "warning: the node's release can't verify the backup. To have it verified, run this"

@@ -1,17 +1,23 @@
 package io.rafttsdb.cli;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.rafttsdb.cli.ClusterOptions.Request;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.model.BlockLabels;
+import io.rafttsdb.storage.model.Sha256;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.DigestInputStream;
+import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -40,11 +46,27 @@ record BlockUploader(ClusterOptions cluster, Progress progress) {
 
   /** Whether the cluster is sure to have all samples of a block, without seeing it. */
   boolean isKnown(Path block, BlockLabels labels) throws IOException, InterruptedException {
-    return state(Shard.importId(block, labels)).bool("known");
+    Ulid id = Shard.importId(block, labels);
+    return cluster.request("GET", UPLOAD).with("block", id).data().bool("known");
   }
 
-  private JsonObject state(Ulid block) throws IOException, InterruptedException {
-    return cluster.request("GET", UPLOAD).with("block", block).data();
+  /** Names an upload. Two backups may have different files under one ULID. */
+  private record Upload(Ulid block, Ulid content) {
+
+    static Upload of(Ulid name, Path block) throws IOException {
+      MessageDigest digest = Sha256.newDigest();
+      for (Path file : files(block)) {
+        digest.update((nameIn(block, file) + " " + Files.size(file) + "\n").getBytes(UTF_8));
+        try (InputStream in = new DigestInputStream(Files.newInputStream(file), digest)) {
+          long _ = in.transferTo(OutputStream.nullOutputStream());
+        }
+      }
+      return new Upload(name, name.derived(digest.digest()));
+    }
+
+    Request addTo(Request request) {
+      return request.with("block", block).with("content", content);
+    }
   }
 
   static long sizeOf(Path block) throws IOException {
@@ -81,23 +103,45 @@ record BlockUploader(ClusterOptions cluster, Progress progress) {
       progress.add(sizeOf(block));
       return new Outcome("present", 0);
     }
-    JsonObject there = state(name);
+    progress.step("reading " + name);
+    Upload upload = Upload.of(name, block);
+    JsonObject there = upload.addTo(cluster.request("GET", UPLOAD)).data();
     if (!labels.isEmpty() && !there.has("takesLabels")) {
       throw new IOException(
           ("is of an older release, which would leave out the labels " + labels)
               + " and so merge what they tell apart: upgrade the cluster first");
     }
     progress.step("sending " + name);
-    JsonObject sizes = there.object("files");
+    JsonObject sizes = resumable(there, block);
     for (Path file : files(block)) {
       String path = nameIn(block, file);
       long from = sizes.has(path) ? Math.min(sizes.number(path), Files.size(file)) : 0;
       progress.add(from);
-      send(name, path, file, from);
+      send(upload, path, file, from);
     }
     progress.step("the cluster takes " + name);
     labels.extra().forEach((label, value) -> request.with("extra_label", label + "=" + value));
-    return outcome(request.with("block", name));
+    return outcome(upload.addTo(request));
+  }
+
+  /**
+   * The sizes from which to go on. A node of an older release may hold another version of the
+   * block, so all of that is overwritten. It can't shorten or remove a file.
+   */
+  static JsonObject resumable(JsonObject there, Path block) throws IOException {
+    JsonObject sizes = there.object("files");
+    if (there.has("takesContent")) {
+      return sizes;
+    }
+    for (String path : sizes.texts().keySet()) {
+      Path file = block.resolve(path);
+      if (!Files.exists(file) || Files.size(file) < sizes.number(path)) {
+        throw new IOException(
+            ("holds an unfinished upload of another version of block " + block.getFileName())
+                + ", which its release can't discard: restart it, or use another node's --url");
+      }
+    }
+    return new JsonObject();
   }
 
   /** Sends the request to import a single block, and returns the outcome. */
@@ -107,7 +151,7 @@ record BlockUploader(ClusterOptions cluster, Progress progress) {
         block.text("result"), block.has("conflicts") ? block.number("conflicts") : 0);
   }
 
-  private void send(Ulid block, String path, Path file, long from)
+  private void send(Upload upload, String path, Path file, long from)
       throws IOException, InterruptedException {
     try (FileChannel channel = FileChannel.open(file);
         InputStream in = Channels.newInputStream(channel.position(from))) {
@@ -115,8 +159,8 @@ record BlockUploader(ClusterOptions cluster, Progress progress) {
       byte[] piece;
       do {
         piece = in.readNBytes(PIECE_BYTES);
-        Request upload = cluster.request("POST", UPLOAD).body(BodyPublishers.ofByteArray(piece));
-        var _ = upload.with("block", block).with("file", path).with("offset", offset).data();
+        Request request = cluster.request("POST", UPLOAD).body(BodyPublishers.ofByteArray(piece));
+        var _ = upload.addTo(request).with("file", path).with("offset", offset).data();
         offset += piece.length;
         progress.add(piece.length);
       } while (piece.length == PIECE_BYTES);

@@ -1,7 +1,7 @@
 package io.rafttsdb.cli;
 
+import io.rafttsdb.cli.BlockUploader.Outcome;
 import io.rafttsdb.cli.RetentionCheck.Span;
-import io.rafttsdb.node.backup.BackupCatalog;
 import io.rafttsdb.node.backup.BackupDescription;
 import io.rafttsdb.node.backup.ThanosMeta;
 import io.rafttsdb.node.text.JsonObject;
@@ -17,7 +17,6 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -30,6 +29,8 @@ record DirectoryImport(
 
   private static final String META = "meta.json";
   private static final String REFUSED = "refused";
+  private static final String SKIPPED = "skipped";
+  private static final String HELD_BACK = "held back";
 
   /** The compaction hint with which Prometheus marks a block of out-of-order samples. */
   private static final String OUT_OF_ORDER = "from-out-of-order";
@@ -70,9 +71,6 @@ record DirectoryImport(
     }
   }
 
-  /** What a backup records about one of its blocks. */
-  private record Described(BackupBlock block, boolean isOutranked) {}
-
   static List<Path> blocks(Path directory) throws IOException {
     if (isBlock(directory)) {
       return List.of(directory);
@@ -89,15 +87,21 @@ record DirectoryImport(
 
   /** Imports what it can; returns false if anything was left out. */
   boolean run(Path directory) throws IOException, InterruptedException {
+    ImportedBackup backup = backupOf(directory);
+    List<Path> blocks = new ArrayList<>(blocks(directory));
+    List<Path> strays = backup == null ? List.of() : strays(directory, backup.description());
+    blocks.removeAll(strays);
     List<String> unreadable = new ArrayList<>();
-    Map<String, Described> described = described(directory);
-    List<Found> all = read(directory, unreadable);
-    described.forEach((name, each) -> {
-      if (!isBlock(directory.resolve(name))) {
-        unreadable.add(missing(each.block()));
+    List<Found> all = read(blocks, unreadable);
+    List<String> order = new ArrayList<>();
+    if (backup != null && !isBlock(directory)) {
+      for (BackupBlock block : backup.description().blocks()) {
+        order.add(block.ulid().toString());
+        if (!isBlock(directory.resolve(order.getLast()))) {
+          unreadable.add(missing(block));
+        }
       }
-    });
-    List<String> order = List.copyOf(described.keySet());
+    }
     List<Found> kept =
         all.stream()
             .filter(found -> found.end().isAfter(losses.keptFrom()))
@@ -116,7 +120,11 @@ record DirectoryImport(
         progress.say(problem);
         totals.add(REFUSED);
       });
-      if (described.isEmpty()) {
+      for (Path stray : strays) {
+        progress.say(skipped(stray));
+        totals.add(SKIPPED);
+      }
+      if (backup == null) {
         warnOfOverlaps(progress, kept);
       }
       if (!losses.admits(spans, progress)) {
@@ -125,32 +133,41 @@ record DirectoryImport(
       BlockUploader sender = new BlockUploader(cluster, progress);
       for (int i = 0; i < kept.size(); i++) {
         String place = "block " + (i + 1) + " of " + kept.size();
-        Found found = kept.get(i);
-        totals.add(take(sender, progress, place, found, described.get(found.name())));
+        totals.add(take(sender, progress, place, kept.get(i), backup));
       }
       progress.say(totals.toString());
       reportOmissions(progress, directory, all, kept.size());
-      return losses.conclude(progress) && totals.count(REFUSED) == 0;
+      if (totals.count(HELD_BACK) > 0) {
+        progress.say(
+            "An import never overwrites, so a held back block would keep out the values that the"
+                + " backup's cluster served. Import the whole backup or, if that fails, another"
+                + (" one. To import such blocks anyway, pass " + ImportLosses.ACCEPT_LOSS));
+      }
+      return losses.conclude(progress)
+          && totals.count(REFUSED) + totals.count(HELD_BACK) == 0
+          && (strays.isEmpty() || losses.acceptsLoss());
     }
   }
 
-  /** If the directory is a backup, its blocks by name, in the order in which to import them. */
-  private Map<String, Described> described(Path directory) {
-    Map<String, Described> blocks = new LinkedHashMap<>();
+  private @Nullable ImportedBackup backupOf(Path directory) {
     try {
-      if (Files.exists(directory.resolve(BackupDirectory.DESCRIPTION))
-          && BackupCatalog.of(directory) instanceof BackupCatalog.One one) {
-        BackupDescription backup = one.description();
-        for (BackupBlock block : backup.blocks()) {
-          blocks.put(block.ulid().toString(), new Described(block, backup.isOutranked(block)));
-        }
-      }
+      return ImportedBackup.of(directory, isBlock(directory)).orElse(null);
     } catch (IOException e) {
       losses.unverified(
           ("the blocks can't be compared with " + BackupDirectory.DESCRIPTION + ": ")
               + CommandErrors.text(e));
+      return null;
     }
-    return blocks;
+  }
+
+  /** The blocks in a backup's directory that do not belong to it. */
+  static List<Path> strays(Path directory, BackupDescription backup) throws IOException {
+    return blocks(directory).stream().filter(block -> !backup.names(block)).toList();
+  }
+
+  static String skipped(Path stray) {
+    return ("block " + stray.getFileName() + ": skipped: " + BackupDirectory.DESCRIPTION)
+        + " does not name it, so it is not part of the backup. If you want it, import it by itself";
   }
 
   private static String missing(BackupBlock block) {
@@ -160,9 +177,9 @@ record DirectoryImport(
   }
 
   /** Reads each block's metadata, oldest first, and adds failures to {@code unreadable}. */
-  private List<Found> read(Path directory, List<String> unreadable) throws IOException {
+  private List<Found> read(List<Path> blocks, List<String> unreadable) {
     List<Found> all = new ArrayList<>();
-    for (Path block : blocks(directory)) {
+    for (Path block : blocks) {
       try {
         all.add(Found.of(block, labels));
       } catch (IOException e) {
@@ -181,15 +198,23 @@ record DirectoryImport(
       Progress progress,
       String place,
       Found found,
-      @Nullable Described described)
+      @Nullable ImportedBackup backup)
       throws IOException, InterruptedException {
     String result;
     String why = "";
     try {
-      if (described != null && !isDryRun) {
-        verify(found, described.block());
+      Optional<Ulid> awaited = Optional.empty();
+      if (backup != null) {
+        progress.step("verifying " + found.name());
+        backup.verify(found.path());
+        awaited = losses.acceptsLoss() ? awaited : backup.awaitedWinner(found.path());
       }
-      result = send(sender, found, described != null && described.isOutranked());
+      if (awaited.isPresent()) {
+        result = HELD_BACK;
+        why = ": block " + awaited.get() + " wins where they overlap, and was not imported";
+      } else {
+        result = send(sender, found, backup);
+      }
     } catch (ClusterOptions.Refused e) {
       result = REFUSED;
       why = ": " + e.getMessage();
@@ -200,24 +225,27 @@ record DirectoryImport(
     return result;
   }
 
-  private static void verify(Found found, BackupBlock described) throws ClusterOptions.Refused {
-    Optional<String> damage = described.damageIn(found.path().resolveSibling(""));
-    if (damage.isPresent()) {
-      throw new ClusterOptions.Refused(
-          "it is damaged: " + damage.get() + ". Import these samples from another backup");
+  private String send(BlockUploader sender, Found found, @Nullable ImportedBackup backup)
+      throws IOException, InterruptedException {
+    Outcome outcome = send(sender, found);
+    if (backup != null) {
+      backup.markTaken(found.path());
+      if (outcome.conflicts() > 0) {
+        losses.excuse(Math.min(outcome.conflicts(), backup.outrankedSamples(found.path())));
+      }
     }
+    return outcome.result();
   }
 
-  private String send(BlockUploader sender, Found found, boolean isOutranked)
-      throws IOException, InterruptedException {
+  private Outcome send(BlockUploader sender, Found found) throws IOException, InterruptedException {
     if (found.thanos().isDownsampled()) {
       throw new ClusterOptions.Refused("it " + found.thanos().whyNotTaken());
     }
     if (isDryRun) {
-      return "not sent";
+      return new Outcome("not sent", 0);
     }
     try {
-      return losses.send(sender, found.path(), found.labels(), isOutranked);
+      return losses.sendCounting(sender, found.path(), found.labels());
     } catch (NoSuchFileException e) {
       throw new IOException(
           ("found block " + found.path() + " at first, and then no more: a Prometheus runs on this")

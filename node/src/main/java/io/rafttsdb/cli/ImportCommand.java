@@ -135,14 +135,17 @@ final class ImportCommand implements Callable<Integer> {
 
   @Option(
       names = "--dry-run",
-      description = "List the blocks, or show how a text is parsed, without sending anything.")
+      description =
+          "List the blocks and verify those of a backup, or show how a text is parsed, without"
+              + " sending anything.")
   private boolean isDryRun;
 
   @Option(
       names = ImportLosses.ACCEPT_LOSS,
       description = {
-        "Import even if the retention by size would then drop blocks, and exit with 0 even if"
-            + " samples are too old or the cluster has other values for them."
+        "Import even if the retention by size would then drop blocks, or a backup's block"
+            + " would come without one that wins over it. Exit with 0 even if samples are too old,"
+            + " the cluster has other values for them, or blocks are skipped."
       })
   private boolean acceptLoss;
 

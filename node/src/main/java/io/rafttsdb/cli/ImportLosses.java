@@ -116,21 +116,26 @@ final class ImportLosses {
   /** Imports a block, and returns the outcome as one word. */
   String send(BlockUploader sender, Path block, BlockLabels labels)
       throws IOException, InterruptedException {
-    return send(sender, block, labels, false);
+    return sendCounting(sender, block, labels).result();
   }
 
-  /** Conflicts are expected of a block that another block of its backup outranks. */
-  String send(BlockUploader sender, Path block, BlockLabels labels, boolean isOutranked)
+  Outcome sendCounting(BlockUploader sender, Path block, BlockLabels labels)
       throws IOException, InterruptedException {
     Outcome outcome =
         acceptsLoss ? sender.sendAnyway(block, labels) : sender.sendIfItFits(block, labels);
     imported.add(spanOf(block));
-    if (isOutranked) {
-      outranked += outcome.conflicts();
-    } else {
-      conflicts += outcome.conflicts();
-    }
-    return outcome.result();
+    conflicts += outcome.conflicts();
+    return outcome;
+  }
+
+  /** So many of the conflicts are samples that had lost in their backup already. */
+  void excuse(long samples) {
+    conflicts -= samples;
+    outranked += samples;
+  }
+
+  boolean acceptsLoss() {
+    return acceptsLoss;
   }
 
   /** Reports what is not readable after the import, and returns whether that is acceptable. */
@@ -142,8 +147,8 @@ final class ImportLosses {
     }
     if (outranked > 0) {
       progress.say(
-          (Humanize.samples(outranked) + " left out where blocks of the backup overlap: the values")
-              + " that were there first stay");
+          (Humanize.samples(outranked) + " left out where blocks of the backup overlap: its")
+              + " cluster did not serve them either");
     }
     if (isUnverified && !acceptsLoss) {
       progress.say(

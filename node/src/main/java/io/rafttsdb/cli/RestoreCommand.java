@@ -8,6 +8,7 @@ import io.rafttsdb.cli.RetentionCheck.Span;
 import io.rafttsdb.node.backup.BackupDescription;
 import io.rafttsdb.node.backup.BackupState;
 import io.rafttsdb.node.config.PrometheusDuration;
+import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
 import io.rafttsdb.storage.model.BlockLabels;
 import java.io.IOException;
@@ -138,6 +139,7 @@ final class RestoreCommand implements Callable<Integer> {
       cluster.say(
           "To get those samples, restore another backup, or import one that has them after this"
               + " restore");
+      warnOfLostWinners(backup, blocks);
     }
     // Earlier blocks are from an interrupted run. Later ones come under the restored retention too.
     List<Span> all = new ArrayList<>(retention.withStoredFrom(backup.upToMs()).stored());
@@ -156,6 +158,19 @@ final class RestoreCommand implements Callable<Integer> {
     cluster.say(
         "not done: nothing was changed. To restore without those samples, add --accept-loss");
     return false;
+  }
+
+  private void warnOfLostWinners(BackupDescription backup, List<BackupBlock> intact) {
+    for (BackupBlock block : intact) {
+      backup.winnersOver(block).stream()
+          .filter(winner -> !intact.contains(winner))
+          .findFirst()
+          .ifPresent(lost ->
+              cluster.say(
+                  ("warning: block " + block.ulid() + " overlaps block " + lost.ulid())
+                      + ", which wins over it. Without that one it may bring back values that the"
+                      + " old cluster did not serve, and a later import does not replace them"));
+    }
   }
 
   /** The least retention time that suffices today drops history tomorrow, unlike the backup's. */
@@ -207,10 +222,15 @@ final class RestoreCommand implements Callable<Integer> {
                 : importBlock(block, isSent, sender);
         String result = outcome.result();
         progress.say("block " + (i + 1) + " of " + blocks.size() + ": " + name + " " + result);
-        if (outcome.conflicts() > 0 && !chosen.backup().description().isOutranked(blocks.get(i))) {
-          unexplainedConflicts += outcome.conflicts();
+        long unexplained = outcome.conflicts();
+        if (unexplained > 0
+            && blocks.containsAll(chosen.backup().description().winnersOver(blocks.get(i)))) {
+          unexplained -= outrankedSamples(chosen, blocks.get(i), isSent);
+        }
+        if (unexplained > 0) {
+          unexplainedConflicts += unexplained;
           progress.say(
-              ("block " + name + ": " + Humanize.samples(outcome.conflicts()) + " left out, since")
+              ("block " + name + ": " + Humanize.samples(unexplained) + " left out, since")
                   + " the cluster has other values at the same times");
         }
         totals.add(result);
@@ -218,6 +238,23 @@ final class RestoreCommand implements Callable<Integer> {
       }
     }
     return totals;
+  }
+
+  /** Counted on the machine that the blocks are read on. */
+  private long outrankedSamples(Chosen chosen, BackupBlock block, boolean isSent)
+      throws IOException, InterruptedException {
+    if (isSent) {
+      return chosen.backup().description().outrankedSamples(block, chosen.directory());
+    }
+    JsonObject answer =
+        cluster
+            .request("GET", RESTORE)
+            .with("dir", chosen.directory())
+            .with("block", block.ulid())
+            .with("outranked", true)
+            .within(BlockUploader.IMPORT_LIMIT)
+            .data();
+    return answer.has("outranked") ? answer.number("outranked") : 0;
   }
 
   private Outcome importBlock(Path block, boolean isSent, BlockUploader sender)
@@ -261,7 +298,7 @@ final class RestoreCommand implements Callable<Integer> {
       cluster.say(
           "the values that were kept may differ from what the old cluster served. To accept them,"
               + " run the restore again with --accept-loss. To replace them, delete them and"
-              + " import the blocks named above");
+              + " import the backup");
       lacking.add(Humanize.samples(unexplainedConflicts));
     }
     if (sizes.isExceeded() && !acceptsLoss) {

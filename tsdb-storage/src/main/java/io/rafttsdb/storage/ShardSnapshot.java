@@ -15,6 +15,7 @@ import io.rafttsdb.storage.model.RateLimiter;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Transaction.KeyValue;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.storage.shard.OutrankedSamples;
 import io.rafttsdb.storage.shard.ShardState;
 import io.rafttsdb.storage.shard.compact.PacedDisk.Pace;
 import io.rafttsdb.storage.shard.part.BlockFiles;
@@ -213,6 +214,12 @@ public final class ShardSnapshot implements AutoCloseable {
       } catch (IOException e) {
         return Optional.of(e instanceof CorruptFile ? "" + e.getMessage() : e.toString());
       }
+    }
+
+    /** Counts its samples for which these blocks of a backup, by rank, have other values. */
+    public long samplesOutrankedBy(List<BackupBlock> winners, Path backup) throws IOException {
+      List<Path> paths = winners.stream().map(each -> backup.resolve("" + each.ulid)).toList();
+      return paths.isEmpty() ? 0 : OutrankedSamples.count(backup.resolve(ulid.toString()), paths);
     }
 
     public boolean overlaps(BackupBlock other) {

@@ -109,12 +109,32 @@ public record BackupDescription(
     return ranked;
   }
 
-  /** Whether the backup records that an overlapping block wins over this one. */
-  public boolean isOutranked(BackupBlock block) {
+  /** The overlapping blocks that win over this one on equal timestamps, by rank. */
+  public List<BackupBlock> winnersOver(BackupBlock block) {
     return shards.stream()
-        .filter(shard -> shard.precedence().contains(block.ulid()))
+        .filter(shard -> shard.blocks().contains(block))
         .flatMap(shard -> byPrecedence(shard).stream().takeWhile(other -> !other.equals(block)))
-        .anyMatch(block::overlaps);
+        .filter(block::overlaps)
+        .toList();
+  }
+
+  /**
+   * Counts the samples of a block that the backup's cluster did not serve, since other blocks have
+   * other values. None if the backup does not record the ranks, which are then only a guess.
+   *
+   * <p>An import after its winners meets this many conflicts, and any more are wrong values in the
+   * cluster. It meets fewer only where the cluster lacks a winner's value, and that is a conflict
+   * of the winner. So compare the counts block by block, never their sums.
+   */
+  public long outrankedSamples(BackupBlock block, Path backup) throws IOException {
+    boolean isRanked = shards.stream().anyMatch(shard -> shard.precedence().contains(block.ulid()));
+    return isRanked ? block.samplesOutrankedBy(winnersOver(block), backup) : 0;
+  }
+
+  /** Whether this is the directory of one of the backup's blocks, judging by its name. */
+  public boolean names(Path block) {
+    String name = String.valueOf(block.getFileName());
+    return Ulid.isUlid(name) && block(Ulid.parse(name)).isPresent();
   }
 
   public Optional<BackupBlock> block(Ulid ulid) {
@@ -176,7 +196,7 @@ public record BackupDescription(
     return HexFormat.of().toHexDigits((int) crc.getValue());
   }
 
-  static BackupDescription read(Path backup) throws IOException {
+  public static BackupDescription read(Path backup) throws IOException {
     Path file = backup.resolve(BackupDirectory.DESCRIPTION);
     if (Files.size(file) > BYTES_MAX) {
       throw new IOException("damaged description of a backup: it has over " + BYTES_MAX + " bytes");

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.backup.Backups.BackupFailure;
 import io.rafttsdb.node.backup.Backups.Extent;
-import io.rafttsdb.node.backup.Imports.Uploads;
+import io.rafttsdb.node.backup.Uploads.Upload;
 import io.rafttsdb.node.cluster.PeerClient;
 import io.rafttsdb.node.cluster.ReplicaSlot;
 import io.rafttsdb.node.http.HttpReply;
@@ -186,17 +186,17 @@ public final class BackupEndpoints {
   /** Imports an uploaded block, then deletes it unless the import may be retried. */
   private List<Imports.Done> importUploaded(List<ShardReplica> shards, HttpRequest request)
       throws ApiError, BackupFailure, InterruptedException {
-    Ulid block = block(request);
+    Upload upload = uploadOf(request);
     Imports.Options options = importOptions(request);
     boolean isOver = true;
     try {
-      return imports.run(shards, uploads.of(block), options);
+      return imports.run(shards, uploads.of(upload), options);
     } catch (BackupFailure e) {
       isOver = e.kind() == BackupFailure.Kind.REFUSED;
       throw e;
     } finally {
       if (isOver) {
-        delete(block);
+        delete(upload);
       }
     }
   }
@@ -222,9 +222,9 @@ public final class BackupEndpoints {
     return labels;
   }
 
-  private void delete(Ulid block) throws ApiError {
+  private void delete(Upload upload) throws ApiError {
     try {
-      uploads.delete(block);
+      uploads.delete(upload);
     } catch (IOException e) {
       throw new ApiError(ApiError.Type.INTERNAL, "what was sent can't be removed: " + e);
     }
@@ -232,24 +232,25 @@ public final class BackupEndpoints {
 
   private HttpReply uploaded(HttpRequest request)
       throws ApiError, BackupFailure, InterruptedException {
-    Ulid block = block(request);
-    boolean isKnown = Imports.isKnown(shards(), block);
+    Upload upload = uploadOf(request);
+    boolean isKnown = Imports.isKnown(shards(), upload.block());
     try {
-      JsonObject data = new JsonObject().with("known", isKnown).with("files", uploads.sizes(block));
-      // Tells the sender that this node will not drop a block's labels.
-      return success(data.with("takesLabels", true));
+      JsonObject data =
+          new JsonObject().with("known", isKnown).with("files", uploads.sizes(upload));
+      // Tells the sender that this node will not drop a block's labels, or mix up two uploads.
+      return success(data.with("takesLabels", true).with("takesContent", true));
     } catch (IOException e) {
       throw new ApiError(ApiError.Type.INTERNAL, "what is here can't be read: " + e);
     }
   }
 
   private HttpReply upload(HttpRequest request) throws ApiError, BackupFailure {
-    Ulid block = block(request);
+    Upload upload = uploadOf(request);
     var _ = shards();
     ReadParameters parameters = new ReadParameters(request);
     long offset = offset(parameters);
     try {
-      long size = uploads.take(block, parameters.text("file"), offset, request.body());
+      long size = uploads.take(upload, parameters.text("file"), offset, request.body());
       return success(new JsonObject().with("size", size));
     } catch (IOException e) {
       throw new ApiError(ApiError.Type.INTERNAL, "it could not be written: " + e);
@@ -264,11 +265,17 @@ public final class BackupEndpoints {
     }
   }
 
-  private static Ulid block(HttpRequest request) throws ApiError {
+  private static Upload uploadOf(HttpRequest request) throws ApiError {
+    return new Upload(
+        ulid(request, "block"),
+        request.parameter("content") == null ? null : ulid(request, "content"));
+  }
+
+  private static Ulid ulid(HttpRequest request, String parameter) throws ApiError {
     try {
-      return Ulid.parse(new ReadParameters(request).text("block"));
+      return Ulid.parse(new ReadParameters(request).text(parameter));
     } catch (IllegalArgumentException e) {
-      throw ApiError.badParameter("block", e.getMessage());
+      throw ApiError.badParameter(parameter, e.getMessage());
     }
   }
 
@@ -299,18 +306,22 @@ public final class BackupEndpoints {
 
   /**
    * Describes the backup in {@code dir} on this node, or lists the backups in it. With {@code
-   * block}, verifies that block of the backup instead.
+   * block}, verifies that block of the backup instead, or counts its {@code outranked} samples.
    */
   private HttpReply catalog(HttpRequest request) throws ApiError, BackupFailure {
     var _ = admin.shards();
     Path directory = directory(request);
     try {
       if (request.parameter("block") != null) {
+        BackupDescription backup = Imports.read(directory);
         BackupBlock block =
-            Imports.read(directory)
-                .block(block(request))
+            backup
+                .block(ulid(request, "block"))
                 .orElseThrow(() -> ApiError.badParameter("block", "the backup has no such block"));
-        return success(new JsonObject().with("damage", block.damageIn(directory).orElse("")));
+        return success(
+            flag(request, "outranked")
+                ? new JsonObject().with("outranked", backup.outrankedSamples(block, directory))
+                : new JsonObject().with("damage", block.damageIn(directory).orElse("")));
       }
       return success(BackupCatalog.of(directory).toJson());
     } catch (IOException e) {

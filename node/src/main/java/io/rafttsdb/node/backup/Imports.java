@@ -7,7 +7,6 @@ import io.rafttsdb.node.cluster.PeerClient;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ShardReplica;
-import io.rafttsdb.raft.log.DurableFiles;
 import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.BlockImport;
 import io.rafttsdb.storage.BlockImport.Staged;
@@ -16,12 +15,9 @@ import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
 import io.rafttsdb.storage.model.BlockLabels;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -31,12 +27,10 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Semaphore;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -148,8 +142,16 @@ final class Imports {
     }
     try {
       List<Done> done = new ArrayList<>();
-      for (Path block : blocks(directory)) {
+      Optional<BackupDescription> backup = backupOf(directory);
+      for (Path block : inOrder(blocks(directory), directory, backup)) {
         Ulid ulid = Ulid.parse(String.valueOf(block.getFileName()));
+        Optional<String> damage =
+            backup
+                .flatMap(description -> description.block(ulid))
+                .flatMap(described -> described.damageIn(block.resolveSibling("")));
+        if (damage.isPresent()) {
+          throw new BackupFailure(Kind.REFUSED, "block " + ulid + " is damaged: " + damage.get());
+        }
         try {
           done.add(importBlock(shards, ulid, block, options));
         } catch (IOException e) {
@@ -160,6 +162,33 @@ final class Imports {
     } finally {
       exclusive.release();
     }
+  }
+
+  /** The description of the backup that the directory is, or is a block of. */
+  private static Optional<BackupDescription> backupOf(Path directory) throws BackupFailure {
+    Path backup = isBlock(directory) ? directory.resolveSibling("") : directory;
+    Path file = backup.resolve(BackupDirectory.DESCRIPTION);
+    try {
+      return Files.exists(file) ? Optional.of(BackupDescription.read(backup)) : Optional.empty();
+    } catch (IOException e) {
+      throw new BackupFailure(
+          Kind.REFUSED, file + ": " + why(e) + ". To import the blocks unverified, move it away");
+    }
+  }
+
+  /** A whole backup is imported in its own order, and with exactly the blocks that it names. */
+  private static List<Path> inOrder(
+      List<Path> found, Path directory, Optional<BackupDescription> backup) throws BackupFailure {
+    if (backup.isEmpty() || isBlock(directory)) {
+      return found;
+    }
+    for (Path block : found) {
+      if (!backup.get().names(block)) {
+        throw new BackupFailure(
+            Kind.REFUSED, block + " is not part of the backup: move it elsewhere, and try again");
+      }
+    }
+    return backup.get().blocks().stream().map(each -> directory.resolve("" + each.ulid())).toList();
   }
 
   /** Sorted by name, and so by age: a ULID begins with the block's creation time. */
@@ -325,84 +354,6 @@ final class Imports {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return "ended";
-    }
-  }
-
-  /** Blocks uploaded in pieces, kept until they are imported or the node restarts. */
-  static final class Uploads {
-
-    private static final String DIRECTORY = "uploads";
-
-    /** The files of a block; no others are accepted. */
-    private static final Pattern FILE =
-        Pattern.compile("index|meta\\.json|tombstones|chunks/[0-9]{6}");
-
-    /** With this many blocks pending, the sender must import one, or the node must be restarted. */
-    private static final int BLOCKS_MAX = 16;
-
-    private final Path directory;
-
-    Uploads(Path data) {
-      this.directory = data.resolve(DIRECTORY);
-    }
-
-    /** Removes the uploads from before the restart. */
-    void sweep() throws IOException {
-      DurableFiles.delete(directory);
-    }
-
-    Path of(Ulid block) {
-      return directory.resolve(block.toString());
-    }
-
-    synchronized SortedMap<String, Long> sizes(Ulid block) throws IOException {
-      Path root = of(block);
-      return Files.isDirectory(root)
-          ? Backups.sizes(root, path -> Files.isRegularFile(root.resolve(path)))
-          : new TreeMap<>();
-    }
-
-    /**
-     * Writes a piece and returns the file's size. A piece may be repeated, but must not leave a
-     * gap.
-     */
-    synchronized long take(Ulid block, String file, long offset, byte[] bytes)
-        throws BackupFailure, IOException {
-      if (!FILE.matcher(file).matches()) {
-        throw new BackupFailure(Kind.REFUSED, "expected a file of a block, got \"" + file + "\"");
-      }
-      Path root = of(block);
-      if (!Files.exists(root) && Files.exists(directory) && count() >= BLOCKS_MAX) {
-        throw new BackupFailure(
-            Kind.NOT_NOW, BLOCKS_MAX + " blocks were sent to this node and wait to be imported");
-      }
-      Path path = root.resolve(file);
-      Files.createDirectories(path.resolveSibling("."));
-      try (FileChannel channel =
-          FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
-        if (offset < 0 || offset > channel.size()) {
-          throw new BackupFailure(
-              Kind.REFUSED,
-              ("expected the bytes of " + file + " from at most " + channel.size())
-                  + (" on, got those from " + offset)
-                  + " on: this node was started anew, or another one is asked now");
-        }
-        channel.position(offset);
-        for (ByteBuffer left = ByteBuffer.wrap(bytes); left.hasRemaining(); ) {
-          int _ = channel.write(left);
-        }
-        return channel.size();
-      }
-    }
-
-    private long count() throws IOException {
-      try (Stream<Path> blocks = Files.list(directory)) {
-        return blocks.count();
-      }
-    }
-
-    synchronized void delete(Ulid block) throws IOException {
-      DurableFiles.delete(of(block));
     }
   }
 }

@@ -74,11 +74,10 @@ final class BackupDescriptionTest {
     BackupDescription backup = BackupDescription.parse(of(blocks, 0, recorded).toBytes());
 
     assertThat(numbers(backup.blocks())).containsExactly(1L, 2L, 3L, 4L);
-    assertThat(numbers(blocks.stream().filter(backup::isOutranked).toList()))
-        .containsExactly(3L, 4L);
+    assertThat(blocks.stream().map(block -> numbers(backup.winnersOver(block))))
+        .containsExactly(List.of(), List.of(2L), List.of(), List.of(2L));
     assertThat(numbers(of(blocks, 0, List.of()).blocks())).containsExactly(1L, 4L, 2L, 3L);
     assertThat(numbers(of(blocks, 1, List.of()).blocks())).containsExactly(1L, 2L, 3L, 4L);
-    assertThat(blocks).noneMatch(of(blocks, 0, List.of())::isOutranked);
   }
 
   private static BackupDescription of(List<BackupBlock> blocks, long windowMs, List<Ulid> order) {

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.node.backup.Backups.BackupFailure;
-import io.rafttsdb.node.backup.Imports.Uploads;
+import io.rafttsdb.node.backup.Uploads.Upload;
 import io.rafttsdb.storage.model.Ulid;
 import java.nio.file.Path;
 import java.util.Map;
@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class UploadsTest {
 
-  private static final Ulid BLOCK = new Ulid(1, 2);
+  private static final Upload BLOCK = new Upload(new Ulid(1, 2), null);
 
   @TempDir private Path data;
 
@@ -38,6 +38,36 @@ final class UploadsTest {
   }
 
   @Test
+  void onlyAnUploadOfTheSameContentIsResumed() throws Exception {
+    Uploads uploads = new Uploads(data);
+    Upload before = new Upload(BLOCK.block(), new Ulid(3, 4));
+    Upload after = new Upload(BLOCK.block(), new Ulid(5, 6));
+    long _ = uploads.take(after, "tombstones", 0, bytes("longer"));
+
+    assertThat(uploads.sizes(before)).isEmpty();
+    assertThat(uploads.take(before, "tombstones", 0, bytes("none"))).isEqualTo(4);
+    uploads.delete(before);
+    assertThat(uploads.sizes(after)).isEqualTo(Map.of("tombstones", 6L));
+  }
+
+  /** Such a sender goes on from the reported size, or from the end of its own file. */
+  @Test
+  void anotherVersionFromASenderThatNamesNoContentDiscardsTheUpload() throws Exception {
+    Uploads uploads = new Uploads(data);
+    long _ = uploads.take(BLOCK, "index", 0, bytes("abc"));
+    long _ = uploads.take(BLOCK, "tombstones", 0, bytes("one"));
+    assertThat(uploads.sizes(BLOCK)).isEqualTo(Map.of("index", 3L));
+    assertThatThrownBy(() -> uploads.take(BLOCK, "tombstones", 0, bytes("two")))
+        .hasMessageContaining("discarded");
+    assertThat(uploads.sizes(BLOCK)).isEmpty();
+
+    long _ = uploads.take(BLOCK, "index", 0, bytes("abc"));
+    assertThatThrownBy(() -> uploads.take(BLOCK, "index", 2, bytes("")))
+        .hasMessageContaining("discarded");
+    assertThat(uploads.sizes(BLOCK)).isEmpty();
+  }
+
+  @Test
   void nothingElseIsWritten() {
     Uploads uploads = new Uploads(data);
     for (String name : new String[] {"../identity", "chunks/1", "/etc/passwd", "", "index/x"}) {
@@ -52,11 +82,11 @@ final class UploadsTest {
   void thereAreOnlySoManyAtATime() throws Exception {
     Uploads uploads = new Uploads(data);
     for (int i = 0; i < 16; i++) {
-      long _ = uploads.take(new Ulid(0, i), "index", 0, bytes("x"));
+      long _ = uploads.take(new Upload(new Ulid(0, i), null), "index", 0, bytes("x"));
     }
     assertThatThrownBy(() -> uploads.take(BLOCK, "index", 0, bytes("x")))
         .hasMessageContaining("wait to be imported");
-    uploads.delete(new Ulid(0, 3));
+    uploads.delete(new Upload(new Ulid(0, 3), null));
     assertThat(uploads.take(BLOCK, "index", 0, bytes("x"))).isOne();
     uploads.sweep();
     assertThat(uploads.sizes(BLOCK)).isEmpty();

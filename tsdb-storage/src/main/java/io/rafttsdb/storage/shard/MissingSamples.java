@@ -158,7 +158,7 @@ public final class MissingSamples implements BlockReader {
   }
 
   /** Looks up series in several blocks, in the order of their labels. */
-  private static final class StoredSeries {
+  static final class StoredSeries {
 
     private final Iterator<List<ChunkSeries>> rest;
     private List<ChunkSeries> current = List.of();

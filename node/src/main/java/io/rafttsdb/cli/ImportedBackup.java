@@ -1,0 +1,84 @@
+package io.rafttsdb.cli;
+
+import io.rafttsdb.node.backup.BackupDescription;
+import io.rafttsdb.storage.BackupDirectory;
+import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
+import io.rafttsdb.storage.model.Ulid;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** The backup whose blocks are being imported, and those of them that the cluster has taken. */
+final class ImportedBackup {
+
+  private final Path directory;
+  private final BackupDescription description;
+  private final Set<BackupBlock> taken = new HashSet<>();
+
+  private ImportedBackup(Path directory, BackupDescription description) {
+    this.directory = directory;
+    this.description = description;
+  }
+
+  /** The backup that a directory is or, if that is a block, the one that names it. */
+  static Optional<ImportedBackup> of(Path path, boolean isBlock) throws IOException {
+    Path directory = isBlock ? path.toRealPath().resolveSibling("") : path;
+    if (!Files.exists(directory.resolve(BackupDirectory.DESCRIPTION))) {
+      return Optional.empty();
+    }
+    BackupDescription description = BackupDescription.read(directory);
+    return isBlock && !description.names(path)
+        ? Optional.empty()
+        : Optional.of(new ImportedBackup(directory, description));
+  }
+
+  BackupDescription description() {
+    return description;
+  }
+
+  private BackupBlock described(Path block) {
+    return description.block(Ulid.parse(String.valueOf(block.getFileName()))).orElseThrow();
+  }
+
+  void verify(Path block) throws ClusterOptions.Refused {
+    Optional<String> damage = described(block).damageIn(directory);
+    if (damage.isPresent()) {
+      throw new ClusterOptions.Refused(
+          "it is damaged: " + damage.get() + ". Import these samples from another backup");
+    }
+  }
+
+  void markTaken(Path block) {
+    taken.add(described(block));
+  }
+
+  /**
+   * A block that wins over this one, may have other values, and was not imported. An import never
+   * overwrites, so the winner's values could not be put in afterwards.
+   */
+  Optional<Ulid> awaitedWinner(Path block) throws IOException {
+    BackupBlock loser = described(block);
+    List<BackupBlock> absent =
+        description.winnersOver(loser).stream().filter(each -> !taken.contains(each)).toList();
+    for (BackupBlock winner : absent) {
+      if (winner.damageIn(directory).isPresent()) {
+        return Optional.of(winner.ulid());
+      }
+    }
+    return loser.samplesOutrankedBy(absent, directory) == 0
+        ? Optional.empty()
+        : Optional.of(absent.getFirst().ulid());
+  }
+
+  /** The conflicts that the backup itself explains; none unless all winners were imported. */
+  long outrankedSamples(Path block) throws IOException {
+    BackupBlock loser = described(block);
+    return taken.containsAll(description.winnersOver(loser))
+        ? description.outrankedSamples(loser, directory)
+        : 0;
+  }
+}

@@ -1,0 +1,137 @@
+package io.rafttsdb.node.backup;
+
+import io.rafttsdb.node.backup.Backups.BackupFailure;
+import io.rafttsdb.node.backup.Backups.BackupFailure.Kind;
+import io.rafttsdb.raft.log.DurableFiles;
+import io.rafttsdb.storage.model.Ulid;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Blocks uploaded in pieces, kept until they are imported or the node restarts. */
+final class Uploads {
+
+  private static final String DIRECTORY = "uploads";
+
+  /** The files of a block; no others are accepted. */
+  private static final Pattern FILE =
+      Pattern.compile("index|meta\\.json|tombstones|chunks/[0-9]{6}");
+
+  /** The small files that tell a block from before a delete from the same block after it. */
+  private static final Set<String> IDENTIFYING = Set.of("meta.json", "tombstones");
+
+  /** With this many blocks pending, the sender must import one, or the node must be restarted. */
+  private static final int BLOCKS_MAX = 16;
+
+  /**
+   * Two backups may have different files under one ULID, so uploads are kept apart by content.
+   *
+   * @param content the sender's hash of all files; null from senders of release 0.1.0 and before
+   */
+  record Upload(Ulid block, @Nullable Ulid content) {}
+
+  private final Path directory;
+
+  Uploads(Path data) {
+    this.directory = data.resolve(DIRECTORY);
+  }
+
+  /** Removes the uploads from before the restart. */
+  void sweep() throws IOException {
+    DurableFiles.delete(directory);
+  }
+
+  private Path homeOf(Upload upload) {
+    return directory.resolve(upload.block + (upload.content == null ? "" : "-" + upload.content));
+  }
+
+  Path of(Upload upload) {
+    return homeOf(upload).resolve(upload.block.toString());
+  }
+
+  /**
+   * The sizes from which to resume. A sender that does not name the content has to repeat the
+   * identifying files, so that {@link #take} can compare them.
+   */
+  synchronized SortedMap<String, Long> sizes(Upload upload) throws IOException {
+    Path root = of(upload);
+    SortedMap<String, Long> sizes = new TreeMap<>();
+    if (Files.isDirectory(root)) {
+      sizes.putAll(Backups.sizes(root, path -> Files.isRegularFile(root.resolve(path))));
+    }
+    if (upload.content == null) {
+      sizes.keySet().removeAll(IDENTIFYING);
+    }
+    return sizes;
+  }
+
+  /**
+   * Writes a piece and returns the file's size. A piece may be repeated, but must not leave a gap.
+   * One that contradicts the earlier pieces discards the upload.
+   */
+  synchronized long take(Upload upload, String file, long offset, byte[] bytes)
+      throws BackupFailure, IOException {
+    if (!FILE.matcher(file).matches()) {
+      throw new BackupFailure(Kind.REFUSED, "expected a file of a block, got \"" + file + "\"");
+    }
+    if (!Files.exists(homeOf(upload)) && Files.exists(directory) && count() >= BLOCKS_MAX) {
+      throw new BackupFailure(
+          Kind.NOT_NOW, BLOCKS_MAX + " blocks were sent to this node and wait to be imported");
+    }
+    Path path = of(upload).resolve(file);
+    long size = Files.exists(path) ? Files.size(path) : 0;
+    if (offset < 0 || offset > size) {
+      throw new BackupFailure(
+          Kind.REFUSED,
+          ("expected the bytes of " + file + " from at most " + size)
+              + (" on, got those from " + offset)
+              + " on: this node was started anew, or another one is asked now");
+    }
+    if (offset < size && !repeats(path, offset, bytes)) {
+      delete(upload);
+      throw new BackupFailure(
+          Kind.REFUSED,
+          ("an unfinished upload of block " + upload.block + " had a different " + file)
+              + " file and has been discarded: run the command again");
+    }
+    Files.createDirectories(path.resolveSibling("."));
+    try (FileChannel channel =
+        FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+      channel.position(offset);
+      for (ByteBuffer left = ByteBuffer.wrap(bytes); left.hasRemaining(); ) {
+        int _ = channel.write(left);
+      }
+      return channel.size();
+    }
+  }
+
+  /** An empty piece says that the sender's file ends there, and so is shorter than this one. */
+  private static boolean repeats(Path file, long offset, byte[] bytes) throws IOException {
+    try (InputStream in = Files.newInputStream(file)) {
+      in.skipNBytes(offset);
+      byte[] there = in.readNBytes(bytes.length);
+      return bytes.length > 0 && Arrays.equals(there, 0, there.length, bytes, 0, there.length);
+    }
+  }
+
+  private long count() throws IOException {
+    try (Stream<Path> blocks = Files.list(directory)) {
+      return blocks.count();
+    }
+  }
+
+  synchronized void delete(Upload upload) throws IOException {
+    DurableFiles.delete(homeOf(upload));
+  }
+}
