@@ -1,5 +1,7 @@
 package io.rafttsdb.node.query;
 
+import io.rafttsdb.node.monitor.Deadline.RequestCanceled;
+import io.rafttsdb.node.monitor.Deadline.RequestTimedOut;
 import io.rafttsdb.node.monitor.MemoryPool.MemoryRefused;
 import io.rafttsdb.promql.value.QueryException;
 import io.rafttsdb.promql.value.QueryException.EvaluationError;
@@ -65,7 +67,10 @@ public final class ApiError extends Exception {
       case MemoryRefused _, LimitExceeded _ -> new ApiError(Type.EXECUTION, message);
       case QueryOvertaken _, MissingBlock _, UnreadableChunks _, EngineClosed _ ->
           unavailable(message);
-      case ReadCanceled _ -> new ApiError(Type.CANCELED, message);
+      case RequestTimedOut _ ->
+          new ApiError(
+              Type.TIMEOUT, "query " + message + ": ask for fewer series or a shorter time");
+      case ReadCanceled _, RequestCanceled _ -> new ApiError(Type.CANCELED, message);
       default -> new ApiError(Type.INTERNAL, e.toString());
     };
   }

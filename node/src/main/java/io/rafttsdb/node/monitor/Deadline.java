@@ -1,0 +1,62 @@
+package io.rafttsdb.node.monitor;
+
+import io.rafttsdb.promql.ast.DurationText;
+import java.time.Duration;
+
+/** The time by which a request must be done. Interrupting a request's thread cancels it. */
+public final class Deadline {
+
+  private final long beginNanos = System.nanoTime();
+  private final long timeoutNanos;
+
+  private Deadline(Duration timeout) {
+    this.timeoutNanos = timeout.toNanos();
+  }
+
+  public static Deadline after(Duration timeout) {
+    return new Deadline(timeout);
+  }
+
+  public long elapsedNanos() {
+    return System.nanoTime() - beginNanos;
+  }
+
+  /** Zero once the deadline has passed. */
+  public Duration left() {
+    return Duration.ofNanos(Math.max(0, timeoutNanos - elapsedNanos()));
+  }
+
+  /** The time left, but no more than {@code max}. */
+  public Duration leftUpTo(Duration max) {
+    Duration left = left();
+    return left.compareTo(max) < 0 ? left : max;
+  }
+
+  /** Throws {@link RequestCanceled} or {@link RequestTimedOut}. The interrupt flag stays set. */
+  public void check() {
+    if (Thread.currentThread().isInterrupted()) {
+      throw new RequestCanceled();
+    }
+    if (elapsedNanos() >= timeoutNanos) {
+      throw new RequestTimedOut(Duration.ofNanos(timeoutNanos));
+    }
+  }
+
+  /** The caller adds which limit this was, and what to do. Has no stack trace. */
+  public static final class RequestTimedOut extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    private RequestTimedOut(Duration timeout) {
+      super("timed out after " + DurationText.formatInDays(timeout.toMillis()), null, false, false);
+    }
+  }
+
+  /** The client is gone, or the node is stopping. Has no stack trace. */
+  public static final class RequestCanceled extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    private RequestCanceled() {
+      super("the request was canceled", null, false, false);
+    }
+  }
+}
