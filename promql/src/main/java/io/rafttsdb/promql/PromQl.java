@@ -16,10 +16,10 @@ import io.rafttsdb.promql.value.Annotations;
 import io.rafttsdb.promql.value.QueryException.EvaluationError;
 import io.rafttsdb.promql.value.QueryException.InvalidQuery;
 import io.rafttsdb.promql.value.QueryException.QueryLimitExceeded;
-import io.rafttsdb.promql.value.QueryMemory;
 import io.rafttsdb.promql.value.QueryResult;
 import io.rafttsdb.promql.value.QueryResult.QueryStats;
 import io.rafttsdb.promql.value.Value;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.SeriesView;
 import java.util.List;
@@ -60,26 +60,35 @@ public final class PromQl {
     this.helpers = helpers;
   }
 
+  /** For a query that does not come from a request, such as a command's argument. */
   public Expr parse(String query) {
-    return Parser.parse(query, features);
+    return parse(query, RequestBudget.UNLIMITED);
+  }
+
+  /** The memory of the tree and its regular expressions stays charged to the request. */
+  public Expr parse(String query, RequestBudget request) {
+    return Parser.parse(query, features, request);
   }
 
   public QueryResult instant(Expr expr, long timeMs, SeriesSource source) {
-    return instant(expr, timeMs, source, limits, QueryMemory.UNBOUNDED);
+    return instant(expr, timeMs, source, limits, RequestBudget.UNLIMITED);
   }
 
-  /** An instant query with its own limits and a shared memory pool. */
+  /**
+   * An instant query with its own limits. The caller releases what is still charged to the request
+   * at the end; the result holds {@link QueryStats#resultBytes} of it.
+   */
   public QueryResult instant(
-      Expr expr, long timeMs, SeriesSource source, QueryLimits within, QueryMemory memory) {
+      Expr expr, long timeMs, SeriesSource source, QueryLimits within, RequestBudget request) {
     checkTime(timeMs);
-    Budget budget = budget(within, memory);
+    Budget budget = budget(within, request);
     Plan plan = new Plan(expr, Grid.at(timeMs), timeMs, 0, within.lookback());
     return evaluate(plan, source, budget, Evaluator::instant);
   }
 
   /** At {@code startMs}, {@code startMs + stepMs} and so on, up to {@code endMs}. */
   public QueryResult range(Expr expr, long startMs, long endMs, long stepMs, SeriesSource source) {
-    return range(expr, startMs, endMs, stepMs, source, limits, QueryMemory.UNBOUNDED);
+    return range(expr, startMs, endMs, stepMs, source, limits, RequestBudget.UNLIMITED);
   }
 
   public QueryResult range(
@@ -89,7 +98,7 @@ public final class PromQl {
       long stepMs,
       SeriesSource source,
       QueryLimits within,
-      QueryMemory memory) {
+      RequestBudget request) {
     checkTime(startMs);
     checkTime(endMs);
     if (stepMs <= 0 || endMs < startMs) {
@@ -110,7 +119,7 @@ public final class PromQl {
           "query of " + count + " steps, expected at most " + within.samplesMax());
     }
     Grid grid = new Grid(startMs, stepMs, (int) count);
-    Budget budget = budget(within, memory);
+    Budget budget = budget(within, request);
     Plan plan = new Plan(expr, grid, endMs, stepMs, within.lookback());
     return evaluate(plan, source, budget, Evaluator::range);
   }
@@ -140,8 +149,8 @@ public final class PromQl {
   }
 
   /** Starts the query's timeout. */
-  private static Budget budget(QueryLimits within, QueryMemory memory) {
-    return new Budget(within.samplesMax(), System.nanoTime() + within.timeout().toNanos(), memory);
+  private static Budget budget(QueryLimits within, RequestBudget request) {
+    return new Budget(within.samplesMax(), System.nanoTime() + within.timeout().toNanos(), request);
   }
 
   private QueryResult evaluate(

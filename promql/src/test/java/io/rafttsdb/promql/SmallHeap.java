@@ -13,7 +13,6 @@ import io.rafttsdb.promql.function.Functions;
 import io.rafttsdb.promql.function.Functions.Types;
 import io.rafttsdb.promql.parse.Feature;
 import io.rafttsdb.promql.value.QueryException;
-import io.rafttsdb.promql.value.QueryMemory;
 import io.rafttsdb.promql.value.QueryResult;
 import io.rafttsdb.storage.model.BucketLayout;
 import io.rafttsdb.storage.model.BucketLayout.BucketSpans;
@@ -21,6 +20,7 @@ import io.rafttsdb.storage.model.FloatHistogram;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.Samples.SampleKind;
 import io.rafttsdb.storage.model.Selection;
@@ -76,10 +76,10 @@ final class SmallHeap {
     }
   }
 
-  private final QueryMemory memory =
-      new QueryMemory() {
+  private final RequestBudget memory =
+      new RequestBudget() {
         @Override
-        public void reserve(long bytes) {
+        public void charge(long bytes) {
           if (reserved.addAndGet(bytes) > MEMORY_BYTES) {
             reserved.addAndGet(-bytes);
             throw new Refused();
@@ -90,6 +90,9 @@ final class SmallHeap {
         public void release(long bytes) {
           reserved.addAndGet(-bytes);
         }
+
+        @Override
+        public void checkDeadline() {}
       };
 
   public static void main(String[] args) {

@@ -15,8 +15,8 @@ import io.rafttsdb.promql.QueryLimits;
 import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.ast.Printer;
 import io.rafttsdb.promql.value.QueryException.QueryTimedOut;
-import io.rafttsdb.promql.value.QueryMemory;
 import io.rafttsdb.promql.value.QueryResult;
+import io.rafttsdb.storage.model.RequestBudget;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.concurrent.atomic.AtomicLong;
@@ -225,9 +225,9 @@ record QueryEndpoint(
   }
 
   /** Adapts a share of the read memory to the PromQL engine. */
-  record SharedMemory(MemoryPool.Share share) implements QueryMemory {
+  record SharedMemory(MemoryPool.Share share) implements RequestBudget {
     @Override
-    public void reserve(long bytes) {
+    public void charge(long bytes) {
       share.add(bytes);
     }
 
@@ -235,6 +235,9 @@ record QueryEndpoint(
     public void release(long bytes) {
       share.remove(bytes);
     }
+
+    @Override
+    public void checkDeadline() {} // the engine enforces the timeout of its QueryLimits
   }
 
   private HttpReply format(HttpRequest request) throws ApiError {

@@ -8,11 +8,11 @@ import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.value.Annotations;
 import io.rafttsdb.promql.value.Annotations.Annotation;
 import io.rafttsdb.promql.value.JoinedRanges;
-import io.rafttsdb.promql.value.QueryMemory;
 import io.rafttsdb.promql.value.QueryResult;
 import io.rafttsdb.promql.value.QueryResult.QueryStats;
 import io.rafttsdb.promql.value.Value.Matrix;
 import io.rafttsdb.promql.value.Value.Points;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleChanges.Mark;
 import java.time.Duration;
 import java.util.Iterator;
@@ -134,7 +134,7 @@ final class RangeCache implements MetricSource {
   Answer evaluate(
       Query query,
       ShardedStorage storage,
-      QueryMemory memory,
+      RequestBudget memory,
       LongFunction<QueryResult> evaluation) {
     if (bytesMax == 0 || !engine.isDivisible(query.expr(), query.stepMs())) {
       return Answer.of(evaluation.apply(query.startMs()));
@@ -145,7 +145,7 @@ final class RangeCache implements MetricSource {
     List<Long> indexes = storage.publishedIndexes(); // before checking for changes
     if (cached != null && isUnchanged(cached, query, storage)) {
       hits.increment();
-      memory.reserve(cached.bytes);
+      memory.charge(cached.bytes);
       byte[] printed = printed(key, cached, memory);
       long bytes = cached.bytes + (printed == null ? 0 : printed.length);
       return new Answer(cached.result(bytes), printed, indexes);
@@ -170,7 +170,7 @@ final class RangeCache implements MetricSource {
   }
 
   /** The result's value in JSON, serialized once; null if the cache has no room for it. */
-  private byte @Nullable [] printed(Key key, Cached cached, QueryMemory memory) {
+  private byte @Nullable [] printed(Key key, Cached cached, RequestBudget memory) {
     long points = cached.matrix.series().stream().mapToLong(Points::count).sum();
     long enough = cached.bytes + points * POINT_JSON_BYTES;
     byte[] printed;
@@ -184,13 +184,13 @@ final class RangeCache implements MetricSource {
       lock.unlock();
     }
     if (printed != null) {
-      memory.reserve(printed.length);
+      memory.charge(printed.length);
       return printed;
     }
-    memory.reserve(enough);
+    memory.charge(enough);
     printed = ResultJson.print(cached.matrix);
     memory.release(enough);
-    memory.reserve(printed.length);
+    memory.charge(printed.length);
     lock.lock();
     try {
       boolean isThere = cached.equals(results.get(key)); // there may be a newer one, or none
@@ -224,7 +224,7 @@ final class RangeCache implements MetricSource {
       Cached cached,
       Query query,
       ShardedStorage storage,
-      QueryMemory memory,
+      RequestBudget memory,
       LongFunction<QueryResult> evaluation) {
     long steps = validSteps(cached, query, storage.changedFromMs(cached.marks));
     if (steps == 0) {
@@ -244,7 +244,7 @@ final class RangeCache implements MetricSource {
       return null;
     }
     (steps + NEW_STEPS_MIN == query.steps() ? hits : partialHits).increment();
-    memory.reserve(cached.bytes);
+    memory.charge(cached.bytes);
     Matrix joined =
         JoinedRanges.join(cached.matrix, query.startMs(), (Matrix) later.value(), laterMs);
     QueryStats stats = later.stats();

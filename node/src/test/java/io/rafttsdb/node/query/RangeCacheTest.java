@@ -12,7 +12,6 @@ import io.rafttsdb.node.query.ShardedStorage.Querier;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.PromQl.SeriesSource;
 import io.rafttsdb.promql.QueryLimits;
-import io.rafttsdb.promql.value.QueryMemory;
 import io.rafttsdb.promql.value.QueryResult;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.ShardSnapshot;
@@ -27,6 +26,7 @@ import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.CutResult;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Samples;
 import io.rafttsdb.storage.model.Settings;
@@ -298,7 +298,7 @@ class RangeCacheTest {
       return cache.evaluate(
           query,
           storage,
-          QueryMemory.UNBOUNDED,
+          RequestBudget.UNLIMITED,
           startMs -> {
             series.close();
             return engine.range(query.expr(), startMs, query.endMs(), STEP_MS, source);

@@ -4,8 +4,8 @@ import io.rafttsdb.promql.value.Column;
 import io.rafttsdb.promql.value.QueryException.QueryCanceled;
 import io.rafttsdb.promql.value.QueryException.QueryLimitExceeded;
 import io.rafttsdb.promql.value.QueryException.QueryTimedOut;
-import io.rafttsdb.promql.value.QueryMemory;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.RequestBudget;
 import java.util.Comparator;
 import java.util.function.BooleanSupplier;
 
@@ -23,7 +23,7 @@ public final class Budget {
 
   private final long samplesMax;
   private final long deadlineNanos;
-  private final QueryMemory memory;
+  private final RequestBudget request;
   private final BooleanSupplier isStopped;
   private long done; // work up to the last check
   private long held;
@@ -33,15 +33,15 @@ public final class Budget {
   private long reservedBytes;
 
   /** The deadline is on the scale of {@link System#nanoTime}. */
-  public Budget(long samplesMax, long deadlineNanos, QueryMemory memory) {
-    this(samplesMax, deadlineNanos, memory, () -> false);
+  public Budget(long samplesMax, long deadlineNanos, RequestBudget request) {
+    this(samplesMax, deadlineNanos, request, () -> false);
   }
 
   private Budget(
-      long samplesMax, long deadlineNanos, QueryMemory memory, BooleanSupplier isStopped) {
+      long samplesMax, long deadlineNanos, RequestBudget request, BooleanSupplier isStopped) {
     this.samplesMax = samplesMax;
     this.deadlineNanos = deadlineNanos;
-    this.memory = memory;
+    this.request = request;
     this.isStopped = isStopped;
   }
 
@@ -50,7 +50,7 @@ public final class Budget {
    * it with {@link #dropAll}.
    */
   Budget ofPart(long samplesMax, BooleanSupplier isStopped) {
-    return new Budget(samplesMax, deadlineNanos, memory, isStopped);
+    return new Budget(samplesMax, deadlineNanos, request, isStopped);
   }
 
   /** Accounts for memory until it is dropped. Call it before allocating. */
@@ -58,7 +58,7 @@ public final class Budget {
     keptBytes += bytes;
     if (keptBytes > reservedBytes) {
       long steps = (keptBytes - reservedBytes + MEMORY_STEP_BYTES - 1) / MEMORY_STEP_BYTES;
-      memory.reserve(steps * MEMORY_STEP_BYTES);
+      request.charge(steps * MEMORY_STEP_BYTES);
       reservedBytes += steps * MEMORY_STEP_BYTES;
     }
   }
@@ -68,7 +68,7 @@ public final class Budget {
   }
 
   void dropAll() {
-    memory.release(reservedBytes);
+    request.release(reservedBytes);
     reservedBytes = 0;
     keptBytes = 0;
   }
@@ -87,6 +87,7 @@ public final class Budget {
     if (System.nanoTime() - deadlineNanos > 0) {
       throw new QueryTimedOut();
     }
+    request.checkDeadline();
   }
 
   void work(int amount) {

@@ -4,6 +4,7 @@ import io.rafttsdb.promql.ast.Quoting;
 import io.rafttsdb.promql.parse.Parser.ParseError;
 import io.rafttsdb.promql.parse.Tokens.Token;
 import io.rafttsdb.promql.parse.Tokens.Token.Kind;
+import io.rafttsdb.storage.model.RequestBudget;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntPredicate;
@@ -15,7 +16,16 @@ final class Lexer {
   private static final Pattern DURATION_WORDS =
       Pattern.compile("(?i)(step|range|min_of|max_of)\\b");
 
+  /** Memory of a token without its text, and of the part of the tree that is made of it. */
+  private static final long TOKEN_BYTES = 192;
+
+  /** Memory per character: in its token, in the literal's value, and in a copy being decoded. */
+  private static final long CHARACTER_BYTES = 8;
+
+  private static final int TOKENS_PER_CHARGE = 64;
+
   private final String text;
+  private final RequestBudget request;
   private final List<Token> tokens = new ArrayList<>();
   private int at;
   private boolean inBraces;
@@ -24,8 +34,10 @@ final class Lexer {
   private boolean afterNumber; // the last token is a number or duration
   private int parens;
 
-  Lexer(String text) {
+  Lexer(String text, RequestBudget request) {
     this.text = text;
+    this.request = request;
+    request.charge(CHARACTER_BYTES * text.length());
   }
 
   /** The token at an index, or {@link Kind#END} past the last. Lexes no further than needed. */
@@ -37,6 +49,10 @@ final class Lexer {
   }
 
   private void next() {
+    if (tokens.size() % TOKENS_PER_CHARGE == 0) {
+      request.checkDeadline();
+      request.charge(TOKEN_BYTES * Math.min(TOKENS_PER_CHARGE, text.length() - at + 1));
+    }
     skipSpaceAndComments();
     if (at == text.length()) {
       checkClosed();

@@ -19,6 +19,7 @@ import io.rafttsdb.promql.function.Functions;
 import io.rafttsdb.promql.parse.Tokens.Token;
 import io.rafttsdb.promql.parse.Tokens.Token.Kind;
 import io.rafttsdb.promql.value.QueryException.InvalidQuery;
+import io.rafttsdb.storage.model.RequestBudget;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -56,12 +57,18 @@ public final class Parser {
     this.selectors = new Selectors(tokens, features.contains(Feature.RANGE_ENDS));
   }
 
+  /** For a query that does not come from a request. */
   public static Expr parse(String query, Set<Feature> features) {
+    return parse(query, features, RequestBudget.UNLIMITED);
+  }
+
+  /** The memory of the tree and its regular expressions stays charged to the request. */
+  public static Expr parse(String query, Set<Feature> features, RequestBudget request) {
     if (query.length() > LENGTH_MAX) {
       throw new ParseError(
           query, 0, "query of " + query.length() + " characters, at most " + LENGTH_MAX);
     }
-    Tokens tokens = new Tokens(query);
+    Tokens tokens = new Tokens(query, request);
     if (tokens.peek().kind() == Kind.END) {
       throw tokens.error(0, "no expression found in input");
     }

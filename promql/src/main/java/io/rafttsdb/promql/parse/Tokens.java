@@ -9,6 +9,7 @@ import io.rafttsdb.promql.ast.Quoting;
 import io.rafttsdb.promql.parse.Parser.ParseError;
 import io.rafttsdb.promql.parse.Tokens.Token.Kind;
 import io.rafttsdb.storage.model.Matcher;
+import io.rafttsdb.storage.model.RequestBudget;
 import java.util.Locale;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -21,9 +22,9 @@ final class Tokens {
   private final Lexer lexer;
   private int at;
 
-  Tokens(String query) {
+  Tokens(String query, RequestBudget request) {
     this.query = query;
-    this.lexer = new Lexer(query);
+    this.lexer = new Lexer(query, request);
   }
 
   Token peek() {
