@@ -1,6 +1,7 @@
 package io.rafttsdb.node;
 
 import com.codahale.metrics.MetricRegistry;
+import io.rafttsdb.node.activity.ActivityTracker;
 import io.rafttsdb.node.backup.BackupEndpoints;
 import io.rafttsdb.node.backup.BackupSchedule;
 import io.rafttsdb.node.backup.Backups;
@@ -101,6 +102,7 @@ public final class Node implements AutoCloseable {
   private final NodeConfig config;
   private final InstantSource clock;
   private final DataDirectory directory;
+  private final ActivityTracker tracker;
   private final Bootstrap bootstrap;
   private final StartExchange starts;
   private final ReplicaSlot slot = new ReplicaSlot();
@@ -144,11 +146,13 @@ public final class Node implements AutoCloseable {
       RandomGenerator random,
       FatalHandler fatal,
       DataDirectory directory,
+      ActivityTracker tracker,
       FreeSpace freeSpace)
       throws IOException, StartRefused, ConfigError {
     this.config = config;
     this.clock = clock;
     this.directory = directory;
+    this.tracker = tracker;
 
     this.security = NodeSecurity.of(config);
     this.transport =
@@ -268,7 +272,7 @@ public final class Node implements AutoCloseable {
         httpLimits(config),
         new HttpMetrics(instruments),
         security == null ? null : security.ofServer(),
-        new HttpServer.NodeHooks(filter, connections, slot::isElsewhereBetter));
+        new HttpServer.NodeHooks(filter, connections, slot::isElsewhereBetter, tracker));
   }
 
   /** Starts a node and returns without waiting for it to join. See {@link FatalHandler}. */
@@ -287,8 +291,9 @@ public final class Node implements AutoCloseable {
       FreeSpace freeSpace)
       throws IOException, StartRefused, ConfigError {
     DataDirectory directory = DataDirectory.open(config.storagePath(), config.name());
+    ActivityTracker tracker = ActivityTracker.open(directory.path(), clock);
     try {
-      Node node = new Node(config, clock, random, fatal, directory, freeSpace);
+      Node node = new Node(config, clock, random, fatal, directory, tracker, freeSpace);
       log.info(
           "{} listens on {}, data in {}",
           config.name(),
@@ -306,6 +311,7 @@ public final class Node implements AutoCloseable {
       node.rules.start();
       return node;
     } catch (IOException | StartRefused | ConfigError | RuntimeException e) {
+      tracker.close();
       directory.close();
       throw e;
     }
@@ -463,6 +469,7 @@ public final class Node implements AutoCloseable {
     }
     server.close(HTTP_CLOSE_LIMIT);
     transport.close();
+    tracker.close();
     try {
       raft.close();
       directory.close();

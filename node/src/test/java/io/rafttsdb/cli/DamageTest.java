@@ -11,6 +11,7 @@ import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.node.NodeEnd;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.Slow;
+import io.rafttsdb.node.activity.ActivityTracker;
 import io.rafttsdb.node.cluster.StartRefused;
 import io.rafttsdb.raft.log.CommitMark;
 import io.rafttsdb.raft.log.DurableFiles;
@@ -190,6 +191,7 @@ final class DamageTest {
   void everyFileHasAKind() throws IOException {
     for (Stop stop : Stop.values()) {
       Set<Path> known = new HashSet<>(Set.of(copyOf(stop).resolve("ballast")));
+      known.add(copyOf(stop).resolve(ActivityTracker.FILE_NAME)); // see ActivityTrackerTest
       for (Kind kind : Kind.values()) {
         assertThat(kind.filesIn(copyOf(stop))).as("%s", kind).isNotEmpty();
         known.addAll(kind.filesIn(copyOf(stop)));

@@ -23,6 +23,7 @@ import io.netty.handler.timeout.IdleStateHandler;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.GlobalEventExecutor;
+import io.rafttsdb.node.activity.ActivityTracker;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -206,9 +207,13 @@ public final class HttpServer implements AutoCloseable {
    * @param filter checks requests from other nodes; null if the server belongs to no node
    * @param isElsewhereBetter whether a refused client should try another node. Its connection is
    *     then closed, so that the next one may reach another node
+   * @param activity records the running requests
    */
   public record NodeHooks(
-      @Nullable PeerFilter filter, ConnectionLimiter limiter, BooleanSupplier isElsewhereBetter) {}
+      @Nullable PeerFilter filter,
+      ConnectionLimiter limiter,
+      BooleanSupplier isElsewhereBetter,
+      ActivityTracker activity) {}
 
   /** Notified of each reply, for metrics. Called on any thread; must not block. */
   @FunctionalInterface

@@ -7,6 +7,7 @@ import io.netty.channel.DefaultChannelPromise;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.util.concurrent.ImmediateEventExecutor;
+import io.rafttsdb.node.activity.ActivityTracker.Activity;
 import io.rafttsdb.node.http.HttpRequest.Parameters;
 import io.rafttsdb.node.http.HttpServer.Listener.Exchange;
 import io.rafttsdb.node.http.ServerSecurity.AccessCheck.Refusal;
@@ -42,6 +43,7 @@ final class RequestTask implements Runnable, HttpRequest.Client {
   private volatile long replyingSinceNanos;
   private volatile boolean replying;
   private String pattern = Router.NO_ROUTE;
+  private Activity activity = Activity.NONE; // only used by the request's thread
 
   // Written by the event loop, up to the start.
   private @Nullable UserLabel userLabel;
@@ -187,6 +189,7 @@ final class RequestTask implements Runnable, HttpRequest.Client {
     } catch (RuntimeException | Error e) {
       LOG.error("answer to {} {} not sent", method, head.uri(), e);
     } finally {
+      activity.close(); // not before, since a streamed reply is computed while it is sent
       forgetClient();
     }
     end(afterwards, sender.status(), start, false);
@@ -275,9 +278,22 @@ final class RequestTask implements Runnable, HttpRequest.Client {
     String path = Connection.path(head);
     String query = path.equals(head.uri()) ? "" : head.uri().substring(path.length() + 1);
     boolean isForm = handler.takesForms() && Parameters.isForm(head.headers());
+    track(path, Map.of());
     Map<String, List<String>> parameters = Parameters.of(query, isForm ? body : NO_BYTES);
+    if (!parameters.isEmpty()) {
+      track(path, parameters);
+    }
     String handled = method.equals("HEAD") ? "GET" : method;
     return new HttpRequest(handled, path, parameters, headers, segments, body, this, userLabel);
+  }
+
+  /** Probes are not recorded, because writing to the mapped file may have to wait for the disk. */
+  private void track(String path, Map<String, List<String>> parameters) {
+    if (!Router.isProbe(path)) {
+      String description = RequestSummary.of(method(), path, address(), bodyLength, parameters);
+      activity.close();
+      activity = server.node.activity().begin(description);
+    }
   }
 
   private HttpReply handle(Router.Handler handler, HttpRequest request) {

@@ -100,6 +100,11 @@ public final class Router {
     return routes;
   }
 
+  /** Whether load balancers and orchestrators use this path to check the node. */
+  static boolean isProbe(String path) {
+    return path.equals("/-/healthy") || path.equals("/-/ready");
+  }
+
   /** Null if the path is unknown. */
   @Nullable Route find(String path) {
     Route exact = byPattern.get(path);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.rafttsdb.node.activity.ActivityTracker;
 import io.rafttsdb.node.http.HttpRequest.Parameters;
 import io.rafttsdb.node.http.HttpServer.HttpLimits;
 import io.rafttsdb.node.http.HttpServer.LongRequestLimiter;
@@ -75,7 +76,8 @@ class HttpServerTest {
             new HttpServer.NodeHooks(
                 null,
                 new ConnectionLimiter(limits.connections(), filesLeft::get, nanos::get),
-                isElsewhereBetter::get));
+                isElsewhereBetter::get,
+                ActivityTracker.disabled()));
     return client();
   }
 

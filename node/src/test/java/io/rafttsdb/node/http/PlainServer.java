@@ -1,5 +1,6 @@
 package io.rafttsdb.node.http;
 
+import io.rafttsdb.node.activity.ActivityTracker;
 import io.rafttsdb.node.http.HttpServer.HttpLimits;
 import io.rafttsdb.node.http.HttpServer.NodeHooks;
 import java.io.IOException;
@@ -36,7 +37,7 @@ public final class PlainServer {
       throws IOException {
     HttpLimits limits = HttpLimits.DEFAULT;
     ConnectionLimiter limiter = new ConnectionLimiter(limits.connections(), () -> Long.MAX_VALUE);
-    NodeHooks hooks = new NodeHooks(filter, limiter, () -> false);
+    NodeHooks hooks = new NodeHooks(filter, limiter, () -> false, ActivityTracker.disabled());
     return new HttpServer(address, router, limits, _ -> {}, security, hooks);
   }
 }

@@ -1,0 +1,229 @@
+package io.rafttsdb.node.activity;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.StandardOpenOption.CREATE_NEW;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the running requests and rule groups in a memory-mapped file, and logs at the next start
+ * those that never finished. The JVM exits at an OutOfMemoryError without running any more Java
+ * code, but the operating system keeps the mapped pages. The format is in docs/format/activity.md.
+ *
+ * <p>Tracking takes no lock and makes no system call. It is only a diagnostic: a failure here never
+ * fails a request or a start. Thread-safe.
+ */
+public final class ActivityTracker implements AutoCloseable {
+
+  private static final Logger log = LoggerFactory.getLogger(ActivityTracker.class);
+
+  /** With the dot, a directory that has nothing else counts as empty, in earlier releases too. */
+  public static final String FILE_NAME = ".activity";
+
+  /** The HTTP server's 1,024 requests, and 256 rule groups. Further work is not recorded. */
+  static final int SLOTS = 1280;
+
+  static final int SLOT_BYTES = 1024;
+
+  // The offsets in a slot. The checksum covers the start time and the text.
+  private static final int LENGTH = 0;
+  private static final int CHECKSUM = 4;
+  private static final int START = 8;
+  private static final int TEXT = 16;
+
+  /** Longer descriptions are truncated. */
+  public static final int TEXT_BYTES_MAX = SLOT_BYTES - TEXT;
+
+  private static final byte[] NO_LENGTH = new byte[Integer.BYTES];
+
+  /** Work in progress. Close it once, when the work has ended. */
+  @FunctionalInterface
+  public interface Activity extends AutoCloseable {
+    Activity NONE = () -> {};
+
+    @Override
+    void close();
+  }
+
+  /** Work that a previous process did not finish. */
+  record Unfinished(Instant start, String text) {}
+
+  private record Mapping(Path file, Arena arena, MemorySegment slots) {}
+
+  private final InstantSource clock;
+  private final AtomicLongArray taken = new AtomicLongArray(SLOTS / Long.SIZE);
+  private volatile @Nullable Mapping mapping;
+
+  private ActivityTracker(InstantSource clock, @Nullable Mapping mapping) {
+    this.clock = clock;
+    this.mapping = mapping;
+  }
+
+  /** A tracker that records nothing. */
+  public static ActivityTracker disabled() {
+    return new ActivityTracker(InstantSource.fixed(Instant.EPOCH), null);
+  }
+
+  /** Logs what the previous process left unfinished. The caller has locked the directory. */
+  public static ActivityTracker open(Path directory, InstantSource clock) {
+    Path file = directory.resolve(FILE_NAME);
+    try {
+      report(read(file));
+    } catch (IOException e) {
+      log.warn("failed to read what was running before this start from {}: {}", file, e + "");
+    }
+    try {
+      return new ActivityTracker(clock, map(file));
+    } catch (IOException | UnsupportedOperationException e) {
+      log.warn("failed to create {}, so running requests are not recorded: {}", file, e + "");
+      delete(file);
+      return disabled();
+    }
+  }
+
+  private static void report(List<Unfinished> unfinished) {
+    if (!unfinished.isEmpty()) {
+      log.warn(
+          "this node did not stop cleanly last time. If it ran out of memory, the cause may be"
+              + " among the requests and rule groups that were running ({}):",
+          unfinished.size());
+    }
+    unfinished.forEach(each -> log.warn("unfinished, started at {}: {}", each.start, each.text));
+  }
+
+  /** The oldest first. Skips slots that were half written or are damaged. */
+  static List<Unfinished> read(Path file) throws IOException {
+    List<Unfinished> unfinished = new ArrayList<>();
+    if (!Files.exists(file)) {
+      return unfinished;
+    }
+    try (InputStream in = Files.newInputStream(file)) {
+      byte[] slot = new byte[SLOT_BYTES];
+      ByteBuffer fields = ByteBuffer.wrap(slot);
+      for (int i = 0; i < SLOTS && in.readNBytes(slot, 0, SLOT_BYTES) == SLOT_BYTES; i++) {
+        int length = fields.getInt(LENGTH);
+        if (length > 0
+            && length <= TEXT_BYTES_MAX
+            && fields.getInt(CHECKSUM) == checksum(slot, length)) {
+          // A line break in a query must not look like another line of the log.
+          String text =
+              new String(slot, TEXT, length, UTF_8).replaceAll("[\\p{Cc}\\p{Zl}\\p{Zp}]", " ");
+          unfinished.add(new Unfinished(Instant.ofEpochMilli(fields.getLong(START)), text));
+        }
+      }
+    }
+    unfinished.sort(Comparator.comparing(Unfinished::start));
+    return unfinished;
+  }
+
+  private static int checksum(byte[] slot, int textLength) {
+    CRC32C crc = new CRC32C();
+    crc.update(slot, START, TEXT - START + textLength);
+    return (int) crc.getValue();
+  }
+
+  private static Mapping map(Path file) throws IOException {
+    Files.deleteIfExists(file);
+    try (FileChannel channel = FileChannel.open(file, CREATE_NEW, READ, WRITE)) {
+      var permissions = Files.getFileAttributeView(file, PosixFileAttributeView.class);
+      if (permissions != null) { // it holds the queries of all users
+        permissions.setPermissions(PosixFilePermissions.fromString("rw-------"));
+      }
+      // A sparse file would need disk space later, when there may be none.
+      ByteBuffer zeros = ByteBuffer.allocate(Long.SIZE * SLOT_BYTES);
+      while (channel.position() < SLOTS * SLOT_BYTES) {
+        channel.write(zeros.clear());
+      }
+      Arena arena = Arena.ofShared();
+      return new Mapping(
+          file, arena, channel.map(FileChannel.MapMode.READ_WRITE, 0, SLOTS * SLOT_BYTES, arena));
+    }
+  }
+
+  /** Records work until the result is closed. The description is logged: it must hold no secret. */
+  public Activity begin(String description) {
+    int slot = mapping == null ? -1 : takeSlot();
+    if (slot < 0) {
+      return Activity.NONE;
+    }
+    byte[] text =
+        description.substring(0, Math.min(description.length(), TEXT_BYTES_MAX)).getBytes(UTF_8);
+    int length = Math.min(text.length, TEXT_BYTES_MAX);
+    ByteBuffer entry = ByteBuffer.allocate(TEXT + length);
+    entry.putInt(LENGTH, length).putLong(START, clock.millis()).put(TEXT, text, 0, length);
+    write(slot, entry.putInt(CHECKSUM, checksum(entry.array(), length)).array());
+    return () -> {
+      write(slot, NO_LENGTH);
+      taken.updateAndGet(slot / Long.SIZE, bits -> bits & ~(1L << (slot % Long.SIZE)));
+    };
+  }
+
+  /** Takes the lowest free slot, so that few pages are ever dirty; -1 if there is none. */
+  private int takeSlot() {
+    for (int word = 0; word < taken.length(); word++) {
+      for (long bits = taken.get(word); bits != -1; bits = taken.get(word)) {
+        int bit = Long.numberOfTrailingZeros(~bits);
+        if (taken.compareAndSet(word, bits, bits | 1L << bit)) {
+          return word * Long.SIZE + bit;
+        }
+      }
+    }
+    return -1;
+  }
+
+  private void write(int slot, byte[] bytes) {
+    Mapping present = mapping;
+    if (present == null) {
+      return;
+    }
+    try {
+      MemorySegment.copy(
+          MemorySegment.ofArray(bytes), 0, present.slots, (long) slot * SLOT_BYTES, bytes.length);
+    } catch (IllegalStateException e) {
+      // The node was closed meanwhile.
+    } catch (InternalError e) { // how the JVM reports an I/O error in mapped memory
+      log.warn("failed to write {}, so running requests are no longer recorded", present.file);
+      close();
+    }
+  }
+
+  /** Deletes the file, since nothing is to be reported after a clean stop. Idempotent. */
+  @Override
+  public synchronized void close() {
+    Mapping present = mapping;
+    if (present != null) {
+      mapping = null;
+      present.arena.close();
+      delete(present.file);
+    }
+  }
+
+  private static void delete(Path file) {
+    try {
+      Files.deleteIfExists(file);
+    } catch (IOException e) {
+      log.warn("failed to delete {}: {}", file, e + "");
+    }
+  }
+}
