@@ -1,0 +1,50 @@
+package io.rafttsdb.node.deploy;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The launcher's choice of garbage collector, on one processor as in a small container. */
+final class LauncherCollectorTest {
+
+  @TempDir Path directory;
+
+  @ParameterizedTest
+  @CsvSource({
+    "RAFT_TSDB_JAVA_OPTS, -Xmx64m, G1",
+    "RAFT_TSDB_JAVA_OPTS, -XX:+UseSerialGC, Serial",
+    "RAFT_TSDB_JAVA_OPTS, @options, Parallel",
+    "RAFT_TSDB_JAVA_OPTS, -XX:VMOptionsFile=options, Parallel",
+    "JAVA_TOOL_OPTIONS, -XX:+UseSerialGC, Serial",
+    "JDK_JAVA_OPTIONS, -XX:+UseParallelGC, Parallel",
+    "_JAVA_OPTIONS, -XX:+UseSerialGC, Serial"
+  })
+  void itIsG1UnlessTheUserNamesAnother(String variable, String value, String collector)
+      throws Exception {
+    // Away from the sources it builds nothing, and with -version the JVM needs no jar.
+    Files.copy(Path.of("..", "raft-tsdb"), directory.resolve("raft-tsdb"));
+    Files.writeString(directory.resolve("options"), "-XX:+UseParallelGC\n");
+    ProcessBuilder launcher =
+        new ProcessBuilder("bash", "raft-tsdb")
+            .directory(directory.toFile())
+            .redirectErrorStream(true);
+    Map<String, String> environment = launcher.environment();
+    environment.keySet().removeIf(name -> name.matches(".*JAVA.*_OPT(ION)?S"));
+    environment.put("RAFT_TSDB_JAVA_HOME", System.getProperty("java.home"));
+    environment.put(variable, value);
+    environment.merge(
+        "RAFT_TSDB_JAVA_OPTS", " -XX:ActiveProcessorCount=1 -Xlog:gc -version", String::concat);
+
+    Process process = launcher.start();
+    String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+
+    assertThat(process.waitFor()).as(output).isZero();
+    assertThat(output).contains("Using " + collector).doesNotContainIgnoringCase("deprecated");
+  }
+}
