@@ -5,13 +5,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.rafttsdb.node.http.ServerSecurity.UserLabel;
-import java.net.URLDecoder;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.StringTokenizer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -94,7 +93,7 @@ public record HttpRequest(
     /** Limit per request, so that a huge form can't allocate millions of objects. */
     static final int COUNT_MAX = 10_000;
 
-    private static final int QUOTED_CHARS_MAX = 100;
+    private static final int QUOTED_BYTES_MAX = 100;
 
     private Parameters() {}
 
@@ -104,20 +103,37 @@ public record HttpRequest(
      */
     static Map<String, List<String>> of(String query, byte[] form) {
       Map<String, List<String>> values = new LinkedHashMap<>();
-      int count = 0;
-      for (String text : List.of(new String(form, UTF_8), query)) {
-        StringTokenizer pairs = new StringTokenizer(text, "&");
-        while (pairs.hasMoreTokens()) {
+      int count = add(values, form, 0);
+      int _ = add(values, query.getBytes(UTF_8), count);
+      return values;
+    }
+
+    /** Works on the bytes, because each copy of a large form as a string would be large too. */
+    private static int add(Map<String, List<String>> values, byte[] text, int before) {
+      int count = before;
+      for (int start = 0; start < text.length; ) {
+        int end = indexOf('&', text, start, text.length);
+        if (end > start) {
           if (++count > COUNT_MAX) {
             throw new IllegalArgumentException("more than " + COUNT_MAX + " parameters");
           }
-          String[] pair = pairs.nextToken().split("=", 2);
+          int equals = indexOf('=', text, start, end);
           values
-              .computeIfAbsent(decoded(pair[0]), _ -> new ArrayList<>(1))
-              .add(pair.length == 2 ? decoded(pair[1]) : "");
+              .computeIfAbsent(decoded(text, start, equals), _ -> new ArrayList<>(1))
+              .add(equals < end ? decoded(text, equals + 1, end) : "");
         }
+        start = end + 1;
       }
-      return values;
+      return count;
+    }
+
+    /** {@code end} if there is none. */
+    private static int indexOf(char wanted, byte[] text, int start, int end) {
+      int at = start;
+      while (at < end && text[at] != wanted) {
+        at++;
+      }
+      return at;
     }
 
     static boolean isForm(HttpHeaders headers) {
@@ -125,18 +141,32 @@ public record HttpRequest(
       return type != null && type.regionMatches(true, 0, FORM, 0, FORM.length());
     }
 
-    private static String decoded(String text) {
-      try {
-        return URLDecoder.decode(text, UTF_8);
-      } catch (IllegalArgumentException e) {
-        String some =
-            text.length() <= QUOTED_CHARS_MAX ? text : text.substring(0, QUOTED_CHARS_MAX) + "...";
-        throw new IllegalArgumentException(
-            "expected two hexadecimal digits after each % (%25 is a % itself), got \""
-                + some
-                + "\"",
-            e);
+    private static String decoded(byte[] text, int start, int end) {
+      if (indexOf('%', text, start, end) == end && indexOf('+', text, start, end) == end) {
+        return new String(text, start, end - start, UTF_8);
       }
+      byte[] plain = new byte[end - start];
+      int length = 0;
+      int at = start;
+      while (at < end) {
+        byte next = text[at++];
+        if (next != '%') {
+          plain[length++] = next == '+' ? (byte) ' ' : next;
+        } else if (end - at >= 2
+            && HexFormat.isHexDigit(text[at])
+            && HexFormat.isHexDigit(text[at + 1])) {
+          plain[length++] =
+              (byte) (HexFormat.fromHexDigit(text[at]) << 4 | HexFormat.fromHexDigit(text[at + 1]));
+          at += 2;
+        } else {
+          int shown = Math.min(end - start, QUOTED_BYTES_MAX);
+          throw new IllegalArgumentException(
+              "expected two hexadecimal digits after each % (%25 is a % itself), got \""
+                  + new String(text, start, shown, UTF_8)
+                  + (shown < end - start ? "...\"" : "\""));
+        }
+      }
+      return new String(plain, 0, length, UTF_8);
     }
   }
 }

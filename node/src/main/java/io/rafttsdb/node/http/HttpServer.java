@@ -27,6 +27,7 @@ import io.rafttsdb.node.activity.ActivityTracker;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
@@ -56,6 +57,11 @@ public final class HttpServer implements AutoCloseable {
 
   private static final long THREAD_IDLE_MAX_SECONDS = 60;
 
+  private static final int PROBE_THREADS = 2;
+
+  /** A connection has at most one probe waiting; beyond this many they run on virtual threads. */
+  private static final int PROBES_WAITING_MAX = 1024;
+
   // Shared by all connections. The semaphores count the remaining capacity.
   final Router router;
   final HttpLimits limits;
@@ -76,6 +82,17 @@ public final class HttpServer implements AutoCloseable {
           TimeUnit.SECONDS,
           new SynchronousQueue<>(),
           Thread.ofPlatform().daemon().name("read-", 0).factory(),
+          (task, full) -> threads.execute(task));
+
+  /** Probes have their own platform threads, which no other request can keep busy. */
+  final ExecutorService probes =
+      new ThreadPoolExecutor(
+          PROBE_THREADS,
+          PROBE_THREADS,
+          0,
+          TimeUnit.SECONDS,
+          new ArrayBlockingQueue<>(PROBES_WAITING_MAX),
+          Thread.ofPlatform().daemon().name("probe-", 0).factory(),
           (task, full) -> threads.execute(task));
 
   private final Semaphore longHeads = new Semaphore(LongRequestLimiter.CONNECTIONS_MAX);
@@ -123,6 +140,7 @@ public final class HttpServer implements AutoCloseable {
     if (!bound.isSuccess()) {
       threads.shutdown();
       computing.shutdown();
+      probes.shutdown();
       var _ = loops.shutdownGracefully(0, 0, TimeUnit.SECONDS);
       throw new IOException(
           "can't listen on " + address + ": " + bound.cause().getMessage(), bound.cause());
@@ -166,6 +184,7 @@ public final class HttpServer implements AutoCloseable {
     connections.newCloseFuture().awaitUninterruptibly(limit.toMillis());
     threads.shutdownNow();
     computing.shutdownNow();
+    probes.shutdownNow();
     connections.close().awaitUninterruptibly();
     loops.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly();
   }

@@ -121,9 +121,14 @@ final class RequestTask implements Runnable, HttpRequest.Client {
   /** Called after the last byte. From here on the task releases its permits itself. */
   void start() {
     body = bodyLength == body.length ? body : Arrays.copyOf(body, bodyLength);
-    route = server.router.find(Connection.path(head));
+    String path = Connection.path(head);
+    route = server.router.find(path);
     Router.Handler handler = route == null ? null : route.handler(method());
-    (handler != null && handler.computes() ? server.computing : server.threads).execute(this);
+    if (Router.isProbe(path)) {
+      server.probes.execute(this);
+    } else {
+      (handler != null && handler.computes() ? server.computing : server.threads).execute(this);
+    }
   }
 
   void releasePermits() {
@@ -277,7 +282,8 @@ final class RequestTask implements Runnable, HttpRequest.Client {
     }
     String path = Connection.path(head);
     String query = path.equals(head.uri()) ? "" : head.uri().substring(path.length() + 1);
-    boolean isForm = handler.takesForms() && Parameters.isForm(head.headers());
+    boolean isForm =
+        handler.takesForms() && !Router.isProbe(path) && Parameters.isForm(head.headers());
     track(path, Map.of());
     Map<String, List<String>> parameters = Parameters.of(query, isForm ? body : NO_BYTES);
     if (!parameters.isEmpty()) {
