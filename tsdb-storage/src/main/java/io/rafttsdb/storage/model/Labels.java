@@ -169,6 +169,27 @@ public final class Labels implements Comparable<Labels> {
     return rest.length == 0 ? EMPTY : new Labels(rest);
   }
 
+  /** Sets one label without decoding the others; an empty value removes it. */
+  public Labels with(String name, String value) {
+    byte[] added = new Builder().set(name, value).build().bytes;
+    byte[] wanted = name.getBytes(UTF_8);
+    int start = 0;
+    int order = -1;
+    while (start < bytes.length) {
+      int nameFrom = startOfString(bytes, start);
+      order = Arrays.compareUnsigned(bytes, nameFrom, endOfString(start), wanted, 0, wanted.length);
+      if (order >= 0) {
+        break;
+      }
+      start = endOfLabel(start);
+    }
+    int end = order == 0 ? endOfLabel(start) : start;
+    byte[] all = Arrays.copyOf(bytes, bytes.length - (end - start) + added.length);
+    System.arraycopy(added, 0, all, start, added.length);
+    System.arraycopy(bytes, end, all, start + added.length, bytes.length - end);
+    return all.length == 0 ? EMPTY : new Labels(all);
+  }
+
   public Labels keep(Set<String> names) {
     return filter(names, true);
   }

@@ -1,5 +1,6 @@
 package io.rafttsdb.storage.model;
 
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -14,7 +15,21 @@ public final class LiteralRegex {
   /** Limit on the characters of all expanded values; larger expressions are compiled instead. */
   private static final int LENGTH_MAX = 1 << 16;
 
+  /** Memory of a value in a set, without its characters. */
+  private static final long VALUE_BYTES = 128;
+
   private LiteralRegex() {}
+
+  /** An upper bound on the memory that {@link #values} takes. */
+  static long memoryBytes(String expression) {
+    long values = 1;
+    for (int at = expression.indexOf('|'); at >= 0; at = expression.indexOf('|', at + 1)) {
+      values++;
+    }
+    long repeated =
+        expression.contains("(") ? Math.min(LENGTH_MAX, values * expression.length()) : 0;
+    return VALUE_BYTES * values + Character.BYTES * (2L * expression.length() + repeated);
+  }
 
   /**
    * All values that an expression matches if alternation is its only operator, as in {@code a|b\.c}
@@ -38,7 +53,8 @@ public final class LiteralRegex {
       literals.add(literal.toString());
       start = end + 1;
     }
-    return Set.copyOf(literals);
+    // Not Set.copyOf, which takes quadratic time for many similar values, such as numbers.
+    return Collections.unmodifiableSet(literals);
   }
 
   private static @Nullable Set<String> aroundGroup(String expression) {
@@ -55,9 +71,8 @@ public final class LiteralRegex {
     long around = (long) before.length() + behind.length();
     return inner == null || around * inner.size() > LENGTH_MAX
         ? null
-        : inner.stream()
-            .map(value -> before + value + behind)
-            .collect(Collectors.toUnmodifiableSet());
+        : Collections.unmodifiableSet(
+            inner.stream().map(value -> before + value + behind).collect(Collectors.toSet()));
   }
 
   /** Strips outer parentheses. If they were not one group, the rest fails to parse as literals. */

@@ -54,11 +54,28 @@ public final class Matcher {
   private final boolean takesShortcuts;
   private final int textBytes;
 
+  /** Compiles without limits; for an expression from a request, use {@link RegexCompiler}. */
   public Matcher(Type type, String name, String value) {
-    this(type, name, value, Rules.QUERY);
+    this(type, name, value, RequestBudget.UNLIMITED);
   }
 
-  private Matcher(Type type, String name, String value, Rules rules) {
+  /** Checks the request's deadline while compiling; {@link RegexCompiler} charges the memory. */
+  Matcher(Type type, String name, String value, RequestBudget request) {
+    this(type, name, value, Rules.QUERY, request);
+  }
+
+  private Matcher(Type type, String name, Matcher compiled) {
+    this.type = type;
+    this.name = name;
+    this.value = compiled.value;
+    this.textBytes = name.getBytes(UTF_8).length + value.getBytes(UTF_8).length;
+    this.literals = compiled.literals;
+    this.takesShortcuts = compiled.takesShortcuts;
+    this.alternatives = compiled.alternatives;
+    this.pattern = compiled.pattern;
+  }
+
+  private Matcher(Type type, String name, String value, Rules rules, RequestBudget request) {
     this.type = type;
     this.name = name;
     this.value = value;
@@ -71,7 +88,9 @@ public final class Matcher {
       this.alternatives =
           !isCompiled
               ? null
-              : takesShortcuts ? RegexAlternatives.of(value) : RegexAlternatives.ofAnySyntax(value);
+              : takesShortcuts
+                  ? RegexAlternatives.of(value, request)
+                  : RegexAlternatives.ofAnySyntax(value, request);
       this.pattern =
           isCompiled && alternatives == null
               ? RegexAlternatives.compile(takesShortcuts ? value : RegexSyntax.translate(value))
@@ -84,7 +103,12 @@ public final class Matcher {
 
   /** The matcher of a delete that was read from a log or a manifest. */
   public static Matcher stored(Type type, String name, String value) {
-    return new Matcher(type, name, value, Rules.STORED);
+    return new Matcher(type, name, value, Rules.STORED, RequestBudget.UNLIMITED);
+  }
+
+  /** A matcher that shares this one's regular expression. */
+  Matcher with(Type regexType, String label) {
+    return regexType == type && label.equals(name) ? this : new Matcher(regexType, label, this);
   }
 
   /**
@@ -137,17 +161,26 @@ public final class Matcher {
     };
   }
 
+  /** Like {@link #matches(String)}, but checks the request's deadline during a long match. */
+  public boolean matches(String labelValue, RequestBudget request) {
+    if (!RegexInput.isLong(labelValue) || (pattern == null && alternatives == null)) {
+      return matches(labelValue);
+    }
+    return matchesExpression(RegexInput.of(labelValue, request::checkDeadline))
+        == (type == Type.REGEX);
+  }
+
   public boolean matchesEmpty() {
     return matches("");
   }
 
-  private boolean matchesExpression(String labelValue) {
+  private boolean matchesExpression(CharSequence labelValue) {
     if (pattern != null) {
       return pattern.matcher(labelValue).matches();
     }
     return alternatives != null
         ? alternatives.matches(labelValue)
-        : literals != null && literals.contains(labelValue);
+        : literals != null && literals.contains(labelValue.toString());
   }
 
   @Override

@@ -28,12 +28,19 @@ final class RegexAlternatives {
 
   private static final int TEXT_MAX = 16;
 
-  private final Set<String> literals = new HashSet<>();
-  private final Map<String, List<Predicate<String>>> byText = new HashMap<>();
-  private final int[] lengths; // of the keys of byText
-  private final List<Predicate<String>> others = new ArrayList<>(); // no literal substring
+  /** Memory of an alternative's entry in {@link #byText}. */
+  static final long ENTRY_BYTES = 192;
 
-  private RegexAlternatives(List<String> alternatives, Function<String, List<String>> textsOf) {
+  /** Memory per character for the literal substrings, of which only the rarest are kept. */
+  private static final long TEXTS_BYTES = 32;
+
+  private final Set<String> literals = new HashSet<>();
+  private final Map<String, List<Predicate<CharSequence>>> byText = new HashMap<>();
+  private final int[] lengths; // of the keys of byText
+  private final List<Predicate<CharSequence>> others = new ArrayList<>(); // no literal substring
+
+  private RegexAlternatives(
+      List<String> alternatives, Function<String, List<String>> textsOf, RequestBudget request) {
     List<List<String>> texts = new ArrayList<>();
     Map<String, Integer> counts = new HashMap<>();
     for (String alternative : alternatives) {
@@ -45,6 +52,7 @@ final class RegexAlternatives {
         Comparator.comparingInt((String text) -> counts.getOrDefault(text, 0))
             .thenComparingInt(text -> -text.length());
     for (int i = 0; i < alternatives.size(); i++) {
+      request.checkDeadline();
       String alternative = alternatives.get(i);
       Set<String> values = LiteralRegex.values(alternative);
       if (values != null) {
@@ -53,28 +61,34 @@ final class RegexAlternatives {
         others.add(matcher(alternative));
       } else {
         String text = Collections.min(texts.get(i), rarestThenLongest);
-        byText.computeIfAbsent(text, _ -> new ArrayList<>()).add(matcher(alternative));
+        byText.computeIfAbsent(text, _ -> new ArrayList<>(1)).add(matcher(alternative));
       }
     }
     lengths = byText.keySet().stream().mapToInt(String::length).distinct().toArray();
   }
 
+  /** The memory that is needed only while the alternatives are being indexed. */
+  static long buildingBytes(String expression, int alternatives) {
+    return ENTRY_BYTES * alternatives + TEXTS_BYTES * expression.length();
+  }
+
   /** Splits and compiles an expression; null if it has too few alternatives. */
-  static @Nullable RegexAlternatives of(String expression) {
+  static @Nullable RegexAlternatives of(String expression, RequestBudget request) {
     List<String> alternatives = split(expression);
     return alternatives.size() == 1
         ? null
-        : new RegexAlternatives(alternatives, RegexAlternatives::texts);
+        : new RegexAlternatives(alternatives, RegexAlternatives::texts, request);
   }
 
   /** Like {@link #of}, but correct for any syntax. */
-  static @Nullable RegexAlternatives ofAnySyntax(String expression) {
+  static @Nullable RegexAlternatives ofAnySyntax(String expression, RequestBudget request) {
     List<String> alternatives = split(expression);
     return alternatives.size() == 1
         ? null
         : new RegexAlternatives(
             alternatives.stream().map(RegexSyntax::translate).toList(),
-            RegexAlternatives::textsOfAnySyntax);
+            RegexAlternatives::textsOfAnySyntax,
+            request);
   }
 
   /**
@@ -86,8 +100,9 @@ final class RegexAlternatives {
       return List.of();
     }
     StringBuilder readable = new StringBuilder();
+    RegexScan whole = RegexScan.of(alternative);
     for (int at = 0; at < alternative.length(); ) {
-      int next = new RegexScan(alternative, at).next();
+      int next = whole.at(at).next();
       if (next < 0) {
         return List.of(); // invalid, as compiling it will show
       }
@@ -103,45 +118,26 @@ final class RegexAlternatives {
     return Pattern.compile("^(?s:" + expression + ")$");
   }
 
-  private static Predicate<String> matcher(String alternative) {
-    if (hasOnlyDots(alternative)) {
-      return value -> fits(alternative, value);
+  private static Predicate<CharSequence> matcher(String alternative) {
+    if (WildcardRegex.isWildcard(alternative)) {
+      return value -> WildcardRegex.matches(alternative, value);
     }
     Pattern pattern = compile(alternative);
-    return pattern::matches;
+    return value -> pattern.matcher(value).matches();
   }
 
-  /**
-   * Whether an alternative is literal except for dots, like an unescaped address. These are not
-   * compiled, since a pattern takes a hundred times the memory of its text.
-   */
-  static boolean hasOnlyDots(String alternative) {
-    return alternative.chars().noneMatch(c -> "\\+*?()|[]{}^$".indexOf(c) >= 0);
-  }
-
-  private static boolean fits(String dotted, String value) {
-    int i = 0;
-    int j = 0;
-    while (i < dotted.length() && j < value.length()) {
-      int wanted = dotted.codePointAt(i);
-      int found = value.codePointAt(j);
-      if (wanted != '.' && wanted != found) {
-        return false;
-      }
-      i += Character.charCount(wanted);
-      j += Character.charCount(found);
-    }
-    return i == dotted.length() && j == value.length();
-  }
-
-  boolean matches(String value) {
-    if (literals.contains(value) || isMatch(others, value)) {
+  boolean matches(CharSequence input) {
+    String value = input.toString();
+    if (literals.contains(value) || isMatch(others, input)) {
       return true;
     }
+    // A long value may contain the same text many times.
+    Set<String> tried = RegexInput.isLong(value) ? new HashSet<>() : null;
     for (int length : lengths) {
       for (int from = 0; from + length <= value.length(); from++) {
         String text = value.substring(from, from + length);
-        if (isMatch(byText.getOrDefault(text, List.of()), value)) {
+        List<Predicate<CharSequence>> matchers = byText.get(text);
+        if (matchers != null && (tried == null || tried.add(text)) && isMatch(matchers, input)) {
           return true;
         }
       }
@@ -149,8 +145,8 @@ final class RegexAlternatives {
     return false;
   }
 
-  private static boolean isMatch(List<Predicate<String>> matchers, String value) {
-    for (Predicate<String> matcher : matchers) {
+  private static boolean isMatch(List<Predicate<CharSequence>> matchers, CharSequence value) {
+    for (Predicate<CharSequence> matcher : matchers) {
       if (matcher.test(value)) {
         return true;
       }
@@ -165,7 +161,7 @@ final class RegexAlternatives {
   static List<String> split(String expression) {
     String inner = expression;
     for (String open : new String[] {"(?:", "("}) {
-      if (inner.startsWith(open) && new RegexScan(inner, 0).next() == inner.length()) {
+      if (inner.startsWith(open) && RegexScan.of(inner).next() == inner.length()) {
         inner = inner.substring(open.length(), inner.length() - 1);
         break;
       }
@@ -174,13 +170,14 @@ final class RegexAlternatives {
       return List.of(expression); // a named group, or one with flags
     }
     List<String> alternatives = new ArrayList<>();
+    RegexScan whole = RegexScan.of(inner);
     int start = 0;
     for (int at = 0; at < inner.length(); ) {
       if (inner.charAt(at) == '|') {
         alternatives.add(inner.substring(start, at));
         start = at + 1;
       }
-      RegexScan scan = new RegexScan(inner, at);
+      RegexScan scan = whole.at(at);
       boolean isOpen = inner.charAt(at) == ')';
       at = scan.next();
       if (isOpen || at < 0 || scan.isFlags()) { // flags also apply to later alternatives
@@ -195,9 +192,10 @@ final class RegexAlternatives {
   private static List<String> texts(String expression) {
     List<String> texts = new ArrayList<>();
     StringBuilder text = new StringBuilder();
+    RegexScan whole = RegexScan.of(expression);
     int at = 0;
     while (at < expression.length()) {
-      RegexScan scan = new RegexScan(expression, at);
+      RegexScan scan = whole.at(at);
       int next = scan.next();
       String literal = scan.literal();
       boolean isOptional =
@@ -224,10 +222,20 @@ final class RegexAlternatives {
 
   /**
    * One element of a regular expression: a character, an escape, a class, or a group as a whole.
+   *
+   * @param lastNameEnd where the last {@code :]} is, so that no class searches for one in vain
    */
-  private record RegexScan(String expression, int start) {
+  private record RegexScan(String expression, int start, int lastNameEnd) {
 
     private static final String OPERATORS = ".+*?|^$){";
+
+    static RegexScan of(String expression) {
+      return new RegexScan(expression, 0, expression.lastIndexOf(":]"));
+    }
+
+    RegexScan at(int element) {
+      return new RegexScan(expression, element, lastNameEnd);
+    }
 
     /** Where the next element begins; -1 if this one is unterminated. */
     int next() {
@@ -292,7 +300,10 @@ final class RegexAlternatives {
       int at = from + (expression.startsWith("[^", from) ? 2 : 1);
       int first = at;
       while (at < expression.length()) {
-        int named = expression.startsWith("[:", at) ? expression.indexOf(":]", at + 2) : -1;
+        int named =
+            at < lastNameEnd && expression.startsWith("[:", at)
+                ? expression.indexOf(":]", at + 2)
+                : -1;
         if (named >= 0) {
           at = named + 2;
         } else if (expression.charAt(at) == '\\') {

@@ -33,6 +33,21 @@ public final class RegexLimits {
   /** The length charged for a character class, reflecting its memory and parse time. */
   private static final int CLASS_LENGTH = 32;
 
+  /** Memory of a compiled pattern without its steps. */
+  private static final long PATTERN_BYTES = 1024;
+
+  /** Memory of one step: its instruction, and its place and thread in the matching machine. */
+  private static final long STEP_BYTES = 128;
+
+  /** Memory per character of the text, for the tree that is parsed and the ranges of classes. */
+  private static final long CHARACTER_BYTES = 32;
+
+  /** Memory of the ranges of a class such as {@code \pL}. */
+  private static final long UNICODE_CLASS_BYTES = 8 << 10;
+
+  /** Memory per step and group: each step may have two threads, which record each group's ends. */
+  private static final long CAPTURE_BYTES = 4 * Integer.BYTES;
+
   private static final Pattern REPEAT =
       Pattern.compile("\\{(0|[1-9][0-9]{0,8})(,(0|[1-9][0-9]{0,8})?)?}");
 
@@ -41,20 +56,29 @@ public final class RegexLimits {
   private final String expression;
   private final Deque<Group> open = new ArrayDeque<>();
   private Group group = new Group();
+  private final int lastNameEnd; // of a class such as [:digit:]
   private int at;
+  private int groups;
+  private int unicodeClasses;
 
   private RegexLimits(String expression) {
     this.expression = expression;
+    this.lastNameEnd = expression.lastIndexOf(":]");
   }
 
-  /** Upper bounds on the size of a subexpression. */
-  private record Part(long length, long branches, int height, int repeats) {
+  /**
+   * Upper bounds on the size of a subexpression.
+   *
+   * @param consuming the steps that consume a character; unlike in the length, a class is one
+   */
+  private record Part(long length, long consuming, long branches, int height, int repeats) {
 
-    static final Part EMPTY = new Part(0, 0, 0, 1);
+    static final Part EMPTY = new Part(0, 0, 0, 0, 1);
 
     Part and(Part other) {
       return new Part(
           length + other.length,
+          consuming + other.consuming,
           branches + other.branches,
           Math.max(height, other.height),
           Math.max(repeats, other.repeats));
@@ -63,7 +87,11 @@ public final class RegexLimits {
     /** Repeated {@code times} times, of which the last {@code optional} may be skipped. */
     Part times(int times, int optional) {
       return new Part(
-          length * times, branches * times + optional, height + 1 + 2 * optional, repeats * times);
+          length * times,
+          consuming * times,
+          branches * times + optional,
+          height + 1 + 2 * optional,
+          repeats * times);
     }
   }
 
@@ -75,7 +103,11 @@ public final class RegexLimits {
     boolean hasAlternatives;
 
     void add(long length, long branches) {
-      add(new Part(length, branches, 1, 1));
+      add(new Part(length, length, branches, 1, 1));
+    }
+
+    void addClass(long length) {
+      add(new Part(length, 1, 0, 1, 1));
     }
 
     void add(Part part) {
@@ -88,13 +120,14 @@ public final class RegexLimits {
     Part closed() {
       Part all = before.and(last);
       int common = hasAlternatives ? 2 * (int) Math.sqrt(2.0 * parts) : 0;
-      return new Part(all.length, all.branches + 3, all.height + 3 + common, all.repeats);
+      return new Part(
+          all.length, all.consuming, all.branches + 3, all.height + 3 + common, all.repeats);
     }
   }
 
   /** Rejects an oversized expression with Prometheus's message. Does not check the syntax. */
   public static void check(String expression) {
-    length(expression);
+    var _ = size(expression);
   }
 
   /**
@@ -103,27 +136,59 @@ public final class RegexLimits {
    */
   public static boolean checkAlternatives(String expression) {
     List<String> alternatives = RegexAlternatives.split(expression);
+    long _ = matcherBytes(expression, alternatives);
+    return alternatives.size() == 1;
+  }
+
+  /** Checks the expression of a label matcher, and estimates the memory of its compiled form. */
+  static long matcherBytes(String expression, List<String> alternatives) {
+    if (alternatives.size() == 1) {
+      return size(expression).bytes;
+    }
     long length = 0;
+    long bytes = RegexAlternatives.ENTRY_BYTES * alternatives.size();
     for (String alternative : alternatives) {
-      if (alternatives.size() > 1 && RegexAlternatives.hasOnlyDots(alternative)) {
-        continue; // not compiled
+      if (hasOnlyDots(alternative)) {
+        continue;
       }
-      length += length(alternative);
+      Size size = size(alternative);
+      length += size.length;
+      bytes += WildcardRegex.isWildcard(alternative) ? 0 : size.bytes;
       if (length > ALL_LENGTH_MAX) {
         throw refused("expression too large", expression);
       }
     }
-    return alternatives.size() == 1;
+    return bytes;
   }
 
-  private static long length(String expression) {
+  /** Whether it is literal except for dots, like an unescaped address, and so cheap to match. */
+  private static boolean hasOnlyDots(String alternative) {
+    return alternative.chars().noneMatch(c -> "\\+*?()|[]{}^$".indexOf(c) >= 0);
+  }
+
+  /** Checks an expression whose groups are read, and estimates the memory of its compiled form. */
+  static long capturingBytes(String expression) {
+    Size size = size(expression);
+    return size.bytes + size.captureBytes;
+  }
+
+  private record Size(long length, long bytes, long captureBytes) {}
+
+  private static Size size(String expression) {
     if (expression.length() > LENGTH_MAX) {
       throw refused("expression too large", expression);
     }
-    return new RegexLimits(expression).read();
+    RegexLimits limits = new RegexLimits(expression);
+    Part all = limits.read();
+    long bytes =
+        PATTERN_BYTES
+            + STEP_BYTES * (all.consuming + all.branches)
+            + CHARACTER_BYTES * expression.length()
+            + UNICODE_CLASS_BYTES * limits.unicodeClasses;
+    return new Size(all.length, bytes, CAPTURE_BYTES * all.consuming * limits.groups);
   }
 
-  private long read() {
+  private Part read() {
     while (at < expression.length()) {
       switch (expression.charAt(at)) {
         case '(' -> open();
@@ -159,7 +224,7 @@ public final class RegexLimits {
     }
     Part all = group.closed();
     check(all);
-    return all.length;
+    return all;
   }
 
   private void check(Part part) {
@@ -185,6 +250,7 @@ public final class RegexLimits {
       throw refused("expression nests too deeply", expression);
     }
     open.push(group);
+    groups++;
     group = new Group();
     at += expression.startsWith("(?", at) ? 2 : 1;
   }
@@ -233,7 +299,10 @@ public final class RegexLimits {
     char escaped = at + 1 < expression.length() ? expression.charAt(at + 1) : ' ';
     switch (escaped) {
       case 'A', 'b', 'B', 'z' -> group.add(0, 1);
-      case 'p', 'P' -> group.add(CLASS_LENGTH, 0);
+      case 'p', 'P' -> {
+        unicodeClasses++;
+        group.addClass(CLASS_LENGTH);
+      }
       default -> group.add(1, 0);
     }
     at += 2;
@@ -248,17 +317,23 @@ public final class RegexLimits {
     at += expression.startsWith("[^", at) ? 2 : 1;
     int first = at;
     while (at < expression.length() && (at == first || expression.charAt(at) != ']')) {
-      int named = expression.startsWith("[:", at) ? expression.indexOf(":]", at + 2) : -1;
+      int named =
+          at < lastNameEnd && expression.startsWith("[:", at)
+              ? expression.indexOf(":]", at + 2)
+              : -1;
       if (named >= 0) {
         at = named + 2;
       } else if (expression.charAt(at) == '\\') {
-        length += expression.regionMatches(true, at, "\\p", 0, 2) ? CLASS_LENGTH : 0;
+        if (expression.regionMatches(true, at, "\\p", 0, 2)) {
+          unicodeClasses++;
+          length += CLASS_LENGTH;
+        }
         at += 2;
       } else {
         at++;
       }
     }
     at++;
-    group.add(length, 0);
+    group.addClass(length);
   }
 }

@@ -31,11 +31,13 @@ public final class RegexSyntax {
   private final RegexCases cases;
   private final StringBuilder translated = new StringBuilder();
   private final Map<String, Integer> groupCounts = new HashMap<>();
+  private final int lastNameEnd; // of a class such as [:digit:]
   private int at;
 
   private RegexSyntax(String expression) {
     this.expression = expression;
     this.cases = RegexCases.of(expression);
+    this.lastNameEnd = expression.lastIndexOf(":]");
   }
 
   /** A pattern that may match anywhere in a text. Check {@link RegexLimits} first. */
@@ -94,7 +96,10 @@ public final class RegexSyntax {
     int first = at + (expression.startsWith("[^", at) ? 2 : 1);
     int end = first;
     while (end < expression.length() && (end == first || expression.charAt(end) != ']')) {
-      int named = expression.startsWith("[:", end) ? expression.indexOf(":]", end + 2) : -1;
+      int named =
+          end < lastNameEnd && expression.startsWith("[:", end)
+              ? expression.indexOf(":]", end + 2)
+              : -1;
       end = named >= 0 ? named + 2 : end + (expression.charAt(end) == '\\' ? 2 : 1);
     }
     copyTo(end + 1);

@@ -2,6 +2,7 @@ package io.rafttsdb.storage.model;
 
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A replacement with {@code $1}, {@code ${1}}, {@code $name}, {@code ${name}} and {@code $$}, as Go
@@ -10,6 +11,7 @@ import com.google.re2j.Pattern;
 public final class RegexTemplate {
 
   private static final int GROUP_DIGITS_MAX = 3;
+  private static final int NO_GROUP = -1;
 
   private final String text;
 
@@ -24,57 +26,78 @@ public final class RegexTemplate {
    */
   public String expand(Matcher match, Pattern pattern) {
     StringBuilder expanded = new StringBuilder();
+    long _ = expand(match, pattern, expanded);
+    return expanded.toString();
+  }
+
+  /** The length of what {@link #expand(Matcher, Pattern)} returns, without allocating that. */
+  public long length(Matcher match, Pattern pattern) {
+    return expand(match, pattern, null);
+  }
+
+  /** Returns the length of the expansion, and appends it to {@code out} if there is one. */
+  private long expand(Matcher match, Pattern pattern, @Nullable StringBuilder out) {
+    long length = 0;
     int at = 0;
     while (at < text.length()) {
       int dollar = text.indexOf('$', at);
       if (dollar < 0) {
-        dollar = text.length();
+        return length + copy(at, text.length(), out);
       }
-      expanded.append(text, at, dollar);
-      at = dollar < text.length() ? reference(dollar + 1, match, pattern, expanded) : dollar;
+      boolean braces = text.startsWith("{", dollar + 1);
+      int nameFrom = dollar + (braces ? 2 : 1);
+      int nameTo = endOfName(nameFrom);
+      if (nameTo == nameFrom || (braces && !text.startsWith("}", nameTo))) {
+        length += copy(at, dollar + 1, out); // without a name the sign stays
+        at = dollar + (text.startsWith("$$", dollar) ? 2 : 1);
+        continue;
+      }
+      length += copy(at, dollar, out);
+      int group = group(text.substring(nameFrom, nameTo), match, pattern);
+      if (group != NO_GROUP) {
+        length += match.end(group) - match.start(group);
+        if (out != null) {
+          out.append(match.group(group));
+        }
+      }
+      at = braces ? nameTo + 1 : nameTo;
     }
-    return expanded.toString();
+    return length;
   }
 
-  /**
-   * Expands the reference after a dollar sign and returns its end. Without a name the sign stays.
-   */
-  private int reference(int from, Matcher match, Pattern pattern, StringBuilder expanded) {
-    if (text.startsWith("$", from)) {
-      expanded.append('$');
-      return from + 1;
+  private int copy(int from, int to, @Nullable StringBuilder out) {
+    if (out != null) {
+      out.append(text, from, to);
     }
-    boolean braces = text.startsWith("{", from);
-    int nameFrom = braces ? from + 1 : from;
-    int nameTo = nameFrom;
-    while (nameTo < text.length() && isNamePart(text.charAt(nameTo))) {
-      nameTo++;
+    return to - from;
+  }
+
+  private int endOfName(int from) {
+    int end = from;
+    while (end < text.length() && isNamePart(text.charAt(end))) {
+      end++;
     }
-    boolean closed = !braces || text.startsWith("}", nameTo);
-    if (nameTo == nameFrom || !closed) {
-      expanded.append('$');
-      return from;
-    }
-    expanded.append(group(text.substring(nameFrom, nameTo), match, pattern));
-    return braces ? nameTo + 1 : nameTo;
+    return end;
   }
 
   private static boolean isNamePart(char c) {
     return Character.isLetterOrDigit(c) || c == '_';
   }
 
-  private static String group(String name, Matcher match, Pattern pattern) {
+  /** The number of the group with this name or number, if it took part in the match. */
+  private static int group(String name, Matcher match, Pattern pattern) {
     if (name.length() <= GROUP_DIGITS_MAX && name.chars().allMatch(c -> c >= '0' && c <= '9')) {
       int number = Integer.parseInt(name);
-      String value = number > match.groupCount() ? null : match.group(number);
-      return value == null ? "" : value;
+      return number > match.groupCount() || match.start(number) < 0 ? NO_GROUP : number;
     }
     // Of several groups with this name, the first that took part in the match counts.
     for (int earlier = 0; ; earlier++) {
       Integer number = pattern.namedGroups().get(RegexSyntax.groupName(name, earlier));
-      String value = number == null ? "" : match.group(number);
-      if (value != null) {
-        return value;
+      if (number == null) {
+        return NO_GROUP;
+      }
+      if (match.start(number) >= 0) {
+        return number;
       }
     }
   }

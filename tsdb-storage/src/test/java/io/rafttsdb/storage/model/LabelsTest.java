@@ -129,4 +129,16 @@ class LabelsTest {
         (name, value) -> key.append(name).append('\u0001').append(value).append('\u0001'));
     return key.toString().getBytes(UTF_8);
   }
+
+  @Test
+  void settingOneLabelEqualsBuildingThemAll() {
+    for (Labels labels : new Labels[] {Labels.EMPTY, Labels.of("b", "1", "dd", "2".repeat(200))}) {
+      for (String name : new String[] {"a", "b", "c", "d", "dd", "ä"}) {
+        for (String value : new String[] {"", "x", "é".repeat(100)}) {
+          assertThat(labels.with(name, value))
+              .isEqualTo(labels.toBuilder().set(name, value).build());
+        }
+      }
+    }
+  }
 }

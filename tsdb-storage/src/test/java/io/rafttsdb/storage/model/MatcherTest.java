@@ -109,7 +109,7 @@ class MatcherTest {
     assertThat(new Matcher(Matcher.Type.REGEX, "x", names + "|a..").matches("a\ud83e\udd8ab"))
         .isTrue();
     assertThat(RegexLimits.checkAlternatives((names + "|").repeat(10))).isFalse();
-    String longer = names.replace("|", ".*|") + "|"; // these have to be compiled
+    String longer = names.replace("|", ".*|") + "|"; // these count towards the limit
     assertThatThrownBy(() -> RegexLimits.checkAlternatives(longer.repeat(10)))
         .hasMessageStartingWith("error parsing regexp: expression too large: `");
   }
