@@ -19,6 +19,7 @@ import io.rafttsdb.promql.ast.Modifiers.At;
 import io.rafttsdb.promql.ast.Modifiers.RangeEnds;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
+import io.rafttsdb.storage.model.RequestBudget;
 import java.math.BigDecimal;
 import java.util.List;
 import java.util.StringJoiner;
@@ -27,17 +28,41 @@ import org.jspecify.annotations.Nullable;
 /** Writes a tree as canonical PromQL text, which parses to the same tree. */
 public final class Printer {
 
-  private final StringBuilder out = new StringBuilder();
+  /** Memory per character: in the buffer, which doubles as it grows, and in the finished text. */
+  private static final long CHARACTER_BYTES = 3 * Character.BYTES;
 
-  private Printer() {}
+  private static final int CHARACTERS_PER_CHARGE = 1 << 12;
+
+  private final StringBuilder out = new StringBuilder();
+  private final RequestBudget request;
+  private int charged; // characters
+
+  private Printer(RequestBudget request) {
+    this.request = request;
+  }
 
   public static String print(Expr expr) {
-    Printer printer = new Printer();
+    return print(expr, RequestBudget.UNLIMITED);
+  }
+
+  /** The text may be far longer than the query, as {@code 1e308} is written out in full. */
+  public static String print(Expr expr, RequestBudget request) {
+    Printer printer = new Printer(request);
     printer.expr(expr);
     return printer.out.toString();
   }
 
+  private void chargeAhead() {
+    if (out.length() >= charged) {
+      int more = out.length() - charged + CHARACTERS_PER_CHARGE;
+      request.checkDeadline();
+      request.charge(CHARACTER_BYTES * more);
+      charged += more;
+    }
+  }
+
   private void expr(Expr expr) {
+    chargeAhead();
     switch (expr) {
       case NumberLiteral number -> number(number);
       case StringLiteral string -> out.append(Quoting.quote(string.value()));

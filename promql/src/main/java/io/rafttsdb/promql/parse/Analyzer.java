@@ -21,7 +21,9 @@ import io.rafttsdb.promql.function.Function.Signature;
 import io.rafttsdb.promql.function.Functions;
 import io.rafttsdb.promql.parse.Parser.ParseError;
 import io.rafttsdb.storage.model.Matcher;
+import java.util.HashSet;
 import java.util.Locale;
+import java.util.Set;
 
 /**
  * Type-checks a syntax tree, in Prometheus's order and with its messages. A tree that passes can be
@@ -144,8 +146,9 @@ record Analyzer(String query) {
       throw error(operator(binary), "comparisons between scalars must use BOOL modifier");
     }
     VectorMatching matching = binary.matching();
+    Set<String> included = new HashSet<>(matching.include());
     for (String label : matching.labels()) {
-      if (matching.on() && matching.include().contains(label)) {
+      if (matching.on() && included.contains(label)) {
         throw error(
             operator(binary),
             "label " + Quoting.quote(label) + " must not occur in ON and GROUP clause at once");

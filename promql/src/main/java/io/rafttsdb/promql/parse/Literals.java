@@ -15,7 +15,10 @@ public final class Literals {
   private static final BigInteger LONG_MAX = BigInteger.valueOf(Long.MAX_VALUE);
   // Underscores are allowed only between digits, or between a base prefix and a digit.
   private static final Pattern UNDERSCORES =
-      Pattern.compile("(0[xX]_?)?[0-9a-fA-F.+-]+(_[0-9a-fA-F.+-]+)*");
+      Pattern.compile("(0[xX]_?)?[0-9a-fA-F.+-]++(?:_[0-9a-fA-F.+-]++)*+");
+
+  /** Digits of the largest integer in octal. BigInteger takes quadratic time to read more. */
+  private static final int DIGITS_MAX = 21;
 
   private Literals() {}
 
@@ -44,7 +47,14 @@ public final class Literals {
   }
 
   private static double integer(String text, String digits, int radix) {
-    BigInteger value = new BigInteger(digits, radix);
+    int first = 0;
+    while (first < digits.length() - 1 && digits.charAt(first) == '0') {
+      first++;
+    }
+    if (digits.length() - first > DIGITS_MAX) {
+      throw invalidNumber(text, "value out of range");
+    }
+    BigInteger value = new BigInteger(digits.substring(first), radix);
     if (value.compareTo(LONG_MAX) > 0) {
       throw invalidNumber(text, "value out of range");
     }

@@ -19,6 +19,7 @@ import io.rafttsdb.promql.function.Functions;
 import io.rafttsdb.promql.parse.Tokens.Token;
 import io.rafttsdb.promql.parse.Tokens.Token.Kind;
 import io.rafttsdb.promql.value.QueryException.InvalidQuery;
+import io.rafttsdb.storage.model.RegexCompiler;
 import io.rafttsdb.storage.model.RequestBudget;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,10 +52,11 @@ public final class Parser {
   private int aggregations; // enclosing aggregations
   private int height; // of the last tree returned, in the units of LEVEL and LINK
 
-  private Parser(Tokens tokens, Set<Feature> features) {
+  private Parser(Tokens tokens, Set<Feature> features, RequestBudget request) {
     this.tokens = tokens;
     this.features = features;
-    this.selectors = new Selectors(tokens, features.contains(Feature.RANGE_ENDS));
+    this.selectors =
+        new Selectors(tokens, new RegexCompiler(request), features.contains(Feature.RANGE_ENDS));
   }
 
   /** For a query that does not come from a request. */
@@ -72,7 +74,7 @@ public final class Parser {
     if (tokens.peek().kind() == Kind.END) {
       throw tokens.error(0, "no expression found in input");
     }
-    Expr expr = new Parser(tokens, features).binary(BinaryOp.LOOSEST);
+    Expr expr = new Parser(tokens, features, request).binary(BinaryOp.LOOSEST);
     if (tokens.peek().kind() != Kind.END) {
       throw tokens.unexpected("", "");
     }

@@ -1,6 +1,5 @@
 package io.rafttsdb.promql.parse;
 
-import com.google.re2j.PatternSyntaxException;
 import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.ast.Expr.MatrixSelector;
 import io.rafttsdb.promql.ast.Expr.Modifiable;
@@ -16,10 +15,8 @@ import io.rafttsdb.promql.parse.Durations.Duration;
 import io.rafttsdb.promql.parse.Tokens.Token;
 import io.rafttsdb.promql.parse.Tokens.Token.Kind;
 import io.rafttsdb.storage.model.Labels;
-import io.rafttsdb.storage.model.LiteralRegex;
 import io.rafttsdb.storage.model.Matcher;
-import io.rafttsdb.storage.model.RegexLimits;
-import io.rafttsdb.storage.model.RegexSyntax;
+import io.rafttsdb.storage.model.RegexCompiler;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -37,9 +34,11 @@ final class Selectors {
 
   private final Tokens tokens;
   private final Durations durations;
+  private final RegexCompiler regexes;
   private final boolean allowsRangeEnds; // anchored and smoothed are enabled
 
-  Selectors(Tokens tokens, boolean allowsRangeEnds) {
+  Selectors(Tokens tokens, RegexCompiler regexes, boolean allowsRangeEnds) {
+    this.regexes = regexes;
     this.tokens = tokens;
     this.allowsRangeEnds = allowsRangeEnds;
     this.durations = new Durations(tokens);
@@ -100,29 +99,7 @@ final class Selectors {
     Token value = tokens.take(Kind.STRING, LABEL_MATCHING, "string");
     String name = label.kind() == Kind.STRING ? tokens.labelName(label) : label.text();
     String text = tokens.string(value);
-    boolean isRegex = type == Matcher.Type.REGEX || type == Matcher.Type.NOT_REGEX;
-    if (isRegex && LiteralRegex.values(text) == null) {
-      checkRegex(text, label);
-    }
-    return tokens.read(label, () -> new Matcher(type, name, text));
-  }
-
-  /** A regular expression must be valid on its own, not only once it is anchored. */
-  private void checkRegex(String text, Token label) {
-    try {
-      if (RegexLimits.checkAlternatives(text)) {
-        var _ = RegexSyntax.compile(text);
-      }
-    } catch (PatternSyntaxException e) {
-      String problem = String.valueOf(e.getMessage());
-      throw tokens.error(
-          label.start(),
-          problem.contains("stack underflow")
-              ? "error parsing regexp: unexpected ): `" + text + "`"
-              : problem);
-    } catch (IllegalArgumentException e) {
-      throw tokens.error(label.start(), String.valueOf(e.getMessage()));
-    }
+    return tokens.read(label, () -> regexes.matcher(type, name, text));
   }
 
   /** Parses the range or modifier that follows an expression; null if there is none. */
