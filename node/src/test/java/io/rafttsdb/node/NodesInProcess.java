@@ -127,7 +127,7 @@ public final class NodesInProcess implements AutoCloseable {
   }
 
   /** Methods and paths that a running node answers. */
-  Set<String> routes(int node) {
+  public Set<String> routes(int node) {
     return Objects.requireNonNull(nodes[node], "not running").routes();
   }
 

@@ -1,0 +1,109 @@
+package io.rafttsdb.node.overload;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rafttsdb.node.NodesInProcess;
+import io.rafttsdb.promql.ast.AggregateOp;
+import io.rafttsdb.promql.ast.BinaryOp;
+import io.rafttsdb.promql.function.Functions;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * No query, write or rule ends a node. Each row of a table asks a node with a small heap for ten
+ * times what fits, alone and eight at once. Each client gets its answer or a refusal that names the
+ * limit, and the node answers {@code /-/healthy} and a small query meanwhile.
+ *
+ * <p>A few rows run by default, all with {@code -Drafttsdb.longer=true}, and those whose name
+ * contains a match of a regular expression with {@code -Drafttsdb.heap.rows=REGEX}.
+ */
+final class SmallHeapTest {
+
+  private static final String QUICK_ROWS = "^function (abs|ceil)$";
+
+  private static final int CLIENTS = 8;
+
+  @TempDir private Path directory;
+
+  private static List<Row> table() {
+    return Stream.of(QueryRows.all(), RouteRows.all(), RuleRows.all(), WriteRows.all())
+        .flatMap(List::stream)
+        .sorted(Comparator.comparing(Row::setup).thenComparing(Row::fillsNode))
+        .toList();
+  }
+
+  @Test
+  void everyRouteFunctionAndOperatorHasARow() throws Exception {
+    Set<String> expected = new TreeSet<>();
+    try (NodesInProcess nodes = new NodesInProcess(directory, 1, "")) {
+      nodes.start(0);
+      expected.addAll(nodes.routes(0));
+    }
+    Functions.names().forEach(name -> expected.add("function " + name));
+    Stream.of(AggregateOp.values()).forEach(op -> expected.add("aggregation " + op.word()));
+    Stream.of(BinaryOp.values()).forEach(op -> expected.add("operator " + op.symbol()));
+
+    assertThat(table().stream().flatMap(row -> row.covers().stream()).collect(Collectors.toSet()))
+        .containsExactlyInAnyOrderElementsOf(expected);
+    assertThat(table()).extracting(Row::name).doesNotHaveDuplicates();
+  }
+
+  @Test
+  void tenTimesWhatFitsIsAnsweredOrRefused() throws Exception {
+    String byDefault = Boolean.getBoolean("rafttsdb.longer") ? "" : QUICK_ROWS;
+    Pattern wanted = Pattern.compile(System.getProperty("rafttsdb.heap.rows", byDefault));
+    List<Row> rows = table().stream().filter(row -> wanted.matcher(row.name()).find()).toList();
+    assertThat(rows).as("rows that match %s", wanted).isNotEmpty();
+    System.out.printf("running %d of %d rows%n", rows.size(), table().size());
+
+    List<String> failures = new ArrayList<>();
+    try (Trial trial = new Trial(directory)) {
+      for (List<Row> batch : batches(rows)) {
+        List<Row> passed = new ArrayList<>();
+        for (Row row : batch) {
+          if (passes(trial, row, 1, failures)) {
+            passed.add(row);
+          }
+        }
+        if (!passed.isEmpty()) {
+          boolean _ = passes(trial, Row.together(passed), CLIENTS, failures);
+        }
+      }
+    }
+    assertThat(failures).withFailMessage(() -> String.join("\n", failures)).isEmpty();
+  }
+
+  /** The rows that run at once together: up to eight of one family. */
+  private static List<List<Row>> batches(List<Row> rows) {
+    Map<String, List<Row>> families = new LinkedHashMap<>();
+    for (Row row : rows) {
+      String family = row.family().isEmpty() ? row.name() : row.setup() + " " + row.family();
+      families.computeIfAbsent(family, _ -> new ArrayList<>()).add(row);
+    }
+    return families.values().stream()
+        .flatMap(family -> family.stream().gather(Gatherers.windowFixed(CLIENTS)))
+        .toList();
+  }
+
+  private static boolean passes(Trial trial, Row row, int clients, List<String> failures)
+      throws Exception {
+    Outcome outcome = trial.run(row, clients);
+    if (outcome.kind() == Outcome.Kind.FAILED) {
+      failures.add(clients + " x " + row.name() + " | " + outcome.text());
+      return false;
+    }
+    return true;
+  }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.rafttsdb.node.overload;
+
+import org.jspecify.annotations.NullMarked;
