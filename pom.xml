@@ -57,6 +57,7 @@
     <awaitility.version>4.4.0</awaitility.version>
     <errorprone.version>2.50.0</errorprone.version>
     <jackson.version>2.23.1</jackson.version>
+    <jazzer.version>0.30.0</jazzer.version>
     <jmh.version>1.37</jmh.version>
     <jspecify.version>1.0.1</jspecify.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>

@@ -85,7 +85,7 @@ public final class RawHistogram {
   }
 
   /** A histogram that Prometheus would store, of any kind and layout. */
-  static NativeHistogram any(SplittableRandom random) {
+  public static NativeHistogram any(SplittableRandom random) {
     CounterResetHint hint = CounterResetHint.of(random.nextInt(4));
     if (random.nextInt(10) == 0) {
       return random.nextBoolean() ? IntegerHistogram.stale(hint) : FloatHistogram.stale(hint);

@@ -169,7 +169,7 @@ public final class ImportEndpoint {
    * @param defaultMs timestamp of samples without one
    * @param extra labels added to every series, replacing labels of the same name
    */
-  private record Transcoder(EpochUnit unit, long nowMs, long defaultMs, Map<String, String> extra) {
+  record Transcoder(EpochUnit unit, long nowMs, long defaultMs, Map<String, String> extra) {
 
     void transcode(ExpositionParser parser, MessageSink sink, Refusals refusals)
         throws IOException, MessageSink.Stopped, InterruptedException {
