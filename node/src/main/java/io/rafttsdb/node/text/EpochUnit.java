@@ -26,6 +26,9 @@ public enum EpochUnit {
   private static final long DAY_S = 86_400;
   private static final Duration AHEAD_MAX = Duration.ofDays(1);
 
+  /** In every unit, 10^30 overflows and 10^-30 is less than a millisecond. */
+  private static final int EXPONENT_MAX = 30;
+
   private final String word;
   private final String plural;
   private final double ms;
@@ -49,7 +52,8 @@ public enum EpochUnit {
    * Rounds down to milliseconds (days: to the nearest second). Throws ArithmeticException on
    * overflow.
    */
-  public long toMs(BigDecimal count) {
+  public long toMs(BigDecimal number) {
+    BigDecimal count = withSmallExponent(number);
     if (this == SPREADSHEET_DAYS) {
       return count
           .subtract(BigDecimal.valueOf(DAYS_TO_1970))
@@ -59,6 +63,18 @@ public enum EpochUnit {
           .longValueExact();
     }
     return count.multiply(BigDecimal.valueOf(ms)).setScale(0, RoundingMode.FLOOR).longValueExact();
+  }
+
+  /** Rounding 1e-99999999 would compute a power of ten with that many digits. */
+  private static BigDecimal withSmallExponent(BigDecimal number) {
+    long exponent = (long) number.precision() - number.scale();
+    if (number.signum() == 0 || exponent < -EXPONENT_MAX) {
+      return BigDecimal.valueOf(number.signum(), EXPONENT_MAX);
+    }
+    if (exponent > EXPONENT_MAX) {
+      throw new ArithmeticException("the time is out of range");
+    }
+    return number;
   }
 
   /** The unit in which a number is a plausible present-day time; empty if there is none. */

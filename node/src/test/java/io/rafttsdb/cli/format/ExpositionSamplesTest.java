@@ -43,6 +43,23 @@ final class ExpositionSamplesTest {
   }
 
   @Test
+  void anExponentBeyondAllBoundsIsAWrongLine() throws IOException {
+    read("up 1 1e-99999999999\nup 1 8\n", EpochUnit.SECONDS);
+    assertThat(samples).containsExactly("{__name__=\"up\", job=\"new\"} 8000");
+    assertThat(report.wrong().getFirst()).startsWith("line 1: expected a timestamp in seconds");
+  }
+
+  /** A double times 1000 can be just below the millisecond that the text names. */
+  @Test
+  void exportedTimesAreReadExactly() throws IOException {
+    String text = "up 1 1.001\nup 1 1080000000.001\nup 1 1080000000.003\nup 1 1.0019\n# EOF\n";
+    List<Long> times = new ArrayList<>();
+    new ExpositionSamples(ExpositionFormat.OPEN_METRICS, null, Map.of(), 7)
+        .read(new ByteArrayInputStream(text.getBytes(UTF_8)), (_, ms, _) -> times.add(ms), report);
+    assertThat(times).containsExactly(1001L, 1_080_000_000_001L, 1_080_000_000_003L, 1001L);
+  }
+
+  @Test
   void theUnitOfTimesMayBeAnother() throws IOException {
     read("up 1 1796889600.5\nup 1 soon\n", EpochUnit.SECONDS);
     assertThat(samples).containsExactly("{__name__=\"up\", job=\"new\"} 1796889600500");

@@ -1,11 +1,13 @@
 package io.rafttsdb.node.text;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.math.BigDecimal;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 final class EpochUnitTest {
 
@@ -24,6 +26,19 @@ final class EpochUnitTest {
     assertThat(EpochUnit.likely(Double.parseDouble(number))).contains(unit);
     long expected = number.startsWith("-") ? -725_846_400_000L : NOW_MS;
     assertThat(unit.toMs(new BigDecimal(number))).isEqualTo(expected);
+  }
+
+  /** Rounding such a number would compute a power of ten with as many digits as its exponent. */
+  @ParameterizedTest
+  @EnumSource(EpochUnit.class)
+  void hugeExponentsAreNotExpanded(EpochUnit unit) {
+    assertThat(unit.toMs(new BigDecimal("1e-999999999"))).isEqualTo(unit.toMs(BigDecimal.ZERO));
+    assertThat(unit.toMs(new BigDecimal("-1e-999999999")))
+        .isEqualTo(unit.toMs(new BigDecimal("-1e-9")));
+    assertThat(unit.toMs(new BigDecimal("0e999999999"))).isEqualTo(unit.toMs(BigDecimal.ZERO));
+    assertThatThrownBy(() -> unit.toMs(new BigDecimal("1e999999999")))
+        .isInstanceOf(ArithmeticException.class)
+        .hasMessage("the time is out of range");
   }
 
   @Test

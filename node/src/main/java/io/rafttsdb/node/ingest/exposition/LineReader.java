@@ -267,7 +267,9 @@ final class LineReader {
       if (Double.isNaN(seconds) || Double.isInfinite(seconds)) {
         throw new BadItem("expected a timestamp in seconds, found \"" + text + "\"");
       }
-      return (long) (seconds * 1000);
+      // The product can be just below the whole millisecond that the text names, as for 1.001.
+      long nearestMs = Math.round(seconds * 1000);
+      return nearestMs / 1000.0 == seconds ? nearestMs : (long) (seconds * 1000);
     }
 
     static long since1970(String text, EpochUnit unit) throws BadItem {
@@ -275,7 +277,7 @@ final class LineReader {
         if (Double.isFinite(value(text))) {
           return unit.toMs(new BigDecimal(text));
         }
-      } catch (ArithmeticException e) {
+      } catch (ArithmeticException | NumberFormatException e) {
         // reported below
       }
       throw new BadItem("expected a timestamp in " + unit + ", found \"" + text + "\"");
