@@ -55,17 +55,16 @@ final class QueryRows {
   }
 
   private void functionsOfRanges() {
-    instant(
-        "function",
-        "NAME(vector(time())[LONG])",
+    overLongRange(
+        "NAME(RANGE)",
         "rate increase delta irate idelta changes resets deriv count_over_time present_over_time"
             + " first_over_time last_over_time sum_over_time avg_over_time min_over_time"
             + " max_over_time mad_over_time stddev_over_time stdvar_over_time ts_of_first_over_time"
             + " ts_of_last_over_time ts_of_min_over_time ts_of_max_over_time");
-    instant("function", "NAME(vector(time())[LONG]) or small", "absent_over_time");
-    instant("function", "NAME(vector(time())[LONG], 60)", "predict_linear");
-    instant("function", "NAME(vector(time())[LONG], 0.5, 0.5)", "double_exponential_smoothing");
-    instant("function", "NAME(0.5, vector(time())[LONG])", "quantile_over_time");
+    overLongRange("NAME(RANGE)", "absent_over_time");
+    overLongRange("NAME(RANGE, 60)", "predict_linear");
+    overLongRange("NAME(RANGE, 0.5, 0.5)", "double_exponential_smoothing");
+    overLongRange("NAME(0.5, RANGE)", "quantile_over_time");
     rows.add(overSteps("a range function over many series", _ -> "rate(m[5m])"));
     rows.add(overSteps("a range function over many subqueries", _ -> "max_over_time(m[1m:10ms])"));
     rows.add(instant("a subquery as the result", limits -> "vector(1)[" + longRange(limits) + "]"));
@@ -186,7 +185,6 @@ final class QueryRows {
       rows.add(ofLongHistogram(query).answered());
     }
     rows.add(ofLongHistogram("latency[30d]"));
-    rows.add(ofLongHistogram("quantile_over_time(0.5, latency[30d]) or small"));
     rows.add(ofLongHistogram("rate(latency[30d:10ms])"));
   }
 
@@ -208,6 +206,21 @@ final class QueryRows {
           instant(kind + " " + name, limits -> query.replace("LONG", longRange(limits)))
               .covering(kind + " " + name)
               .inFamily(kind));
+    }
+  }
+
+  /** RANGE is a long subquery in one row, and the stored samples of a histogram in another. */
+  private void overLongRange(String template, String names) {
+    String found = template + " or small"; // many functions have no value for histograms
+    instant("function", found.replace("RANGE", "vector(time())[LONG]"), names);
+    for (String name : names.split(" ", -1)) {
+      String query = found.replace("NAME", name).replace("RANGE", "latency[30d]");
+      rows.add(
+          Row.of(
+                  "function " + name + " of a long histogram",
+                  Setup.LONG_HISTOGRAM,
+                  limits -> instantQuery("POST", limits, query))
+              .inFamily("function"));
     }
   }
 

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.command.CommandCodec;
 import io.rafttsdb.command.LogCommand;
+import io.rafttsdb.node.http.PeerName;
 import io.rafttsdb.node.ingest.RawRequest;
 import io.rafttsdb.storage.model.Transaction;
 import java.util.ArrayList;
@@ -24,6 +25,10 @@ final class RouteRows {
   private static final int PARAMETERS_MAX = 10_000;
 
   private static final String ULID = "01ARZ3NDEKTSV4RRFFQ69G5FAV";
+
+  /** The routes between nodes want the name of the node that is meant. */
+  private static final String NODE_NAME = PeerName.called("node1").toString();
+
   private static final String BINARY = "application/octet-stream";
 
   private final List<Row> rows = new ArrayList<>();
@@ -206,7 +211,15 @@ final class RouteRows {
         "?block=" + ULID + "&file=index&offset=0",
         BINARY,
         limits -> new byte[limits.bodyBytes()]);
-    withBody("POST /api/v1/cluster/transaction", "", BINARY, RouteRows::manyChanges);
+    withBody(
+        "POST /api/v1/cluster/transaction", "", BINARY, limits -> manyChanges(limits.bodyBytes()));
+    rows.add(
+        Row.of(
+            "POST /api/v1/cluster/transaction: many changes in one entry",
+            Setup.EMPTY,
+            _ ->
+                Request.post(
+                    "/api/v1/cluster/transaction", BINARY, manyChanges(RuleRows.ENTRY_BYTES_MAX))));
     withBody(
         "POST /query",
         "",
@@ -229,10 +242,10 @@ final class RouteRows {
     return (fields + ",\n  \"crc32c\" : \"" + checksum + "\"\n}\n").getBytes(UTF_8);
   }
 
-  private static byte[] manyChanges(Limits limits) {
+  private static byte[] manyChanges(int bytes) {
     // A change is a key of one byte, its length, and the mark of a deletion.
     List<Transaction.Change> changes =
-        Collections.nCopies(limits.bodyBytes() / 3 - 10, new Transaction.Change("k", null));
+        Collections.nCopies(bytes / 3 - 10, new Transaction.Change("k", null));
     return CommandCodec.encode(new LogCommand.Commit(new Transaction(List.of(), changes, null)));
   }
 
@@ -340,12 +353,16 @@ final class RouteRows {
    * within the limits reaches the handler, and has to get the same status as an empty one.
    */
   private static Row.Attempt oversized(String route, Limits limits) {
-    Request empty = Request.of(method(route), target(route));
+    Function<String, Request> request =
+        query ->
+            Request.of(method(route), target(route) + query)
+                .withHeader("X-Raft-Tsdb-To", NODE_NAME);
+    Request empty = request.apply("");
     Request body = empty.withZeros(Limits.tenTimes(limits.bodyBytes(), 1 << 20));
-    Request parameters =
-        Request.of(method(route), target(route) + "?" + "a&".repeat(Limits.TIMES * PARAMETERS_MAX));
+    Request parameters = request.apply("?" + "a&".repeat(Limits.TIMES * PARAMETERS_MAX));
     Request large =
-        Request.of(method(route), target(route) + "?" + "a=1&".repeat(PARAMETERS_MAX / 2))
+        request
+            .apply("?" + "a=1&".repeat(PARAMETERS_MAX / 2))
             .withBody(Request.FORM, ("b=" + "x".repeat(100_000)).getBytes(UTF_8));
     return node -> {
       int usual = node.send(empty).status();

@@ -19,7 +19,7 @@ final class RuleRows {
   private static final List<String> PATHS = List.of("/config/v1/rules", "/rules");
 
   // As in the manual.
-  private static final int ENTRY_BYTES_MAX = 4 << 20;
+  static final int ENTRY_BYTES_MAX = 4 << 20;
   private static final int STORE_LENGTH_MAX = 32 << 20;
 
   private static final Pattern ERROR =
