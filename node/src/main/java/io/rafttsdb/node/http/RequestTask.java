@@ -78,7 +78,11 @@ final class RequestTask implements Runnable, HttpRequest.Client {
     if (!head.uri().startsWith("/-/")) {
       counted = server.requests.tryAcquire();
       if (!counted) {
-        return new Refusal(503, "too many requests in flight, try again later");
+        return new Refusal(
+            503,
+            "too many requests in flight (at most "
+                + server.limits.requestsInFlight()
+                + "), try again later");
       }
     }
     long length = HttpUtil.getContentLength(head, 0L);
@@ -96,7 +100,11 @@ final class RequestTask implements Runnable, HttpRequest.Client {
       return tooLarge("more");
     }
     if (!server.bodyBytes.tryAcquire(more)) {
-      return new Refusal(503, "too many bytes of requests in flight, try again later");
+      return new Refusal(
+          503,
+          "too many bytes of requests in flight (at most "
+              + server.limits.bodyBytesInFlight()
+              + "), try again later");
     }
     if (bodyLength + more > body.length) {
       body = Arrays.copyOf(body, grown(bodyLength + more));
