@@ -23,13 +23,19 @@ final class ByteReader {
 
   private final byte[] bytes;
   private final int end;
+  private final int listLengthMax;
   private int offset;
 
   ByteReader(byte[] bytes) {
-    this(bytes, 0, bytes.length);
+    this(bytes, Integer.MAX_VALUE);
   }
 
-  private ByteReader(byte[] bytes, int start, int end) {
+  ByteReader(byte[] bytes, int listLengthMax) {
+    this(bytes, 0, bytes.length, listLengthMax);
+  }
+
+  private ByteReader(byte[] bytes, int start, int end, int listLengthMax) {
+    this.listLengthMax = listLengthMax;
     this.bytes = bytes;
     this.offset = start;
     this.end = end;
@@ -84,6 +90,10 @@ final class ByteReader {
   <T> List<T> list(String what, int bytesEachMin, Decoder<T> element)
       throws MalformedBytes, UnknownFormat {
     int count = count(what, bytesEachMin);
+    if (count > listLengthMax) {
+      throw new MalformedBytes(
+          "expected at most " + listLengthMax + " " + what + "s, got " + count);
+    }
     List<T> elements = new ArrayList<>(count);
     for (int i = 0; i < count; i++) {
       elements.add(element.read());
@@ -122,7 +132,7 @@ final class ByteReader {
   /** Returns a reader over the next length-prefixed bytes. */
   ByteReader slice(String what) throws MalformedBytes {
     int length = count(what + " byte", 1);
-    ByteReader slice = new ByteReader(bytes, offset, offset + length);
+    ByteReader slice = new ByteReader(bytes, offset, offset + length, listLengthMax);
     offset += length;
     return slice;
   }

@@ -224,7 +224,18 @@ public final class CommandCodec {
    * @throws UnknownFormat if the version, kind or section is unknown to this release
    */
   public static LogCommand decode(byte[] entry) throws UnknownFormat {
-    ByteReader in = new ByteReader(entry);
+    return decode(new ByteReader(entry));
+  }
+
+  /**
+   * Decodes a command that is not in the log yet. A longer list makes it malformed, since its
+   * elements take many times their bytes.
+   */
+  public static LogCommand decodeProposal(byte[] entry, int listLengthMax) throws UnknownFormat {
+    return decode(new ByteReader(entry, listLengthMax));
+  }
+
+  private static LogCommand decode(ByteReader in) throws UnknownFormat {
     try {
       int version = in.u8();
       if (version == Stamp.FORMAT_VERSION) {

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.backup;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.cluster.PeerMessage.PeerJson;
@@ -46,6 +47,9 @@ public record BackupDescription(
 
   /** The checksum covers all bytes before this line. */
   private static final String CRC_LINE = ",\n  \"crc32c\" : \"";
+
+  /** How far from the end the checksum is looked for. */
+  private static final int TAIL_BYTES = 1 << 10;
 
   public BackupDescription {
     shards = List.copyOf(shards);
@@ -191,8 +195,13 @@ public record BackupDescription(
   }
 
   private static String crc(String body) {
+    byte[] bytes = body.getBytes(UTF_8);
+    return crc(bytes, bytes.length);
+  }
+
+  private static String crc(byte[] bytes, int length) {
     CRC32C crc = new CRC32C();
-    crc.update(body.getBytes(UTF_8));
+    crc.update(bytes, 0, length);
     return HexFormat.of().toHexDigits((int) crc.getValue());
   }
 
@@ -206,20 +215,26 @@ public record BackupDescription(
 
   /** Parses the output of {@link #toBytes}; throws if it is corrupt or of another version. */
   static BackupDescription parse(byte[] bytes) throws IOException {
-    String text = new String(bytes, UTF_8);
-    int crcAt = text.lastIndexOf(CRC_LINE);
+    return parse(bytes, Long.MAX_VALUE);
+  }
+
+  /** The same with a limit on the JSON tokens, of which a block has about twenty. */
+  static BackupDescription parse(byte[] bytes, long tokensMax) throws IOException {
+    int tailAt = Math.max(0, bytes.length - TAIL_BYTES);
+    String tail = new String(bytes, tailAt, bytes.length - tailAt, ISO_8859_1);
+    int crcAt = tail.lastIndexOf(CRC_LINE);
     if (crcAt < 0) {
       throw new IOException("no description of a backup: it ends without its checksum");
     }
-    String expected = CRC_LINE + crc(text.substring(0, crcAt)) + "\"\n}\n";
-    if (!text.endsWith(expected)) {
+    String crc = crc(bytes, tailAt + crcAt);
+    if (!tail.endsWith(CRC_LINE + crc + "\"\n}\n")) {
       throw new IOException(
           "damaged description of a backup: it ends with "
-              + text.substring(crcAt + CRC_LINE.length()).strip()
+              + tail.substring(crcAt + CRC_LINE.length()).strip()
               + ", its bytes give "
-              + crc(text.substring(0, crcAt)));
+              + crc);
     }
-    return JsonObject.parse(bytes, BackupDescription::from);
+    return JsonObject.parse(bytes, tokensMax, BackupDescription::from);
   }
 
   static BackupDescription from(JsonObject top) throws IOException {

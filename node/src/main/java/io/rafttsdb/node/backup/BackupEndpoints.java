@@ -46,6 +46,11 @@ public final class BackupEndpoints {
   private static final String UPLOAD = "/api/v1/admin/tsdb/upload";
   private static final String EXTRA_LABEL = "extra_label";
 
+  /**
+   * A parsed JSON token takes about 50 bytes, so a sent description gets a twentieth of the heap.
+   */
+  private static final int HEAP_BYTES_PER_TOKEN = 1 << 10;
+
   private final Backups backups;
   private final Imports imports;
   private final Uploads uploads;
@@ -331,7 +336,8 @@ public final class BackupEndpoints {
 
   private static BackupDescription sent(byte[] description) throws BackupFailure {
     try {
-      return BackupDescription.parse(description);
+      return BackupDescription.parse(
+          description, Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_TOKEN);
     } catch (IOException e) {
       throw new BackupFailure(
           BackupFailure.Kind.REFUSED, "what was sent is no description: " + e.getMessage());

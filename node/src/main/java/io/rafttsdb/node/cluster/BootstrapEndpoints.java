@@ -65,7 +65,7 @@ public record BootstrapEndpoints(Bootstrap bootstrap) {
   }
 
   private static <T> T question(PeerMessage<T> kind, HttpRequest request) throws IOException {
-    return kind.read(request.header("Content-Type"), request.body());
+    return kind.read(request.header("Content-Type"), PeerMessage.body(request));
   }
 
   interface BootstrapPeers {

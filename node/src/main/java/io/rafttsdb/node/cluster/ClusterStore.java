@@ -34,6 +34,13 @@ public record ClusterStore(ReplicaSlot slot, PeerTransport peers) {
 
   private static final String PATH = "/api/v1/cluster/transaction";
   private static final Duration LIMIT = Duration.ofSeconds(10);
+
+  /** No larger transaction fits into the log, so none is decoded. */
+  private static final int ENTRY_BYTES_MAX = 4 << 20;
+
+  /** The store holds no more keys, so no transaction needs more conditions or changes. */
+  private static final int KEYS_MAX = 100_000;
+
   private static final int TAKEN = 200;
   private static final int OVERTAKEN = 409;
   private static final int REFUSED = 422;
@@ -169,15 +176,24 @@ public record ClusterStore(ReplicaSlot slot, PeerTransport peers) {
   }
 
   private HttpReply answer(HttpRequest request) throws InterruptedException {
+    int length = request.body().length;
+    if (length > ENTRY_BYTES_MAX) {
+      return HttpReply.text(
+          REFUSED,
+          "expected a transaction of at most " + ENTRY_BYTES_MAX + " bytes, got " + length);
+    }
     LogCommand command;
     try {
-      command = CommandCodec.decode(request.body());
+      command = CommandCodec.decodeProposal(request.body(), KEYS_MAX);
     } catch (UnknownFormat e) {
       return HttpReply.text(400, String.valueOf(e.getMessage()));
     }
     ShardReplica home = slot.replica(request).orElse(null);
     if (home == null) {
       return HttpReply.text(503, slot.refusal());
+    }
+    if (command instanceof LogCommand.Malformed(String reason)) {
+      return HttpReply.text(400, "expected the bytes of a transaction: " + reason);
     }
     if (!(command instanceof LogCommand.Commit(Transaction transaction))) {
       return HttpReply.text(400, "expected the bytes of a transaction");

@@ -46,6 +46,9 @@ public record PeerMessage<T>(
     Function<T, byte[]> toText,
     CheckedText.Reader<byte[], T> fromText) {
 
+  /** Far more than a request with all members, or with all remembered starts, takes. */
+  private static final int REQUEST_BYTES_MAX = 64 << 10;
+
   static final PeerMessage<Identity> IDENTITY =
       new PeerMessage<>(
           PeerJson::of, PeerJson::identity, IdentityText::encode, IdentityText::decode);
@@ -74,6 +77,15 @@ public record PeerMessage<T>(
 
   byte[] text(T message) {
     return toText.apply(message);
+  }
+
+  /** The body of another node's request, checked for its size before anybody parses it. */
+  static byte[] body(HttpRequest request) throws IOException {
+    int length = request.body().length;
+    if (length > REQUEST_BYTES_MAX) {
+      throw new IOException("expected at most " + REQUEST_BYTES_MAX + " bytes, got " + length);
+    }
+    return request.body();
   }
 
   T read(@Nullable String type, byte[] message) throws IOException {

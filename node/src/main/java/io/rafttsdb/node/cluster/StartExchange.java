@@ -89,7 +89,7 @@ public final class StartExchange implements AutoCloseable {
   private HttpReply answer(HttpRequest request) {
     StartMessage message;
     try {
-      message = JsonObject.parse(request.body(), PeerJson::startMessage);
+      message = JsonObject.parse(PeerMessage.body(request), PeerJson::startMessage);
     } catch (IOException e) {
       return HttpReply.text(400, "no message of a member's starts: " + e.getMessage());
     }

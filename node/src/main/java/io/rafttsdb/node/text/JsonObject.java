@@ -4,6 +4,8 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.StringWriter;
@@ -89,7 +91,25 @@ public final class JsonObject {
   }
 
   public static JsonObject parse(byte[] text) throws IOException {
-    try (JsonParser parser = JSON.createParser(text)) {
+    return parse(JSON, text);
+  }
+
+  /**
+   * Parses a request's body. A parsed value takes many times its bytes, so their number is limited.
+   */
+  public static <T> T parse(byte[] text, long tokensMax, Reader<T> reader) throws IOException {
+    StreamReadConstraints limits = StreamReadConstraints.builder().maxTokenCount(tokensMax).build();
+    try {
+      return parse(JsonFactory.builder().streamReadConstraints(limits).build(), text).read(reader);
+    } catch (StreamConstraintsException e) {
+      throw new IOException(
+          "the JSON is too large: expected at most " + tokensMax + " names, values and brackets",
+          e);
+    }
+  }
+
+  private static JsonObject parse(JsonFactory factory, byte[] text) throws IOException {
+    try (JsonParser parser = factory.createParser(text)) {
       if (parser.nextToken() == JsonToken.START_OBJECT) {
         return object(parser);
       }
