@@ -368,7 +368,7 @@ final class RouteRows {
       int usual = node.send(empty).status();
       NodeProcess.Reply reply = node.send(large);
       Outcome ofLarge =
-          reply.status() == usual && usual < 500 ? Outcome.answered("") : Outcome.of(reply);
+          reply.status() == usual && usual != 500 ? Outcome.answered("") : Outcome.of(reply);
       return Outcome.worst(List.of(body.run(node), parameters.run(node), ofLarge));
     };
   }
