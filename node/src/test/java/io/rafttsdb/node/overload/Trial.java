@@ -7,7 +7,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -23,6 +25,7 @@ final class Trial implements AutoCloseable {
   private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(30);
 
   private final Path directory;
+  private final Map<Setup, IOException> failedSetups = new EnumMap<>(Setup.class);
   private @Nullable Running running;
 
   private record Running(NodeProcess node, Setup setup, Limits limits, long term) {}
@@ -75,6 +78,10 @@ final class Trial implements AutoCloseable {
       return running;
     }
     close();
+    IOException earlier = failedSetups.get(setup);
+    if (earlier != null) {
+      throw earlier;
+    }
     long startNanos = System.nanoTime();
     Duration cpuBefore = NodeProcess.cpuTime(ProcessHandle.current());
     NodeProcess node = new NodeProcess(Files.createTempDirectory(directory, "node"), setup);
@@ -90,7 +97,10 @@ final class Trial implements AutoCloseable {
     } catch (IOException | RuntimeException | AssertionError e) {
       String exitReason = node.exitReason();
       node.close();
-      throw new IOException("failed to set up " + setup + ": " + e + " " + exitReason, e);
+      IOException failure =
+          new IOException("failed to set up " + setup + ": " + exitReason + " " + e, e);
+      failedSetups.put(setup, failure);
+      throw failure;
     }
   }
 
