@@ -256,7 +256,8 @@ final class RouteRows {
                 route + ": the largest body",
                 Setup.EMPTY,
                 limits -> request.withBody(type, body.apply(limits)))
-            .covering(route));
+            .covering(route)
+            .inFamily("the largest body"));
   }
 
   private void fixedCosts() {

@@ -188,7 +188,8 @@ final class RuleRows {
       for (String method : List.of("POST", "PUT")) {
         rows.add(
             file(method, path, "too long", _ -> "a".repeat(Limits.TIMES * RuleFile.LENGTH_MAX))
-                .covering(method + " " + path + "/{names...}"));
+                .covering(method + " " + path + "/{names...}")
+                .inFamily("too long"));
       }
     }
     String path = PATHS.getFirst();
