@@ -117,9 +117,27 @@ class PromQlTest {
   @Test
   void asksOnceForAllSelectors() {
     Recorder recorder = new Recorder();
-    var _ = engine.instant(engine.parse("x + sum_over_time(y[5m:]) or x / z"), 0, recorder);
+    var _ = engine.instant(engine.parse("x + sum_over_time(y[5m:]) or w / z"), 0, recorder);
     assertThat(recorder.asked).hasSize(1);
     assertThat(recorder.asked.getFirst()).hasSize(4);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          count(x) + count(x) + sum(x)                   | 1
+          x{a="1", b=~"2.*"} / {b=~"2.*", a="1", "x"}    | 1
+          rate(x[5m]) / x                                | 1
+          rate(x[6m]) / x                                | 2
+          x - x offset 1m                                | 2
+          x{a="1"} or x{a!="1"} or x{a="2"} or x{b="1"}  | 4
+          """)
+  void equalSelectorsAreSelectedOnce(String query, int selections) {
+    Recorder recorder = new Recorder();
+    var _ = engine.instant(engine.parse(query), 0, recorder);
+    assertThat(recorder.asked.getFirst()).hasSize(selections);
   }
 
   @Test

@@ -20,10 +20,14 @@ import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.Selection;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 
 /**
  * What is known about a query before any sample is read: exactly which samples each selector needs,
@@ -34,6 +38,20 @@ public final class Plan {
   /** The step of a subquery that gives none; its steps are aligned to multiples of it. */
   static final long SUBQUERY_STEP_DEFAULT_MS = 60_000;
 
+  private static final Comparator<Matcher> MATCHER_ORDER =
+      Comparator.comparing(Matcher::name)
+          .thenComparing(Matcher::type)
+          .thenComparing(Matcher::value);
+
+  /** Keys are ordered, not hashed: the hashes of a query's texts can be made to collide. */
+  private static final Comparator<Key> KEY_ORDER =
+      Comparator.comparingLong(Key::minMs)
+          .thenComparingLong(Key::maxMs)
+          .thenComparing(Key::matchers, (a, b) -> Arrays.compare(a, b, MATCHER_ORDER));
+
+  @SuppressWarnings("ArrayRecordComponent") // compared by KEY_ORDER
+  private record Key(Matcher[] matchers, long minMs, long maxMs) {}
+
   /** The query with its constants replaced; the plan is about the nodes of this tree. */
   public final Expr expr;
 
@@ -41,6 +59,7 @@ public final class Plan {
   private final long endMs;
   final long lookbackMs;
   private final List<Selection> selections = new ArrayList<>();
+  private final Map<Key, Integer> distinct = new TreeMap<>(KEY_ORDER); // places in selections
   private final IdentityHashMap<VectorSelector, Integer> places = new IdentityHashMap<>();
   private final IdentityHashMap<Call, VectorSelector> infoSelectors = new IdentityHashMap<>();
   private final Set<Expr> invariant = Collections.newSetFromMap(new IdentityHashMap<>());
@@ -150,10 +169,20 @@ public final class Plan {
       return;
     }
     Lookback times = lookback(selector.modifiers(), grid);
-    places.put(selector, selections.size());
     long fromMs = times.firstMs() - rangeMs + 1; // after toMs if the range is 0
     long toMs = times.lastMs() + afterMs;
-    selections.add(new Selection(selector.matchers(), Math.min(fromMs, toMs), toMs));
+    add(selector, Math.min(fromMs, toMs), toMs);
+  }
+
+  /** Selectors with the same matchers, in any order, and the same times share one selection. */
+  private void add(VectorSelector selector, long minMs, long maxMs) {
+    Matcher[] matchers = selector.matchers().toArray(Matcher[]::new);
+    Arrays.sort(matchers, MATCHER_ORDER);
+    Integer earlier = distinct.putIfAbsent(new Key(matchers, minMs, maxMs), selections.size());
+    places.put(selector, earlier == null ? selections.size() : earlier);
+    if (earlier == null) {
+      selections.add(new Selection(selector.matchers(), minMs, maxMs));
+    }
   }
 
   /**
@@ -182,8 +211,7 @@ public final class Plan {
       List<VectorSelector> ofBase = Expr.selectors(call.arguments().getFirst());
       Lookback times =
           lookback(ofBase.isEmpty() ? Modifiers.NONE : ofBase.getFirst().modifiers(), grid);
-      places.put(selector, selections.size());
-      selections.add(new Selection(matchers, times.firstMs() - lookbackMs + 1, times.lastMs()));
+      add(selector, times.firstMs() - lookbackMs + 1, times.lastMs());
     }
   }
 
