@@ -37,10 +37,17 @@ public final class PromQl {
   /** Maximum distance of a query's times from 1970, so that time arithmetic can't overflow. */
   private static final long TIME_MAX_MS = 1L << 60;
 
+  /**
+   * A window of more than this (about 87,000 floats, or 1,000 histograms of 160 buckets) is read in
+   * parts if its function allows that. Shorter ones are faster to hold and slide.
+   */
+  private static final long WINDOW_BYTES_MAX = 2 << 20;
+
   private final QueryLimits limits;
   private final Set<Feature> features;
   private final MetricNames names;
   private final QueryHelpers helpers;
+  private final long windowBytesMax;
 
   public PromQl(QueryLimits limits) {
     this(limits, Feature.none());
@@ -51,6 +58,11 @@ public final class PromQl {
   }
 
   public PromQl(QueryLimits limits, Set<Feature> features, QueryHelpers helpers) {
+    this(limits, features, helpers, WINDOW_BYTES_MAX);
+  }
+
+  PromQl(QueryLimits limits, Set<Feature> features, QueryHelpers helpers, long windowBytesMax) {
+    this.windowBytesMax = windowBytesMax;
     this.limits = limits;
     this.features = Set.copyOf(features);
     this.names =
@@ -155,11 +167,12 @@ public final class PromQl {
 
   private QueryResult evaluate(
       Plan plan, SeriesSource source, Budget budget, Function<Evaluator, Value> shape) {
-    Annotations annotations = new Annotations();
+    Annotations annotations = new Annotations(budget.costs());
     long beginNanos = System.nanoTime();
     List<List<SeriesView>> series = source.select(plan.selections());
     long selectedNanos = System.nanoTime();
-    Evaluator evaluator = new Evaluator(plan, series, budget, annotations, helpers, names);
+    Evaluator evaluator =
+        new Evaluator(plan, series, budget, annotations, helpers, names, windowBytesMax);
     Value value = shape.apply(evaluator);
     QueryStats stats =
         new QueryStats(
@@ -175,7 +188,7 @@ public final class PromQl {
 
     /**
      * Returns one list per selection, sorted by labels, all from one consistent state. Called once
-     * per query.
+     * per query, with each distinct selection once.
      */
     List<List<SeriesView>> select(List<Selection> selections);
   }

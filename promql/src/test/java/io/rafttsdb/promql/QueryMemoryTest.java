@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.parse.Feature;
+import io.rafttsdb.promql.value.Annotations.Annotation;
 import io.rafttsdb.promql.value.QueryException;
 import io.rafttsdb.promql.value.QueryResult;
 import io.rafttsdb.promql.value.Value;
@@ -66,7 +67,9 @@ class QueryMemoryTest {
         continue;
       }
       Value.Matrix matrix = (Value.Matrix) result.value();
-      long most = matrix.series().stream().mapToLong(QueryMemoryTest::bytesMax).sum() + 21 * 8;
+      long most = matrix.series().stream().mapToLong(QueryMemoryTest::bytesMax).sum() + 21 * 16;
+      most += result.warnings().stream().mapToLong(Annotation::memoryBytes).sum();
+      most += result.infos().stream().mapToLong(Annotation::memoryBytes).sum();
       assertThat(result.stats().resultBytes()).as(query).isBetween(0L, most);
     }
   }

@@ -8,6 +8,7 @@ import io.rafttsdb.promql.ast.DurationText;
 import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.ast.Expr.VectorSelector;
 import io.rafttsdb.promql.ast.NumberText;
+import io.rafttsdb.promql.eval.Budget;
 import io.rafttsdb.promql.eval.Grid;
 import io.rafttsdb.promql.parse.Feature;
 import io.rafttsdb.promql.value.Annotations.Annotation;
@@ -21,6 +22,7 @@ import io.rafttsdb.promql.value.Value;
 import io.rafttsdb.promql.value.Value.Points;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.Samples;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -79,7 +81,8 @@ final class Script {
       Pattern.compile("([-+]?[0-9.eE]+|[-+]?Inf|NaN|_|stale)(?:([-+][0-9.]+))?x([0-9]+)");
 
   // Slots of the histograms in lists of values.
-  private final HistogramTable table = new HistogramTable(_ -> {});
+  private final HistogramTable table =
+      new HistogramTable(new Budget(1, Long.MAX_VALUE, RequestBudget.UNLIMITED).costs(), _ -> {});
   private final MemorySource source = new MemorySource();
   private PromQl engine = new PromQl(QueryLimits.DEFAULT);
   private final String name;

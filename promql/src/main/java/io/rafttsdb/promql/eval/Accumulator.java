@@ -210,8 +210,10 @@ interface Accumulator {
   final class Quantiles implements Accumulator {
     private final double[] quantiles; // the requested quantile at each step
     private final List<double[]> columns = new ArrayList<>();
+    private final Budget budget;
 
-    Quantiles(double[] quantiles) {
+    Quantiles(double[] quantiles, Budget budget) {
+      this.budget = budget;
       this.quantiles = quantiles;
     }
 
@@ -225,6 +227,7 @@ interface Accumulator {
       double[] result = Column.empty(quantiles.length);
       double[] values = new double[columns.size()];
       for (int i = 0; i < result.length; i++) {
+        budget.work(values.length);
         int count = 0;
         for (double[] column : columns) {
           if (!Column.isAbsent(column[i])) {

@@ -74,7 +74,8 @@ final class Aggregator {
         aggregation.operand(), grid, (labels, column) -> add(labels, column, groups, quantiles));
     groups.values().forEach(group -> group.kept.release());
     // Sorted by labels, so that the order does not depend on which steps are evaluated together.
-    TreeMap<Labels, Group> sorted = new TreeMap<>(groups);
+    TreeMap<Labels, Group> sorted = new TreeMap<>(evaluator.budget.counting(Labels::compareTo));
+    sorted.putAll(groups);
     groups.clear();
     while (!sorted.isEmpty()) {
       Map.Entry<Labels, Group> group = sorted.pollFirstEntry();
@@ -153,7 +154,7 @@ final class Aggregator {
       case GROUP -> new Accumulator.Count(steps, true);
       case STDDEV -> new Accumulator.Variance(steps, true);
       case STDVAR -> new Accumulator.Variance(steps, false);
-      case QUANTILE -> new Accumulator.Quantiles(quantiles);
+      case QUANTILE -> new Accumulator.Quantiles(quantiles, evaluator.budget);
       case TOPK, BOTTOMK, LIMITK, LIMIT_RATIO, COUNT_VALUES ->
           throw new IllegalStateException(aggregation.op() + " has no accumulator");
     };
@@ -238,12 +239,13 @@ final class Aggregator {
     void evaluate(SeriesSink sink) {
       evaluator.vector(aggregation.operand(), grid, this::add);
       List<Series> all = Series.takeAll(counts);
-      all.sort(Series.BY_LABELS);
+      all.sort(evaluator.budget.counting(Series.BY_LABELS));
       Series.emitAll(evaluator.budget, all, sink);
     }
 
     private void add(Labels labels, double[] column) {
       Map<String, double[]> ofSeries = new HashMap<>();
+      Kept ofTexts = new Kept(evaluator.budget);
       long lastBits = 0;
       double[] last = null;
       for (int i = 0; i < column.length; i++) {
@@ -252,11 +254,19 @@ final class Aggregator {
         }
         long bits = Double.doubleToRawLongBits(column[i]);
         if (last == null || bits != lastBits) {
-          last = ofSeries.computeIfAbsent(text(column[i]), value -> counts(labels, value));
+          String text = text(column[i]);
+          evaluator.budget.work(labels, text.length());
+          last = ofSeries.get(text);
+          if (last == null) {
+            ofTexts.add(Kept.ENTRY_BYTES + text.length());
+            last = counts(labels, text);
+            ofSeries.put(text, last);
+          }
           lastBits = bits;
         }
         last[i] = Column.isAbsent(last[i]) ? 1 : last[i] + 1;
       }
+      ofTexts.dropAll();
       evaluator.dropHistograms(column);
     }
 
@@ -267,12 +277,12 @@ final class Aggregator {
     }
 
     private double[] counts(Labels labels, String value) {
-      Labels key = grouping.key(labels.toBuilder().set(label, value).build());
+      Labels key = grouping.key(labels.with(label, value));
       double[] column = counts.get(key);
       if (column == null) {
         evaluator.budget.hold(grid.count());
+        evaluator.budget.keep(Kept.of(key, grid.count()));
         column = Column.empty(grid.count());
-        evaluator.budget.keep(Kept.of(key, column));
         counts.put(key, column);
       }
       return column;

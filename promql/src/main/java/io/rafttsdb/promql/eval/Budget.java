@@ -1,6 +1,7 @@
 package io.rafttsdb.promql.eval;
 
 import io.rafttsdb.promql.value.Column;
+import io.rafttsdb.promql.value.Costs;
 import io.rafttsdb.promql.value.QueryException.QueryCanceled;
 import io.rafttsdb.promql.value.QueryException.QueryLimitExceeded;
 import io.rafttsdb.promql.value.QueryException.QueryTimedOut;
@@ -18,6 +19,9 @@ public final class Budget {
   /** Work between two deadline checks, in samples read or values computed. */
   private static final int WORK_BETWEEN_CHECKS = 1 << 16;
 
+  /** So high that ordinary labels count for nothing. */
+  private static final int LABEL_BYTES_PER_WORK = 256;
+
   /** Memory is reserved in units of this size, which makes reservations rare and cheap. */
   private static final long MEMORY_STEP_BYTES = 1 << 20;
 
@@ -28,7 +32,7 @@ public final class Budget {
   private long done; // work up to the last check
   private long held;
   private long peak;
-  private int work;
+  private long work;
   private long keptBytes;
   private long reservedBytes;
 
@@ -73,6 +77,15 @@ public final class Budget {
     keptBytes = 0;
   }
 
+  /** For memory that its holder releases piece by piece, or that is part of the result. */
+  public Costs costs() {
+    return new Kept(this);
+  }
+
+  RequestBudget request() {
+    return request;
+  }
+
   /** Bytes currently accounted for; at the end of the query, those of the result. */
   public long keptBytes() {
     return keptBytes;
@@ -90,7 +103,12 @@ public final class Budget {
     request.checkDeadline();
   }
 
-  void work(int amount) {
+  /** Counts the work on one series; long labels take time to copy, compare and hash. */
+  void work(Labels labels, long values) {
+    work(values + labels.canonical().length / LABEL_BYTES_PER_WORK);
+  }
+
+  void work(long amount) {
     work += amount;
     if (work >= WORK_BETWEEN_CHECKS) {
       check();
@@ -141,7 +159,7 @@ public final class Budget {
    * data is passed on. Sizes assume a 64-bit JVM with compressed references, rounded up. A function
    * that keeps more than one column must count it here; QueryMemoryTest checks that.
    */
-  static final class Kept {
+  static final class Kept implements Costs {
 
     /** Overhead of a small object, its list and map entries, and its array headers. */
     static final int ENTRY_BYTES = 96;
@@ -162,12 +180,37 @@ public final class Budget {
     }
 
     static long of(Labels labels, double[] column) {
-      return ENTRY_BYTES + of(labels) + (long) Double.BYTES * column.length;
+      return of(labels, column.length);
     }
 
-    void add(long more) {
+    /** A series with a column of so many steps. */
+    static long of(Labels labels, int steps) {
+      return ENTRY_BYTES + of(labels) + (long) Double.BYTES * steps;
+    }
+
+    @Override
+    public void add(long more) {
       bytes += more;
       budget.keep(more);
+    }
+
+    /** Charges and allocates a column without values. */
+    double[] newColumn(int steps) {
+      add(of(Labels.EMPTY, steps));
+      work(steps);
+      return Column.empty(steps);
+    }
+
+    /** Raises the total to this much, for memory that is needed again for each series. */
+    void atLeast(long total) {
+      if (total > bytes) {
+        add(total - bytes);
+      }
+    }
+
+    @Override
+    public void work(long amount) {
+      budget.work(amount);
     }
 
     /** Adds memory whose values also count towards the query's limit, until {@link #release}. */

@@ -206,12 +206,19 @@ record Calls(Evaluator evaluator, Call call, Grid grid) {
 
   /** Orders by the given labels in turn; ties by the full label set. */
   private Comparator<Series> byLabels() {
-    Comparator<Series> order = (_, _) -> 0;
-    for (Expr argument : call.arguments().subList(1, call.arguments().size())) {
-      String name = Expr.string(argument).value();
-      order = order.thenComparing(series -> series.labels.get(name), Calls::compareNaturally);
-    }
-    return order.thenComparing(Series.BY_LABELS);
+    List<String> names =
+        call.arguments().stream().skip(1).map(argument -> Expr.string(argument).value()).toList();
+    return (a, b) -> {
+      for (String name : names) {
+        String ofA = a.labels.get(name);
+        evaluator.budget.work(a.labels, ofA.length() + 1L);
+        int order = compareNaturally(ofA, b.labels.get(name));
+        if (order != 0) {
+          return order;
+        }
+      }
+      return Series.BY_LABELS.compare(a, b);
+    };
   }
 
   /** A range query is not sorted, and gets a warning instead. */

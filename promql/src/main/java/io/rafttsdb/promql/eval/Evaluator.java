@@ -25,6 +25,7 @@ import io.rafttsdb.promql.value.Column;
 import io.rafttsdb.promql.value.HistogramTable;
 import io.rafttsdb.promql.value.Value;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.RegexCompiler;
 import io.rafttsdb.storage.model.SeriesView;
 import java.util.ArrayDeque;
 import java.util.Arrays;
@@ -42,8 +43,6 @@ import java.util.function.DoubleBinaryOperator;
  */
 public final class Evaluator {
 
-  private static final long HISTOGRAM_SAMPLE_BYTES = 25;
-
   /** Longest chain of binary operators that is evaluated recursively. */
   private static final int CHAIN_MAX = 64;
 
@@ -57,6 +56,11 @@ public final class Evaluator {
   final MetricNames names;
   final HistogramTable histograms;
   final SampleCounts samples;
+  final RegexCompiler regexes;
+
+  /** A longer window is read in parts, if its function allows that. */
+  final long windowBytesMax;
+
   private final List<List<SeriesView>> series;
 
   /** Series of expressions that were evaluated in advance; see {@link #prepareChain}. */
@@ -72,21 +76,19 @@ public final class Evaluator {
       Budget budget,
       Annotations annotations,
       QueryHelpers helpers,
-      MetricNames names) {
+      MetricNames names,
+      long windowBytesMax) {
+    this.windowBytesMax = windowBytesMax;
+    this.regexes = new RegexCompiler(budget.request());
     this.helpers = helpers;
     this.names = names;
     this.plan = plan;
     this.series = series;
     this.budget = budget;
     this.annotations = annotations;
-    this.histograms = new HistogramTable(this::holdHistogram);
+    this.histograms = new HistogramTable(budget.costs(), budget::hold);
+    budget.keep((long) Long.BYTES * plan.query.count());
     this.samples = new SampleCounts(plan.query.count());
-  }
-
-  /** {@code weight} is in samples; each stands for a bucket and its overhead. */
-  private void holdHistogram(long weight) {
-    budget.hold(weight);
-    budget.keep(weight * HISTOGRAM_SAMPLE_BYTES);
   }
 
   /** The value of an instant query. */
@@ -228,6 +230,7 @@ public final class Evaluator {
     budget.ensure(grid.count());
     budget.keep((long) Double.BYTES * grid.count());
     scalarBytes += (long) Double.BYTES * grid.count();
+    budget.work(grid.count());
     if (grid.count() > 1 && plan.isInvariant(expr)) {
       long before = samples.ofFirstStep();
       double value = scalar(expr, grid.first())[0];

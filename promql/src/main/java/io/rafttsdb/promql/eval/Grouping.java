@@ -2,6 +2,7 @@ package io.rafttsdb.promql.eval;
 
 import io.rafttsdb.promql.ast.Expr.VectorMatching;
 import io.rafttsdb.storage.model.Labels;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -9,15 +10,22 @@ import java.util.Set;
 /** The part of a label set by which series are grouped or matched. */
 record Grouping(boolean keep, Set<String> names) {
 
+  /** Set.copyOf is faster for a few names, but takes quadratic time for many similar ones. */
+  private static final int FEW = 16;
+
+  static Set<String> setOf(Collection<String> names) {
+    return names.size() <= FEW ? Set.copyOf(names) : new HashSet<>(names);
+  }
+
   static Grouping by(List<String> names) {
-    return new Grouping(true, Set.copyOf(names));
+    return new Grouping(true, setOf(names));
   }
 
   /** All labels but these and the metric's name. */
   static Grouping without(List<String> names, MetricNames metricNames) {
     Set<String> dropped = new HashSet<>(names);
     dropped.addAll(metricNames.removed);
-    return new Grouping(false, Set.copyOf(dropped));
+    return new Grouping(false, setOf(dropped));
   }
 
   static Grouping of(VectorMatching matching, MetricNames metricNames) {

@@ -35,7 +35,7 @@ record HistogramQuantile(Evaluator evaluator, Call call, int vector, Grid grid) 
 
   private static final String BOUND_LABEL = "le";
   private static final Pattern NUMBER =
-      Pattern.compile("[-+]?([0-9]+\\.?[0-9]*|\\.[0-9]+)([eE][-+]?[0-9]+)?");
+      Pattern.compile("[-+]?([0-9]++\\.?[0-9]*+|\\.[0-9]++)([eE][-+]?[0-9]++)?");
   private static final Pattern INFINITE =
       Pattern.compile("[-+]?[iI][nN][fF]([iI][nN][iI][tT][yY])?");
 
@@ -49,27 +49,25 @@ record HistogramQuantile(Evaluator evaluator, Call call, int vector, Grid grid) 
     SeriesMerge merge = new SeriesMerge(evaluator.budget);
     for (int i = 2; i < call.arguments().size(); i++) {
       double[] quantiles = evaluator.scalar(call.arguments().get(i), grid);
-      quantile(
-          i,
-          quantiles,
-          (labels, column) ->
-              byQuantile(column, quantiles)
-                  .forEach((text, values) ->
-                      merge.accept(labels.toBuilder().set(label, text).build(), values)));
+      quantile(i, quantiles, (labels, column) -> split(labels, column, label, quantiles, merge));
     }
     merge.flush(sink);
   }
 
   /** Splits a column by the quantile's label value, which is usually the same at all steps. */
-  private static Map<String, double[]> byQuantile(double[] column, double[] quantiles) {
+  private void split(
+      Labels labels, double[] column, String label, double[] quantiles, SeriesSink sink) {
+    Kept kept = new Kept(evaluator.budget);
     Map<String, double[]> columns = new LinkedHashMap<>();
     for (int i = 0; i < column.length; i++) {
+      evaluator.budget.work(1);
       String text = NumberText.general(quantiles[i]);
       boolean isWhole = text.chars().allMatch(c -> c == '-' || Character.isDigit(c));
-      String label = isWhole ? text + ".0" : text;
-      columns.computeIfAbsent(label, _ -> Column.empty(column.length))[i] = column[i];
+      columns.computeIfAbsent(isWhole ? text + ".0" : text, _ -> kept.newColumn(grid.count()))[i] =
+          column[i];
     }
-    return columns;
+    kept.dropAll(); // the sink accounts for the columns that it keeps
+    columns.forEach((text, values) -> sink.accept(labels.with(label, text), values));
   }
 
   private void quantile(int argument, double[] quantiles, SeriesSink sink) {

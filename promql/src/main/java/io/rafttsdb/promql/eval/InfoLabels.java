@@ -30,6 +30,9 @@ final class InfoLabels {
   /** The info metrics used if the call has only negative name matchers. */
   static final String ANY_METRIC = ".+_info";
 
+  /** An added label is held as a string, in a builder and in the new label set. */
+  private static final long LABEL_COPIES = 3;
+
   private static final List<String> IDENTIFYING = List.of("instance", "job");
 
   private final Evaluator evaluator;
@@ -67,6 +70,7 @@ final class InfoLabels {
     List<Series> plain = new ArrayList<>();
     SeriesMerge merge = new SeriesMerge(evaluator.budget);
     for (Series series : base) {
+      evaluator.budget.work(series.labels, nameMatchers.size());
       if (isInfo(series.labels)) {
         merge.accept(series.labels, series.column);
       } else {
@@ -91,19 +95,24 @@ final class InfoLabels {
 
   private boolean isInfo(Labels labels) {
     return !nameMatchers.isEmpty()
-        && nameMatchers.stream().allMatch(matcher -> matcher.matches(labels.metricName()));
+        && nameMatchers.stream()
+            .allMatch(matcher -> matcher.matches(labels.metricName(), evaluator.budget.request()));
   }
 
   private static Labels identity(Labels labels) {
     return labels.keep(Set.copyOf(IDENTIFYING));
   }
 
-  private static Map<String, Set<String>> identifiers(List<Series> base) {
+  private Map<String, Set<String>> identifiers(List<Series> base) {
     Map<String, Set<String>> ids = new HashMap<>();
     for (String label : IDENTIFYING) {
       Set<String> values = ids.computeIfAbsent(label, _ -> new HashSet<>());
       for (Series series : base) {
-        values.add(series.labels.get(label));
+        evaluator.budget.work(series.labels, 1);
+        String value = series.labels.get(label);
+        if (values.add(value)) {
+          ofInfos.add(Kept.ENTRY_BYTES + value.length());
+        }
       }
       values.remove("");
     }
@@ -173,6 +182,7 @@ final class InfoLabels {
   }
 
   private void enrich(Series series, List<InfoSeries> infos, boolean dropsBare, SeriesSink sink) {
+    Kept kept = new Kept(evaluator.budget);
     Map<List<Labels>, double[]> byInfos = new LinkedHashMap<>();
     for (int i = 0; i < series.column.length; i++) {
       if (!Column.isAbsent(series.column[i])) {
@@ -182,26 +192,37 @@ final class InfoLabels {
             found.add(info.labels[i]);
           }
         }
-        byInfos.computeIfAbsent(found, _ -> Column.empty(grid.count()))[i] = series.column[i];
+        kept.work(infos.size());
+        double[] column = byInfos.get(found);
+        if (column == null) {
+          kept.add((long) Long.BYTES * found.size());
+          column = kept.newColumn(grid.count());
+          byInfos.put(found, column);
+        }
+        column[i] = series.column[i];
       }
     }
     evaluator.budget.work(series.column.length);
+    kept.dropAll(); // the sink accounts for the columns that it keeps
     byInfos.forEach((found, column) -> {
-      Map<String, String> added = added(series.labels, found);
+      Map<String, String> added = added(series.labels, found, kept);
       if (!found.isEmpty() || !dropsBare) {
         Labels.Builder builder = series.labels.toBuilder();
         added.forEach(builder::set);
         sink.accept(builder.build(), column);
       }
+      kept.dropAll();
     });
   }
 
-  private Map<String, String> added(Labels base, List<Labels> infos) {
+  private Map<String, String> added(Labels base, List<Labels> infos, Kept kept) {
     Map<String, String> added = new HashMap<>();
     for (Labels info : infos) {
       info.forEach((name, value) -> {
+        evaluator.budget.work(base, 1);
         boolean wanted = dataMatchers.isEmpty() || dataMatchers.containsKey(name);
         if (wanted && !name.equals(Labels.METRIC_NAME) && !base.has(name)) {
+          kept.add(2 * Kept.ENTRY_BYTES + LABEL_COPIES * (name.length() + value.length()));
           String before = added.put(name, value);
           if (before != null && !before.equals(value)) {
             throw new EvaluationError("conflicting label: " + name);

@@ -39,6 +39,7 @@ record InstantSelector(Evaluator evaluator, VectorSelector selector, Grid grid) 
             budget -> new Columns(areTimes, budget, null),
             (view, made) -> {
               if (!Column.isEmpty(made.column())) {
+                evaluator.budget.work(view.labels(), 0);
                 evaluator.samples.addAll(made.column());
                 sink.accept(view.labels(), made.column());
               }
@@ -70,7 +71,7 @@ record InstantSelector(Evaluator evaluator, VectorSelector selector, Grid grid) 
     @Override
     public @Nullable Made make(SampleCursor samples) {
 
-      NewestSample newest = new NewestSample(samples, run, times.readAheadMs(lookbackMs));
+      NewestSample newest = new NewestSample(samples, run, budget, times.readAheadMs(lookbackMs));
       double[] column = new double[times.count()];
       for (int step = 0; step < column.length; step++) {
         long endMs = times.timeMs(step);
@@ -86,7 +87,7 @@ record InstantSelector(Evaluator evaluator, VectorSelector selector, Grid grid) 
           column[step] = slots.applyAsDouble(newest.histogram(newest.stored));
         }
       }
-      budget.work(newest.read + column.length);
+      budget.work(column.length);
       return new Made(column, new int[0]);
     }
   }
@@ -94,13 +95,15 @@ record InstantSelector(Evaluator evaluator, VectorSelector selector, Grid grid) 
   /** Tracks the newest sample of one series in a time range that moves forward. Not thread-safe. */
   private static final class NewestSample {
 
+    private static final int HISTOGRAM_WORK = 64;
+
     private final SampleCursor cursor;
     private final FloatRun run;
+    private final Budget budget;
     private final long aheadMs;
     private int taken; // samples of the run that are not after the range's end
     private boolean pending; // the cursor is on a sample that has not been read yet
     private boolean ended;
-    private int read;
 
     private long timestampMs = Long.MIN_VALUE;
     private long valueBits; // for a histogram, the bits of its sum
@@ -108,7 +111,8 @@ record InstantSelector(Evaluator evaluator, VectorSelector selector, Grid grid) 
     private @Nullable Histogram histogram;
 
     /** Reuses the run. Samples up to {@code aheadMs} may be read ahead. */
-    NewestSample(SampleCursor cursor, FloatRun run, long aheadMs) {
+    NewestSample(SampleCursor cursor, FloatRun run, Budget budget, long aheadMs) {
+      this.budget = budget;
       this.cursor = cursor;
       this.run = run;
       this.aheadMs = aheadMs;
@@ -160,12 +164,12 @@ record InstantSelector(Evaluator evaluator, VectorSelector selector, Grid grid) 
       taken = 0;
       if (cursor.kind() == SampleKind.FLOAT) {
         pending = cursor.addTo(run, Math.max(endMs, aheadMs));
-        read += run.count();
+        budget.work(run.count());
       } else {
         NativeHistogram present = cursor.histogram();
         found(cursor.timestampMs(), present.sumBits(), present);
         pending = cursor.next();
-        read++;
+        budget.work(HISTOGRAM_WORK);
       }
       ended = !pending;
     }

@@ -57,7 +57,7 @@ public final class MetricNames {
   }
 
   static Labels marked(Labels labels) {
-    return labels.toBuilder().set(MARK, "1").build();
+    return labels.with(MARK, "1");
   }
 
   static boolean isMarked(Labels labels) {

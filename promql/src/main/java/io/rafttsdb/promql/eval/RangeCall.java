@@ -24,24 +24,25 @@ import io.rafttsdb.promql.function.Function.Traits;
 import io.rafttsdb.promql.function.Function.WindowFunction;
 import io.rafttsdb.promql.function.Functions.Types;
 import io.rafttsdb.promql.function.HistogramRanges;
+import io.rafttsdb.promql.function.RunningRanges;
+import io.rafttsdb.promql.function.RunningRanges.Output;
 import io.rafttsdb.promql.function.Window;
-import io.rafttsdb.promql.function.Window.HeldHistograms;
 import io.rafttsdb.promql.value.Annotations.HistogramAnnotations;
 import io.rafttsdb.promql.value.Column;
-import io.rafttsdb.promql.value.Histogram;
 import io.rafttsdb.promql.value.HistogramTable;
 import io.rafttsdb.promql.value.QueryException.EvaluationError;
 import io.rafttsdb.storage.model.Labels;
-import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
 import io.rafttsdb.storage.model.SampleCursor;
-import io.rafttsdb.storage.model.Samples.SampleKind;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Evaluates a function over a range selector or subquery in one pass, with a sliding window. */
+/**
+ * Evaluates a function over a range selector or subquery in one pass, with a sliding window. From
+ * the step at which a series fills the window, it is read in parts through {@link RunningRanges}.
+ */
 final class RangeCall {
 
   private final Evaluator evaluator;
@@ -52,6 +53,7 @@ final class RangeCall {
   private final EndValues ends;
   private final WindowFunction compute;
   private final @Nullable HistogramWindowFunction ofHistograms;
+  private final @Nullable String running; // the function, if it can read its ranges in parts
   private final List<double[]> parameters = new ArrayList<>(); // a column for each scalar argument
   private final Columns own;
   private Span place; // the position that annotations point at
@@ -65,7 +67,9 @@ final class RangeCall {
       EndValues ends,
       WindowFunction compute,
       @Nullable HistogramWindowFunction ofHistograms,
+      String function,
       Grid grid) {
+    running = ends.ends() == RangeEnds.PLAIN && RunningRanges.supports(function) ? function : null;
     this.evaluator = evaluator;
     this.grid = grid;
     this.range = range;
@@ -95,6 +99,7 @@ final class RangeCall {
             ends,
             isPlain ? function.compute() : ends.ofFloats(name),
             isPlain ? HistogramRanges.of(name) : ends.ofHistograms(name),
+            name,
             grid);
     boolean isQuantile = name.equals("quantile_over_time");
     if (isQuantile) {
@@ -141,7 +146,16 @@ final class RangeCall {
   static void presence(Evaluator evaluator, Call call, Grid grid, SeriesSink sink) {
     Range range = range(call);
     EndValues ends = ends(evaluator, range, call.function());
-    new RangeCall(evaluator, range, List.of(), ends, (_, _) -> 1, (_, _, _) -> 1, grid).each(sink);
+    new RangeCall(
+            evaluator,
+            range,
+            List.of(),
+            ends,
+            (_, _) -> 1,
+            (_, _, _) -> 1,
+            "present_over_time",
+            grid)
+        .each(sink);
   }
 
   /** A smoothed instant selector: interpolates linearly between the samples around each step. */
@@ -150,7 +164,14 @@ final class RangeCall {
     EndValues ends = new EndValues(RangeEnds.SMOOTHED, 0, lookbackMs);
     Range range = new MatrixSelector(selector, lookbackMs, null, selector.span());
     new RangeCall(
-            evaluator, range, List.of(), ends, (window, _) -> ends.atEnd(window), ends::atEnd, grid)
+            evaluator,
+            range,
+            List.of(),
+            ends,
+            (window, _) -> ends.atEnd(window),
+            ends::atEnd,
+            "",
+            grid)
         .each(sink);
   }
 
@@ -207,17 +228,21 @@ final class RangeCall {
       most = Math.max(most, found[step]);
     }
     evaluator.budget.ensure(most);
+    evaluator.budget.work(labels, 0);
     if (!Column.isEmpty(made.column())) {
       sink.accept(labels, made.column());
     }
   }
 
   private double ofHistograms(Window window, double[] atStep) {
-    HistogramAnnotations annotations =
-        new HistogramAnnotations(evaluator.annotations, reading.metricName(), place);
+    HistogramAnnotations annotations = annotations();
     return ofHistograms == null
         ? HistogramRanges.ofFloats(compute, window, atStep, annotations)
         : ofHistograms.apply(window, evaluator.histograms, annotations);
+  }
+
+  private HistogramAnnotations annotations() {
+    return new HistogramAnnotations(evaluator.annotations, reading.metricName(), place);
   }
 
   private static boolean hasFloat(double[] column) {
@@ -235,15 +260,15 @@ final class RangeCall {
     private final Budget budget;
     private final @Nullable WindowFunction ofHistograms;
     private final double[] atStep = new double[parameters.size()];
-    private final Window window = new Window();
     private final Kept kept;
-    private long windowBytes;
+    private final Window window;
 
     /** If {@code ofHistograms} is null, series with native histograms are declined. */
     Columns(Budget budget, @Nullable WindowFunction ofHistograms) {
       this.budget = budget;
       this.ofHistograms = ofHistograms;
       this.kept = new Kept(budget);
+      this.window = running == null ? new Window(kept) : new Window(kept, evaluator.windowBytesMax);
     }
 
     @Override
@@ -253,91 +278,81 @@ final class RangeCall {
       window.reset(samples, times.readAheadMs(rangeMs));
       for (int step = 0; step < column.length; step++) {
         long endMs = times.timeMs(step);
-        int read =
-            window.slide(
-                endMs - rangeMs - ends.beforeMs(), endMs + ends.afterMs(), grid.timeMs(step));
-        int size = window.size();
-        budget.ensure(size);
-        budget.work(read + size + 1);
-        found[step] = size;
-        if (window.memoryBytes() > windowBytes) {
-          kept.add(window.memoryBytes() - windowBytes);
-          windowBytes = window.memoryBytes();
-        }
-        if (window.histogramCount() > 0 && ofHistograms == null) {
+        window.slide(endMs - rangeMs - ends.beforeMs(), endMs + ends.afterMs(), grid.timeMs(step));
+        if (declines()) {
           return null;
         }
+        if (running != null && window.isFull()) {
+          Made made = new Made(column, found);
+          return makeInParts(running, step, made) ? made : null;
+        }
+        int size = window.size();
+        budget.ensure(size);
+        budget.work(window.weight() + 1);
+        found[step] = size;
         column[step] = size == 0 ? Column.absent() : value(step);
       }
       return new Made(column, found);
     }
 
+    private boolean declines() {
+      return window.histogramCount() > 0 && ofHistograms == null;
+    }
+
     private double value(int step) {
+      return window.histogramCount() == 0 || ofHistograms == null
+          ? compute.apply(window, parameters(step))
+          : ofHistograms.apply(window, parameters(step));
+    }
+
+    private double[] parameters(int step) {
       for (int p = 0; p < atStep.length; p++) {
         atStep[p] = parameters.get(p)[step];
       }
-      return window.histogramCount() == 0 || ofHistograms == null
-          ? compute.apply(window, atStep)
-          : ofHistograms.apply(window, atStep);
-    }
-  }
-
-  /** Reads a column as samples at the grid's times; removes histograms from it as they are read. */
-  private static final class ColumnCursor implements SampleCursor, HeldHistograms {
-
-    private final Grid grid;
-    private final double[] column;
-    private final HistogramTable histograms;
-    private int step = -1;
-
-    ColumnCursor(Grid grid, double[] column, HistogramTable histograms) {
-      this.histograms = histograms;
-      this.grid = grid;
-      this.column = column;
+      return atStep;
     }
 
-    @Override
-    public boolean next() {
-      do {
-        step = Math.min(step + 1, column.length);
-      } while (step < column.length && Column.isAbsent(column[step]));
-      return step < column.length;
-    }
-
-    @Override
-    public boolean seek(long timestampMs) {
-      long behind = timestampMs - grid.startMs();
-      long first = behind <= 0 ? 0 : Math.ceilDiv(behind, grid.stepMs());
-      if (step < 0 || first > step) {
-        step = (int) Math.min(first, column.length) - 1;
-        return next();
+    /**
+     * Computes the steps from {@code first} on. Parts end wherever a range starts or ends, so that
+     * each belongs to all open ranges. Returns false if the series is declined.
+     */
+    private boolean makeInParts(String function, int first, Made made) {
+      Kept ofRanges = new Kept(budget);
+      RunningRanges ranges =
+          RunningRanges.of(
+              function, ofRanges, new Output(evaluator.histograms, RangeCall.this::annotations));
+      window.rewind();
+      int unopened = first;
+      long readMs = startMs(first);
+      for (int step = first; step < grid.count(); step++) {
+        long endMs = times.timeMs(step);
+        readMs = Math.max(readMs, startMs(step)); // skips a gap between two ranges
+        do {
+          for (; unopened < grid.count() && startMs(unopened) <= readMs; unopened++) {
+            ranges.open(grid.timeMs(unopened), parameters(unopened));
+          }
+          long toMs = unopened < grid.count() ? Math.min(endMs, startMs(unopened)) : endMs;
+          window.slide(readMs, toMs, toMs);
+          if (declines()) {
+            ofRanges.dropAll();
+            return false;
+          }
+          if (window.size() > 0) {
+            ranges.add(window);
+          }
+          budget.ensure(ranges.size()); // as in Prometheus, the limit applies to each whole range
+          budget.work(1);
+          readMs = window.isFull() ? window.lastMs() : toMs;
+        } while (readMs < endMs);
+        made.found()[step] = Math.clamp(ranges.size(), 0, Integer.MAX_VALUE);
+        made.column()[step] = ranges.close(startMs(step), endMs);
       }
-      return step < column.length;
+      ofRanges.dropAll();
+      return true;
     }
 
-    @Override
-    public long timestampMs() {
-      return grid.timeMs(step);
-    }
-
-    @Override
-    public SampleKind kind() {
-      return HistogramTable.isHistogram(column[step])
-          ? SampleKind.FLOAT_HISTOGRAM
-          : SampleKind.FLOAT;
-    }
-
-    @Override
-    public Histogram held() {
-      Histogram histogram = histograms.take(column[step]);
-      column[step] = Column.absent();
-      // The hint refers to the previous stored sample, which the steps may have skipped.
-      return histogram.isGauge() ? histogram : histogram.with(CounterResetHint.UNKNOWN);
-    }
-
-    @Override
-    public long valueBits() {
-      return Double.doubleToRawLongBits(column[step]);
+    private long startMs(int step) {
+      return times.timeMs(step) - rangeMs;
     }
   }
 }

@@ -11,9 +11,10 @@ import io.rafttsdb.promql.eval.Budget.Kept;
 import io.rafttsdb.promql.eval.Series.SeriesMerge;
 import io.rafttsdb.promql.eval.Series.SeriesSink;
 import io.rafttsdb.promql.value.QueryException.EvaluationError;
+import io.rafttsdb.promql.value.QueryException.QueryLimitExceeded;
 import io.rafttsdb.storage.model.Labels;
-import io.rafttsdb.storage.model.RegexLimits;
-import io.rafttsdb.storage.model.RegexSyntax;
+import io.rafttsdb.storage.model.RegexCompiler.TooManyRegexes;
+import io.rafttsdb.storage.model.RegexInput;
 import io.rafttsdb.storage.model.RegexTemplate;
 import io.rafttsdb.storage.model.SeriesView;
 import java.util.ArrayList;
@@ -24,28 +25,62 @@ import java.util.StringJoiner;
 import java.util.function.UnaryOperator;
 
 /** Evaluates label_replace and label_join, which change label sets and leave values alone. */
-record Relabeling(Evaluator evaluator, Call call, Grid grid) {
+final class Relabeling {
+
+  /** Longest value that may be made, in UTF-16 units; more than a stored series can have. */
+  private static final int VALUE_LENGTH_MAX = 4 << 20;
+
+  /** Memory per character of a new value: in its parts, its builder, its string and as UTF-8. */
+  private static final long CHARACTER_BYTES = 16;
+
+  /** Memory per byte of the old labels: in the source's string, and in the new labels. */
+  private static final long LABEL_BYTES = 4;
+
+  private final Evaluator evaluator;
+  private final Call call;
+  private final Grid grid;
+  private final Kept inFlight; // what changing one series takes
+
+  Relabeling(Evaluator evaluator, Call call, Grid grid) {
+    this.evaluator = evaluator;
+    this.call = call;
+    this.grid = grid;
+    this.inFlight = new Kept(evaluator.budget);
+  }
 
   void replace(SeriesSink sink) {
     String target = text(1);
-    RegexTemplate template = new RegexTemplate(text(2));
+    String replacement = text(2);
+    RegexTemplate template = new RegexTemplate(replacement);
     String source = text(3);
-    Pattern pattern;
-    try {
-      RegexLimits.check(text(4));
-      pattern = RegexSyntax.compileAnchored(text(4));
-    } catch (PatternSyntaxException | IllegalArgumentException e) {
-      throw new EvaluationError("invalid regular expression in label_replace(): " + text(4), e);
-    }
+    Pattern pattern = compile(text(4));
     checkLabelName(1, "destination");
+    int steps = pattern.programSize();
+    Budget budget = evaluator.budget;
+    Runnable checkDeadline = budget::check;
     each(
         sink,
         labels -> {
-          Matcher match = pattern.matcher(labels.get(source));
-          return match.matches()
-              ? labels.toBuilder().set(target, template.expand(match, pattern)).build()
-              : labels;
+          charge(labels, 0);
+          String value = labels.get(source);
+          budget.work(labels, (value.length() + 1L) * steps + replacement.length());
+          Matcher match = pattern.matcher(RegexInput.of(value, checkDeadline));
+          if (!match.matches()) {
+            return labels;
+          }
+          charge(labels, template.length(match, pattern));
+          return changed(labels, target, template.expand(match, pattern));
         });
+  }
+
+  private Pattern compile(String expression) {
+    try {
+      return evaluator.regexes.anchored(expression);
+    } catch (TooManyRegexes e) {
+      throw new EvaluationError(String.valueOf(e.getMessage()), e);
+    } catch (PatternSyntaxException | IllegalArgumentException e) {
+      throw new EvaluationError("invalid regular expression in label_replace(): " + expression, e);
+    }
   }
 
   void join(SeriesSink sink) {
@@ -60,12 +95,32 @@ record Relabeling(Evaluator evaluator, Call call, Grid grid) {
     each(
         sink,
         labels -> {
+          charge(labels, 0);
           StringJoiner joined = new StringJoiner(separator);
           for (String source : sources) {
-            joined.add(labels.get(source));
+            evaluator.budget.work(labels, 1);
+            charge(labels, joined.add(labels.get(source)).length());
           }
-          return labels.toBuilder().set(target, joined.toString()).build();
+          return changed(labels, target, joined.toString());
         });
+  }
+
+  /** Checks and charges a new value of this length before it is made. */
+  private void charge(Labels labels, long length) {
+    if (length > VALUE_LENGTH_MAX) {
+      throw new QueryLimitExceeded(
+          call.function()
+              + "() would make a label value that exceeds the limit of "
+              + VALUE_LENGTH_MAX
+              + " characters: use fewer or shorter source labels");
+    }
+    inFlight.atLeast(LABEL_BYTES * labels.canonical().length + CHARACTER_BYTES * length);
+  }
+
+  private Labels changed(Labels labels, String target, String value) {
+    Labels changed = labels.with(target, value);
+    evaluator.budget.work(changed, 1);
+    return changed;
   }
 
   private void each(SeriesSink sink, UnaryOperator<Labels> change) {
@@ -79,11 +134,13 @@ record Relabeling(Evaluator evaluator, Call call, Grid grid) {
     if (stayDistinct(operand, relabeled)) {
       evaluator.vector(
           operand, grid, (labels, column) -> sink.accept(relabeled.apply(labels), column));
+      inFlight.dropAll();
       return;
     }
     SeriesMerge merge = new SeriesMerge(evaluator.budget);
     evaluator.vector(
         operand, grid, (labels, column) -> merge.accept(relabeled.apply(labels), column));
+    inFlight.dropAll();
     merge.flush(sink);
   }
 
@@ -121,7 +178,10 @@ record Relabeling(Evaluator evaluator, Call call, Grid grid) {
       Labels labels = view.labels();
       Labels changed = change.apply(keepsNames ? labels : evaluator.names.without(labels));
       kept.add(Kept.ENTRY_BYTES + Kept.of(changed));
-      areDifferent = areDifferent && seen.add(changed);
+      if (!seen.add(changed)) {
+        areDifferent = false;
+        break;
+      }
     }
     kept.dropAll();
     return areDifferent;

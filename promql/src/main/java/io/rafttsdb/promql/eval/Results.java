@@ -54,26 +54,39 @@ final class Results {
   /** The raw samples that a range selector finds. */
   Value.Matrix samples(MatrixSelector matrix) {
     Lookback times = evaluator.plan.lookback(matrix.modifiers(), grid);
-    Window window = new Window();
+    Kept ofWindow = new Kept(budget);
+    Window window = new Window(ofWindow);
     EndValues ends = evaluator.plan.ends(matrix.modifiers());
     for (SeriesView view : evaluator.series(matrix.selector())) {
+      budget.work(view.labels(), 1);
       window.reset(view.samples(), times.firstMs());
       window.slide(
           times.firstMs() - matrix.rangeMs() - ends.beforeMs(),
           times.firstMs() + ends.afterMs(),
           grid.startMs());
-      Points points = window.size() == 0 ? null : points(view.labels(), window, ends);
-      if (points != null) {
-        int count = points.count();
-        long pointBytes = (long) (Long.BYTES + Double.BYTES) * count;
-        budget.hold(count);
-        budget.keep(Kept.ENTRY_BYTES + Kept.of(view.labels()) + pointBytes + window.memoryBytes());
-        budget.work(count);
-        evaluator.samples.add(0, count);
-        series.add(points);
+      if (window.size() > 0) {
+        addSamples(view.labels(), window, ends);
       }
     }
+    ofWindow.dropAll();
     return matrix();
+  }
+
+  private void addSamples(Labels labels, Window window, EndValues ends) {
+    int slotBytes = Long.BYTES + Double.BYTES + (window.histogramCount() > 0 ? Integer.BYTES : 0);
+    long bytes = Kept.ENTRY_BYTES + Kept.of(labels) + (long) slotBytes * window.size();
+    budget.keep(bytes);
+    Points points = points(labels, window, ends);
+    if (points == null) {
+      budget.drop(bytes);
+      return;
+    }
+    long histogramBytes = window.histogramBytes();
+    window.clear(); // its histograms now belong to the result
+    budget.keep(histogramBytes);
+    budget.hold(points.count());
+    evaluator.samples.add(0, points.count());
+    series.add(points);
   }
 
   /** A window's samples; for an anchored or smoothed range, its floats plus the boundary values. */

@@ -82,6 +82,7 @@ final class Series {
     for (int i = 0; i < collected.size(); i++) {
       Series series = collected.set(i, GONE);
       budget.drop(series.bytes());
+      budget.work(series.labels, series.column.length);
       sink.accept(series.labels, series.column);
     }
   }
@@ -133,7 +134,7 @@ final class Series {
 
       List<Series> all = takeAll(byLabels);
       if (!all.isEmpty() && all.getFirst().column.length > 1) {
-        all.sort(BY_LABELS);
+        all.sort(budget.counting(BY_LABELS));
       }
       emitAll(budget, all, sink);
     }

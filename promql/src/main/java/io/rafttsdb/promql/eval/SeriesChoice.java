@@ -41,8 +41,10 @@ record SeriesChoice(Evaluator evaluator, Aggregation aggregation, double[] param
   void best(Grouping grouping, Runnable ignoredHistograms, SeriesSink sink) {
     long[] k = counts();
     List<Series> all = inLabelOrder();
+    Kept ofGroups = new Kept(evaluator.budget);
     Map<Labels, List<Series>> groups = new LinkedHashMap<>();
     for (Series series : all) {
+      evaluator.budget.work(series.labels, k.length);
       for (int i = 0; i < k.length; i++) {
         if (k[i] > 0 && HistogramTable.isHistogram(series.column[i])) {
           ignoredHistograms.run();
@@ -50,16 +52,25 @@ record SeriesChoice(Evaluator evaluator, Aggregation aggregation, double[] param
         }
       }
       evaluator.dropHistograms(series.column);
-      groups.computeIfAbsent(grouping.key(series.labels), _ -> new ArrayList<>()).add(series);
+      groups
+          .computeIfAbsent(
+              grouping.key(series.labels),
+              key -> {
+                ofGroups.add(Kept.ENTRY_BYTES + Kept.of(key));
+                return new ArrayList<>(1);
+              })
+          .add(series);
     }
     if (grid.count() == 1) {
       Series.release(evaluator.budget, all);
       for (List<Series> group : groups.values()) {
         for (int place : new Ranking(group).best(0, k[0])) {
+          evaluator.budget.work(group.get(place).labels, 1);
           sink.accept(group.get(place).labels, group.get(place).column);
         }
       }
       Series.drop(evaluator.budget, all);
+      ofGroups.dropAll();
       return;
     }
     all.clear();
@@ -68,6 +79,7 @@ record SeriesChoice(Evaluator evaluator, Aggregation aggregation, double[] param
       all.addAll(group);
     }
     groups.clear();
+    ofGroups.dropAll();
     Series.emitAll(evaluator.budget, all, sink);
   }
 

@@ -33,7 +33,7 @@ final class VectorMatch {
   private final Set<String> matchingLabels;
   private final Operators operators;
   private final boolean manyOnTheRight;
-  private final Kept fillers;
+  private final Kept kept; // the groups, their fill values, and results that are not merged
   private @Nullable String problem; // the error at the earliest step
   private int problemStep;
   private boolean @Nullable [] manyPresent; // at which steps the "many" side has any series
@@ -45,13 +45,16 @@ final class VectorMatch {
     this.grid = grid;
     this.matching = binary.matching();
     this.grouping = Grouping.of(matching, evaluator.names);
-    this.matchingLabels = Set.copyOf(matching.labels());
+    this.matchingLabels = Grouping.setOf(matching.labels());
     this.operators = new Operators(binary, evaluator);
-    this.fillers = new Kept(evaluator.budget);
+    this.kept = new Kept(evaluator.budget);
     this.manyOnTheRight = matching.cardinality() == Cardinality.ONE_TO_MANY;
   }
 
   private record Group(Labels key, List<Series> ones, List<Series> manys) {
+
+    /** Memory of a group with its lists and map entry, without its key. */
+    static final long BYTES = 160;
 
     Group(Labels key) {
       this(key, new ArrayList<>(1), new ArrayList<>(1));
@@ -65,10 +68,10 @@ final class VectorMatch {
         Series.collect(evaluator, manyOnTheRight ? binary.left() : binary.right(), grid);
     Map<Labels, Group> groups = new LinkedHashMap<>();
     for (Series series : many) {
-      groups.computeIfAbsent(grouping.key(series.labels), Group::new).manys.add(series);
+      group(groups, series).manys.add(series);
     }
     for (Series series : one) {
-      groups.computeIfAbsent(grouping.key(series.labels), Group::new).ones.add(series);
+      group(groups, series).ones.add(series);
     }
     SeriesMerge merge = new SeriesMerge(evaluator.budget);
     for (Group group : groups.values()) {
@@ -84,13 +87,27 @@ final class VectorMatch {
       throw new EvaluationError(problem);
     }
     groups.clear();
-    fillers.dropAll();
+    kept.dropAll();
     for (List<Series> side : List.of(many, one)) {
       side.forEach(series -> evaluator.dropHistograms(series.column));
       Series.release(evaluator.budget, side);
       Series.drop(evaluator.budget, side);
     }
     merge.flush(sink);
+  }
+
+  private Group group(Map<Labels, Group> groups, Series series) {
+    evaluator.budget.work(series.labels, 1);
+    Labels key = grouping.key(series.labels);
+    Group group = groups.get(key);
+    if (group == null) {
+      // A key with all the labels is the series' own object.
+      boolean isCopy = key.canonical().length < series.labels.canonical().length;
+      kept.add(Group.BYTES + (isCopy ? Kept.of(key) : 0));
+      group = new Group(key);
+      groups.put(key, group);
+    }
+    return group;
   }
 
   /**
@@ -154,9 +171,10 @@ final class VectorMatch {
 
   /** A series with a value at each step at which only the other side has any. */
   private Series filler(Labels key, double value, List<Series> missing, List<Series> present) {
+    kept.add(Kept.of(key, grid.count()));
     double[] column = Column.empty(grid.count());
-    fillers.add(Kept.of(key, column));
     for (int i = 0; i < column.length; i++) {
+      evaluator.budget.work(present.size() + missing.size());
       int step = i;
       if (present.stream().anyMatch(series -> !Column.isAbsent(series.column[step]))
           && missing.stream().allMatch(series -> Column.isAbsent(series.column[step]))) {
@@ -186,6 +204,7 @@ final class VectorMatch {
           continue;
         }
         Labels labels = resultLabels(many.labels, one.labels);
+        evaluator.budget.work(labels, matching.include().size());
         double[] before = results.putIfAbsent(labels, column);
         if (before != null && !oneToOne) {
           problemAt(
@@ -194,6 +213,8 @@ final class VectorMatch {
         }
         if (problem == null) {
           merge.accept(labels, column);
+        } else if (before == null) {
+          kept.add(Kept.of(labels, column));
         }
       }
     }

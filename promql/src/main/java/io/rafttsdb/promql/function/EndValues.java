@@ -240,6 +240,7 @@ public record EndValues(RangeEnds ends, long beforeMs, long afterMs) {
       T next = isEnd ? end : numbers.of(window, i);
       if (numbers.isDrop.test(before, next)) {
         change = numbers.plus.apply(change, before);
+        window.costs().work(change instanceof Histogram sum ? sum.weight() : 1);
       }
       before = next;
     }

@@ -40,8 +40,9 @@ import org.jspecify.annotations.Nullable;
  * <p>To add a function over a range, write a static {@code double f(Window, double[] parameters)}
  * and list it in {@link #ranges}; for one of a single value, list a {@code double f(double,
  * double[] parameters)} in {@link #points}. The parameters are the scalar arguments; {@code
- * Column.absent()} means no value. List any other function in {@link #specials} and add a case to
- * {@code Calls}; also to {@code Plan.usesTime} if it depends on the step's time, and to {@code
+ * Column.absent()} means no value. If a running value is enough, add a {@link Fold} too, so that
+ * long ranges are not held. List any other function in {@link #specials} and add a case to {@code
+ * Calls}; also to {@code Plan.usesTime} if it depends on the step's time, and to {@code
  * MetricNames} if it changes label sets. An experimental one goes into {@link #EXPERIMENTAL}.
  * {@code ScriptTest} fails until it has a case; extend {@code RandomQueries} where it fits.
  */

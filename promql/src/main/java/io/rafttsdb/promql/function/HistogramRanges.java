@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.rafttsdb.promql.function.Function.HistogramWindowFunction;
 import io.rafttsdb.promql.function.Function.WindowFunction;
+import io.rafttsdb.promql.function.Window.Sample;
 import io.rafttsdb.promql.value.Annotations.HistogramAnnotations;
 import io.rafttsdb.promql.value.Column;
 import io.rafttsdb.promql.value.Histogram;
@@ -31,8 +32,8 @@ public final class HistogramRanges {
           Map.entry("last_over_time", (w, t, _) -> sample(w, w.size() - 1, t)),
           Map.entry("ts_of_first_over_time", (w, _, _) -> w.firstMs() / 1000.0),
           Map.entry("ts_of_last_over_time", (w, _, _) -> w.lastMs() / 1000.0),
-          Map.entry("sum_over_time", (w, t, r) -> fold(w, t, r, (sum, next, _) -> sum.plus(next))),
-          Map.entry("avg_over_time", (w, t, r) -> fold(w, t, r, Histogram::meanWith)));
+          Map.entry("sum_over_time", (w, t, r) -> fold(w, t, r, HistogramFold.sum())),
+          Map.entry("avg_over_time", (w, t, r) -> fold(w, t, r, HistogramFold.mean())));
 
   private HistogramRanges() {}
 
@@ -59,26 +60,13 @@ public final class HistogramRanges {
     return histogram == null ? window.value(sample) : table.add(histogram);
   }
 
-  @FunctionalInterface
-  private interface Folding {
-    Histogram apply(Histogram folded, Histogram next, int count);
-  }
-
   private static double fold(
-      Window window, HistogramTable table, HistogramAnnotations annotations, Folding folding) {
+      Window window, HistogramTable table, HistogramAnnotations annotations, HistogramFold fold) {
     if (isMixed(window, annotations)) {
       return Column.absent();
     }
-    Histogram folded = histogram(window, 0);
-    for (int i = 1; i < window.size(); i++) {
-      Histogram next = histogram(window, i);
-      if (!areCompatible(folded, next, annotations)) {
-        return Column.absent();
-      }
-      annotations.added(folded, next, "aggregation");
-      folded = folding.apply(folded, next, i + 1);
-    }
-    return table.add(folded);
+    fold.add(window);
+    return fold.result(table, annotations);
   }
 
   /** Whether there are floats among the histograms, which is annotated. */
@@ -104,33 +92,38 @@ public final class HistogramRanges {
     return requireNonNull(window.histogram(sample));
   }
 
-  /** A float next to a histogram counts as a change, and as a reset. */
   private static double changes(Window window) {
     int changes = 0;
     for (int i = 1; i < window.size(); i++) {
-      Histogram before = window.histogram(i - 1);
-      Histogram next = window.histogram(i);
-      if (before == null && next == null) {
-        changes += Rates.isChange(window.value(i - 1), window.value(i)) ? 1 : 0;
-      } else if (before == null || next == null || !next.sameAs(before)) {
-        changes++;
-      }
+      changes += isChange(window.sample(i - 1), window.sample(i)) ? 1 : 0;
     }
     return changes;
+  }
+
+  /** A float next to a histogram counts as a change. */
+  static boolean isChange(Sample before, Sample next) {
+    Histogram earlier = before.histogram();
+    Histogram later = next.histogram();
+    return (earlier == null && later == null)
+        ? Rates.isChange(before.value(), next.value())
+        : earlier == null || later == null || !later.sameAs(earlier);
   }
 
   private static double resets(Window window) {
     int resets = 0;
     for (int i = 1; i < window.size(); i++) {
-      Histogram before = window.histogram(i - 1);
-      Histogram next = window.histogram(i);
-      if (before == null && next == null) {
-        resets += window.value(i) < window.value(i - 1) ? 1 : 0;
-      } else if (before == null || next == null || next.isResetSince(before)) {
-        resets++;
-      }
+      resets += isReset(window.sample(i - 1), window.sample(i)) ? 1 : 0;
     }
     return resets;
+  }
+
+  /** A float next to a histogram counts as a reset. */
+  static boolean isReset(Sample before, Sample next) {
+    Histogram earlier = before.histogram();
+    Histogram later = next.histogram();
+    return (earlier == null && later == null)
+        ? next.value() < before.value()
+        : earlier == null || later == null || later.isResetSince(earlier);
   }
 
   private static double extrapolated(
@@ -143,18 +136,24 @@ public final class HistogramRanges {
       return Column.absent();
     }
     Histogram change = counter ? increase(window, annotations) : delta(window, annotations);
-    if (change == null) {
-      return Column.absent();
-    }
+    return change == null
+        ? Column.absent()
+        : table.add(stretched(change, window, window.size() - 1, counter, perSecond));
+  }
+
+  /** Extrapolates a change. Of the window it needs only the first and the last sample. */
+  static Histogram stretched(
+      Histogram change, Window window, long intervals, boolean counter, boolean perSecond) {
     // A counter is not extrapolated back beyond zero observations.
-    double factor = Rates.stretch(window, counter, histogram(window, 0).count(), change.count());
+    double factor =
+        Rates.stretch(window, intervals, counter, histogram(window, 0).count(), change.count());
     if (perSecond) {
       factor /= (window.endMs() - window.startMs()) / 1000.0;
     }
-    return table.add(change.times(factor).with(CounterResetHint.GAUGE));
+    return change.times(factor).with(CounterResetHint.GAUGE);
   }
 
-  private static @Nullable Histogram delta(Window window, HistogramAnnotations annotations) {
+  static @Nullable Histogram delta(Window window, HistogramAnnotations annotations) {
     Histogram first = histogram(window, 0);
     Histogram last = histogram(window, window.size() - 1);
     if (!areCompatible(first, last, annotations)) {
@@ -173,11 +172,7 @@ public final class HistogramRanges {
         break;
       }
     }
-    Histogram before = histogram(window, 0);
-    // After a reset at the second sample, the first one's bucket layout is irrelevant.
-    if (histogram(window, 1).isResetSince(before)) {
-      before = histogram(window, 1).zero();
-    }
+    Histogram before = baseline(window);
     if (!fitAll(before, window, annotations)) {
       return null;
     }
@@ -185,14 +180,27 @@ public final class HistogramRanges {
     for (int i = 1; i < window.size(); i++) {
       Histogram next = histogram(window, i);
       if (next.isResetSince(before)) {
-        if (change.fit(before) == Fit.OTHER_BOUNDS) {
-          annotations.added(change, before.with(change.hint()), "addition");
-        }
-        change = change.plus(before);
+        change = plusLost(change, before, annotations);
+        window.costs().work(change.weight());
       }
       before = next;
     }
     return change;
+  }
+
+  /** After a reset at the second sample, the first one's bucket layout is irrelevant. */
+  static Histogram baseline(Window window) {
+    Histogram first = histogram(window, 0);
+    Histogram second = histogram(window, 1);
+    return second.isResetSince(first) ? second.zero() : first;
+  }
+
+  /** Adds what a counter had reached before a reset. */
+  static Histogram plusLost(Histogram change, Histogram lost, HistogramAnnotations annotations) {
+    if (change.fit(lost) == Fit.OTHER_BOUNDS) {
+      annotations.reconciled("addition");
+    }
+    return change.plus(lost);
   }
 
   /** Whether all samples after the first are compatible with a histogram. */
@@ -205,10 +213,9 @@ public final class HistogramRanges {
     return true;
   }
 
-  private static Histogram difference(
-      Histogram last, Histogram before, HistogramAnnotations annotations) {
+  static Histogram difference(Histogram last, Histogram before, HistogramAnnotations annotations) {
     if (last.fit(before) == Fit.OTHER_BOUNDS) {
-      annotations.added(last, before.with(last.hint()), "subtraction");
+      annotations.reconciled("subtraction");
     }
     return last.minus(before);
   }

@@ -1,10 +1,7 @@
 package io.rafttsdb.promql.function;
 
 import io.rafttsdb.promql.function.KahanSum.Mean;
-import io.rafttsdb.promql.value.Column;
-import io.rafttsdb.promql.value.QueryException.EvaluationError;
 import java.util.Arrays;
-import java.util.Locale;
 
 /** The range functions on floats, except for the {@link Rates}. */
 public final class OverTime {
@@ -55,18 +52,10 @@ public final class OverTime {
     return max;
   }
 
-  /** Welford's algorithm with compensated sums. */
   static double stdvar(Window window, double[] parameters) {
-    KahanSum mean = new KahanSum();
-    KahanSum squares = new KahanSum();
-    int size = window.size();
-    for (int i = 0; i < size; i++) {
-      double value = window.value(i);
-      double delta = value - mean.value();
-      mean.add(delta / (i + 1));
-      squares.add(delta * (value - mean.value()));
-    }
-    return squares.value() / size;
+    Fold.Variance variance = new Fold.Variance(false);
+    variance.add(window);
+    return variance.result();
   }
 
   static double quantile(Window window, double[] parameters) {
@@ -95,98 +84,27 @@ public final class OverTime {
 
   /** The time in seconds of the last minimum (sign -1) or maximum (sign 1). */
   static double timeOfExtreme(Window window, int sign) {
-    double extreme = window.first();
-    long timeMs = window.firstMs();
-    for (int i = 1; i < window.size(); i++) {
-      double value = window.value(i);
-      if (sign * value >= sign * extreme || Double.isNaN(extreme)) {
-        extreme = value;
-        timeMs = window.timeMs(i);
-      }
-    }
-    return timeMs / 1000.0;
+    Fold.TimeOfExtreme extreme = new Fold.TimeOfExtreme(sign);
+    extreme.add(window);
+    return extreme.result();
   }
 
   static double deriv(Window window, double[] parameters) {
-    return window.size() < 2 ? Column.absent() : new Line(window, window.firstMs()).slope;
+    Fold.Line line = Fold.Line.ofSlope();
+    line.add(window);
+    return line.result();
   }
 
   static double predictLinear(Window window, double[] parameters) {
-    if (window.size() < 2) {
-      return Column.absent();
-    }
-    Line line = new Line(window, window.evaluationMs());
-    return line.slope * parameters[0] + line.intercept;
+    Fold.Line line = Fold.Line.ofPrediction(window.evaluationMs(), parameters[0]);
+    line.add(window);
+    return line.result();
   }
 
-  private static final class Line {
-    final double slope;
-    final double intercept;
-
-    /** The intercept is the value at {@code originMs}. */
-    Line(Window window, long originMs) {
-      KahanSum x = new KahanSum();
-      KahanSum y = new KahanSum();
-      KahanSum xy = new KahanSum();
-      KahanSum xx = new KahanSum();
-      boolean constant = true;
-      int size = window.size();
-      double first = window.first();
-      for (int i = 0; i < size; i++) {
-        double value = window.value(i);
-        double seconds = (window.timeMs(i) - originMs) / 1000.0;
-        constant &= i == 0 || value == first;
-        x.add(seconds);
-        y.add(value);
-        xy.add(seconds * value);
-        xx.add(seconds * seconds);
-      }
-      if (constant) {
-        boolean infinite = Double.isInfinite(first);
-        slope = infinite ? Double.NaN : 0;
-        intercept = infinite ? Double.NaN : first;
-        return;
-      }
-      double covariance = xy.value() - x.value() * y.value() / size;
-      double variance = xx.value() - x.value() * x.value() / size;
-      slope = covariance / variance;
-      intercept = y.value() / size - slope * x.value() / size;
-    }
-  }
-
-  /** Holt's linear trend: the last value, smoothed by two factors between 0 and 1. */
   static double doubleExponential(Window window, double[] parameters) {
-    double smoothing = parameters[0];
-    double trending = parameters[1];
-    check("smoothing", "sf", smoothing);
-    check("trend", "tf", trending);
-    if (window.size() < 2) {
-      return Column.absent();
-    }
-    double before = 0;
-    double level = window.first();
-    double trend = window.value(1) - window.first();
-    for (int i = 1; i < window.size(); i++) {
-      if (i > 1) {
-        trend = trending * (level - before) + (1 - trending) * trend;
-      }
-      double next = smoothing * window.value(i) + (1 - smoothing) * (level + trend);
-      before = level;
-      level = next;
-    }
-    return level;
-  }
-
-  private static void check(String what, String symbol, double factor) {
-    if (factor <= 0 || factor >= 1) {
-      throw new EvaluationError(
-          String.format(
-              Locale.ROOT,
-              "invalid %s factor. Expected: 0 < %s < 1, got: %s",
-              what,
-              symbol,
-              String.format(Locale.ROOT, "%f", factor)));
-    }
+    Fold.Smoothed smoothed = new Fold.Smoothed(parameters[0], parameters[1]);
+    smoothed.add(window);
+    return smoothed.result();
   }
 
   /**

@@ -66,7 +66,14 @@ final class Rates {
     if (counter && window.hasDrop()) {
       change = plusDrops(window, change);
     }
-    double factor = stretch(window, counter && window.first() >= 0, window.first(), change);
+    return stretched(change, window, intervals, counter, perSecond);
+  }
+
+  /** Extrapolates a change. Of the window it needs only the first and the last sample. */
+  static double stretched(
+      double change, Window window, long intervals, boolean counter, boolean perSecond) {
+    double factor =
+        stretch(window, intervals, counter && window.first() >= 0, window.first(), change);
     if (perSecond) {
       factor /= (window.endMs() - window.startMs()) / 1000.0;
     }
@@ -77,8 +84,8 @@ final class Rates {
    * The extrapolation factor; with {@code fromZero}, it stops where the series would have been
    * zero.
    */
-  static double stretch(Window window, boolean fromZero, double first, double change) {
-    int intervals = window.size() - 1;
+  static double stretch(
+      Window window, long intervals, boolean fromZero, double first, double change) {
     double sampled = (window.lastMs() - window.firstMs()) / 1000.0;
     double average = sampled / intervals;
     double toStart = (window.firstMs() - window.startMs()) / 1000.0;

@@ -1,5 +1,6 @@
 package io.rafttsdb.promql.function;
 
+import io.rafttsdb.promql.value.Costs;
 import io.rafttsdb.promql.value.Histogram;
 import io.rafttsdb.promql.value.HistogramTable;
 import io.rafttsdb.storage.model.NativeHistogram;
@@ -7,12 +8,14 @@ import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.SampleCursor.FloatRun;
 import io.rafttsdb.storage.model.Samples;
 import io.rafttsdb.storage.model.Samples.SampleKind;
+import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The samples of one series in a time range that slides forward. New samples are read from a
- * cursor, floats in bulk; stale markers are skipped. Reused for many series; not thread-safe.
+ * cursor, floats in bulk; stale markers are skipped. Memory beyond the initial capacity is charged
+ * as the window grows. Reused for many series; not thread-safe.
  */
 public final class Window {
 
@@ -25,7 +28,13 @@ public final class Window {
   /** A timestamp, a value, and the copy of the value that some functions sort. */
   private static final long SAMPLE_BYTES = Long.BYTES + 2 * Double.BYTES;
 
+  /** With histograms: a reference, and the copy of a sample in {@link #floats}. */
+  private static final long MIXED_SAMPLE_BYTES = Integer.BYTES + Long.BYTES + Double.BYTES;
+
   private final FloatRun run;
+  private final Costs costs;
+  private final long bytesMax;
+  private long arrayBytes; // as charged
 
   // The window is [from, to); samples read ahead are in [to, loaded).
   private long[] timesMs;
@@ -56,22 +65,44 @@ public final class Window {
   private long endMs;
   private long evaluationMs;
 
-  public Window() {
-    this(new FloatRun(RUN_MAX), CAPACITY_FIRST);
+  /** A window that holds any range whole. */
+  public Window(Costs costs) {
+    this(costs, Long.MAX_VALUE);
   }
 
-  private Window(FloatRun run, int capacity) {
-    this.run = run;
-    timesMs = new long[capacity];
-    values = new double[capacity];
+  /** A window that stops reading once its samples take about {@code bytesMax}. */
+  public Window(Costs costs, long bytesMax) {
+    this.run = new FloatRun(RUN_MAX);
+    this.costs = costs;
+    this.bytesMax = bytesMax;
+    timesMs = new long[CAPACITY_FIRST];
+    values = new double[CAPACITY_FIRST];
+  }
+
+  /** A window of the same range that does not slide. */
+  private Window(Window source, long[] timesMs, double[] values) {
+    run = source.run;
+    costs = source.costs;
+    bytesMax = source.bytesMax;
+    startMs = source.startMs;
+    endMs = source.endMs;
+    evaluationMs = source.evaluationMs;
+    this.timesMs = timesMs;
+    this.values = values;
   }
 
   /** Starts a new series. Samples up to {@code aheadMs} may be read ahead. */
   public void reset(SampleCursor samples, long aheadMs) {
+    clear();
     cursor = samples;
     this.aheadMs = aheadMs;
     pending = false;
     ended = false;
+  }
+
+  /** Gives up the samples, and the charge for the histograms among them. */
+  public void clear() {
+    costs.add(-histogramBytes);
     from = 0;
     to = 0;
     loaded = 0;
@@ -84,12 +115,20 @@ public final class Window {
     endMs = Long.MIN_VALUE;
   }
 
+  /** Lets the next slide end before the last one did, to read that range again in parts. */
+  public void rewind() {
+    to = from;
+    endMs = startMs;
+    lastDrop = -1;
+    compared = 0;
+  }
+
   /**
-   * Moves to the range ({@code startMs}, {@code endMs}] and returns how many samples were read.
+   * Moves to the range ({@code startMs}, {@code endMs}], or to its first part if {@link #isFull}.
    * Neither end may move backwards. {@code evaluationMs} is the step's time, which differs from the
    * range's end if there is an offset.
    */
-  public int slide(long startMs, long endMs, long evaluationMs) {
+  public void slide(long startMs, long endMs, long evaluationMs) {
     if (startMs < this.startMs || endMs < this.endMs) {
       throw new IllegalArgumentException(
           String.format(
@@ -110,12 +149,15 @@ public final class Window {
     stride = kept - from;
     from = kept;
     takeLoaded();
-    int read = 0;
-    while (to == loaded && isNextInside()) {
-      read += load();
+    while (to == loaded && !isFull() && isNextInside()) {
+      load();
       takeLoaded();
     }
-    return read;
+  }
+
+  /** Whether the range may have more samples, after the last one in the window. */
+  public boolean isFull() {
+    return SAMPLE_BYTES * size() + histogramBytes > bytesMax && size() > 0;
   }
 
   private void takeLoaded() {
@@ -146,13 +188,12 @@ public final class Window {
     return pending && cursor.timestampMs() <= endMs;
   }
 
-  private int load() {
-    int read = 1;
+  private void load() {
     if (cursor.kind() == SampleKind.FLOAT) {
       run.clear();
       pending = cursor.addTo(run, Math.max(endMs, aheadMs));
-      read = run.count();
-      makeRoom(read);
+      costs.work(run.count());
+      makeRoom(run.count());
       appendRun();
     } else {
       makeRoom(1);
@@ -160,7 +201,6 @@ public final class Window {
       pending = cursor.next();
     }
     ended = !pending;
-    return read;
   }
 
   /** Copies the run in bulk, and checks single samples only if some are not finite. */
@@ -202,15 +242,26 @@ public final class Window {
     append(timeMs, Double.NaN);
   }
 
+  /** A single histogram is small enough to be charged once it is decoded. */
   private void appendHistogram() {
-    if (cursor instanceof HeldHistograms held) {
-      append(cursor.timestampMs(), held.held());
+    Histogram histogram = readHistogram();
+    if (histogram == null) {
+      costs.work(1);
       return;
     }
-    NativeHistogram stored = cursor.histogram();
-    if (!stored.isStale()) {
-      append(cursor.timestampMs(), Histogram.of(stored));
+    chargeArrays(values.length, true);
+    costs.add(histogram.memoryBytes());
+    costs.work(histogram.weight());
+    append(cursor.timestampMs(), histogram);
+  }
+
+  /** Null for a stale marker. */
+  private @Nullable Histogram readHistogram() {
+    if (cursor instanceof HeldHistograms held) {
+      return held.held();
     }
+    NativeHistogram stored = cursor.histogram();
+    return stored.isStale() ? null : Histogram.of(stored);
   }
 
   private void forget(int place) {
@@ -219,6 +270,7 @@ public final class Window {
       histograms[place] = null;
       histogramCount--;
       histogramBytes -= histogram.memoryBytes();
+      costs.add(-histogram.memoryBytes());
     }
   }
 
@@ -233,6 +285,7 @@ public final class Window {
       capacity *= 2;
     }
     boolean grows = capacity > values.length;
+    chargeArrays(capacity, histograms != null);
     long[] movedTimes = grows ? new long[capacity] : timesMs;
     double[] movedValues = grows ? new double[capacity] : values;
     System.arraycopy(timesMs, from, movedTimes, 0, size);
@@ -251,9 +304,26 @@ public final class Window {
     from = 0;
   }
 
-  /** Memory used beyond the initial capacity. */
-  public long memoryBytes() {
-    return SAMPLE_BYTES * (values.length - CAPACITY_FIRST) + histogramBytes;
+  private void chargeArrays(int capacity, boolean withHistograms) {
+    long sampleBytes = SAMPLE_BYTES + (withHistograms ? MIXED_SAMPLE_BYTES : 0);
+    long more = sampleBytes * (capacity - CAPACITY_FIRST) - arrayBytes;
+    if (more > 0) {
+      costs.add(more);
+      arrayBytes += more;
+    }
+  }
+
+  public long histogramBytes() {
+    return histogramBytes;
+  }
+
+  /** The work of one pass over the samples. */
+  public long weight() {
+    return size() + histogramBytes / Histogram.BYTES_PER_WORK;
+  }
+
+  Costs costs() {
+    return costs;
   }
 
   public int size() {
@@ -269,30 +339,51 @@ public final class Window {
     return histograms == null ? null : histograms[from + sample];
   }
 
+  /** A copy without the histograms. */
   Window floats() {
-    return copy(0, false);
-  }
-
-  /** A window of the same range without the first samples. */
-  Window from(int sample) {
-    return copy(sample, true);
-  }
-
-  private Window copy(int first, boolean withHistograms) {
-    Window copy = new Window(run, size() - first);
-    copy.startMs = startMs;
-    copy.endMs = endMs;
-    copy.evaluationMs = evaluationMs;
-    for (int i = first; i < size(); i++) {
-      Histogram histogram = histogram(i);
-      if (histogram == null) {
+    Window copy = new Window(this, new long[size()], new double[size()]);
+    for (int i = 0; i < size(); i++) {
+      if (histogram(i) == null) {
         copy.append(timeMs(i), value(i));
-      } else if (withHistograms) {
-        copy.append(timeMs(i), histogram);
       }
     }
-    copy.takeLoaded();
+    copy.to = copy.loaded;
     return copy;
+  }
+
+  /** A view of the same range without the first samples, valid until the next slide. */
+  Window from(int sample) {
+    Window view = new Window(this, timesMs, values);
+    view.histograms = histograms;
+    view.from = from + sample;
+    view.to = to;
+    for (int i = 0; histograms != null && i < view.size(); i++) {
+      view.histogramCount += view.histogram(i) == null ? 0 : 1;
+    }
+    return view;
+  }
+
+  /** A window of another range that holds just these samples. */
+  Window holding(List<Sample> samples, long startMs, long endMs) {
+    Window other = new Window(this, new long[samples.size()], new double[samples.size()]);
+    other.startMs = startMs;
+    other.endMs = endMs;
+    for (Sample sample : samples) {
+      if (sample.histogram == null) {
+        other.append(sample.timeMs, sample.value);
+      } else {
+        other.append(sample.timeMs, sample.histogram);
+      }
+    }
+    other.to = other.loaded;
+    return other;
+  }
+
+  /** A float, or a histogram with the value NaN. */
+  record Sample(long timeMs, double value, @Nullable Histogram histogram) {}
+
+  Sample sample(int sample) {
+    return new Sample(timeMs(sample), value(sample), histogram(sample));
   }
 
   public double value(int sample) {

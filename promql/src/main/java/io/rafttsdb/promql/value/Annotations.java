@@ -37,7 +37,13 @@ public final class Annotations {
    */
   private final Map<Span, SortedMap<Long, RaisedBuckets>> monotonicity = new LinkedHashMap<>();
 
+  private final Costs costs;
   private int raisedSteps;
+
+  /** Messages are charged, since they may quote label values of any length. */
+  public Annotations(Costs costs) {
+    this.costs = costs;
+  }
 
   public void invalidQuantile(double quantile, Span span) {
     warning("quantile value should be between 0 and 1, got " + NumberText.general(quantile), span);
@@ -66,9 +72,11 @@ public final class Annotations {
     add(infos, INFO + message, span);
   }
 
-  private static void add(Set<Annotation> kind, String message, Span span) {
-    if (kind.size() < KEPT_MAX) {
-      kind.add(new Annotation(message, span));
+  private void add(Set<Annotation> kind, String message, Span span) {
+    costs.work(message.length() / Long.BYTES);
+    Annotation annotation = new Annotation(message, span);
+    if (kind.size() < KEPT_MAX && kind.add(annotation)) {
+      costs.add(annotation.memoryBytes());
     }
   }
 
@@ -157,7 +165,7 @@ public final class Annotations {
     }
 
     public long memoryBytes() {
-      return BYTES + message.length() + STEP_BYTES * steps.size();
+      return BYTES + (long) Character.BYTES * message.length() + STEP_BYTES * steps.size();
     }
 
     /** The message with its position in the query, as Prometheus writes it. */
@@ -241,11 +249,19 @@ public final class Annotations {
     /** Annotates mismatched bounds or conflicting reset hints in an operation on two histograms. */
     public void added(Histogram one, Histogram other, String operation) {
       if (one.fit(other) == Fit.OTHER_BOUNDS) {
-        annotations.info("mismatched custom buckets were reconciled during " + operation, span);
+        reconciled(operation);
       }
       if (one.contradicts(other)) {
-        annotations.warning("conflicting counter resets during histogram " + operation, span);
+        conflictingResets(operation);
       }
+    }
+
+    public void reconciled(String operation) {
+      annotations.info("mismatched custom buckets were reconciled during " + operation, span);
+    }
+
+    public void conflictingResets(String operation) {
+      annotations.warning("conflicting counter resets during histogram " + operation, span);
     }
 
     private void warn(String message) {

@@ -40,6 +40,9 @@ public record Histogram(
   /** Memory of a histogram without buckets: its fields and array headers. */
   private static final int MEMORY_BYTES_MIN = 208;
 
+  /** Processing this much of a histogram counts as one unit of {@link Costs#work}. */
+  public static final int BYTES_PER_WORK = 16;
+
   private static final double TWO_63 = 0x1p63;
 
   public long memoryBytes() {
@@ -47,6 +50,11 @@ public record Histogram(
     return MEMORY_BYTES_MIN
         + (Integer.BYTES + Double.BYTES) * buckets
         + (long) Double.BYTES * customBounds.length;
+  }
+
+  /** The work of one pass over it. */
+  public long weight() {
+    return memoryBytes() / BYTES_PER_WORK;
   }
 
   /** {@code stored} must not be a stale marker. */

@@ -22,13 +22,18 @@ public final class HistogramTable {
   private static final int PLACE_BITS = 32;
   private static final int BESIDE_BUCKETS = 8; // weight in samples of a histogram without buckets
 
+  /** Memory of a place in the table and in the list of free ones, both of which grow in steps. */
+  private static final long PLACE_BYTES = 16;
+
+  private final Costs costs;
   private final LongConsumer held;
   private final List<@Nullable Histogram> histograms = new ArrayList<>();
   private int[] free = new int[16];
   private int freeCount;
 
   /** {@code held} receives each change in the number of samples held; it may throw. */
-  public HistogramTable(LongConsumer held) {
+  public HistogramTable(Costs costs, LongConsumer held) {
+    this.costs = costs;
     this.held = held;
   }
 
@@ -41,13 +46,15 @@ public final class HistogramTable {
     return (int) (bits >>> PLACE_BITS) == MARK ? Double.NaN : Double.longBitsToDouble(bits);
   }
 
-  private static int weight(Histogram histogram) {
+  private static int samples(Histogram histogram) {
     return BESIDE_BUCKETS + histogram.positive().size() + histogram.negative().size();
   }
 
   /** Stores a histogram and returns its slot. */
   public double add(Histogram histogram) {
-    held.accept(weight(histogram));
+    held.accept(samples(histogram));
+    costs.add(PLACE_BYTES + histogram.memoryBytes());
+    costs.work(histogram.weight());
     int place;
     if (freeCount > 0) {
       place = free[--freeCount];
@@ -76,7 +83,9 @@ public final class HistogramTable {
     int place = place(slot);
     histograms.set(place, null);
     free[freeCount++] = place;
-    held.accept(-weight(histogram));
+    held.accept(-samples(histogram));
+    costs.add(-PLACE_BYTES - histogram.memoryBytes());
+    costs.work(histogram.weight()); // whoever takes it computes with it
     return histogram;
   }
 

@@ -2,8 +2,10 @@ package io.rafttsdb.promql.function;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.promql.eval.Budget;
 import io.rafttsdb.storage.chunk.XorReader;
 import io.rafttsdb.storage.chunk.XorWriter;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.Samples;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,12 +42,12 @@ final class WindowTest {
     }
     long rangeMs = random.nextInt(1, 300);
     long stepMs = random.nextInt(1, 300);
-    Window window = new Window();
+    Window window = new Window(new Budget(1, Long.MAX_VALUE, RequestBudget.UNLIMITED).costs());
     window.reset(
         new XorReader(chunk.toBytes(), chunk.count()), seed % 4 == 0 ? Long.MIN_VALUE : timeMs);
 
     for (long endMs = 0; endMs < timeMs + 2 * rangeMs; endMs += stepMs) {
-      int _ = window.slide(endMs - rangeMs, endMs, endMs);
+      window.slide(endMs - rangeMs, endMs, endMs);
 
       Map<Long, Double> expected = samples.subMap(endMs - rangeMs, false, endMs, true);
       List<Double> values = new ArrayList<>(expected.values());

@@ -1,0 +1,97 @@
+package io.rafttsdb.promql.function;
+
+import io.rafttsdb.promql.value.Annotations.HistogramAnnotations;
+import io.rafttsdb.promql.value.Column;
+import io.rafttsdb.promql.value.Costs;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import org.jspecify.annotations.Nullable;
+
+/** Ranges of a function to which every sample contributes: each has its own {@link Fold}. */
+final class FoldedRanges implements RunningRanges {
+
+  /** Memory of a range with the largest fold, without a histogram. */
+  private static final long RANGE_BYTES = 256;
+
+  private final String function;
+  private final Fold.Start start;
+  private final Costs costs;
+  private final Output output;
+  private final Deque<Range> open = new ArrayDeque<>();
+  private long floatCount;
+  private long histogramCount;
+
+  /** {@code ofHistograms} is null if the function ignores them. */
+  private record Range(
+      Fold ofFloats,
+      @Nullable HistogramFold ofHistograms,
+      long floatsBefore,
+      long histogramsBefore) {}
+
+  FoldedRanges(String function, Fold.Start start, Costs costs, Output output) {
+    this.function = function;
+    this.start = start;
+    this.costs = costs;
+    this.output = output;
+  }
+
+  @Override
+  public void open(long evaluationMs, double[] parameters) {
+    costs.add(RANGE_BYTES);
+    HistogramFold ofHistograms =
+        switch (function) {
+          case "sum_over_time" -> HistogramFold.sum();
+          case "avg_over_time" -> HistogramFold.mean();
+          default -> null;
+        };
+    open.add(
+        new Range(start.at(evaluationMs, parameters), ofHistograms, floatCount, histogramCount));
+  }
+
+  @Override
+  public void add(Window part) {
+    Window floats = part.histogramCount() == 0 ? part : part.floats();
+    int histograms = part.size() - floats.size();
+    floatCount += floats.size();
+    histogramCount += histograms;
+    for (Range range : open) {
+      costs.work(floats.size() + 1);
+      range.ofFloats.add(floats);
+      if (histograms > 0 && range.ofHistograms != null) {
+        // It grows by no more than the part, which is charged, and only one range at a time does.
+        long beforeBytes = range.ofHistograms.memoryBytes();
+        range.ofHistograms.add(part);
+        costs.add(range.ofHistograms.memoryBytes() - beforeBytes);
+      }
+    }
+  }
+
+  @Override
+  public long size() {
+    Range oldest = open.element();
+    return floatCount - oldest.floatsBefore + histogramCount - oldest.histogramsBefore;
+  }
+
+  @Override
+  public double close(long startMs, long endMs) {
+    Range range = open.remove();
+    HistogramFold ofHistograms = range.ofHistograms;
+    costs.add(-RANGE_BYTES - (ofHistograms == null ? 0 : ofHistograms.memoryBytes()));
+    boolean hasFloats = floatCount > range.floatsBefore;
+    if (histogramCount == range.histogramsBefore) {
+      return hasFloats ? range.ofFloats.result() : Column.absent();
+    }
+    HistogramAnnotations annotations = output.annotations().get();
+    if (!hasFloats) {
+      return ofHistograms == null
+          ? Column.absent()
+          : ofHistograms.result(output.table(), annotations);
+    }
+    if (ofHistograms != null) {
+      annotations.mixed();
+      return Column.absent();
+    }
+    annotations.ignoredHistograms();
+    return range.ofFloats.result();
+  }
+}

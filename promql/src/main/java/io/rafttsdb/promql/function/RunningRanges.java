@@ -1,0 +1,43 @@
+package io.rafttsdb.promql.function;
+
+import io.rafttsdb.promql.value.Annotations.HistogramAnnotations;
+import io.rafttsdb.promql.value.Costs;
+import io.rafttsdb.promql.value.HistogramTable;
+import java.util.function.Supplier;
+
+/**
+ * Computes a function over ranges of one series without holding their samples. The samples come in
+ * parts, in order of time, and each part belongs to all ranges that are open. Ranges are closed in
+ * the order in which they were opened. Results and annotations are exactly those of the function
+ * over a whole {@link Window}. Not thread-safe.
+ */
+public interface RunningRanges {
+
+  /** False for a function that needs all samples of its range at once, such as a quantile. */
+  static boolean supports(String function) {
+    return Fold.of(function) != null || SummarizedRanges.supports(function);
+  }
+
+  /** For a function that is {@link #supports supported}. It leaves its memory charged. */
+  static RunningRanges of(String function, Costs costs, Output output) {
+    Fold.Start start = Fold.of(function);
+    return start == null
+        ? new SummarizedRanges(function, costs, output)
+        : new FoldedRanges(function, start, costs, output);
+  }
+
+  /** Where results and annotations go; untouched as long as there are only floats. */
+  record Output(HistogramTable table, Supplier<HistogramAnnotations> annotations) {}
+
+  /** Opens a range that begins with the next part; the arguments are those of its step. */
+  void open(long evaluationMs, double[] parameters);
+
+  /** Adds a part that is not empty. */
+  void add(Window part);
+
+  /** How many samples the oldest open range has so far. */
+  long size();
+
+  /** Closes the oldest range, ({@code startMs}, {@code endMs}], and returns its column's slot. */
+  double close(long startMs, long endMs);
+}
