@@ -91,19 +91,16 @@ public final class BlockImport implements AutoCloseable {
     // Read before the comparison, so that a delete from now on invalidates the names.
     ImportNames recognizable = new ImportNames(foreign.idIn(shard), directory.state.manifest());
     BlockMeta meta = foreign.meta();
-    // The Head before the blocks, so that samples that are cut off meanwhile are in one of them.
-    try (HeadConflicts head =
-        HeadConflicts.open(directory.state.published(), meta.minMs(), meta.endMs())) {
-      MissingSamples missing = findMissing(shard, head, limits.blockRangeMs());
-      // Samples that were left out stay only as long as the blocks that have them, and a block that
-      // was not compared may come back with other values.
-      boolean isComplete = !missing.overlapsStored() && notCompared(shard).isEmpty();
-      Pieces pieces = new Pieces(directory, missing, names, isComplete ? recognizable : null);
-      long expectedBytes = (long) (foreign.sizeBytes() * missing.share());
-      new BlockSplitter(limits, missing.ranges())
-          .write(meta.minMs(), meta.endMs(), expectedBytes, pieces);
-      return new Staged(pieces.written, missing.overlapsStored(), isRepaired, missing.conflicts());
-    }
+    HeadConflicts head = new HeadConflicts(directory.state.published(), meta.minMs(), meta.endMs());
+    MissingSamples missing = findMissing(shard, head, limits.blockRangeMs());
+    // Samples that were left out stay only as long as the blocks that have them, and a block that
+    // was not compared may come back with other values.
+    boolean isComplete = !missing.overlapsStored() && notCompared(shard).isEmpty();
+    Pieces pieces = new Pieces(directory, missing, names, isComplete ? recognizable : null);
+    long expectedBytes = (long) (foreign.sizeBytes() * missing.share());
+    new BlockSplitter(limits, missing.ranges())
+        .write(meta.minMs(), meta.endMs(), expectedBytes, pieces);
+    return new Staged(pieces.written, missing.overlapsStored(), isRepaired, missing.conflicts());
   }
 
   private static Settings settings(ShardDirectory directory) {
@@ -184,7 +181,8 @@ public final class BlockImport implements AutoCloseable {
       BlockFacts facts =
           directory.builder.rewrite(name, foreign.meta().withRange(minMs, endMs), samples);
       if (facts.isEmpty()) {
-        throw new IOException("its index promises samples that its chunks do not have");
+        throw new IOException(
+            "its index promises samples that its chunks do not have, or other values were written at their times during the import");
       }
       written.add(new BackupBlock(name, minMs, endMs, facts));
       if (directory.setup.room().bytes() < 0) {

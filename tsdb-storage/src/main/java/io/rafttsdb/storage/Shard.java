@@ -15,6 +15,7 @@ import io.rafttsdb.storage.manifest.ManifestPart.Origin;
 import io.rafttsdb.storage.model.AppendResult;
 import io.rafttsdb.storage.model.BlockLabels;
 import io.rafttsdb.storage.model.BlockPolicy;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.CutResult;
 import io.rafttsdb.storage.model.Decisions;
@@ -34,6 +35,7 @@ import io.rafttsdb.storage.model.RemoteShard;
 import io.rafttsdb.storage.model.Replica;
 import io.rafttsdb.storage.model.Replica.ReplicaStats;
 import io.rafttsdb.storage.model.Replica.ReplicaVerdict;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleChanges;
 import io.rafttsdb.storage.model.Selection;
@@ -603,8 +605,14 @@ public final class Shard implements Closeable {
    * Returns the exemplars in [minMs, maxMs] of the series that match any selector. They come from
    * one published state, at least as new as the one that {@link #select} would see.
    */
+  public SelectedExemplars exemplars(
+      List<List<Matcher>> selectors, long minMs, long maxMs, BudgetScope budget) {
+    return state.published().exemplars(selectors, minMs, maxMs, budget);
+  }
+
+  /** Without limits, for tests and benchmarks. */
   public SelectedExemplars exemplars(List<List<Matcher>> selectors, long minMs, long maxMs) {
-    return state.published().exemplars(selectors, minMs, maxMs);
+    return exemplars(selectors, minMs, maxMs, BudgetScope.unlimited());
   }
 
   public @Nullable MetricMetadata metadataOf(String family) {
@@ -618,28 +626,50 @@ public final class Shard implements Closeable {
   /**
    * Returns the series of each selection, sorted by labels, all from one published state. A series
    * is included if one of its chunks overlaps the time range, so it may have no sample in that
-   * range.
+   * range. The result stays charged until it is closed.
    *
    * @throws LimitExceeded on more than seriesMax series, counted once per selection
    * @throws QueryOvertaken if writes overtook the query too often; it may be retried
    */
+  public SelectedSeries select(List<Selection> selections, int seriesMax, RequestBudget budget) {
+    return state.queries().select(selections, seriesMax, budget);
+  }
+
+  /** Without limits on memory and time, for tests and benchmarks. */
   public SelectedSeries select(List<Selection> selections, int seriesMax) {
-    return state.queries().select(selections, seriesMax);
+    return select(selections, seriesMax, RequestBudget.UNLIMITED);
   }
 
-  /** Returns the sorted label sets of the series that {@link #select} would return. */
+  /** The sorted label sets of what {@link #select} returns. Without limits, for tests. */
   public List<Labels> series(List<Selection> selections) {
-    return state.queries().series(selections);
+    try (SelectedSeries selected = select(selections, Integer.MAX_VALUE)) {
+      return selected.series().stream()
+          .flatMap(List::stream)
+          .map(SeriesView::labels)
+          .distinct()
+          .sorted()
+          .toList();
+    }
   }
 
-  /** Returns the label names of the selected series, sorted bytewise. */
+  /** Returns the label names of the selected series, sorted bytewise. They stay charged. */
+  public List<String> labelNames(List<Selection> selections, BudgetScope budget) {
+    return state.queries().labelNames(selections, budget);
+  }
+
+  /** Without limits, for tests and benchmarks. */
   public List<String> labelNames(List<Selection> selections) {
-    return state.queries().labelNames(selections);
+    return labelNames(selections, BudgetScope.unlimited());
   }
 
-  /** Returns the values of a label in the selected series, sorted bytewise. */
+  /** Returns the values of a label in the selected series, sorted bytewise. They stay charged. */
+  public List<String> labelValues(String name, List<Selection> selections, BudgetScope budget) {
+    return state.queries().labelValues(name, selections, budget);
+  }
+
+  /** Without limits, for tests and benchmarks. */
   public List<String> labelValues(String name, List<Selection> selections) {
-    return state.queries().labelValues(name, selections);
+    return labelValues(name, selections, BudgetScope.unlimited());
   }
 
   /**

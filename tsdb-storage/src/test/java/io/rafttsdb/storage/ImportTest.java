@@ -15,6 +15,7 @@ import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Refused;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.AppendResult;
 import io.rafttsdb.storage.model.AppendResult.Reason;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.CutResult;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
@@ -200,7 +201,8 @@ final class ImportTest {
         Lease head = exported.acquire(HEAD).orElseThrow()) {
       Matcher late = new Matcher(Matcher.Type.EQUAL, "__name__", "late");
       Selection selection = new Selection(List.of(late), 0, R);
-      assertThat(head.block().select(selection, 10, Tombstones.NONE)).hasSize(1);
+      assertThat(head.block().select(selection, 10, Tombstones.NONE, BudgetScope.unlimited()))
+          .hasSize(1);
     }
   }
 

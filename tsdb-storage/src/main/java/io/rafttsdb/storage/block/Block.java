@@ -7,6 +7,7 @@ import io.rafttsdb.storage.file.Leases.UsedAfterClose;
 import io.rafttsdb.storage.file.MappedFile;
 import io.rafttsdb.storage.index.IndexReader;
 import io.rafttsdb.storage.index.Refs;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.CorruptFile;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
@@ -26,6 +27,7 @@ import java.util.Locale;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /**
@@ -183,7 +185,7 @@ public final class Block implements BlockReader, Closeable {
   }
 
   private BlockQuery query(Tombstones hidden) {
-    return new BlockQuery(this, tombstones.with(hidden));
+    return new BlockQuery(this, hidden);
   }
 
   /**
@@ -191,9 +193,10 @@ public final class Block implements BlockReader, Closeable {
    * sorted by labels. Throws {@link LimitExceeded} above the limit. Here and in the methods below,
    * {@code hidden} counts as deleted.
    */
-  public List<BlockSeries> select(Selection selection, int seriesMax, Tombstones hidden)
+  public List<BlockSeries> select(
+      Selection selection, int seriesMax, Tombstones hidden, BudgetScope budget)
       throws IOException {
-    return reading(() -> query(hidden).select(selection, seriesMax));
+    return reading(() -> query(hidden).select(selection, seriesMax, budget));
   }
 
   /** Reads the chunk list of a series that {@link #select} found, for the same time range. */
@@ -201,13 +204,24 @@ public final class Block implements BlockReader, Closeable {
     return reading(() -> query(Tombstones.NONE).read(series, minMs, maxMs));
   }
 
-  public List<String> labelNames(Selection selection, Tombstones hidden) throws IOException {
-    return reading(() -> query(hidden).labelNames(selection));
+  /** Hands on the label names of the selected series, in order. */
+  public void labelNames(
+      Selection selection, Tombstones hidden, BudgetScope budget, Consumer<String> to)
+      throws IOException {
+    reading(() -> {
+      query(hidden).labelNames(selection, budget, to);
+      return to;
+    });
   }
 
-  public List<String> labelValues(String name, Selection selection, Tombstones hidden)
+  /** Hands on the values of a label in the selected series, in order. */
+  public void labelValues(
+      String name, Selection selection, Tombstones hidden, BudgetScope budget, Consumer<String> to)
       throws IOException {
-    return reading(() -> query(hidden).labelValues(name, selection));
+    reading(() -> {
+      query(hidden).labelValues(name, selection, budget, to);
+      return to;
+    });
   }
 
   @Override
@@ -254,8 +268,11 @@ public final class Block implements BlockReader, Closeable {
   }
 
   /** Like {@link #tombstonesOf} without clamping, so that no series has to be read. For queries. */
-  public Tombstones hiddenBy(List<Matcher> matchers, long minMs, long maxMs) throws IOException {
-    return reading(() -> Tombstones.of(index.select(matchers), Intervals.NONE.with(minMs, maxMs)));
+  public Tombstones hiddenBy(List<Matcher> matchers, long minMs, long maxMs, BudgetScope budget)
+      throws IOException {
+    Refs series = reading(() -> index.select(matchers, budget));
+    budget.charge((long) Tombstones.SERIES_BYTES * series.count());
+    return Tombstones.of(series, Intervals.NONE.with(minMs, maxMs));
   }
 
   /** The value cached last, which may be for a different list of deletes than the current one. */
@@ -345,8 +362,10 @@ public final class Block implements BlockReader, Closeable {
   /**
    * A selected series, with its id in the index but without its chunks. {@link Block#read} looks
    * them up later, since a query may select many series of many chunks but reads few at a time.
+   *
+   * @param chunkCount how many it will find
    */
-  public record BlockSeries(long id, Labels labels, Intervals deleted) {}
+  public record BlockSeries(long id, Labels labels, Intervals deleted, int chunkCount) {}
 
   /** Keeps a block's files mapped until closed, by any thread. Closing is idempotent. */
   public record Lease(Block block, Leases leases, AtomicBoolean ended) implements AutoCloseable {

@@ -11,6 +11,7 @@ import io.rafttsdb.storage.index.IndexReader;
 import io.rafttsdb.storage.index.Refs;
 import io.rafttsdb.storage.index.SeriesCursor;
 import io.rafttsdb.storage.index.SeriesCursor.ChunkMeta;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.QueryFailure.LimitExceeded;
@@ -22,23 +23,30 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /** One query of one block, using the tombstones as of its start. Not thread-safe. */
 final class BlockQuery {
+
+  /** A {@link BlockSeries} without its labels, and its slot in a list. */
+  private static final int SERIES_BYTES = 32 + BudgetScope.SLOT_BYTES;
 
   private final Path directory;
   private final BlockMeta meta;
   private final IndexReader index;
   private final SegmentReader segments;
   private final Tombstones tombstones;
+  private final Tombstones hidden;
   private final SeriesCursor cursor;
 
-  BlockQuery(Block block, Tombstones tombstones) {
+  /** What is {@code hidden} counts as deleted, like the block's own tombstones. */
+  BlockQuery(Block block, Tombstones hidden) {
     this.directory = block.directory();
     this.meta = block.meta();
     this.index = block.index;
     this.segments = block.segments;
-    this.tombstones = tombstones;
+    this.tombstones = block.tombstones();
+    this.hidden = hidden;
     this.cursor = index.cursor();
   }
 
@@ -47,25 +55,39 @@ final class BlockQuery {
     void series(Intervals deleted) throws IOException;
   }
 
-  private void forEach(List<Matcher> matchers, SeriesVisitor visitor) throws IOException {
-    Refs found = index.select(matchers);
-    for (int i = 0; i < found.count(); i++) {
-      ReadInterrupted.check();
-      cursor.read(found.get(i));
-      visitor.series(tombstones.of(found.get(i)));
+  private void forEach(List<Matcher> matchers, BudgetScope budget, SeriesVisitor visitor)
+      throws IOException {
+    try (BudgetScope postings = budget.nested()) {
+      Refs found = index.select(matchers, postings);
+      for (int i = 0; i < found.count(); i++) {
+        ReadInterrupted.check();
+        cursor.read(found.get(i));
+        postings.work(1L + cursor.chunkCount());
+        visitor.series(deletedOf(found.get(i)));
+      }
     }
   }
 
-  List<BlockSeries> select(Selection selection, int seriesMax) throws IOException {
+  private Intervals deletedOf(long series) {
+    Intervals own = tombstones.of(series);
+    return own.isEmpty() ? hidden.of(series) : own.with(hidden.of(series));
+  }
+
+  List<BlockSeries> select(Selection selection, int seriesMax, BudgetScope budget)
+      throws IOException {
     List<BlockSeries> result = new ArrayList<>();
     forEach(
         selection.matchers(),
+        budget,
         deleted -> {
-          if (isVisible(deleted, selection)) {
+          int chunkCount = visibleCount(deleted, selection);
+          if (chunkCount > 0) {
             if (result.size() == seriesMax) {
               throw new LimitExceeded(seriesMax);
             }
-            result.add(new BlockSeries(cursor.id(), cursor.labels(), deleted));
+            Labels labels = cursor.labels();
+            budget.charge(SERIES_BYTES + BudgetScope.bytesOf(labels));
+            result.add(new BlockSeries(cursor.id(), labels, deleted, chunkCount));
           }
         });
     return result;
@@ -103,10 +125,19 @@ final class BlockQuery {
     return false;
   }
 
+  private int visibleCount(Intervals deleted, Selection selection) {
+    int count = 0;
+    for (int i = 0; i < cursor.chunkCount() && cursor.chunkMinMs(i) <= selection.maxMs(); i++) {
+      count += isVisible(i, deleted, selection.minMs(), selection.maxMs()) ? 1 : 0;
+    }
+    return count;
+  }
+
   /** Whether the selection covers every sample, so that the postings table alone can answer. */
   private boolean selectsEverything(Selection selection) {
     return selection.matchers().isEmpty()
         && tombstones.isEmpty()
+        && hidden.isEmpty()
         && selection.minMs() <= meta.minMs()
         && selection.maxMs() >= meta.endMs() - 1;
   }
@@ -118,43 +149,66 @@ final class BlockQuery {
 
   ChunkSeries series(long series) throws IOException {
     Labels labels = labels(series);
-    Intervals deleted = tombstones.of(series);
+    Intervals deleted = deletedOf(series);
     return new ChunkSeries(labels, chunks(deleted, Long.MIN_VALUE, Long.MAX_VALUE), deleted);
   }
 
-  List<String> labelNames(Selection selection) throws IOException {
+  void labelNames(Selection selection, BudgetScope budget, Consumer<String> to) throws IOException {
     if (selectsEverything(selection)) {
-      return index.labelNames();
+      index.labelNames(to);
+      return;
     }
-    BitSet symbols = new BitSet();
-    forEach(
-        selection.matchers(),
-        deleted -> {
-          if (isVisible(deleted, selection)) {
-            for (int i = 0; i < cursor.labelCount(); i++) {
-              symbols.set(cursor.nameSymbol(i));
-            }
+    symbols(
+        selection,
+        budget,
+        to,
+        symbols -> {
+          for (int i = 0; i < cursor.labelCount(); i++) {
+            symbols.set(cursor.nameSymbol(i));
           }
         });
-    return strings(symbols);
   }
 
-  List<String> labelValues(String name, Selection selection) throws IOException {
+  void labelValues(String name, Selection selection, BudgetScope budget, Consumer<String> to)
+      throws IOException {
     if (selectsEverything(selection)) {
-      return index.labelValues(name);
+      index.labelValues(name, to);
+      return;
     }
-    BitSet symbols = new BitSet();
     int[] nameSymbol = {-1};
     List<Matcher> narrowed = new ArrayList<>(selection.matchers());
     narrowed.add(new Matcher(Matcher.Type.NOT_EQUAL, name, ""));
-    forEach(
-        narrowed,
-        deleted -> {
-          if (isVisible(deleted, selection)) {
-            symbols.set(cursor.valueSymbol(labelPosition(name, nameSymbol)));
-          }
-        });
-    return strings(symbols);
+    symbols(
+        new Selection(narrowed, selection.minMs(), selection.maxMs()),
+        budget,
+        to,
+        symbols -> symbols.set(cursor.valueSymbol(labelPosition(name, nameSymbol))));
+  }
+
+  /** Called with the cursor on a series; marks the symbols that are wanted of it. */
+  private interface SymbolMarker {
+    void mark(BitSet symbols) throws IOException;
+  }
+
+  /** Hands on the symbols that are marked in any selected series, in order. */
+  private void symbols(
+      Selection selection, BudgetScope budget, Consumer<String> to, SymbolMarker marker)
+      throws IOException {
+    try (BudgetScope marks = budget.nested()) {
+      marks.charge(2L * index.symbolCount() / Byte.SIZE); // a BitSet doubles when it grows
+      BitSet symbols = new BitSet();
+      forEach(
+          selection.matchers(),
+          budget,
+          deleted -> {
+            if (isVisible(deleted, selection)) {
+              marker.mark(symbols);
+            }
+          });
+      for (int i = symbols.nextSetBit(0); i >= 0; i = symbols.nextSetBit(i + 1)) {
+        to.accept(index.symbol(i));
+      }
+    }
   }
 
   /** The position of a label in the cursor's current series, which must have it. */
@@ -171,19 +225,11 @@ final class BlockQuery {
         directory + ": series " + cursor.id() + " is listed under " + name + ", but lacks it");
   }
 
-  /** Sorted, as the symbols are. */
-  private List<String> strings(BitSet symbols) throws IOException {
-    List<String> strings = new ArrayList<>(symbols.cardinality());
-    for (int i = symbols.nextSetBit(0); i >= 0; i = symbols.nextSetBit(i + 1)) {
-      strings.add(index.symbol(i));
-    }
-    return strings;
-  }
-
   Tombstones tombstonesOf(List<Matcher> matchers, long minMs, long maxMs) throws IOException {
     SortedMap<Long, Intervals> bySeries = new TreeMap<>();
     forEach(
         matchers,
+        BudgetScope.unlimited(),
         deleted -> {
           List<ChunkMeta> chunks = cursor.chunks(minMs, maxMs);
           if (!chunks.isEmpty()) {

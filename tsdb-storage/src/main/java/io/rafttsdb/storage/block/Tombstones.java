@@ -7,6 +7,7 @@ import io.rafttsdb.storage.file.DiskOutput;
 import io.rafttsdb.storage.file.FileScanner;
 import io.rafttsdb.storage.file.ReadableFile;
 import io.rafttsdb.storage.index.Refs;
+import io.rafttsdb.storage.model.BudgetScope;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -24,6 +25,9 @@ import java.util.stream.LongStream;
 public final class Tombstones {
 
   public static final Tombstones NONE = new Tombstones(Collections.emptySortedMap());
+
+  /** Memory of a series: its id, and a reference to its intervals. */
+  static final int SERIES_BYTES = Long.BYTES + Integer.BYTES;
 
   /** Magic and version. */
   static final int HEADER_BYTES = 5;
@@ -78,6 +82,15 @@ public final class Tombstones {
 
   public long count() {
     return Arrays.stream(deleted).mapToLong(ranges -> ranges.ranges().size()).sum();
+  }
+
+  /** As {@link #with(Tombstones)}, for a query. */
+  public Tombstones with(Tombstones more, BudgetScope budget) {
+    if (!isEmpty() && !more.isEmpty()) {
+      // Sorting the ids takes two more copies of them.
+      budget.charge((SERIES_BYTES + 2L * Long.BYTES) * (ids.length + more.ids.length));
+    }
+    return with(more);
   }
 
   public Tombstones with(Tombstones more) {

@@ -3,6 +3,7 @@ package io.rafttsdb.storage.head;
 import io.rafttsdb.storage.file.DiskOutput;
 import io.rafttsdb.storage.file.FileScanner;
 import io.rafttsdb.storage.head.ImageReader.ImageFormat;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Exemplar;
 import io.rafttsdb.storage.model.Exemplar.SelectedExemplars.SeriesExemplars;
 import io.rafttsdb.storage.model.Labels;
@@ -14,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -194,6 +196,12 @@ final class ExemplarBuffer {
 
     static final int BLOCK = 1 << 10;
 
+    /** A selected series with its list and map entry. */
+    private static final int SELECTED_SERIES_BYTES = 160;
+
+    /** A reference to a selected exemplar, in a list that grows and in its copy. */
+    private static final int SELECTED_BYTES = 16;
+
     static final ExemplarSlice EMPTY = new ExemplarSlice(new SeriesExemplar[0][], 0, 0, 0);
 
     int count() {
@@ -236,27 +244,34 @@ final class ExemplarBuffer {
     }
 
     /** Returns the exemplars of the series that match any selector, sorted by labels. */
-    List<SeriesExemplars> select(List<List<Matcher>> selectors, long minMs, long maxMs) {
+    List<SeriesExemplars> select(
+        List<List<Matcher>> selectors, long minMs, long maxMs, BudgetScope budget) {
       Map<Labels, Boolean> wanted = new HashMap<>();
       Map<Labels, List<Exemplar>> found = new HashMap<>();
       forEach(each -> {
         long timestampMs = each.exemplar().timestampMs();
         if (minMs <= timestampMs
             && timestampMs <= maxMs
-            && wanted.computeIfAbsent(each.series(), labels -> isWanted(labels, selectors))) {
+            && wanted.computeIfAbsent(
+                each.series(), labels -> isWanted(labels, selectors, budget))) {
+          budget.charge(SELECTED_BYTES);
           found.computeIfAbsent(each.series(), _ -> new ArrayList<>()).add(each.exemplar());
         }
       });
+      budget.release((long) BudgetScope.ENTRY_BYTES * wanted.size());
       return found.entrySet().stream()
           .sorted(Map.Entry.comparingByKey())
           .map(series -> new SeriesExemplars(series.getKey(), series.getValue()))
           .toList();
     }
 
-    private static boolean isWanted(Labels labels, List<List<Matcher>> selectors) {
-      return selectors.stream()
-          .anyMatch(matchers ->
-              matchers.stream().allMatch(each -> each.matches(labels.get(each.name()))));
+    /** Also charges for remembering the answer, and for the series if it is wanted. */
+    private static boolean isWanted(
+        Labels labels, List<List<Matcher>> selectors, BudgetScope budget) {
+      Predicate<Matcher> matches = each -> budget.matches(each, labels.get(each.name()));
+      boolean isWanted = selectors.stream().anyMatch(each -> each.stream().allMatch(matches));
+      budget.charge(BudgetScope.ENTRY_BYTES + (isWanted ? SELECTED_SERIES_BYTES : 0));
+      return isWanted;
     }
   }
 

@@ -7,6 +7,7 @@ import io.rafttsdb.storage.head.SeriesTable.SeriesPage;
 import io.rafttsdb.storage.index.Refs;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.model.AppendResult;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.CutResult;
 import io.rafttsdb.storage.model.Decisions;
@@ -247,7 +248,7 @@ public final class Head implements Closeable {
       throw new IllegalArgumentException("empty time range [" + minMs + ", " + maxMs + "]");
     }
     contents.changed();
-    Refs unwanted = select(matchers, contents.table.nextRef());
+    Refs unwanted = select(matchers, contents.table.nextRef(), BudgetScope.unlimited());
     HeadDeletes.Rows inOrder = new HeadDeletes.Rows();
     long liveCount = 0;
     for (int i = 0; i < unwanted.count(); i++) {
@@ -266,8 +267,8 @@ public final class Head implements Closeable {
   }
 
   /** The matching series below a ref, dropped ones included. Thread-safe. */
-  Refs select(List<Matcher> matchers, long endRef) {
-    return contents.index.select(matchers, endRef, this::labelsOfAny);
+  Refs select(List<Matcher> matchers, long endRef, BudgetScope budget) {
+    return contents.index.select(matchers, endRef, this::labelsOfAny, budget);
   }
 
   private Labels labelsOfAny(long ref) {

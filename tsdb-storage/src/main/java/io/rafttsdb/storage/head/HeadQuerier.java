@@ -5,8 +5,11 @@ import io.rafttsdb.storage.head.ExemplarBuffer.ExemplarSlice;
 import io.rafttsdb.storage.head.Isolation.NotesSince;
 import io.rafttsdb.storage.head.Isolation.SeriesCounts;
 import io.rafttsdb.storage.index.LabelBytes;
+import io.rafttsdb.storage.index.LabelIndex.Candidate;
 import io.rafttsdb.storage.index.Refs;
 import io.rafttsdb.storage.manifest.Manifest;
+import io.rafttsdb.storage.model.BudgetScope;
+import io.rafttsdb.storage.model.ChargedStrings;
 import io.rafttsdb.storage.model.Exemplar.SelectedExemplars;
 import io.rafttsdb.storage.model.HeadStats;
 import io.rafttsdb.storage.model.HeadStats.AttachmentStats;
@@ -18,16 +21,16 @@ import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.MetricMetadata.SelectedMetadata;
 import io.rafttsdb.storage.model.QueryFailure.LimitExceeded;
 import io.rafttsdb.storage.model.QueryFailure.QueryOvertaken;
+import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleChanges;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +46,9 @@ public final class HeadQuerier {
 
   /** Reading the labels of this many series costs as much as probing one postings list. */
   private static final long SERIES_PER_LIST = 8;
+
+  /** The lists that a selection needs even if it finds nothing. */
+  private static final int LISTS_BYTES = 96;
 
   private final Head head;
 
@@ -92,9 +98,11 @@ public final class HeadQuerier {
   /**
    * Returns the exemplars in [minMs, maxMs] of the series matching any selector, from one state.
    */
-  public SelectedExemplars exemplars(List<List<Matcher>> selectors, long minMs, long maxMs) {
+  public SelectedExemplars exemplars(
+      List<List<Matcher>> selectors, long minMs, long maxMs, BudgetScope budget) {
     HeadState state = head.published();
-    return new SelectedExemplars(state.index(), state.exemplars().select(selectors, minMs, maxMs));
+    return new SelectedExemplars(
+        state.index(), state.exemplars().select(selectors, minMs, maxMs, budget));
   }
 
   public SelectedMetadata metadata() {
@@ -126,16 +134,33 @@ public final class HeadQuerier {
 
   /**
    * Selects series from one state. A series counts against the limit once per selection. Samples
-   * are readable until the result is closed.
+   * are readable until the result is closed. Only the result stays charged.
    */
-  public SelectedHeadSeries select(List<Selection> selections, int seriesMax) {
-    ChunkLease lease = head.contents.chunks.lease();
-    try {
-      return capture(selections, seriesMax, lease);
-    } catch (RuntimeException e) {
-      lease.close();
-      throw e;
-    }
+  public SelectedHeadSeries select(List<Selection> selections, int seriesMax, BudgetScope budget) {
+    return capture(
+        selections,
+        (each, endRef, refs) -> head.select(each.matchers(), endRef, refs),
+        seriesMax,
+        budget);
+  }
+
+  /** Selects the live series with exactly these labels, if there is one, without the index. */
+  public SelectedHeadSeries selectOne(Labels labels, long minMs, long maxMs) {
+    long ref = head.refOf(labels);
+    return capture(
+        List.of(new Selection(List.of(), minMs, maxMs)),
+        (_, endRef, _) ->
+            ref == SampleBatch.NO_REF || ref >= endRef
+                ? Refs.NONE
+                : Refs.ofSorted(new long[] {ref}),
+        1,
+        BudgetScope.unlimited());
+  }
+
+  /** Finds the series of a selection among the refs below {@code endRef}. */
+  @FunctionalInterface
+  private interface Finder {
+    Refs find(Selection selection, long endRef, BudgetScope budget);
   }
 
   private static SelectedHeadSeries selectedSeries(
@@ -143,32 +168,44 @@ public final class HeadQuerier {
       List<SeriesCounts> counts,
       List<Selection> selections,
       int seriesMax,
-      ChunkLease lease) {
+      ChunkLease lease,
+      BudgetScope budget) {
     List<List<HeadSeriesView>> result = new ArrayList<>(selections.size());
     int left = seriesMax;
+    long readBytes = 0; // series are read one after the other
     for (int k = 0; k < selections.size(); k++) {
-      List<HeadSeriesView> views = views(state, counts.get(k), selections.get(k), lease);
+      List<HeadSeriesView> views = views(state, counts.get(k), selections.get(k), lease, budget);
       left -= views.size();
       if (left < 0) {
         throw new LimitExceeded(seriesMax);
       }
       result.add(views);
+      for (HeadSeriesView view : views) {
+        readBytes = Math.max(readBytes, view.readBytes());
+      }
     }
+    budget.charge(readBytes);
     return SelectedHeadSeries.of(state, result, lease);
   }
 
   /** Returns the sorted series of a selection, joining a dropped series with its re-created one. */
   private static List<HeadSeriesView> views(
-      HeadState state, SeriesCounts counts, Selection selection, ChunkLease lease) {
+      HeadState state,
+      SeriesCounts counts,
+      Selection selection,
+      ChunkLease lease,
+      BudgetScope budget) {
+    budget.charge(LISTS_BYTES);
     List<HeadSeriesView> found = new ArrayList<>();
     for (int i = 0; i < counts.count(); i++) {
       HeadSeriesView series = counts.view(i, selection, state, lease);
       if (series != null) {
+        budget.charge(series.memoryBytes() + 2 * BudgetScope.SLOT_BYTES);
         found.add(series);
       }
     }
     // The sort is stable, so equal label sets stay in ref order.
-    found.sort((a, b) -> LabelBytes.compare(a.labelBytes(), b.labelBytes()));
+    found.sort(budget.counting((a, b) -> LabelBytes.compare(a.labelBytes(), b.labelBytes())));
     List<HeadSeriesView> views = new ArrayList<>(found.size());
     HeadSeriesView last = null;
     for (HeadSeriesView view : found) {
@@ -188,24 +225,16 @@ public final class HeadQuerier {
     return SelectedHeadSeries.of(head.published(), List.of(), ChunkLease.MEMORY);
   }
 
-  public List<Labels> series(List<Selection> selections) {
-    TreeSet<Labels> labels = new TreeSet<>();
-    for (List<HeadSeriesView> views :
-        capture(selections, Integer.MAX_VALUE, ChunkLease.MEMORY).series) {
-      views.forEach(series -> labels.add(series.labels()));
-    }
-    return List.copyOf(labels);
-  }
-
-  public Set<String> labelNames(List<Selection> selections) {
+  public ChargedStrings labelNames(List<Selection> selections, BudgetScope budget) {
     return labels(
         selections,
         head.contents.index.labelCount(),
         endRef -> head.contents.index.seriesByName(endRef),
-        (labels, found) -> labels.forEach((name, _) -> found.add(name)));
+        (labels, found) -> labels.forEach((name, _) -> found.add(name)),
+        budget);
   }
 
-  public Set<String> labelValues(String name, List<Selection> selections) {
+  public ChargedStrings labelValues(String name, List<Selection> selections, BudgetScope budget) {
     return labels(
         selections,
         head.contents.index.valueCount(name),
@@ -214,38 +243,47 @@ public final class HeadQuerier {
           if (labels.has(name)) {
             found.add(labels.get(name));
           }
-        });
+        },
+        budget);
   }
 
   /**
    * Finds label names or values. {@code listCount} is the number of postings lists of all
    * candidates; {@code texts} adds the names or values of one label set.
    */
-  private Set<String> labels(
+  private ChargedStrings labels(
       List<Selection> selections,
       long listCount,
-      LongFunction<Map<String, ? extends Iterable<Refs>>> candidates,
-      BiConsumer<Labels, Set<String>> texts) {
+      LongFunction<Iterator<Candidate>> candidates,
+      BiConsumer<Labels, ChargedStrings> texts,
+      BudgetScope budget) {
+    long beforeBytes = budget.usedBytes();
     for (int tries = 0; tries < QUERY_TRIES_MAX; tries++) {
       HeadState state = head.published();
-      NotesSince notes = new NotesSince(head.contents.ring, state.ringPosition());
-      Set<String> found = new HashSet<>();
+      ChargedStrings found = new ChargedStrings(budget);
       boolean complete = true;
-      for (Selection selection : selections) {
-        List<Matcher> matchers = selection.matchers();
-        Refs within = matchers.isEmpty() ? null : head.select(matchers, state.nextRef());
-        LiveLabels live = new LiveLabels(head.contents.table, state, notes, selection, within);
-        // A selection's cost must not depend on how many other series exist.
-        boolean isSmall = within != null && within.count() <= SERIES_PER_LIST * listCount;
-        complete =
-            complete
-                && (isSmall
+      try (BudgetScope attempt = budget.nested()) {
+        NotesSince notes = new NotesSince(head.contents.ring, state.ringPosition(), attempt);
+        for (int k = 0; k < selections.size() && complete; k++) {
+          try (BudgetScope one = budget.nested()) {
+            Selection selection = selections.get(k);
+            List<Matcher> matchers = selection.matchers();
+            Refs within = matchers.isEmpty() ? null : head.select(matchers, state.nextRef(), one);
+            LiveLabels live =
+                new LiveLabels(head.contents.table, state, notes, selection, within, one);
+            // A selection's cost must not depend on how many other series exist.
+            boolean isSmall = within != null && within.count() <= SERIES_PER_LIST * listCount;
+            complete =
+                isSmall
                     ? live.addOfSelected(found, texts)
-                    : live.addTo(found, candidates.apply(state.nextRef())));
+                    : live.addTo(found, candidates.apply(state.nextRef()));
+          }
+        }
       }
       if (complete && head.published().forgottenCount() == state.forgottenCount()) { // see capture
         return found;
       }
+      budget.shrinkTo(beforeBytes);
     }
     throw new QueryOvertaken(QUERY_TRIES_MAX);
   }
@@ -256,26 +294,51 @@ public final class HeadQuerier {
    * thread does so only after publishing a state with a higher forgottenCount, and with release or
    * volatile writes. So a query that saw any of it finds that state at its end, and retries.
    */
-  private SelectedHeadSeries capture(List<Selection> selections, int seriesMax, ChunkLease lease) {
-    for (int tries = 0; tries < QUERY_TRIES_MAX; tries++) {
+  private SelectedHeadSeries capture(
+      List<Selection> selections, Finder finder, int seriesMax, BudgetScope budget) {
+    ChunkLease lease = head.contents.chunks.lease();
+    try {
+      long beforeBytes = budget.usedBytes();
+      for (int tries = 0; tries < QUERY_TRIES_MAX; tries++) {
+        SelectedHeadSeries answer = tryCapture(selections, finder, seriesMax, lease, budget);
+        if (answer != null) {
+          return answer;
+        }
+        budget.shrinkTo(beforeBytes);
+      }
+      throw new QueryOvertaken(QUERY_TRIES_MAX);
+    } catch (RuntimeException e) {
+      lease.close();
+      throw e;
+    }
+  }
+
+  /** Null if writes overtook it. */
+  private @Nullable SelectedHeadSeries tryCapture(
+      List<Selection> selections,
+      Finder finder,
+      int seriesMax,
+      ChunkLease lease,
+      BudgetScope budget) {
+    try (BudgetScope attempt = budget.nested()) {
       HeadState state = head.published();
       long endRef = state.nextRef();
       List<Refs> refs =
-          selections.stream().map(each -> head.select(each.matchers(), endRef)).toList();
+          selections.stream().map(each -> finder.find(each, endRef, attempt)).toList();
       HeadState later = head.published();
       if (later.nextRef() == endRef && later.forgottenCount() == state.forgottenCount()) {
         state = later; // same series, fewer notes to read
       }
-      NotesSince notes = new NotesSince(head.contents.ring, state.ringPosition());
-      List<SeriesCounts> counts = refs.stream().map(SeriesCounts::new).toList();
-      if (counts.stream().allMatch(each -> each.read(head.contents.table, notes))) {
-        SelectedHeadSeries answer = selectedSeries(state, counts, selections, seriesMax, lease);
-        if (head.published().forgottenCount() == state.forgottenCount()) {
-          return answer;
-        }
+      NotesSince notes = new NotesSince(head.contents.ring, state.ringPosition(), attempt);
+      List<SeriesCounts> counts =
+          refs.stream().map(each -> new SeriesCounts(each, attempt)).toList();
+      if (!counts.stream().allMatch(each -> each.read(head.contents.table, notes))) {
+        return null;
       }
+      SelectedHeadSeries answer =
+          selectedSeries(state, counts, selections, seriesMax, lease, budget);
+      return head.published().forgottenCount() == state.forgottenCount() ? answer : null;
     }
-    throw new QueryOvertaken(QUERY_TRIES_MAX);
   }
 
   /**

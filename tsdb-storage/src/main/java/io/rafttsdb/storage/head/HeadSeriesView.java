@@ -9,6 +9,7 @@ import io.rafttsdb.storage.chunk.ChunkPointer;
 import io.rafttsdb.storage.chunk.XorReader;
 import io.rafttsdb.storage.head.ChunkStore.ChunkLease;
 import io.rafttsdb.storage.index.LabelBytes;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.QueryFailure.UnreadableChunks;
 import io.rafttsdb.storage.model.SampleCursor;
@@ -27,6 +28,15 @@ import org.jspecify.annotations.Nullable;
  * range. May be shared between threads: the race on the cached labels is benign.
  */
 public final class HeadSeriesView implements SeriesView {
+
+  /** A view with its list of chunks. */
+  private static final int VIEW_BYTES = 72;
+
+  /** A {@link CapturedChunk} and its slot. */
+  private static final int CHUNK_BYTES = 44;
+
+  /** One {@link OutOfOrderSamples}, and its share of their list. */
+  private static final int OUT_OF_ORDER_BYTES = 104;
 
   private final byte[][] labelBytes;
   private final List<CapturedChunk> inOrder;
@@ -67,6 +77,27 @@ public final class HeadSeriesView implements SeriesView {
 
   byte[][] labelBytes() {
     return labelBytes;
+  }
+
+  /** Its memory, including the labels that it joins and keeps on first use. */
+  long memoryBytes() {
+    long length = 0;
+    for (byte[] label : labelBytes) {
+      length += label.length;
+    }
+    return VIEW_BYTES
+        + BudgetScope.bytesOfLabels(length)
+        + (long) CHUNK_BYTES * inOrder.size()
+        + (long) OUT_OF_ORDER_BYTES * outOfOrder.size();
+  }
+
+  /** What opening its samples takes for a moment: the out-of-order ones are decoded and sorted. */
+  long readBytes() {
+    long bytes = 0;
+    for (int i = 0; i < outOfOrder.size(); i++) {
+      bytes += outOfOrder.get(i).samples.mergeBytes();
+    }
+    return bytes;
   }
 
   HeadSeriesView and(HeadSeriesView later) {

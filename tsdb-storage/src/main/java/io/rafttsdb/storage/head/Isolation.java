@@ -8,6 +8,7 @@ import io.rafttsdb.storage.head.ChunkStore.ChunkLease;
 import io.rafttsdb.storage.head.HeadSeriesView.CapturedChunk;
 import io.rafttsdb.storage.head.HeadSeriesView.OutOfOrderSamples;
 import io.rafttsdb.storage.index.Refs;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Selection;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
@@ -107,7 +108,11 @@ final class Isolation {
 
     private static final int SLOTS_FIRST = 64;
 
+    /** Memory of a slot: three longs and a reference. */
+    private static final long SLOT_BYTES = 28;
+
     private final Isolation ring;
+    private final BudgetScope budget;
     private long position;
 
     /** Open addressing; a ref of 0 is a free slot. */
@@ -118,8 +123,9 @@ final class Isolation {
     private @Nullable OutOfOrder[] outOfOrder = new OutOfOrder[SLOTS_FIRST];
     private int count;
 
-    NotesSince(Isolation ring, long position) {
+    NotesSince(Isolation ring, long position, BudgetScope budget) {
       this.ring = ring;
+      this.budget = budget;
       this.position = position;
     }
 
@@ -186,6 +192,7 @@ final class Isolation {
       long[] oldNewestMs = newestMs;
       @Nullable OutOfOrder[] oldOutOfOrder = outOfOrder;
       int size = oldRefs.length * 2;
+      budget.charge(SLOT_BYTES * size);
       refs = new long[size];
       totals = Arrays.copyOf(refs, size);
       newestMs = Arrays.copyOf(refs, size);
@@ -196,6 +203,7 @@ final class Isolation {
           put(oldRefs[slot], oldTotals[slot], oldNewestMs[slot], oldOutOfOrder[slot]);
         }
       }
+      budget.release(oldRefs.length == SLOTS_FIRST ? 0 : SLOT_BYTES * oldRefs.length);
     }
 
     /** The slot of a ref, or the free one that it would get. */
@@ -218,7 +226,14 @@ final class Isolation {
     /** Series read between two checks of the ring. */
     private static final int PORTION_SERIES = 1024;
 
+    /** Memory per series: two longs and three references. */
+    private static final long SERIES_BYTES = 28;
+
+    /** This object with its empty arrays and list. */
+    private static final long OWN_BYTES = 208;
+
     private final Refs refs;
+    private final BudgetScope budget;
     private final @Nullable MemSeries[] series;
     private final @Nullable HeadChunk[] newest;
     private final @Nullable OutOfOrder[] outOfOrder;
@@ -228,7 +243,9 @@ final class Isolation {
     /** Scratch list, reused because there are many series and most have few chunks. */
     private final List<CapturedChunk> found = new ArrayList<>();
 
-    SeriesCounts(Refs refs) {
+    SeriesCounts(Refs refs, BudgetScope budget) {
+      budget.charge(OWN_BYTES + SERIES_BYTES * refs.count());
+      this.budget = budget;
       this.refs = refs;
       this.series = new MemSeries[refs.count()];
       this.newest = new HeadChunk[refs.count()];
@@ -243,6 +260,7 @@ final class Isolation {
     boolean read(SeriesTable table, NotesSince notes) {
       for (int i = 0; i < series.length; ) {
         int end = Math.min(series.length, i + PORTION_SERIES);
+        budget.work(end - i);
         for (; i < end; i++) {
           MemSeries found = table.series(refs.get(i));
           series[i] = found;
@@ -282,6 +300,7 @@ final class Isolation {
 
     /** Returns a series' data that overlaps the selected range, or null if it has none. */
     @Nullable HeadSeriesView view(int i, Selection selection, HeadState state, ChunkLease lease) {
+      budget.work(1);
       MemSeries each = series[i];
       if (each == null) {
         return null;

@@ -5,15 +5,16 @@ import static java.util.Objects.requireNonNull;
 import io.rafttsdb.storage.head.ChunkStore.ChunkLease;
 import io.rafttsdb.storage.head.Isolation.NotesSince;
 import io.rafttsdb.storage.head.Isolation.SeriesCounts;
+import io.rafttsdb.storage.index.LabelIndex;
 import io.rafttsdb.storage.index.Refs;
+import io.rafttsdb.storage.model.BudgetScope;
+import io.rafttsdb.storage.model.ChargedStrings;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Selection;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -23,25 +24,34 @@ import org.jspecify.annotations.Nullable;
  * then more of those still unresolved, instead of all series. Owned by one reader thread.
  *
  * @param within the series that match the selection; null means all series
+ * @param budget for what is needed only during the lookup
  */
 record LiveLabels(
     SeriesTable table,
     HeadState state,
     NotesSince notes,
     Selection selection,
-    @Nullable Refs within) {
+    @Nullable Refs within,
+    BudgetScope budget) {
 
   /** Factor by which the series read per candidate grow from round to round. */
   private static final int GROWTH = 8;
 
   /** Most series read at once. */
-  private static final int SERIES_MAX = 1 << 20;
+  private static final int SERIES_MAX = 1 << 16;
+
+  /** Most candidates checked at once, so that memory does not grow with their number. */
+  private static final int CANDIDATES_MAX = 1 << 12;
+
+  /** A candidate with the iterator over its lists. */
+  private static final int CANDIDATE_BYTES = 320;
 
   /** A label name or value, and its series not yet checked. */
   private static final class Candidate {
     final String text;
     private final Iterator<Refs> lists;
     private Refs list = Refs.NONE;
+    private long listBytes;
     private int next;
 
     /** Where its refs start in the shared array. */
@@ -55,7 +65,7 @@ record LiveLabels(
     }
 
     /** Copies up to {@code max} refs into the array at {@code from}; returns the end position. */
-    int take(int max, @Nullable Refs within, long[] refs, int from) {
+    int take(int max, @Nullable Refs within, long[] refs, int from, BudgetScope budget) {
       start = from;
       end = from;
       while (end - start < max) {
@@ -63,7 +73,7 @@ record LiveLabels(
           refs[end++] = list.get(next++);
         } else if (lists.hasNext()) {
           Refs all = lists.next();
-          list = within == null ? all : all.intersect(within);
+          list = within == null ? all : intersect(all, within, budget);
           next = 0;
         } else {
           break;
@@ -71,22 +81,47 @@ record LiveLabels(
       }
       return end;
     }
+
+    /** The result replaces the list before it. */
+    private Refs intersect(Refs all, Refs within, BudgetScope budget) {
+      int capacity = Math.min(all.count(), within.count());
+      budget.release(listBytes);
+      listBytes = Refs.bytesOf(capacity);
+      budget.charge(listBytes);
+      budget.work(1L + capacity);
+      return all.intersect(within);
+    }
   }
 
   /** Adds the candidates that have a selected series. Returns false if notes were overwritten. */
-  boolean addTo(Set<String> found, Map<String, ? extends Iterable<Refs>> candidates) {
-    List<Candidate> open = new ArrayList<>(candidates.size());
-    candidates.forEach((text, lists) -> {
-      if (!found.contains(text)) {
-        open.add(new Candidate(text, lists.iterator()));
+  boolean addTo(ChargedStrings found, Iterator<LabelIndex.Candidate> candidates) {
+    while (candidates.hasNext()) {
+      try (BudgetScope batch = budget.nested()) {
+        List<Candidate> open = new ArrayList<>();
+        for (int i = 0; i < CANDIDATES_MAX && candidates.hasNext(); i++) {
+          LabelIndex.Candidate next = candidates.next();
+          if (!found.contains(next.text())) {
+            batch.charge(CANDIDATE_BYTES);
+            open.add(new Candidate(next.text(), next.lists()));
+          }
+        }
+        if (!resolve(open, found, batch)) {
+          return false;
+        }
       }
-    });
+    }
+    return true;
+  }
+
+  private boolean resolve(List<Candidate> open, ChargedStrings found, BudgetScope batch) {
     for (int each = 1; !open.isEmpty(); each = Math.min(each * GROWTH, SERIES_MAX)) {
       int portion = SERIES_MAX / each;
       for (int start = 0; start < open.size(); start += portion) {
         int end = Math.min(open.size(), start + portion);
-        if (!look(open.subList(start, end), each, found)) {
-          return false;
+        try (BudgetScope round = budget.nested()) {
+          if (!look(open.subList(start, end), each, found, batch, round)) {
+            return false;
+          }
         }
       }
       open.removeIf(candidate -> found.contains(candidate.text) || candidate.end < 0);
@@ -95,8 +130,8 @@ record LiveLabels(
   }
 
   /** Adds the names or values of all matching series. Returns false if notes were overwritten. */
-  boolean addOfSelected(Set<String> found, BiConsumer<Labels, Set<String>> texts) {
-    SeriesCounts counts = new SeriesCounts(requireNonNull(within));
+  boolean addOfSelected(ChargedStrings found, BiConsumer<Labels, ChargedStrings> texts) {
+    SeriesCounts counts = new SeriesCounts(requireNonNull(within), budget);
     if (!counts.read(table, notes)) {
       return false;
     }
@@ -110,17 +145,23 @@ record LiveLabels(
   }
 
   /** Checks up to {@code each} series per candidate, and marks the exhausted candidates. */
-  private boolean look(List<Candidate> portion, int each, Set<String> found) {
+  private boolean look(
+      List<Candidate> portion,
+      int each,
+      ChargedStrings found,
+      BudgetScope batch,
+      BudgetScope round) {
+    round.charge(3 * Refs.bytesOf((long) portion.size() * each)); // with a copy, which is sorted
     long[] refs = new long[portion.size() * each];
     int count = 0;
     for (Candidate candidate : portion) {
-      count = candidate.take(each, within, refs, count);
+      count = candidate.take(each, within, refs, count, batch);
     }
     // Many labels have the same first series.
     long[] sorted = Arrays.copyOf(refs, count);
     Arrays.sort(sorted);
     Refs distinct = Refs.ofSorted(sorted);
-    SeriesCounts counts = new SeriesCounts(distinct);
+    SeriesCounts counts = new SeriesCounts(distinct, round);
     if (!counts.read(table, notes)) {
       return false;
     }

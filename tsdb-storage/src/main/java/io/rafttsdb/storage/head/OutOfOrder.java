@@ -4,7 +4,9 @@ import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.block.Intervals;
 import io.rafttsdb.storage.chunk.Chunk;
 import io.rafttsdb.storage.chunk.ChunkEncoder;
+import io.rafttsdb.storage.chunk.Encoding;
 import io.rafttsdb.storage.head.SampleLookup.Stored;
+import io.rafttsdb.storage.model.BucketLayout;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.SampleCursor;
@@ -27,6 +29,11 @@ final class OutOfOrder {
 
   /** Samples of a full buffer. */
   static final int BUFFER_SAMPLES = 32;
+
+  /** A decoded sample while it is sorted, and a histogram without its buckets. */
+  private static final int DECODED_SAMPLE_BYTES = 64;
+
+  private static final int DECODED_HISTOGRAM_BYTES = 112;
 
   static final OutOfOrder NONE = new OutOfOrder(List.of(), SampleBuffer.EMPTY, Intervals.NONE);
 
@@ -201,6 +208,22 @@ final class OutOfOrder {
       start = end;
     }
     return false;
+  }
+
+  /** The memory that {@link #merged} needs. All histograms of a chunk have the same buckets. */
+  long mergeBytes() {
+    long total = bytes + (long) DECODED_SAMPLE_BYTES * sampleCount;
+    for (Chunk chunk : chunks) {
+      if (chunk.encoding() != Encoding.XOR) {
+        SampleCursor samples = chunk.samples();
+        if (samples.next()) {
+          BucketLayout layout = samples.histogram().layout();
+          long buckets = (long) layout.positive().bucketCount() + layout.negative().bucketCount();
+          total += chunk.sampleCount() * (DECODED_HISTOGRAM_BYTES + Long.BYTES * buckets);
+        }
+      }
+    }
+    return total;
   }
 
   /** Re-encodes all samples as non-overlapping chunks that cross no block range boundary. */

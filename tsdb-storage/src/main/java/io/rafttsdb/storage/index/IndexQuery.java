@@ -2,6 +2,7 @@ package io.rafttsdb.storage.index;
 
 import static java.util.Objects.requireNonNull;
 
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import java.util.ArrayList;
@@ -15,8 +16,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the series that satisfy all matchers of a selector, in the Head's index or a block's.
- * Thread-safe.
+ * Finds the series that satisfy all matchers of a selector, in the Head's index or a block's. Not
+ * thread-safe.
  *
  * <p>A matcher that rejects the empty value <em>names</em> series: those with a value that it
  * accepts. A matcher that accepts the empty value <em>removes</em> series: those with a value that
@@ -32,10 +33,16 @@ final class IndexQuery<E extends Exception> {
   /** Limit on the values whose match result is cached. */
   private static final int TRIED_MAX = 1 << 14;
 
-  private final PostingsSource<E> index;
+  /** A condition with its predicates, and its slot in a sorted list. */
+  private static final int CONDITION_BYTES = 104;
 
-  IndexQuery(PostingsSource<E> index) {
+  private final PostingsSource<E> index;
+  private final BudgetScope budget;
+
+  /** The index charges what it allocates to the same budget. */
+  IndexQuery(PostingsSource<E> index, BudgetScope budget) {
     this.index = index;
+    this.budget = budget;
   }
 
   /**
@@ -52,7 +59,7 @@ final class IndexQuery<E extends Exception> {
       @Nullable Set<String> literals,
       String prefix) {
 
-    static Condition of(Matcher matcher) {
+    static Condition of(Matcher matcher, BudgetScope budget) {
       Matcher.Type type = matcher.type();
       boolean isNegative = type == Matcher.Type.NOT_EQUAL || type == Matcher.Type.NOT_REGEX;
       String text = matcher.value();
@@ -66,7 +73,8 @@ final class IndexQuery<E extends Exception> {
       } else if (text.equals(".+")) {
         positive = value -> !value.isEmpty();
       } else {
-        positive = value -> value.startsWith(prefix) && matcher.matches(value) != isNegative;
+        positive =
+            value -> value.startsWith(prefix) && budget.matches(matcher, value) != isNegative;
       }
       boolean names = !matcher.matchesEmpty();
       // Named are the values that the matcher accepts, removed those that it refuses.
@@ -80,9 +88,19 @@ final class IndexQuery<E extends Exception> {
     }
   }
 
-  /** The series that satisfy all matchers; all series without matchers. */
+  /**
+   * The series that satisfy all matchers; all series without matchers. Only the result stays
+   * charged.
+   */
   Refs select(List<Matcher> matchers) throws E {
-    List<Condition> conditions = new ArrayList<>(matchers.stream().map(Condition::of).toList());
+    long beforeBytes = budget.usedBytes();
+    budget.charge((long) CONDITION_BYTES * matchers.size());
+    long baseBytes = budget.usedBytes();
+    List<Condition> conditions = new ArrayList<>(matchers.size());
+    for (Matcher matcher : matchers) {
+      budget.workOn(matcher.value());
+      conditions.add(Condition.of(matcher, budget));
+    }
     // Naming before removing, and literals first: they leave few series for the expensive tests.
     conditions.sort(
         Comparator.comparing((Condition c) -> !c.names).thenComparing(c -> !c.isListed()));
@@ -92,8 +110,11 @@ final class IndexQuery<E extends Exception> {
         found = index.all();
       }
       found = apply(condition, found);
+      budget.shrinkTo(baseBytes + found.ownBytes());
     }
-    return found == null ? index.all() : found;
+    Refs result = found == null ? index.all() : found;
+    budget.shrinkTo(beforeBytes + result.ownBytes());
+    return result;
   }
 
   private Refs apply(Condition condition, @Nullable Refs found) throws E {
@@ -110,6 +131,9 @@ final class IndexQuery<E extends Exception> {
     if (series == null) {
       return filter(condition.matcher, found);
     }
+    int capacity = condition.names ? Math.min(found.count(), series.count()) : found.count();
+    budget.charge(Refs.bytesOf(capacity));
+    budget.work(capacity);
     return condition.names ? found.intersect(series) : found.without(series);
   }
 
@@ -119,28 +143,33 @@ final class IndexQuery<E extends Exception> {
     if (values != null) {
       List<Refs> lists = new ArrayList<>();
       for (String value : values) {
+        budget.work(1);
         lists.add(index.series(name, value));
       }
-      return Refs.union(lists);
+      return Refs.union(lists, budget);
     }
     return requireNonNull(index.series(condition, Long.MAX_VALUE));
   }
 
   /** Series often share a value, which is then tried once. */
   private Refs filter(Matcher matcher, Refs found) throws E {
+    budget.charge(found.count() / Byte.SIZE);
     BitSet kept = new BitSet(found.count());
     Map<String, Boolean> tried = new HashMap<>();
     for (int i = 0; i < found.count(); i++) {
       String value = index.labelsOf(found.get(i)).get(matcher.name());
+      budget.workOn(value);
       Boolean matches = tried.get(value);
       if (matches == null) {
-        matches = matcher.matches(value);
+        matches = budget.matches(matcher, value);
         if (tried.size() < TRIED_MAX) {
+          budget.charge(BudgetScope.ENTRY_BYTES + BudgetScope.bytesOf(value));
           tried.put(value, matches);
         }
       }
       kept.set(i, matches);
     }
+    budget.charge(Refs.bytesOf(kept.cardinality()));
     return found.filtered(kept);
   }
 

@@ -10,6 +10,7 @@ import io.rafttsdb.storage.index.IndexFormat.Toc;
 import io.rafttsdb.storage.index.IndexQuery.Condition;
 import io.rafttsdb.storage.index.IndexQuery.PostingsSource;
 import io.rafttsdb.storage.index.SeriesCursor.SeriesScanner;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.CorruptFile;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
@@ -18,6 +19,7 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -65,23 +67,33 @@ public final class IndexReader {
 
   /** The ids of all series, ascending, which is the order of their labels. */
   public Refs all() throws IOException {
-    return postings("", "");
+    return postings("", "", BudgetScope.unlimited());
   }
 
-  public Refs select(List<Matcher> matchers) throws IOException {
-    return new IndexQuery<>(new Source()).select(matchers);
+  public Refs select(List<Matcher> matchers, BudgetScope budget) throws IOException {
+    return new IndexQuery<>(new Source(budget), budget).select(matchers);
   }
 
-  public List<String> labelNames() {
-    return table.names().stream().filter(name -> !name.isEmpty()).toList();
+  public int symbolCount() {
+    return symbols.count();
   }
 
-  public List<String> labelValues(String name) throws IOException {
-    List<String> values = new ArrayList<>();
+  /** In order. */
+  public void labelNames(Consumer<String> to) {
+    table.ranges().keySet().stream().filter(name -> !name.isEmpty()).forEach(to);
+  }
+
+  /** In order. */
+  public void labelValues(String name, Consumer<String> to) throws IOException {
     if (!name.isEmpty()) {
-      table.forEach(name, "", (value, postings) -> values.add(new String(value, UTF_8)));
+      table.forEach(
+          name,
+          "",
+          (value, postings) -> {
+            to.accept(new String(value, UTF_8));
+            return true;
+          });
     }
-    return values;
   }
 
   public interface SeriesVisitor {
@@ -101,9 +113,9 @@ public final class IndexReader {
     return new Verifier().verify(visitor);
   }
 
-  private Refs postings(String name, String value) throws IOException {
+  private Refs postings(String name, String value, BudgetScope budget) throws IOException {
     long position = table.postings(name, value);
-    return position == PostingsTable.NONE ? Refs.NONE : postings(file, position);
+    return position == PostingsTable.NONE ? Refs.NONE : postings(file, position, budget);
   }
 
   /**
@@ -115,7 +127,7 @@ public final class IndexReader {
     return in.uint32();
   }
 
-  private Refs postings(ReadableFile from, long position) throws IOException {
+  private Refs postings(ReadableFile from, long position, BudgetScope budget) throws IOException {
     if (position < toc.postings() || position >= toc.postingsEnd()) {
       throw new CorruptFile(
           file.path(),
@@ -132,6 +144,8 @@ public final class IndexReader {
       throw in.corrupt(
           length + " bytes of postings, " + in.remaining() + " being left", count + " postings");
     }
+    budget.charge(Refs.bytesOf(count));
+    budget.work(count);
     long[] ids = new long[(int) count];
     long previous = -1;
     for (int i = 0; i < ids.length; i++) {
@@ -148,15 +162,20 @@ public final class IndexReader {
   /** This index as a query sees it. For one query. */
   private final class Source implements PostingsSource<IOException> {
     private final SeriesCursor cursor = cursor();
+    private final BudgetScope budget;
+
+    Source(BudgetScope budget) {
+      this.budget = budget;
+    }
 
     @Override
     public Refs all() throws IOException {
-      return postings("", "");
+      return postings("", "", budget);
     }
 
     @Override
     public Refs series(String name, String value) throws IOException {
-      return postings(name, value);
+      return postings(name, value, budget);
     }
 
     @Override
@@ -167,16 +186,18 @@ public final class IndexReader {
           condition.matcher().name(),
           condition.prefix(),
           (value, position) -> {
-            if (condition.isWanted().test(new String(value, UTF_8))) {
+            String text = new String(value, UTF_8);
+            budget.workOn(text);
+            if (condition.isWanted().test(text)) {
               left[0] -= countMax == Long.MAX_VALUE ? 0 : count(position);
               if (left[0] >= 0) {
-                matching.add(postings(file, position));
+                matching.add(postings(file, position, budget));
               }
             }
             return left[0] >= 0;
           });
 
-      return left[0] < 0 ? null : Refs.union(matching);
+      return left[0] < 0 ? null : Refs.union(matching, budget);
     }
 
     @Override
@@ -230,7 +251,7 @@ public final class IndexReader {
             "an entry of " + PostingsTable.text(name, value),
             isThere ? entries.entry.toString() : "the end");
       }
-      return postings(lists, entries.entry.postings);
+      return postings(lists, entries.entry.postings, BudgetScope.unlimited());
     }
 
     private CorruptFile corrupt(long offset, String expected, String found) {

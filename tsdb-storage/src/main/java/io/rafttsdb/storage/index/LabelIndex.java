@@ -5,6 +5,7 @@ import static java.lang.invoke.MethodHandles.lookup;
 
 import io.rafttsdb.storage.index.IndexQuery.Condition;
 import io.rafttsdb.storage.index.IndexQuery.PostingsSource;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.HeadStats.LabelCounts;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
@@ -12,7 +13,6 @@ import java.lang.invoke.VarHandle;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -107,23 +107,26 @@ public final class LabelIndex {
     return names.values().stream().mapToLong(Map::size).sum();
   }
 
-  /** For each label name, one list per value of the series below a ref. */
-  public Map<String, Iterable<Refs>> seriesByName(long endRef) {
-    Map<String, Iterable<Refs>> series = new HashMap<>();
-    names.forEach((name, values) -> {
-      if (!name.equals(ALL)) {
-        series.put(name, () -> values.values().stream().map(each -> each.below(endRef)).iterator());
-      }
-    });
-    return series;
+  /** A label name or value, and the postings lists of the series that have it. */
+  public record Candidate(String text, Iterator<Refs> lists) {}
+
+  /** For each label name, one list per value of the series below a ref. Lazy. */
+  public Iterator<Candidate> seriesByName(long endRef) {
+    return names.entrySet().stream()
+        .filter(name -> !name.getKey().equals(ALL))
+        .map(name ->
+            new Candidate(
+                name.getKey(),
+                name.getValue().values().stream().map(each -> each.below(endRef)).iterator()))
+        .iterator();
   }
 
-  /** For each value of a label, a single list of the series below a ref. */
-  public Map<String, Iterable<Refs>> seriesByValue(String name, long endRef) {
-    Map<String, PostingsList> values = values(name);
-    Map<String, Iterable<Refs>> series = new HashMap<>();
-    values.forEach((value, list) -> series.put(value, List.of(list.below(endRef))));
-    return series;
+  /** For each value of a label, a single list of the series below a ref. Lazy. */
+  public Iterator<Candidate> seriesByValue(String name, long endRef) {
+    return values(name).entrySet().stream()
+        .map(value ->
+            new Candidate(value.getKey(), List.of(value.getValue().below(endRef)).iterator()))
+        .iterator();
   }
 
   /** Series counts per label, among the series below a ref. */
@@ -157,21 +160,28 @@ public final class LabelIndex {
   }
 
   /** The series among the refs [1, endRef) that satisfy all matchers. */
-  public Refs select(List<Matcher> matchers, long endRef, LongFunction<Labels> labelsOf) {
-    return new IndexQuery<>(below(endRef, labelsOf)).select(matchers);
+  public Refs select(
+      List<Matcher> matchers, long endRef, LongFunction<Labels> labelsOf, BudgetScope budget) {
+    return new IndexQuery<>(below(endRef, labelsOf, budget), budget).select(matchers);
   }
 
   /** This index as a query sees it: the series below a ref. */
-  PostingsSource<RuntimeException> below(long endRef, LongFunction<Labels> labelsOf) {
+  PostingsSource<RuntimeException> below(
+      long endRef, LongFunction<Labels> labelsOf, BudgetScope budget) {
     return new PostingsSource<>() {
       @Override
       public Refs all() {
-        return refsOf(names.getOrDefault(ALL, Map.of()).get(ALL), endRef);
+        return charged(refsOf(names.getOrDefault(ALL, Map.of()).get(ALL), endRef));
       }
 
       @Override
       public Refs series(String name, String value) {
-        return refsOf(values(name).get(value), endRef);
+        return charged(refsOf(values(name).get(value), endRef));
+      }
+
+      private Refs charged(Refs shared) {
+        budget.charge(shared.ownBytes());
+        return shared;
       }
 
       @Override
@@ -180,16 +190,17 @@ public final class LabelIndex {
         long left = countMax;
         for (Map.Entry<String, PostingsList> value :
             values(condition.matcher().name()).entrySet()) {
+          budget.workOn(value.getKey());
           if (condition.isWanted().test(value.getKey())) {
             Refs refs = value.getValue().below(endRef);
             left -= refs.count();
             if (left < 0) {
               return null;
             }
-            matching.add(refs);
+            matching.add(charged(refs));
           }
         }
-        return Refs.union(matching);
+        return Refs.union(matching, budget);
       }
 
       @Override

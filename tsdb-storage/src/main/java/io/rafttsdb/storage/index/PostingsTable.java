@@ -11,7 +11,6 @@ import io.rafttsdb.storage.model.CorruptFile;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 
 /**
@@ -137,11 +136,6 @@ record PostingsTable(
       entry.read(in);
       return true;
     }
-  }
-
-  /** Label names, sorted; the empty one is that of all series. */
-  List<String> names() {
-    return List.copyOf(ranges.keySet());
   }
 
   int valueCount(String name) {

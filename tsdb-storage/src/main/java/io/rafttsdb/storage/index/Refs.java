@@ -1,5 +1,6 @@
 package io.rafttsdb.storage.index;
 
+import io.rafttsdb.storage.model.BudgetScope;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
@@ -18,6 +19,9 @@ public final class Refs {
 
   /** Sets whose sizes differ by more than this factor are intersected by search, not by merging. */
   private static final int SEARCH_RATIO = 16;
+
+  /** The object, its array's header, and a reference to it. */
+  private static final int OBJECT_BYTES = 56;
 
   private static final long[] NO_LARGE = {};
 
@@ -47,6 +51,16 @@ public final class Refs {
 
   public int count() {
     return count;
+  }
+
+  /** Memory of a set with room for this many refs. */
+  public static long bytesOf(long capacity) {
+    return OBJECT_BYTES + Long.BYTES * capacity;
+  }
+
+  /** Its memory, without the 4-byte refs that it shares with the Head's index. */
+  public long ownBytes() {
+    return bytesOf(large.length);
   }
 
   public long get(int i) {
@@ -123,7 +137,7 @@ public final class Refs {
     return new Refs(rest, n);
   }
 
-  public static Refs union(List<Refs> sets) {
+  public static Refs union(List<Refs> sets, BudgetScope budget) {
     if (sets.size() == 1) {
       return sets.getFirst();
     }
@@ -131,6 +145,8 @@ public final class Refs {
     for (Refs set : sets) {
       total = Math.addExact(total, set.count);
     }
+    budget.charge(2 * bytesOf(total)); // sorting merges the runs in a second array
+    budget.work(total);
     long[] all = new long[total];
     int end = 0;
     for (Refs set : sets) {

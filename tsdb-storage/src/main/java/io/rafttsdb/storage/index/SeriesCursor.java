@@ -19,6 +19,9 @@ public final class SeriesCursor {
 
   private static final int CACHE_SLOTS = 1 << 10;
 
+  /** Longer symbols are not cached, which bounds the memory of a cursor. */
+  private static final int CACHED_BYTES_MAX = 512;
+
   private final ReadableFile file;
   private final Toc toc;
   private final SymbolTable symbols;
@@ -150,8 +153,10 @@ public final class SeriesCursor {
       return cached;
     }
     byte[] symbol = symbols.entry(ordinal);
-    cachedSymbols[slot] = symbol;
-    cachedOrdinals[slot] = ordinal;
+    if (symbol.length <= CACHED_BYTES_MAX) {
+      cachedSymbols[slot] = symbol;
+      cachedOrdinals[slot] = ordinal;
+    }
     return symbol;
   }
 

@@ -7,11 +7,10 @@ import io.rafttsdb.storage.block.merge.SeriesMerge;
 import io.rafttsdb.storage.head.HeadQuerier;
 import io.rafttsdb.storage.head.HeadQuerier.SelectedHeadSeries;
 import io.rafttsdb.storage.head.HeadSeriesView;
-import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.QueryFailure.EngineClosed;
 import io.rafttsdb.storage.model.QueryFailure.QueryOvertaken;
 import io.rafttsdb.storage.model.QueryFailure.UnreadableChunks;
 import io.rafttsdb.storage.model.SampleCursor;
-import io.rafttsdb.storage.model.Selection;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -20,63 +19,42 @@ import java.util.List;
 /**
  * Finds the times at which the Head has other values than an import. An imported block outranks the
  * Head's out-of-order samples, so it would replace them although they were acknowledged.
+ *
+ * <p>It looks up one series at a time, so its memory does not depend on the size of the Head. It
+ * need not see samples that are cut off meanwhile: their part enters the manifest before the
+ * import's, and so outranks it.
  */
-public final class HeadConflicts implements AutoCloseable {
+public final class HeadConflicts {
 
-  private final SelectedHeadSeries captured;
-  private final List<HeadSeriesView> series;
-  private final Selection range;
+  private final HeadQuerier head;
+  private final long minMs;
+  private final long maxMs;
+  private final boolean mayOverlap;
 
-  private HeadConflicts(SelectedHeadSeries captured, Selection range) {
-    this.captured = captured;
-    this.series = captured.series().isEmpty() ? List.of() : captured.series().getFirst();
-    this.range = range;
-  }
-
-  /** Holds the Head's samples in [minMs, endMs) as they are now, as a query does. */
-  public static HeadConflicts open(HeadQuerier head, long minMs, long endMs) throws IOException {
-    Selection range = new Selection(List.of(), minMs, endMs - 1);
-    boolean mayOverlap =
+  /** Compares the samples in [minMs, endMs). */
+  public HeadConflicts(HeadQuerier head, long minMs, long endMs) {
+    this.head = head;
+    this.minMs = minMs;
+    this.maxMs = endMs - 1;
+    this.mayOverlap =
         endMs > head.cutUpToMs() || head.outOfOrderRanges().stream().anyMatch(ms -> ms < endMs);
-    try {
-      return new HeadConflicts(
-          mayOverlap ? head.select(List.of(range), Integer.MAX_VALUE) : head.state(), range);
-    } catch (QueryOvertaken e) {
-      throw new IOException("the Head changes too fast to compare with it: try again later", e);
-    }
   }
 
   /** Intervals that contain the conflicting samples of an imported series, and no other of them. */
   Intervals of(ChunkSeries imported) {
-    int position = positionOf(imported.labels());
-    if (position < 0) {
+    if (!mayOverlap) {
       return Intervals.NONE;
     }
-    try {
-      return differences(
-          SeriesMerge.cursor(List.of(imported), range.minMs(), range.maxMs()),
-          series.get(position).samples());
-    } catch (UnreadableChunks e) {
+    try (SelectedHeadSeries selected = head.selectOne(imported.labels(), minMs, maxMs)) {
+      List<HeadSeriesView> found = selected.series().getFirst();
+      return found.isEmpty()
+          ? Intervals.NONE
+          : differences(
+              SeriesMerge.cursor(List.of(imported), minMs, maxMs), found.getFirst().samples());
+    } catch (UnreadableChunks | QueryOvertaken | EngineClosed e) {
       throw new UncheckedIOException(
           new IOException("can't compare it with the Head: " + e.getMessage(), e));
     }
-  }
-
-  private int positionOf(Labels labels) {
-    int low = 0;
-    int high = series.size() - 1;
-    while (low <= high) {
-      int middle = (low + high) >>> 1;
-      int order = series.get(middle).labels().compareTo(labels);
-      if (order == 0) {
-        return middle;
-      } else if (order < 0) {
-        low = middle + 1;
-      } else {
-        high = middle - 1;
-      }
-    }
-    return -1;
   }
 
   private static Intervals differences(SampleCursor wanted, SampleCursor inHead) {
@@ -92,10 +70,5 @@ public final class HeadConflicts implements AutoCloseable {
       isInRun = differs;
     }
     return Intervals.of(found);
-  }
-
-  @Override
-  public void close() {
-    captured.close();
   }
 }

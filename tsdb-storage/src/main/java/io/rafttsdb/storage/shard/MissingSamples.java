@@ -54,7 +54,6 @@ public final class MissingSamples implements BlockReader {
    * Compares the samples of the series that both sides have. A read error may be of either side.
    *
    * @param stored the shard's overlapping blocks with their deletes, in manifest order
-   * @param head must stay open while the result is read
    */
   public static MissingSamples find(
       BlockReader source,

@@ -2,10 +2,11 @@ package io.rafttsdb.storage.shard;
 
 import io.rafttsdb.storage.head.HeadQuerier;
 import io.rafttsdb.storage.head.HeadQuerier.SelectedHeadSeries;
-import io.rafttsdb.storage.model.Labels;
-import io.rafttsdb.storage.model.Labels.Bytewise;
+import io.rafttsdb.storage.model.BudgetScope;
+import io.rafttsdb.storage.model.ChargedStrings;
 import io.rafttsdb.storage.model.QueryFailure.MissingBlock;
 import io.rafttsdb.storage.model.QueryFailure.QueryOvertaken;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;
 import io.rafttsdb.storage.model.SeriesView;
@@ -14,8 +15,6 @@ import io.rafttsdb.storage.shard.part.BlocksView;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 
@@ -25,29 +24,52 @@ public record ShardQuerier(HeadQuerier head, Blocks blocks) {
   /** Attempts before a query gives up. A retry is needed when an entry made its state stale. */
   private static final int TRIES_MAX = 64;
 
-  public SelectedSeries select(List<Selection> selections, int seriesMax) {
+  /** The result stays charged until it is closed. */
+  public SelectedSeries select(List<Selection> selections, int seriesMax, RequestBudget request) {
     for (int tries = 1; ; tries++) {
-      SelectedHeadSeries captured = head.select(selections, seriesMax);
+      BudgetScope budget = new BudgetScope(request);
+      Optional<SelectedSeries> selected = Optional.empty();
       try {
-        Optional<BlocksView> view = blocksOf(captured, selections, tries);
-        if (view.isPresent()) {
-          return merged(captured, view.get(), selections, seriesMax);
+        selected = trySelect(selections, seriesMax, budget, tries);
+        if (selected.isPresent()) {
+          return selected.get();
         }
-      } catch (RuntimeException e) {
-        captured.close();
-        throw e;
+      } finally {
+        if (selected.isEmpty()) {
+          budget.close();
+        }
       }
-      captured.close();
     }
   }
 
+  private Optional<SelectedSeries> trySelect(
+      List<Selection> selections, int seriesMax, BudgetScope budget, int tries) {
+    SelectedHeadSeries captured = head.select(selections, seriesMax, budget);
+    try {
+      Optional<BlocksView> view = blocksOf(captured, selections, tries);
+      if (view.isPresent()) {
+        return Optional.of(merged(captured, view.get(), selections, seriesMax, budget));
+      }
+    } catch (RuntimeException e) {
+      captured.close();
+      throw e;
+    }
+    captured.close();
+    return Optional.empty();
+  }
+
   private static SelectedSeries merged(
-      SelectedHeadSeries captured, BlocksView view, List<Selection> selections, int seriesMax) {
+      SelectedHeadSeries captured,
+      BlocksView view,
+      List<Selection> selections,
+      int seriesMax,
+      BudgetScope budget) {
     try {
       List<List<SeriesView>> series = new ArrayList<>(selections.size());
       int left = seriesMax;
       for (int k = 0; k < selections.size(); k++) {
-        List<SeriesView> merged = view.merge(selections.get(k), captured.series().get(k), left);
+        List<SeriesView> merged =
+            view.merge(selections.get(k), captured.series().get(k), left, budget);
         left -= merged.size();
         series.add(merged);
       }
@@ -57,6 +79,7 @@ public record ShardQuerier(HeadQuerier head, Blocks blocks) {
           () -> {
             view.close();
             captured.close();
+            budget.close();
           });
     } catch (RuntimeException e) {
       view.close();
@@ -87,42 +110,34 @@ public record ShardQuerier(HeadQuerier head, Blocks blocks) {
     return now.manifest().equals(captured.manifest()) && now.inMemory().equals(captured.inMemory());
   }
 
-  public List<Labels> series(List<Selection> selections) {
-    return List.copyOf(
-        lookUp(
-            selections,
-            () -> new TreeSet<>(head.series(selections)),
-            (view, found) -> selections.forEach(each -> view.addSeries(each, found))));
+  public List<String> labelNames(List<Selection> selections, BudgetScope budget) {
+    return lookUp(
+        selections,
+        budget,
+        () -> head.labelNames(selections, budget),
+        (view, found) -> selections.forEach(each -> view.addLabelNames(each, found, budget)));
   }
 
-  public List<String> labelNames(List<Selection> selections) {
-    return sorted(
-        lookUp(
-            selections,
-            () -> head.labelNames(selections),
-            (view, found) -> selections.forEach(each -> view.addLabelNames(each, found))));
-  }
-
-  public List<String> labelValues(String name, List<Selection> selections) {
-    return sorted(
-        lookUp(
-            selections,
-            () -> head.labelValues(name, selections),
-            (view, found) -> selections.forEach(each -> view.addLabelValues(name, each, found))));
-  }
-
-  private static List<String> sorted(Set<String> strings) {
-    List<String> sorted = new ArrayList<>(strings);
-    sorted.sort(Bytewise.ORDER);
-    return sorted;
+  public List<String> labelValues(String name, List<Selection> selections, BudgetScope budget) {
+    return lookUp(
+        selections,
+        budget,
+        () -> head.labelValues(name, selections, budget),
+        (view, found) ->
+            selections.forEach(each -> view.addLabelValues(name, each, found, budget)));
   }
 
   /** Combines the Head's result with that of the blocks of the same state. */
-  private <T> T lookUp(
-      List<Selection> selections, Supplier<T> inHead, BiConsumer<BlocksView, T> addBlocks) {
+  private List<String> lookUp(
+      List<Selection> selections,
+      BudgetScope budget,
+      Supplier<ChargedStrings> inHead,
+      BiConsumer<BlocksView, ChargedStrings> addBlocks) {
+    long beforeBytes = budget.usedBytes();
     for (int tries = 1; ; tries++) {
+      budget.shrinkTo(beforeBytes);
       SelectedHeadSeries before = head.state();
-      T found = inHead.get();
+      ChargedStrings found = inHead.get();
       if (!isCurrent(before)) {
         if (tries == TRIES_MAX) {
           throw new QueryOvertaken(TRIES_MAX);
@@ -134,7 +149,7 @@ public record ShardQuerier(HeadQuerier head, Blocks blocks) {
         try (BlocksView open = view.get()) {
           addBlocks.accept(open, found);
         }
-        return found;
+        return found.toSorted();
       }
     }
   }

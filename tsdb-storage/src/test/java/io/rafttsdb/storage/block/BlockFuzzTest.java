@@ -7,6 +7,7 @@ import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.block.RandomSeries.Sample;
 import io.rafttsdb.storage.chunk.Chunk.CorruptChunk;
 import io.rafttsdb.storage.file.ForgetfulDisk;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.Selection;
@@ -81,18 +82,20 @@ class BlockFuzzTest {
       Block block = lease.block();
       SortedMap<Labels, List<Sample>> all = new TreeMap<>();
       Selection everything = new Selection(List.of(), Long.MIN_VALUE, Long.MAX_VALUE);
-      for (BlockSeries series : block.select(everything, 1_000, Tombstones.NONE)) {
+      for (BlockSeries series :
+          block.select(everything, 1_000, Tombstones.NONE, BudgetScope.unlimited())) {
         all.put(
             series.labels(), BlockTest.samples(block.read(series, Long.MIN_VALUE, Long.MAX_VALUE)));
       }
       block.series().forEachRemaining(series -> {});
       block.symbols().forEachRemaining(symbol -> {});
       Selection selection = new Selection(SOME, 0, Long.MAX_VALUE);
-      List<BlockSeries> some = block.select(selection, 1_000, Tombstones.NONE);
+      List<BlockSeries> some =
+          block.select(selection, 1_000, Tombstones.NONE, BudgetScope.unlimited());
       return new Answers(
           some.stream().map(BlockSeries::labels).toList(),
           all,
-          block.labelValues("instance", selection, Tombstones.NONE));
+          BlockLookups.labelValues(block, "instance", selection));
     } catch (UncheckedIOException e) {
       throw e.getCause();
     }
@@ -204,11 +207,16 @@ class BlockFuzzTest {
       }
       boolean failed = false;
       try {
-        for (BlockSeries next : block.select(ALL, Integer.MAX_VALUE, Tombstones.NONE)) {
+        for (BlockSeries next :
+            block.select(ALL, Integer.MAX_VALUE, Tombstones.NONE, BudgetScope.unlimited())) {
           BlockTest.samples(block.read(next, 0, Long.MAX_VALUE));
         }
         List<Matcher> named = List.of(new Matcher(Matcher.Type.NOT_EQUAL, "instance", ""));
-        block.select(new Selection(named, 0, Long.MAX_VALUE), 9_999, Tombstones.NONE);
+        block.select(
+            new Selection(named, 0, Long.MAX_VALUE),
+            9_999,
+            Tombstones.NONE,
+            BudgetScope.unlimited());
       } catch (IOException e) {
         failed = true;
       }

@@ -9,6 +9,7 @@ import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.block.RandomSeries.Sample;
 import io.rafttsdb.storage.chunk.ChunkPointer;
 import io.rafttsdb.storage.file.ForgetfulDisk;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.QueryFailure.LimitExceeded;
@@ -163,21 +164,27 @@ class BlockTest {
     }
     SortedMap<Labels, List<Sample>> found = new TreeMap<>();
     for (BlockSeries next :
-        block.select(new Selection(matchers, fromMs, toMs), Integer.MAX_VALUE, Tombstones.NONE)) {
+        block.select(
+            new Selection(matchers, fromMs, toMs),
+            Integer.MAX_VALUE,
+            Tombstones.NONE,
+            BudgetScope.unlimited())) {
       found.put(next.labels(), samples(block.read(next, fromMs, toMs)));
     }
     assertThat(found).as("%s in [%d, %d]", matchers, fromMs, toMs).isEqualTo(expected);
-    assertThat(block.labelNames(new Selection(matchers, fromMs, toMs), Tombstones.NONE))
+    assertThat(BlockLookups.labelNames(block, new Selection(matchers, fromMs, toMs)))
         .containsExactlyElementsOf(names);
     for (String name : List.of("__name__", "instance", "l1", "nothing")) {
-      assertThat(block.labelValues(name, new Selection(matchers, fromMs, toMs), Tombstones.NONE))
+      assertThat(BlockLookups.labelValues(block, name, new Selection(matchers, fromMs, toMs)))
           .doesNotHaveDuplicates()
           .containsExactlyElementsOf(
               RandomSeries.sorted(values.getOrDefault(name, new TreeSet<>())));
     }
     if (!expected.isEmpty()) {
       Selection selection = new Selection(matchers, fromMs, toMs);
-      assertThatThrownBy(() -> block.select(selection, expected.size() - 1, Tombstones.NONE))
+      assertThatThrownBy(() ->
+              block.select(
+                  selection, expected.size() - 1, Tombstones.NONE, BudgetScope.unlimited()))
           .isInstanceOf(LimitExceeded.class);
     }
   }

@@ -7,6 +7,7 @@ import io.rafttsdb.storage.block.BlockMeta.Compaction;
 import io.rafttsdb.storage.block.RandomSeries.Sample;
 import io.rafttsdb.storage.chunk.Chunk;
 import io.rafttsdb.storage.file.ForgetfulDisk;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.Selection;
@@ -142,7 +143,7 @@ class BlockWriterTest {
       for (Labels labels : series.keySet()) {
         Matcher matcher = new Matcher(Matcher.Type.EQUAL, "a", labels.get("a"));
         Selection selection = new Selection(List.of(matcher), 0, Long.MAX_VALUE);
-        assertThat(block.select(selection, 9, Tombstones.NONE))
+        assertThat(block.select(selection, 9, Tombstones.NONE, BudgetScope.unlimited()))
             .singleElement()
             .matches(found -> found.labels().equals(labels));
       }

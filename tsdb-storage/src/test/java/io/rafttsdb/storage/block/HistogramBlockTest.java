@@ -10,6 +10,7 @@ import io.rafttsdb.storage.chunk.Chunk;
 import io.rafttsdb.storage.chunk.ChunkEncoder;
 import io.rafttsdb.storage.chunk.RandomHistograms;
 import io.rafttsdb.storage.file.ForgetfulDisk;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.SampleCursor;
@@ -144,7 +145,13 @@ class HistogramBlockTest {
     try (Block opened = Block.open(path);
         Lease lease = opened.acquire()) {
       for (BlockSeries selected :
-          lease.block().select(new Selection(List.of(), 0, Long.MAX_VALUE), 100, Tombstones.NONE)) {
+          lease
+              .block()
+              .select(
+                  new Selection(List.of(), 0, Long.MAX_VALUE),
+                  100,
+                  Tombstones.NONE,
+                  BudgetScope.unlimited())) {
         ChunkSeries found = lease.block().read(selected, 0, Long.MAX_VALUE);
         List<Chunk> expected = Objects.requireNonNull(series.get(found.labels()));
         assertThat(expected).hasSameSizeAs(found.chunks());

@@ -8,6 +8,7 @@ import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.block.RandomSeries.Sample;
 import io.rafttsdb.storage.file.Leases.UsedAfterClose;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.Selection;
@@ -69,13 +70,14 @@ class LeasesTest {
   @Test
   void aBlockThatNobodyReadsIsUnmappedAtOnce() throws IOException {
     Block block = Block.open(path);
-    BlockSeries selected = block.select(ALL, 100, Tombstones.NONE).getFirst();
+    BlockSeries selected =
+        block.select(ALL, 100, Tombstones.NONE, BudgetScope.unlimited()).getFirst();
     ChunkSeries series = block.read(selected, 0, Long.MAX_VALUE);
     block.close();
     assertThatThrownBy(() -> series.chunks().getFirst().load()).isInstanceOf(UsedAfterClose.class);
     assertThatThrownBy(() -> block.read(selected, 0, Long.MAX_VALUE))
         .isInstanceOf(UsedAfterClose.class);
-    assertThatThrownBy(() -> block.select(ALL, 100, Tombstones.NONE))
+    assertThatThrownBy(() -> block.select(ALL, 100, Tombstones.NONE, BudgetScope.unlimited()))
         .isInstanceOf(UsedAfterClose.class);
     assertThatThrownBy(() -> block.symbols().next())
         .isInstanceOf(UncheckedIOException.class)
@@ -150,7 +152,11 @@ class LeasesTest {
       try {
         while (true) {
           for (BlockSeries series :
-              block.select(new Selection(matchers, 0, Long.MAX_VALUE), 100, Tombstones.NONE)) {
+              block.select(
+                  new Selection(matchers, 0, Long.MAX_VALUE),
+                  100,
+                  Tombstones.NONE,
+                  BudgetScope.unlimited())) {
             assertThat(BlockTest.samples(block.read(series, 0, Long.MAX_VALUE)))
                 .isEqualTo(SERIES.get(series.labels()));
           }

@@ -8,6 +8,7 @@ import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.block.RandomSeries.Sample;
 import io.rafttsdb.storage.index.LabelIndex;
 import io.rafttsdb.storage.index.Refs;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.RandomRegexes;
@@ -86,12 +87,13 @@ class RegexSelectionTest {
     }
 
     private void check(List<Matcher> matchers, List<Labels> expected) throws IOException {
-      Refs refs = head.select(matchers, series.size() + 1, this::labelsOf);
+      Refs refs = head.select(matchers, series.size() + 1, this::labelsOf, BudgetScope.unlimited());
       assertThat(IntStream.range(0, refs.count()).mapToObj(i -> labelsOf(refs.get(i))).toList())
           .as("%s in the Head", matchers)
           .isEqualTo(expected);
       Selection selection = new Selection(matchers, Long.MIN_VALUE, Long.MAX_VALUE);
-      List<BlockSeries> found = block.select(selection, SERIES, Tombstones.NONE);
+      List<BlockSeries> found =
+          block.select(selection, SERIES, Tombstones.NONE, BudgetScope.unlimited());
       assertThat(found.stream().map(BlockSeries::labels).toList())
           .as("%s in a block", matchers)
           .isEqualTo(expected);

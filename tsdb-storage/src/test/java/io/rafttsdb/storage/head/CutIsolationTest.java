@@ -9,6 +9,7 @@ import io.rafttsdb.storage.chunk.XorReader;
 import io.rafttsdb.storage.head.ChunkStore.ChunkLease;
 import io.rafttsdb.storage.head.HeadQuerier.SelectedHeadSeries;
 import io.rafttsdb.storage.model.AppendResult;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.CutResult;
 import io.rafttsdb.storage.model.ImmutableHeadRange;
 import io.rafttsdb.storage.model.Labels;
@@ -243,7 +244,8 @@ class CutIsolationTest {
   private boolean query() {
     Selection selection = new Selection(List.of(), Long.MIN_VALUE, Long.MAX_VALUE);
     List<Selection> selections = List.of(selection, selection);
-    try (SelectedHeadSeries selected = reader.select(selections, Integer.MAX_VALUE)) {
+    try (SelectedHeadSeries selected =
+        reader.select(selections, Integer.MAX_VALUE, BudgetScope.unlimited())) {
       long floorMs = floorMs(selected.index());
       for (List<HeadSeriesView> views : selected.series()) {
         check(selected.index(), views, floorMs);
@@ -251,7 +253,8 @@ class CutIsolationTest {
       if (selected.index() == Head.NOTHING_PUBLISHED) {
         return false;
       }
-      int names = reader.labelValues("i", List.of(selection)).size();
+      int names =
+          reader.labelValues("i", List.of(selection), BudgetScope.unlimited()).toSorted().size();
       assertThat(names).isGreaterThanOrEqualTo(SERIES * 2 / 3);
     } catch (QueryOvertaken e) {
       Thread.onSpinWait();

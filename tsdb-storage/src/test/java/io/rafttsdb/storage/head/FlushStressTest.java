@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.head.HeadQuerier.SelectedHeadSeries;
 import io.rafttsdb.storage.model.AppendResult;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.CutResult;
 import io.rafttsdb.storage.model.ImmutableHeadRange;
 import io.rafttsdb.storage.model.Labels;
@@ -135,7 +136,7 @@ class FlushStressTest {
       try {
         while (read < CAPTURES) {
           try {
-            kept.add(reader.select(ALL, SERIES));
+            kept.add(reader.select(ALL, SERIES, BudgetScope.unlimited()));
           } catch (QueryOvertaken e) {
             Thread.onSpinWait();
           }

@@ -1,6 +1,7 @@
 package io.rafttsdb.storage.head;
 
 import io.rafttsdb.storage.head.Isolation.NotesSince;
+import io.rafttsdb.storage.model.BudgetScope;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.ArrayList;
@@ -52,7 +53,7 @@ class IsolationLinearizabilityTest {
     /** Totals of all series. */
     @Operation
     public List<Long> capture() {
-      NotesSince notes = new NotesSince(ring, publishedPosition);
+      NotesSince notes = new NotesSince(ring, publishedPosition, BudgetScope.unlimited());
       List<Long> captured = new ArrayList<>();
       for (int series = 0; series < SERIES; series++) {
         captured.add((long) ELEMENT.getAcquire(totals, series));

@@ -3,6 +3,7 @@ package io.rafttsdb.storage.head;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.head.Isolation.NotesSince;
+import io.rafttsdb.storage.model.BudgetScope;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.ArrayList;
@@ -105,7 +106,7 @@ class IsolationStressTest {
     State state = published;
     long[] readTotals = new long[SERIES];
     long[] readNewestMs = new long[SERIES];
-    NotesSince notes = new NotesSince(ring, state.position);
+    NotesSince notes = new NotesSince(ring, state.position, BudgetScope.unlimited());
     for (int series = 0; series < SERIES; series++) {
       readNewestMs[series] = (long) ELEMENT.getAcquire(newestMs, series);
       readTotals[series] = (long) ELEMENT.getAcquire(totals, series);

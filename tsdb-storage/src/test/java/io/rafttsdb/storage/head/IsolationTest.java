@@ -3,6 +3,7 @@ package io.rafttsdb.storage.head;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.head.Isolation.NotesSince;
+import io.rafttsdb.storage.model.BudgetScope;
 import org.junit.jupiter.api.Test;
 
 class IsolationTest {
@@ -11,7 +12,7 @@ class IsolationTest {
   void theFirstNoteOfASeriesCounts() {
     Isolation ring = new Isolation(8);
     ring.note(1, 10, 100, null);
-    NotesSince notes = new NotesSince(ring, ring.position());
+    NotesSince notes = new NotesSince(ring, ring.position(), BudgetScope.unlimited());
     ring.note(2, 20, 200, null);
     assertThat(notes.collect()).isTrue();
     ring.note(2, 21, 201, null);
@@ -27,8 +28,8 @@ class IsolationTest {
   @Test
   void notesThatMayBeOverwrittenAreNotTrusted() {
     Isolation ring = new Isolation(4);
-    NotesSince slow = new NotesSince(ring, 0);
-    NotesSince quick = new NotesSince(ring, 0);
+    NotesSince slow = new NotesSince(ring, 0, BudgetScope.unlimited());
+    NotesSince quick = new NotesSince(ring, 0, BudgetScope.unlimited());
     for (int i = 1; i <= 3; i++) {
       ring.note(i, i, i, null);
       assertThat(quick.collect()).isTrue();
@@ -36,7 +37,7 @@ class IsolationTest {
     assertThat(slow.collect()).isTrue();
 
     // The fourth note is written before its position is: then the first one may be gone.
-    NotesSince late = new NotesSince(ring, 0);
+    NotesSince late = new NotesSince(ring, 0, BudgetScope.unlimited());
     ring.note(4, 4, 4, null);
     assertThat(late.collect()).isFalse();
     assertThat(quick.collect()).isTrue();
@@ -46,7 +47,7 @@ class IsolationTest {
   @Test
   void manySeriesAreKept() {
     Isolation ring = new Isolation(4096);
-    NotesSince notes = new NotesSince(ring, 0);
+    NotesSince notes = new NotesSince(ring, 0, BudgetScope.unlimited());
     for (int i = 1; i <= 3000; i++) {
       ring.note(i, i * 2L, i * 3L, null);
     }

@@ -3,13 +3,13 @@ package io.rafttsdb.storage.head;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.head.Isolation.NotesSince;
+import io.rafttsdb.storage.index.LabelIndex.Candidate;
 import io.rafttsdb.storage.index.Refs;
+import io.rafttsdb.storage.model.BudgetScope;
+import io.rafttsdb.storage.model.ChargedStrings;
 import io.rafttsdb.storage.model.Selection;
-import java.util.HashSet;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import java.util.TreeMap;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
@@ -22,12 +22,15 @@ class LiveLabelsTest {
   private final Head head = new Head();
 
   /** Counts how often it is asked for a label. */
-  private static final class Found extends HashSet<String> {
-    private static final long serialVersionUID = 1;
+  private static final class Found extends ChargedStrings {
     private int questions;
 
+    Found() {
+      super(BudgetScope.unlimited());
+    }
+
     @Override
-    public boolean contains(Object label) {
+    public boolean contains(String label) {
       questions++;
       return super.contains(label);
     }
@@ -35,25 +38,26 @@ class LiveLabelsTest {
 
   @Test
   void eachLabelIsLookedAtAFewTimes() {
-    Map<String, List<Refs>> candidates = new TreeMap<>();
+    List<Candidate> candidates = new ArrayList<>();
     for (int i = 0; i < VALUES; i++) {
       long startRef = 1 + (long) i * SERIES_OF_EACH;
       long[] refs = LongStream.range(startRef, startRef + SERIES_OF_EACH).toArray();
-      candidates.put("pod-" + i, List.of(Refs.ofSorted(refs)));
+      candidates.add(new Candidate("pod-" + i, List.of(Refs.ofSorted(refs)).iterator()));
     }
     HeadState state = head.published();
     LiveLabels live =
         new LiveLabels(
             head.contents.table,
             state,
-            new NotesSince(head.contents.ring, state.ringPosition()),
+            new NotesSince(head.contents.ring, state.ringPosition(), BudgetScope.unlimited()),
             new Selection(List.of(), 0, 1),
-            null);
+            null,
+            BudgetScope.unlimited());
     Found found = new Found();
 
-    assertThat(live.addTo(found, candidates)).isTrue();
+    assertThat(live.addTo(found, candidates.iterator())).isTrue();
 
-    assertThat((Set<String>) found).isEmpty();
+    assertThat(found.toSorted()).isEmpty();
     assertThat(found.questions).isLessThan(10 * VALUES);
   }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rafttsdb.storage.head.HeadQuerier.SelectedHeadSeries;
 import io.rafttsdb.storage.model.BucketLayout;
 import io.rafttsdb.storage.model.BucketLayout.BucketSpans;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.CutResult;
 import io.rafttsdb.storage.model.IntegerHistogram;
 import io.rafttsdb.storage.model.Labels;
@@ -84,7 +85,8 @@ class ManyChunksTest {
       head.publish(2);
 
       Selection selection = new Selection(List.of(), 0, Long.MAX_VALUE);
-      try (SelectedHeadSeries selected = new HeadQuerier(head).select(List.of(selection), 2)) {
+      try (SelectedHeadSeries selected =
+          new HeadQuerier(head).select(List.of(selection), 2, BudgetScope.unlimited())) {
         SampleCursor samples = selected.series().getFirst().getLast().samples();
         int count = 0;
         while (samples.next()) {

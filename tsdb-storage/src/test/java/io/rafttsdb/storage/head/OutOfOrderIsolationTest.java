@@ -7,6 +7,7 @@ import io.rafttsdb.storage.chunk.ChunkPointer;
 import io.rafttsdb.storage.head.HeadQuerier.SelectedHeadSeries;
 import io.rafttsdb.storage.model.BucketLayout;
 import io.rafttsdb.storage.model.BucketLayout.BucketSpans;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.CutResult;
 import io.rafttsdb.storage.model.ImmutableHeadRange;
 import io.rafttsdb.storage.model.IntegerHistogram;
@@ -147,7 +148,7 @@ class OutOfOrderIsolationTest {
         while (!isWritten) {
           try {
             Selection all = new Selection(List.of(), Long.MIN_VALUE, Long.MAX_VALUE);
-            check(reader.select(List.of(all), Integer.MAX_VALUE));
+            check(reader.select(List.of(all), Integer.MAX_VALUE, BudgetScope.unlimited()));
             done++;
             captures.incrementAndGet();
           } catch (QueryOvertaken e) {

@@ -3,6 +3,7 @@ package io.rafttsdb.storage.head;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.head.HeadQuerier.SelectedHeadSeries;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.QueryFailure.QueryOvertaken;
@@ -135,7 +136,7 @@ class QueryIsolationTest {
             long published = reader.publishedIndex();
             long first = Math.max(0, published - ENTRIES_BACK);
             try (SelectedHeadSeries selected =
-                reader.select(selections(first), Integer.MAX_VALUE)) {
+                reader.select(selections(first), Integer.MAX_VALUE, BudgetScope.unlimited())) {
               check(selected, first);
             }
             done += published == Head.NOTHING_PUBLISHED ? 0 : 1;

@@ -3,6 +3,7 @@ package io.rafttsdb.storage.head;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.head.HeadQuerier.SelectedHeadSeries;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.CutResult;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
@@ -25,6 +26,7 @@ class QueryRetryTest {
 
   private final Head head = new Head();
   private final HeadQuerier reader = new HeadQuerier(head);
+  private final BudgetScope budget = BudgetScope.unlimited();
 
   /** Two selections of everything; something happens when the second is asked for. */
   private static final class Interrupted extends AbstractList<Selection> implements RandomAccess {
@@ -92,8 +94,8 @@ class QueryRetryTest {
   @Test
   void aCaptureThatAPartWasLetGoUnderIsMadeAgain() {
     fill();
-    SelectedHeadSeries before = reader.select(List.of(ALL, ALL), 9);
-    SelectedHeadSeries selected = reader.select(new Interrupted(this::forget, 2), 9);
+    SelectedHeadSeries before = reader.select(List.of(ALL, ALL), 9, budget);
+    SelectedHeadSeries selected = reader.select(new Interrupted(this::forget, 2), 9, budget);
 
     assertThat(selected.index()).isEqualTo(4);
     assertThat(selected.series())
@@ -106,11 +108,12 @@ class QueryRetryTest {
   @Test
   void lookupsAreMadeAgainToo() {
     fill();
-    assertThat(reader.labelValues("n", List.of(ALL))).containsOnly("goes", "stays");
-    assertThat(reader.labelValues("n", new Interrupted(this::forget, 1))).containsExactly("stays");
+    assertThat(reader.labelValues("n", List.of(ALL), budget).toSorted())
+        .containsOnly("goes", "stays");
+    assertThat(reader.labelValues("n", new Interrupted(this::forget, 1), budget).toSorted())
+        .containsExactly("stays");
     assertThat(head.contents.table.series(2)).isNull();
-    assertThat(reader.series(List.of(ALL))).containsExactly(Labels.of("n", "stays"));
-    assertThat(reader.labelNames(List.of(ALL))).containsExactly("n");
+    assertThat(reader.labelNames(List.of(ALL), budget).toSorted()).containsExactly("n");
   }
 
   @Test
@@ -128,7 +131,8 @@ class QueryRetryTest {
                   head.publish(2);
                 },
                 2),
-            9);
+            9,
+            budget);
 
     assertThat(selected.index()).isEqualTo(1);
     assertThat(selected.series())

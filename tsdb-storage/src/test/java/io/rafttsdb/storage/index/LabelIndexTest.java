@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.index.IndexQuery.PostingsSource;
 import io.rafttsdb.storage.index.LabelIndex.IndexRemoval;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -64,7 +65,8 @@ class LabelIndexTest {
       model.values().removeIf(Set::isEmpty);
       IndexRemoval removal = index.removal();
       while (!removal.step(random.nextInt(1, 100), each -> !gone.contains(each))) {
-        assertThat(list(index.below(ref, any -> Labels.EMPTY).all())).isSorted();
+        assertThat(list(index.below(ref, any -> Labels.EMPTY, BudgetScope.unlimited()).all()))
+            .isSorted();
       }
       check(index, model, ref, random);
     }
@@ -77,14 +79,16 @@ class LabelIndexTest {
       SplittableRandom random) {
     TreeSet<Long> all = new TreeSet<>();
     model.values().forEach(all::addAll);
-    PostingsSource<RuntimeException> found = index.below(endRef, any -> Labels.EMPTY);
+    PostingsSource<RuntimeException> found =
+        index.below(endRef, any -> Labels.EMPTY, BudgetScope.unlimited());
     assertThat(list(found.all())).containsExactlyElementsOf(all);
     assertThat(list(found.series("b", "1"))).containsExactlyElementsOf(all);
     model.forEach((value, refs) ->
         assertThat(list(found.series("a", value))).containsExactlyElementsOf(refs));
     if (!all.isEmpty()) {
       long bound = all.first() + random.nextLong(all.last() - all.first() + 2);
-      PostingsSource<RuntimeException> earlier = index.below(bound, any -> Labels.EMPTY);
+      PostingsSource<RuntimeException> earlier =
+          index.below(bound, any -> Labels.EMPTY, BudgetScope.unlimited());
       assertThat(list(earlier.all())).containsExactlyElementsOf(all.headSet(bound));
     }
   }
@@ -131,7 +135,8 @@ class LabelIndexTest {
         assertThat(a.placeOf(a.get(place))).isEqualTo(place);
       }
       assertThat(list(a.without(b))).containsExactlyElementsOf(rest);
-      assertThat(list(Refs.union(List.of(a, b)))).containsExactlyElementsOf(any);
+      assertThat(list(Refs.union(List.of(a, b), BudgetScope.unlimited())))
+          .containsExactlyElementsOf(any);
     }
   }
 

@@ -8,13 +8,17 @@ import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.block.Intervals;
 import io.rafttsdb.storage.block.Tombstones;
 import io.rafttsdb.storage.block.merge.MergedSeries;
+import io.rafttsdb.storage.block.merge.MergedSeries.Part;
 import io.rafttsdb.storage.block.merge.MergedSeries.PartChunks;
 import io.rafttsdb.storage.file.ReadableFile.ReadInterrupted;
 import io.rafttsdb.storage.head.HeadSeriesView;
+import io.rafttsdb.storage.head.HeadSeriesView.HeadPart;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.Manifest.BlockDelete;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.manifest.ManifestPart.Parent;
+import io.rafttsdb.storage.model.BudgetScope;
+import io.rafttsdb.storage.model.ChargedStrings;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.QueryFailure.LimitExceeded;
 import io.rafttsdb.storage.model.QueryFailure.MissingBlock;
@@ -24,6 +28,7 @@ import io.rafttsdb.storage.model.SeriesView;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -39,6 +44,15 @@ import java.util.Set;
  * <p>For one thread at a time; what it hands out may be read on any thread until it is closed.
  */
 public final class BlocksView implements AutoCloseable {
+
+  /** A merged series with its list of parts. */
+  private static final int SERIES_BYTES = 64 + BudgetScope.SLOT_BYTES;
+
+  /** A series' part in one block or in the Head. */
+  private static final int PART_BYTES = 32 + BudgetScope.SLOT_BYTES;
+
+  /** A chunk of a block while its series is read: its place in the index, and a pointer to it. */
+  private static final int CHUNK_BYTES = 112;
 
   /** A leased block of a part, or of a parent of it. */
   private record Member(
@@ -70,8 +84,9 @@ public final class BlocksView implements AutoCloseable {
     }
 
     /** Hides the samples outside of the part, also from readers that take whole chunks. */
-    ChunkSeries read(BlockSeries series, Selection selection) throws IOException {
+    ChunkSeries read(BlockPart inBlock, Selection selection) throws IOException {
       Selection asked = narrowed(selection);
+      BlockSeries series = new BlockSeries(inBlock.id, inBlock.labels, inBlock.deleted, 0);
       ChunkSeries read = lease.block().read(series, asked.minMs(), asked.maxMs());
       if (!isWider()) {
         return read;
@@ -90,6 +105,9 @@ public final class BlocksView implements AutoCloseable {
   private int nextRank;
 
   private final List<Member> members = new ArrayList<>();
+
+  /** Series are read one after the other, so only the one with the most chunks is charged. */
+  private long chargedChunks;
 
   private BlocksView() {}
 
@@ -165,83 +183,148 @@ public final class BlocksView implements AutoCloseable {
    * below throw {@link MissingBlock} if a block can't be read and {@link ReadCanceled} on an
    * interrupt.
    */
-  public List<SeriesView> merge(Selection selection, List<HeadSeriesView> head, int seriesMax) {
+  public List<SeriesView> merge(
+      Selection selection, List<HeadSeriesView> head, int seriesMax, BudgetScope budget) {
     List<Member> asked = membersOf(selection);
     if (asked.isEmpty()) {
-      return List.copyOf(head);
+      return Collections.unmodifiableList(head);
     }
-    List<Ranked> all = new ArrayList<>(head.size());
-    for (HeadSeriesView series : head) {
-      series.parts().forEach(part -> all.add(new Ranked(part, part.rank(this::rankOf))));
-    }
-    for (Member member : asked) {
-      for (BlockSeries series : select(member, selection, seriesMax)) {
-        all.add(new Ranked(new BlockPart(member, series, selection), member.rank));
+    try (BudgetScope table = budget.nested()) {
+      Merge merge = new Merge(seriesMax, budget, table);
+      head.forEach(merge::add);
+      long chunks = 0;
+      for (Member member : asked) {
+        chunks += merge.add(new Source(member, selection));
       }
-    }
-    all.sort(Comparator.comparing(Ranked::labels).thenComparingInt(Ranked::rank));
-    List<SeriesView> merged = new ArrayList<>(all.size());
-    for (int start = 0; start < all.size(); ) {
-      int end = start + 1;
-      while (end < all.size() && all.get(end).labels().equals(all.get(start).labels())) {
-        end++;
-      }
-      List<MergedSeries.Part> parts = new ArrayList<>(end - start);
-      for (int i = start; i < end; i++) {
-        parts.add(all.get(i).part);
-      }
-      merged.add(new MergedSeries(parts));
-      start = end;
-    }
-    if (merged.size() > seriesMax) {
-      throw new LimitExceeded(seriesMax);
-    }
-    return merged;
-  }
-
-  /** One part's samples of a series; on equal timestamps the lowest rank wins. */
-  private record Ranked(MergedSeries.Part part, int rank) {
-    Labels labels() {
-      return part.labels();
+      budget.charge(CHUNK_BYTES * Math.max(0, chunks - chargedChunks));
+      chargedChunks = Math.max(chargedChunks, chunks);
+      return merge.sorted();
     }
   }
 
-  private record BlockPart(Member member, BlockSeries series, Selection selection)
-      implements MergedSeries.Part {
-    @Override
-    public Labels labels() {
-      return series.labels();
+  /** Groups parts by series, block by block, so that each label set is kept only once. */
+  private final class Merge {
+    private final Map<Labels, List<Part>> partsByLabels = new HashMap<>();
+    private final List<SeriesView> merged = new ArrayList<>();
+    private final int seriesMax;
+    private final BudgetScope result;
+    private final BudgetScope table;
+
+    Merge(int seriesMax, BudgetScope result, BudgetScope table) {
+      this.seriesMax = seriesMax;
+      this.result = result;
+      this.table = table;
     }
+
+    void add(HeadSeriesView series) {
+      List<Part> parts = partsOf(series.labels());
+      series.parts().forEach(part -> add(parts, part));
+    }
+
+    /** Returns the most chunks that a series has in this block. */
+    int add(Source source) {
+      Selection asked = source.member.narrowed(source.selection);
+      long beforeBytes = result.usedBytes();
+      List<BlockSeries> found =
+          read(
+              source.member,
+              result,
+              (block, hidden) -> block.select(asked, seriesMax, hidden, result));
+      long unusedBytes = result.usedBytes() - beforeBytes;
+      int chunksMax = 0;
+      for (BlockSeries series : found) {
+        List<Part> parts = partsOf(series.labels());
+        Labels labels = parts.isEmpty() ? series.labels() : parts.getFirst().labels();
+        unusedBytes -= parts.isEmpty() ? BudgetScope.bytesOf(labels) : 0;
+        add(parts, new BlockPart(source, series.id(), labels, series.deleted()));
+        chunksMax = Math.max(chunksMax, series.chunkCount());
+      }
+      result.release(unusedBytes);
+      return chunksMax;
+    }
+
+    private List<Part> partsOf(Labels labels) {
+      List<Part> parts = partsByLabels.get(labels);
+      if (parts == null) {
+        if (merged.size() == seriesMax) {
+          throw new LimitExceeded(seriesMax);
+        }
+        result.charge(SERIES_BYTES);
+        table.charge(BudgetScope.ENTRY_BYTES);
+        parts = new ArrayList<>(2);
+        partsByLabels.put(labels, parts);
+        merged.add(new MergedSeries(parts));
+      }
+      return parts;
+    }
+
+    /** Keeps the parts in the order of their ranks: on equal timestamps the first wins. */
+    private void add(List<Part> parts, Part part) {
+      result.charge(PART_BYTES);
+      result.work(1);
+      int rank = rankOf(part);
+      int place = parts.size();
+      while (place > 0 && rankOf(parts.get(place - 1)) > rank) {
+        place--;
+      }
+      parts.add(place, part);
+    }
+
+    private int rankOf(Part part) {
+      return part instanceof BlockPart inBlock
+          ? inBlock.source.member.rank
+          : ((HeadPart) part).rank(BlocksView.this::rankOf);
+    }
+
+    List<SeriesView> sorted() {
+      merged.sort(result.counting(Comparator.comparing(SeriesView::labels)));
+      return merged;
+    }
+  }
+
+  /** What all parts that one selection finds in one block have in common. */
+  private record Source(Member member, Selection selection) {}
+
+  private record BlockPart(Source source, long id, Labels labels, Intervals deleted)
+      implements Part {
 
     @Override
     public PartChunks chunks() {
-      long minMs = selection.minMs();
-      long maxMs = selection.maxMs();
+      Member member = source.member;
+      Selection selection = source.selection;
       try {
-        return new PartChunks(member.read(series, selection), minMs, maxMs, member::unreadable);
+        ChunkSeries chunks = member.read(this, selection);
+        return new PartChunks(chunks, selection.minMs(), selection.maxMs(), member::unreadable);
       } catch (IOException e) {
         throw member.unreadable(e);
       }
     }
   }
 
-  public void addSeries(Selection selection, Set<Labels> to) {
+  public void addLabelNames(Selection selection, ChargedStrings to, BudgetScope budget) {
     for (Member member : membersOf(selection)) {
-      select(member, selection, Integer.MAX_VALUE).forEach(series -> to.add(series.labels()));
+      Selection asked = member.narrowed(selection);
+      read(
+          member,
+          budget,
+          (block, hidden) -> {
+            block.labelNames(asked, hidden, budget, to::add);
+            return to;
+          });
     }
   }
 
-  public void addLabelNames(Selection selection, Set<String> to) {
+  public void addLabelValues(
+      String name, Selection selection, ChargedStrings to, BudgetScope budget) {
     for (Member member : membersOf(selection)) {
       Selection asked = member.narrowed(selection);
-      to.addAll(read(member, (block, hidden) -> block.labelNames(asked, hidden)));
-    }
-  }
-
-  public void addLabelValues(String name, Selection selection, Set<String> to) {
-    for (Member member : membersOf(selection)) {
-      Selection asked = member.narrowed(selection);
-      to.addAll(read(member, (block, hidden) -> block.labelValues(name, asked, hidden)));
+      read(
+          member,
+          budget,
+          (block, hidden) -> {
+            block.labelValues(name, asked, hidden, budget, to::add);
+            return to;
+          });
     }
   }
 
@@ -249,20 +332,15 @@ public final class BlocksView implements AutoCloseable {
     return members.stream().filter(member -> reachesInto(member.part, selection)).toList();
   }
 
-  private static List<BlockSeries> select(Member member, Selection selection, int seriesMax) {
-    Selection asked = member.narrowed(selection);
-    return read(member, (block, hidden) -> block.select(asked, seriesMax, hidden));
-  }
-
   @FunctionalInterface
   private interface Reading<T> {
     T of(Block block, Tombstones hidden) throws IOException;
   }
 
-  private static <T> T read(Member member, Reading<T> reading) {
+  private static <T> T read(Member member, BudgetScope budget, Reading<T> reading) {
     Block block = member.lease.block();
     try {
-      return reading.of(block, member.deletes.hiddenIn(block));
+      return reading.of(block, member.deletes.hiddenIn(block, budget));
     } catch (ReadInterrupted e) {
       throw new ReadCanceled();
     } catch (IOException e) {

@@ -8,6 +8,7 @@ import io.rafttsdb.storage.block.Intervals;
 import io.rafttsdb.storage.block.Intervals.Interval;
 import io.rafttsdb.storage.block.Tombstones;
 import io.rafttsdb.storage.manifest.Manifest.BlockDelete;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
 import java.io.IOException;
 import java.util.Iterator;
@@ -26,7 +27,7 @@ public record PartDeletes(List<BlockDelete> deletes) {
   }
 
   /** What they hide in a block. Cached on the block, so only the first query looks a delete up. */
-  Tombstones hiddenIn(Block block) throws IOException {
+  Tombstones hiddenIn(Block block, BudgetScope budget) throws IOException {
     if (deletes.isEmpty()) {
       return Tombstones.NONE;
     }
@@ -39,10 +40,15 @@ public record PartDeletes(List<BlockDelete> deletes) {
     boolean extendsCached =
         knownCount < numbers.size() && numbers.subList(0, knownCount).equals(known.numbers());
     Tombstones hidden = extendsCached ? known.hidden() : Tombstones.NONE;
-    for (BlockDelete delete : deletes.subList(extendsCached ? knownCount : 0, deletes.size())) {
-      hidden = hidden.with(block.hiddenBy(delete.matchers(), delete.minMs(), delete.maxMs()));
+    for (int i = extendsCached ? knownCount : 0; i < deletes.size(); i++) {
+      BlockDelete delete = deletes.get(i);
+      try (BudgetScope lookup = budget.nested()) {
+        Tombstones more = block.hiddenBy(delete.matchers(), delete.minMs(), delete.maxMs(), lookup);
+        hidden = hidden.with(more, lookup);
+      }
+      // After each delete, so that a query that times out leaves less to do for the next.
+      block.cacheHidden(new HiddenSamples(numbers.subList(0, i + 1), hidden));
     }
-    block.cacheHidden(new HiddenSamples(numbers, hidden));
     return hidden;
   }
 
