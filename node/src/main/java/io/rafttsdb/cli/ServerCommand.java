@@ -133,6 +133,32 @@ final class ServerCommand implements Callable<Integer> {
               + " promql-delayed-name-removal, type-and-unit-labels.")
   private @Nullable String enableFeature;
 
+  @Option(
+      names = "--query.timeout",
+      paramLabel = "DURATION",
+      description = "Longest time for a query or any other read (default: 2m).")
+  private @Nullable String queryTimeout;
+
+  @Option(
+      names = "--query.max-samples",
+      paramLabel = "COUNT",
+      description = "Most samples that one query may hold in memory (default: 50000000).")
+  private @Nullable String queryMaxSamples;
+
+  @Option(
+      names = "--query.max-concurrency",
+      paramLabel = "COUNT",
+      description = "Most queries that run at a time (default: 20).")
+  private @Nullable String queryMaxConcurrency;
+
+  @Option(
+      names = "--query.lookback-delta",
+      paramLabel = "DURATION",
+      description =
+          "How old a sample may be for a query to find it (default: 5m). Rules have their own"
+              + " setting for the whole cluster.")
+  private @Nullable String queryLookbackDelta;
+
   /** On a quick restart, the previous process may need a few seconds to exit. */
   @Option(
       names = "--patience",
@@ -331,6 +357,10 @@ final class ServerCommand implements Callable<Integer> {
     given.put("--storage.tsdb.retention.size", retentionSize);
     given.put("--web.enable-admin-api", adminApi);
     given.put("--enable-feature", enableFeature);
+    given.put("--query.timeout", queryTimeout);
+    given.put("--query.max-samples", queryMaxSamples);
+    given.put("--query.max-concurrency", queryMaxConcurrency);
+    given.put("--query.lookback-delta", queryLookbackDelta);
     Map<String, String> flags = new HashMap<>();
     given.forEach((flag, value) -> {
       if (value != null) {

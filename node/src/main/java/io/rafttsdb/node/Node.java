@@ -180,6 +180,7 @@ public final class Node implements AutoCloseable {
             slot,
             clock,
             config.features(),
+            config.queries(),
             config.slowQueryThreshold(),
             config.queryCacheBytesMax(),
             HeapPlan.ofThisProcess(config.headBytesMax()));
@@ -344,7 +345,7 @@ public final class Node implements AutoCloseable {
     queries.register(router);
     new ServerStatusEndpoints(config, this::clusterSettings, this::damagedBlocks, clock)
         .register(router);
-    new AdminEndpoints(slot, transport, config.adminApi()).register(router);
+    new AdminEndpoints(slot, queries, transport, config.adminApi()).register(router);
     backups.register(router);
 
     rules.register(router);

@@ -31,6 +31,10 @@ final class ServerCommandTest {
     "--storage.tsdb.retention.time=fortnight, is not a duration",
     "--storage.tsdb.retention.size=10, is not a size",
     "--storage.tsdb.retention.size=9EB, is too large a size",
+    "--query.timeout=120, is not a duration",
+    "--query.lookback-delta=soon, is not a duration",
+    "--query.max-samples=5e7, 'expected a whole number, got \"5e7\"'",
+    "--query.max-concurrency=many, expected a whole number",
     "--web.enable-admin-api=perhaps, expected true or false",
     "--enable-feature=promql-all, 'unknown feature \"promql-all\", known is"
         + " promql-experimental-functions'"

@@ -10,6 +10,7 @@ import io.rafttsdb.node.config.ConfigText.PrometheusSize;
 import io.rafttsdb.node.config.NodeConfig.AlertmanagerAccess;
 import io.rafttsdb.node.config.NodeConfig.BackupPolicy;
 import io.rafttsdb.node.config.NodeConfig.MemberAddress;
+import io.rafttsdb.node.config.NodeConfig.QueryPolicy;
 import io.rafttsdb.node.config.NodeConfig.SecurityFiles;
 import io.rafttsdb.node.monitor.HeapPlan;
 import io.rafttsdb.promql.parse.Feature;
@@ -35,14 +36,18 @@ public final class ConfigReader {
 
   /** The configuration key of each command-line flag. */
   public static final Map<String, String> FLAGS =
-      Map.of(
-          "--web.listen-address", "http-address",
-          "--storage.tsdb.path", "storage.path",
-          "--storage.tsdb.min-block-duration", "storage.min-block-duration",
-          "--storage.tsdb.retention.time", "storage.retention-time",
-          "--storage.tsdb.retention.size", "storage.retention-size",
-          "--web.enable-admin-api", "admin-api",
-          "--enable-feature", "enable-feature");
+      Map.ofEntries(
+          Map.entry("--web.listen-address", "http-address"),
+          Map.entry("--storage.tsdb.path", "storage.path"),
+          Map.entry("--storage.tsdb.min-block-duration", "storage.min-block-duration"),
+          Map.entry("--storage.tsdb.retention.time", "storage.retention-time"),
+          Map.entry("--storage.tsdb.retention.size", "storage.retention-size"),
+          Map.entry("--web.enable-admin-api", "admin-api"),
+          Map.entry("--enable-feature", "enable-feature"),
+          Map.entry("--query.timeout", "query.timeout"),
+          Map.entry("--query.max-samples", "query.max-samples"),
+          Map.entry("--query.max-concurrency", "query.max-concurrency"),
+          Map.entry("--query.lookback-delta", "query.lookback-delta"));
 
   private static final String ROOT = "raft-tsdb";
   private static final Pattern TYPOGRAPHIC_QUOTES =
@@ -137,6 +142,7 @@ public final class ConfigReader {
           bool("self-monitoring.enabled")
               ? value("self-monitoring.interval", PrometheusDuration::parse)
               : null,
+          queries(),
           value("query.slow-log-threshold", PrometheusDuration::parse),
           config.hasPath("query.cache-bytes-max")
               ? bytes("query.cache-bytes-max")
@@ -150,6 +156,22 @@ public final class ConfigReader {
           security());
     } catch (IllegalArgumentException e) {
       throw new ConfigError("configuration: " + e.getMessage(), e);
+    }
+  }
+
+  private QueryPolicy queries() throws ConfigError {
+    return new QueryPolicy(
+        value("query.timeout", PrometheusDuration::parse),
+        value("query.max-samples", ConfigReader::wholeNumber),
+        value("query.max-concurrency", ConfigReader::wholeNumber),
+        value("query.lookback-delta", PrometheusDuration::parse));
+  }
+
+  private static long wholeNumber(String text) {
+    try {
+      return Long.parseLong(text);
+    } catch (NumberFormatException e) {
+      throw new IllegalArgumentException("expected a whole number, got \"" + text + "\"", e);
     }
   }
 

@@ -64,6 +64,10 @@ public final class ConfigText {
     values.put("storage.free-bytes-margin", config.freeBytesMargin());
     values.put("query.slow-log-threshold", config.slowQueryThreshold());
     values.put("query.cache-bytes-max", config.queryCacheBytesMax());
+    values.put("query.timeout", config.queries().timeout());
+    values.put("query.max-samples", config.queries().samplesMax());
+    values.put("query.max-concurrency", config.queries().concurrencyMax());
+    values.put("query.lookback-delta", config.queries().lookback());
     values.put("rule_files", String.join(", ", config.ruleFiles()));
     values.put("alertmanager.user", config.alertmanagers().user());
     values.put("alertmanager.secret-file", config.alertmanagers().secretFile());

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.config;
 
+import io.rafttsdb.promql.QueryLimits;
 import io.rafttsdb.promql.parse.Feature;
 import io.rafttsdb.raft.ReplicaConfig;
 import io.rafttsdb.storage.model.BlockPolicy;
@@ -47,6 +48,7 @@ public record NodeConfig(
     boolean leaderLease,
     int leaderPriority,
     @Nullable Duration selfMonitoringInterval,
+    QueryPolicy queries,
     Duration slowQueryThreshold,
     long queryCacheBytesMax,
     List<String> ruleFiles,
@@ -162,6 +164,43 @@ public record NodeConfig(
 
   public MemberAddress self() {
     return members.stream().filter(member -> member.name().equals(name)).findFirst().orElseThrow();
+  }
+
+  /** This node's limits on the queries of its clients. They do not apply to rules. */
+  public record QueryPolicy(
+      Duration timeout, long samplesMax, long concurrencyMax, Duration lookback) {
+
+    /** Prometheus's defaults. */
+    public static final QueryPolicy DEFAULT =
+        new QueryPolicy(
+            QueryLimits.DEFAULT.timeout(),
+            QueryLimits.DEFAULT.samplesMax(),
+            20,
+            QueryLimits.DEFAULT.lookback());
+
+    /** Each query has a thread, and the HTTP server admits hardly more requests. */
+    private static final int CONCURRENCY_MAX = 1000;
+
+    public QueryPolicy {
+      checkDuration("query.timeout", timeout);
+      checkDuration("query.lookback-delta", lookback);
+      if (samplesMax < 1) {
+        throw wrong("query.max-samples", samplesMax, "1 or more");
+      }
+      if (concurrencyMax < 1 || concurrencyMax > CONCURRENCY_MAX) {
+        throw wrong("query.max-concurrency", concurrencyMax, "1 to " + CONCURRENCY_MAX);
+      }
+    }
+
+    private static void checkDuration(String key, Duration value) {
+      if (value.toMillis() < 1 || value.compareTo(Duration.ofDays(366)) > 0) {
+        throw wrong(key, value, "1ms to 366d");
+      }
+    }
+
+    public QueryLimits limits() {
+      return new QueryLimits(samplesMax, timeout, lookback);
+    }
   }
 
   /** Scheduled backups; disabled if there is no directory. */

@@ -17,6 +17,10 @@ public final class Deadline {
     return new Deadline(timeout);
   }
 
+  public Duration timeout() {
+    return Duration.ofNanos(timeoutNanos);
+  }
+
   public long elapsedNanos() {
     return System.nanoTime() - beginNanos;
   }
@@ -38,7 +42,7 @@ public final class Deadline {
       throw new RequestCanceled();
     }
     if (elapsedNanos() >= timeoutNanos) {
-      throw new RequestTimedOut(Duration.ofNanos(timeoutNanos));
+      throw new RequestTimedOut(timeout());
     }
   }
 

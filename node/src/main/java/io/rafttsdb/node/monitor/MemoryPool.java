@@ -15,16 +15,19 @@ import java.util.function.LongSupplier;
  *
  * <p>Only a request that holds nothing may wait ({@link #take}). One that has a share and needs
  * more gets it at once or is refused, so requests can't deadlock. It may then release everything
- * and start over with the size it needed. Thread-safe.
+ * and start over with the size it needed.
+ *
+ * <p>Large shares together never hold more than seven eighths of the pool, however they got it, so
+ * that small requests and rules go on beside them. Thread-safe.
  */
 public final class MemoryPool {
 
-  /** Requests up to this size skip the queue, so that they proceed while a large one waits. */
+  /** Shares up to this size are small: they skip the queue, and may use the whole pool. */
   private static final long SMALL_BYTES = 4 << 20;
 
   private static final long STEP_BYTES = 1 << 20;
 
-  /** A request that waits leaves an eighth of the pool for small ones. */
+  /** Large shares leave one part in this many of the pool to small ones. */
   private static final int OTHERS_SHARE = 8;
 
   private final LongSupplier bytesMax;
@@ -35,6 +38,7 @@ public final class MemoryPool {
   private final Deque<Long> waiters = new ArrayDeque<>(); // waiting requests, FIFO
   private long lastTicket;
   private long taken;
+  private long takenByLarge;
   private long peak;
   private long refusedTaken;
   private long refusedTooLarge;
@@ -81,8 +85,8 @@ public final class MemoryPool {
       waiters.add(ticket);
       while (true) {
         long bytes = Math.min(wantedBytes, oneBytesMax());
-        if (isFree(bytes) && (bytes <= SMALL_BYTES || ticket.equals(waiters.peek()))) {
-          add(bytes);
+        if (fits(0, bytes) && (bytes <= SMALL_BYTES || ticket.equals(waiters.peek()))) {
+          resize(0, bytes);
           return new Share(bytes);
         }
         if (nanos <= 0) {
@@ -97,19 +101,26 @@ public final class MemoryPool {
     }
   }
 
-  /** A share may grow beyond this only while the memory is free; else it is too large. */
+  /** The most for one large share, and for all of them together. */
   private long oneBytesMax() {
     long max = bytesMax.getAsLong();
     return max - max / OTHERS_SHARE;
   }
 
-  private boolean isFree(long bytes) {
-    return taken + bytes <= bytesMax.getAsLong();
+  /** Whether a share may grow from one size to another now. */
+  private boolean fits(long fromBytes, long toBytes) {
+    return taken - fromBytes + toBytes <= bytesMax.getAsLong()
+        && (toBytes <= SMALL_BYTES || takenByLarge - ifLarge(fromBytes) + toBytes <= oneBytesMax());
   }
 
-  private void add(long bytes) {
-    taken += bytes;
+  private void resize(long fromBytes, long toBytes) {
+    taken += toBytes - fromBytes;
+    takenByLarge += ifLarge(toBytes) - ifLarge(fromBytes);
     peak = Math.max(peak, taken);
+  }
+
+  private static long ifLarge(long bytes) {
+    return bytes > SMALL_BYTES ? bytes : 0;
   }
 
   private void checkSize(long bytes) {
@@ -164,18 +175,19 @@ public final class MemoryPool {
     private void extend() {
       lock.lock();
       try {
-        long missing = used.get() - bytes.get();
-        if (missing <= 0) {
+        long held = bytes.get();
+        long needed = used.get();
+        if (needed <= held) {
           return; // another thread of the request has extended it
         }
-        long rounded = Math.ceilDiv(missing, STEP_BYTES) * STEP_BYTES;
-        long more = isFree(rounded) ? rounded : missing;
-        if (!isFree(more)) {
-          checkSize(bytes.get() + more);
-          throw taken(bytes.get() + more);
+        long rounded = held + Math.ceilDiv(needed - held, STEP_BYTES) * STEP_BYTES;
+        long size = fits(held, rounded) ? rounded : needed;
+        if (!fits(held, size)) {
+          checkSize(size);
+          throw taken(size);
         }
-        MemoryPool.this.add(more);
-        bytes.addAndGet(more);
+        resize(held, size);
+        bytes.set(size);
       } finally {
         lock.unlock();
       }
@@ -190,41 +202,16 @@ public final class MemoryPool {
       used.addAndGet(-less);
     }
 
-    /**
-     * For work of unknown size: adds and returns a fraction of the free memory, including this
-     * share's unused part.
-     */
-    public long addPartOfFree(int divisor) {
-      lock.lock();
-      try {
-        long unused = Math.max(0, bytes.get() - used.get());
-        long free = Math.max(0, bytesMax.getAsLong() - taken);
-        long part = (free + unused) / divisor;
-        long more = Math.max(0, part - unused);
-        MemoryPool.this.add(more);
-        bytes.addAndGet(more);
-        used.addAndGet(part);
-        return part;
-      } finally {
-        lock.unlock();
-      }
-    }
-
     public long bytes() {
       return bytes.get();
     }
 
+    /** Shrinks the reservation to what is used. */
     public void keepUsed() {
-      keep(0);
-    }
-
-    /** Shrinks the reservation to what is used, but not below {@code least} bytes. */
-    public void keep(long least) {
       lock.lock();
       try {
-        long less = Math.max(0, bytes.get() - Math.max(least, used.get()));
-        bytes.addAndGet(-less);
-        taken -= less;
+        long size = Math.clamp(used.get(), 0, bytes.get());
+        resize(bytes.getAndSet(size), size);
         freed.signalAll();
       } finally {
         lock.unlock();

@@ -9,6 +9,7 @@ import io.rafttsdb.node.http.PeerName.PeerAddress;
 import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.http.ServerSecurity.UserLabel;
+import io.rafttsdb.node.monitor.PooledBudget;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.QueryLimits;
 import io.rafttsdb.promql.ast.Expr.Span;
@@ -20,7 +21,9 @@ import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.model.LiteralRegex;
 import io.rafttsdb.storage.model.Matcher;
+import io.rafttsdb.storage.model.RegexCompiler;
 import io.rafttsdb.storage.model.RegexLimits;
+import io.rafttsdb.storage.model.RequestBudget;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -43,10 +46,13 @@ public final class AdminEndpoints {
   private static final Duration CLEAN_LIMIT = Duration.ofMinutes(10);
 
   private final AdminApi admin;
+  private final Reads reads;
   private final PromQl parser = new PromQl(QueryLimits.DEFAULT);
   private final ShardFanOut leaders;
 
-  public AdminEndpoints(ReplicaSlot slot, PeerTransport client, boolean isEnabled) {
+  public AdminEndpoints(
+      ReplicaSlot slot, ReadEndpoints queries, PeerTransport client, boolean isEnabled) {
+    this.reads = queries.reads();
     this.admin = new AdminApi(slot, isEnabled);
     this.leaders = new ShardFanOut(client);
   }
@@ -61,9 +67,17 @@ public final class AdminEndpoints {
 
   private HttpReply deleteSeries(HttpRequest sent) throws ApiError, InterruptedException {
     admin.requireEnabled();
-    HttpRequest request = rewritten(sent);
+    return reads.withBudget(budget -> deleteSeries(sent, budget));
+  }
+
+  private HttpReply deleteSeries(HttpRequest sent, PooledBudget budget)
+      throws ApiError, InterruptedException {
+    HttpRequest request =
+        reads.parse(Reads.Kind.LOOKUP, sent, budget, _ -> rewritten(sent, budget));
     ReadParameters parameters = new ReadParameters(request);
-    List<List<Matcher>> matcherSets = parameters.matcherSets(parser);
+    List<List<Matcher>> matcherSets =
+        reads.parse(
+            Reads.Kind.LOOKUP, request, budget, _ -> parameters.matcherSets(parser, budget));
     if (matcherSets.isEmpty()) {
       throw ApiError.badData("no match[] parameter provided");
     }
@@ -88,34 +102,39 @@ public final class AdminEndpoints {
    * the user, so the user's label is added. It may run an older release, so regular expressions get
    * the form that all releases evaluate correctly.
    */
-  private HttpRequest rewritten(HttpRequest request) throws ApiError {
+  private HttpRequest rewritten(HttpRequest request, PooledBudget budget) throws ApiError {
     UserLabel label = request.userLabel();
-    List<List<Matcher>> matcherSets = new ReadParameters(request).matcherSets(parser);
+    long beforeBytes = budget.memory().usedBytes();
+    List<List<Matcher>> matcherSets = new ReadParameters(request).matcherSets(parser, budget);
+    long parsedBytes = budget.memory().usedBytes() - beforeBytes;
     List<String> selectors = new ArrayList<>();
     boolean isChanged = false;
     for (List<Matcher> matchers : matcherSets) {
-      checkSizes(matchers); // before the stored form is compiled
+      checkSizes(matchers, budget); // before the stored form is compiled
       List<Matcher> all = new ArrayList<>(matchers.stream().map(Matcher::toStored).toList());
       if (label != null) {
         all.add(ShardedStorage.matcher(label));
       }
       isChanged |= !all.equals(matchers);
-      selectors.add(Printer.print(new VectorSelector(all, Modifiers.NONE, new Span(0, 0))));
+      selectors.add(Printer.print(new VectorSelector(all, Modifiers.NONE, new Span(0, 0)), budget));
     }
+    budget.release(parsedBytes);
     return isChanged ? request.with(ReadParameters.SELECTORS, selectors) : request;
   }
 
   /**
    * Limits regex sizes: the matchers go into the log, and replicas of older versions compile each
-   * regex as a whole.
+   * regex as a whole. Each is charged on its own, since replicas do not share equal ones.
    */
-  private static void checkSizes(List<Matcher> matchers) throws ApiError {
+  private static void checkSizes(List<Matcher> matchers, RequestBudget budget) throws ApiError {
     for (Matcher matcher : matchers) {
       boolean isRegex =
           matcher.type() == Matcher.Type.REGEX || matcher.type() == Matcher.Type.NOT_REGEX;
       try {
         if (isRegex && LiteralRegex.alternatives(matcher.value()) == null) {
           RegexLimits.check(matcher.value());
+          var _ =
+              new RegexCompiler(budget).matcher(matcher.type(), matcher.name(), matcher.value());
         }
       } catch (IllegalArgumentException e) {
         throw ApiError.badParameter("match[]", String.valueOf(e.getMessage()));

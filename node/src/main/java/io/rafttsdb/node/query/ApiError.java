@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
 public final class ApiError extends Exception {
   private static final long serialVersionUID = 1L;
 
+  /** The reply to a failed request is not charged to any budget, so it must be small. */
+  private static final int MESSAGE_CHARS_MAX = 8 << 10;
+
   /** Prometheus's kinds of errors with their status codes. */
   public enum Type {
     BAD_DATA("bad_data", 400),
@@ -53,8 +56,17 @@ public final class ApiError extends Exception {
   private final Type type;
 
   public ApiError(Type type, @Nullable String message) {
-    super(message, null, false, false);
+    super(shortened(message), null, false, false);
     this.type = type;
+  }
+
+  /** Keeps both ends, since a message may quote a huge parameter before it says what is wrong. */
+  private static @Nullable String shortened(@Nullable String message) {
+    if (message == null || message.length() <= MESSAGE_CHARS_MAX) {
+      return message;
+    }
+    int half = MESSAGE_CHARS_MAX / 2;
+    return message.substring(0, half) + " ... " + message.substring(message.length() - half);
   }
 
   /** Classifies a failure; an unknown one is a bug, and becomes INTERNAL. */

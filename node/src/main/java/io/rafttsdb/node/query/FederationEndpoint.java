@@ -5,13 +5,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
-import io.rafttsdb.node.monitor.MemoryPool;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.ast.NumberText;
 import io.rafttsdb.promql.ast.Quoting;
 import io.rafttsdb.promql.parse.Parser.ParseError;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
-import io.rafttsdb.storage.model.Matcher;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.Samples;
 import io.rafttsdb.storage.model.Samples.SampleKind;
@@ -19,12 +19,12 @@ import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.SeriesView;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -35,13 +35,14 @@ import java.util.function.Predicate;
  * {@code GET /federate}: the newest sample of each selected series, for another Prometheus to
  * scrape, in the text format. As in Prometheus, stale series and native histograms are left out,
  * since that format can't express them. Errors are plain text.
- *
- * @param lookback older samples are left out
  */
-record FederationEndpoint(PromQl engine, Reads reads, Duration lookback, InstantSource clock) {
+record FederationEndpoint(PromQl engine, Reads reads, InstantSource clock) {
 
-  /** Memory of a sample, excluding its label text. */
-  private static final int SAMPLE_BYTES = 128;
+  /** A sample without its labels, and its slots in the list of all and in its family. */
+  private static final int SAMPLE_BYTES = 32 + 2 * BudgetScope.SLOT_BYTES;
+
+  /** A family's entry and list, without its name. */
+  private static final int FAMILY_BYTES = 136;
 
   /** The escaping scheme in Accept and Content-Type that leaves names as they are. */
   private static final String ANY_NAME = "allow-utf-8";
@@ -54,71 +55,92 @@ record FederationEndpoint(PromQl engine, Reads reads, Duration lookback, Instant
 
   private HttpReply answer(HttpRequest request) throws ApiError, InterruptedException {
     long nowMs = clock.millis();
-    List<Selection> selections = new ArrayList<>();
-    for (String selector : request.parameterValues("match[]")) {
-      selections.add(new Selection(matchers(selector), nowMs - lookback.toMillis(), nowMs));
-    }
     String accept = request.header("accept");
     boolean isAnyNameRead =
         accept != null && accept.replace(" ", "").contains("escaping=" + ANY_NAME);
-    Reads.Demand demand = new ReadParameters(request).demand();
+    ReadParameters parameters = new ReadParameters(request);
     return reads.answer(
-        Reads.Kind.QUERY, demand, read -> read.call(() -> answer(read, selections, isAnyNameRead)));
+        Reads.Kind.QUERY,
+        request,
+        parameters.demand(),
+        budget -> {
+          List<Selection> selections = selections(parameters, nowMs, budget);
+          return read -> read.call(() -> answer(read, selections, isAnyNameRead));
+        });
+  }
+
+  private List<Selection> selections(ReadParameters parameters, long nowMs, RequestBudget budget)
+      throws ApiError {
+    long startMs = nowMs - reads.limits().lookback().toMillis();
+    Set<Selection> selections = new LinkedHashSet<>();
+    for (String text : parameters.distinctValues(ReadParameters.SELECTORS)) {
+      try {
+        selections.add(
+            new Selection(ReadParameters.selector(engine, text, budget), startMs, nowMs));
+      } catch (ParseError | IllegalArgumentException e) {
+        throw ApiError.badData(e.getMessage());
+      }
+    }
+    return List.copyOf(selections);
   }
 
   private static HttpReply answer(
       Reads.Read read, List<Selection> selections, boolean isAnyNameRead) {
+    BudgetScope budget = new BudgetScope(read.budget());
+    List<Newest> samples;
+    List<Long> indexes;
     try (ShardedStorage.Querier captured = read.querier()) {
-      List<Newest> samples = newest(captured.select(selections), read.memory());
-      if (!isAnyNameRead) {
-        removeRepeats(samples, read.memory());
-      }
-      HttpReply reply =
-          HttpReply.streamed(
-              200,
-              ExpositionText.CONTENT_TYPE + (isAnyNameRead ? ANY_NAME : "underscores"),
-              out -> new ExpositionText(out, isAnyNameRead).write(samples));
-      return read.mark(reply, captured.indexes());
+      samples = newest(captured.select(selections), budget);
+      indexes = captured.indexes();
     }
-  }
-
-  private List<Matcher> matchers(String selector) throws ApiError {
-    try {
-      return ReadParameters.selector(engine, selector);
-    } catch (ParseError | IllegalArgumentException e) {
-      throw ApiError.badData(e.getMessage());
+    if (!isAnyNameRead) {
+      removeRepeats(samples, budget);
     }
+    Map<String, List<Newest>> families = ExpositionText.families(samples, isAnyNameRead, budget);
+    HttpReply reply =
+        HttpReply.streamed(
+            200,
+            ExpositionText.CONTENT_TYPE + (isAnyNameRead ? ANY_NAME : "underscores"),
+            out -> new ExpositionText(out, isAnyNameRead).write(families));
+    return read.mark(reply, indexes);
   }
 
   /** Sorted by name, then by labels; a series that several selectors match appears once. */
-  private static List<Newest> newest(List<List<SeriesView>> captured, MemoryPool.Share share) {
+  private static List<Newest> newest(List<List<SeriesView>> captured, BudgetScope budget) {
     List<Newest> all = new ArrayList<>();
-    Set<Labels> seen = new HashSet<>();
     boolean several = captured.size() > 1;
-    for (List<SeriesView> series : captured) {
-      for (SeriesView view : series) {
-        Labels labels = view.labels();
-        boolean isNew = !several || seen.add(labels);
-        if (isNew && !labels.metricName().isEmpty()) {
-          share.add(SAMPLE_BYTES + labels.canonical().length);
-          newest(view, all);
+    try (BudgetScope table = budget.nested()) {
+      Set<Labels> seen = new HashSet<>();
+      for (List<SeriesView> series : captured) {
+        for (SeriesView view : series) {
+          budget.work(1);
+          Labels labels = view.labels();
+          if (!several || seen.add(labels)) {
+            table.charge(several ? BudgetScope.ENTRY_BYTES : 0);
+            if (!labels.metricName().isEmpty()) {
+              newest(view, all, budget);
+            }
+          }
         }
       }
     }
     all.sort(
-        Comparator.comparing((Newest each) -> each.labels.metricName())
-            .thenComparing(Newest::labels));
+        budget.counting(
+            Comparator.comparing((Newest each) -> each.labels.metricName())
+                .thenComparing(Newest::labels)));
     return all;
   }
 
-  private static void newest(SeriesView view, List<Newest> to) {
+  private static void newest(SeriesView view, List<Newest> to, BudgetScope budget) {
     long newestMs = 0;
     long bits = Samples.STALE;
     for (SampleCursor samples = view.samples(); samples.next(); ) {
+      budget.work(1);
       newestMs = samples.timestampMs();
       bits = samples.kind() == SampleKind.FLOAT ? samples.valueBits() : Samples.STALE;
     }
     if (bits != Samples.STALE) {
+      budget.charge(SAMPLE_BYTES + BudgetScope.bytesOf(view.labels()));
       to.add(new Newest(view.labels(), Double.longBitsToDouble(bits), newestMs));
     }
   }
@@ -127,16 +149,20 @@ record FederationEndpoint(PromQl engine, Reads reads, Duration lookback, Instant
    * Of series that become equal when their names are escaped, keeps the one that needs no escaping,
    * or else the first. The choice ignores their samples, so that it is the same at every scrape.
    */
-  private static void removeRepeats(List<Newest> samples, MemoryPool.Share share) {
-    Set<Labels> listed = new HashSet<>();
-    samples.forEach(sample -> listed.add(sample.labels));
-    samples.removeIf(sample -> {
-      if (hasPlainNames(sample.labels)) {
-        return false;
-      }
-      share.add(SAMPLE_BYTES + sample.labels.canonical().length);
-      return !listed.add(ExpositionText.escaped(sample.labels));
-    });
+  private static void removeRepeats(List<Newest> samples, BudgetScope budget) {
+    try (BudgetScope table = budget.nested()) {
+      table.charge((long) BudgetScope.ENTRY_BYTES * samples.size());
+      Set<Labels> listed = new HashSet<>();
+      samples.forEach(sample -> listed.add(sample.labels));
+      samples.removeIf(sample -> {
+        table.work(1);
+        if (hasPlainNames(sample.labels)) {
+          return false;
+        }
+        table.charge(BudgetScope.ENTRY_BYTES + BudgetScope.bytesOf(sample.labels));
+        return !listed.add(ExpositionText.escaped(sample.labels));
+      });
+    }
   }
 
   private static boolean hasPlainNames(Labels labels) {
@@ -163,12 +189,23 @@ record FederationEndpoint(PromQl engine, Reads reads, Duration lookback, Instant
     }
 
     /** Metrics whose names become equal are one family, since a name may have only one TYPE. */
-    void write(List<Newest> samples) throws IOException {
+    static Map<String, List<Newest>> families(
+        List<Newest> samples, boolean isAnyNameRead, BudgetScope budget) {
+      ExpositionText text = new ExpositionText(OutputStream.nullOutputStream(), isAnyNameRead);
       Map<String, List<Newest>> families = new LinkedHashMap<>();
       for (Newest sample : samples) {
-        String name = escaped(sample.labels.metricName(), Quoting::isPlainMetricName);
-        families.computeIfAbsent(name, _ -> new ArrayList<>()).add(sample);
+        String name = text.escaped(sample.labels.metricName(), Quoting::isPlainMetricName);
+        budget.workOn(name);
+        if (!families.containsKey(name)) {
+          budget.charge(FAMILY_BYTES + BudgetScope.bytesOf(name));
+          families.put(name, new ArrayList<>());
+        }
+        families.get(name).add(sample);
       }
+      return families;
+    }
+
+    void write(Map<String, List<Newest>> families) throws IOException {
       for (Map.Entry<String, List<Newest>> family : families.entrySet()) {
         family(family.getKey(), family.getValue());
       }

@@ -3,7 +3,9 @@ package io.rafttsdb.node.query;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.RequestBudget;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -37,7 +39,27 @@ public final class JsonOutput {
   }
 
   public static byte[] bytes(PrometheusApi.JsonWriter data) {
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    return bytes(data, RequestBudget.UNLIMITED);
+  }
+
+  /** The result stays charged. */
+  static byte[] bytes(PrometheusApi.JsonWriter data, RequestBudget request) {
+    try (BudgetScope buffer = new BudgetScope(request)) {
+      ByteArrayOutputStream bytes =
+          new ByteArrayOutputStream() {
+            @Override
+            public synchronized void write(byte[] more, int from, int length) {
+              request.checkDeadline();
+              buffer.charge(2L * length); // it doubles when it grows
+              request.charge(length); // for its copy, then or at the end
+              super.write(more, from, length);
+            }
+          };
+      return writeAll(data, bytes);
+    }
+  }
+
+  private static byte[] writeAll(PrometheusApi.JsonWriter data, ByteArrayOutputStream bytes) {
     JsonOutput json = new JsonOutput(bytes);
     try {
       data.write(json);

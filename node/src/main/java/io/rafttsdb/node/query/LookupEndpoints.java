@@ -8,6 +8,7 @@ import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.ast.Expr.VectorSelector;
 import io.rafttsdb.promql.ast.Quoting;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Exemplar;
 import io.rafttsdb.storage.model.Exemplar.SelectedExemplars;
 import io.rafttsdb.storage.model.Exemplar.SelectedExemplars.SeriesExemplars;
@@ -25,24 +26,13 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
-import java.util.function.BiFunction;
 import java.util.function.Function;
-import java.util.stream.Stream;
 
 /**
  * {@code series}, {@code labels}, the values of a label, {@code metadata} of metrics, and {@code
  * query_exemplars}.
  */
 record LookupEndpoints(PromQl engine, Reads reads) {
-
-  /** Memory of a string or label set excluding its text, with its slots in sets and lists. */
-  static final int ENTRY_BYTES = 128;
-
-  /** Memory of a series with exemplars, excluding its labels. */
-  private static final int SERIES_BYTES = 160;
-
-  /** Memory of a reference to an exemplar; the storage owns the exemplar itself. */
-  private static final int EXEMPLAR_BYTES = 16;
 
   void register(Router.Builder router) {
     router
@@ -70,17 +60,24 @@ record LookupEndpoints(PromQl engine, Reads reads) {
 
   /** The matching series, sorted and distinct, limited only by memory. */
   private static List<Labels> series(Read read, List<Selection> selections) {
-    try (ShardedStorage.Querier querier =
-        read.storage().querier(read.memory(), Integer.MAX_VALUE)) {
+    BudgetScope result = new BudgetScope(read.budget());
+    try (ShardedStorage.Querier querier = read.storage().querier(read.budget(), Integer.MAX_VALUE);
+        BudgetScope tree = result.nested()) {
       List<List<SeriesView>> found = querier.select(selections);
-      Collection<Labels> all = found.size() == 1 ? new ArrayList<>() : new TreeSet<>();
+      boolean isDistinct = found.size() == 1;
+      Collection<Labels> all = isDistinct ? new ArrayList<>() : new TreeSet<>();
+      long labelsBytes = 0;
       for (List<SeriesView> series : found) {
         for (SeriesView view : series) {
-          Labels labels = view.labels();
-          read.memory().add(ENTRY_BYTES + labels.canonical().length);
-          all.add(labels);
+          tree.work(1);
+          if (all.add(view.labels())) {
+            tree.charge(isDistinct ? BudgetScope.SLOT_BYTES : BudgetScope.ENTRY_BYTES);
+            labelsBytes += BudgetScope.bytesOf(view.labels());
+          }
         }
       }
+      result.charge(
+          labelsBytes + (long) BudgetScope.SLOT_BYTES * all.size()); // outlive the querier
       return List.copyOf(all);
     }
   }
@@ -94,48 +91,49 @@ record LookupEndpoints(PromQl engine, Reads reads) {
     if (!isUnicode(name)) {
       throw ApiError.badData("invalid label name: " + Quoting.quote(name));
     }
-    return strings(request, (storage, selections) -> storage.labelValues(name, selections));
+    return strings(
+        request, (storage, selections, budget) -> storage.labelValues(name, selections, budget));
   }
 
-  private HttpReply strings(
-      HttpRequest request, BiFunction<ShardedStorage, List<Selection>, List<String>> lookup)
+  private HttpReply strings(HttpRequest request, ShardedStorage.StringLookup lookup)
       throws ApiError, InterruptedException {
-    Lookup<String> charged =
-        (read, selections) -> {
-          List<String> found = read.lookUp(() -> lookup.apply(read.storage(), selections));
-          found.forEach(text -> read.memory().add(ENTRY_BYTES + text.length()));
-          return found;
-        };
-    return answer(request, charged, json -> json::string);
+    return answer(
+        request,
+        (read, selections) -> read.lookUp(budget -> lookup.in(read.storage(), selections, budget)),
+        json -> json::string);
   }
 
   private <T> HttpReply answer(
       HttpRequest request, Lookup<T> lookup, Function<JsonOutput, JsonOutput.Part<T>> writer)
       throws ApiError, InterruptedException {
-    request.client().whenGone(Thread.currentThread()::interrupt);
     ReadParameters parameters = new ReadParameters(request);
     int limit = parameters.limit();
     long startMs = parameters.timeMs("start", Long.MIN_VALUE);
     long endMs = parameters.timeMs("end", Long.MAX_VALUE);
-    List<List<Matcher>> matcherSets = parameters.matcherSets(engine);
     return reads.answer(
         Reads.Kind.LOOKUP,
+        request,
         parameters.demand(),
-        read -> {
-          // The lookup sees these indexes or later ones.
-          List<Long> indexes = read.storage().publishedIndexes();
-          List<T> found = List.of();
-          if (startMs <= endMs) {
-            found = lookup.in(read, ReadParameters.selections(matcherSets, startMs, endMs));
-          }
-          boolean isTruncated = found.size() > limit;
-          List<T> sent = isTruncated ? found.subList(0, limit) : found;
-          List<String> warnings = isTruncated ? List.of(PrometheusApi.TRUNCATED) : List.of();
-          return read.mark(
-              PrometheusApi.success(
-                  json -> json.array(sent, writer.apply(json)), warnings, List.of()),
-              indexes);
+        budget -> {
+          List<List<Matcher>> matcherSets = parameters.matcherSets(engine, budget);
+          return read -> {
+            // The lookup sees these indexes or later ones.
+            List<Long> indexes = read.storage().publishedIndexes();
+            List<T> found = List.of();
+            if (startMs <= endMs) {
+              found = lookup.in(read, ReadParameters.selections(matcherSets, startMs, endMs));
+            }
+            return read.mark(reply(found, limit, writer), indexes);
+          };
         });
+  }
+
+  private static <T> HttpReply reply(
+      List<T> found, int limit, Function<JsonOutput, JsonOutput.Part<T>> writer) {
+    boolean isTruncated = found.size() > limit;
+    List<T> sent = isTruncated ? found.subList(0, limit) : found;
+    List<String> warnings = isTruncated ? List.of(PrometheusApi.TRUNCATED) : List.of();
+    return PrometheusApi.success(json -> json.array(sent, writer.apply(json)), warnings, List.of());
   }
 
   /**
@@ -149,24 +147,31 @@ record LookupEndpoints(PromQl engine, Reads reads) {
     String metric = parameters.text("metric");
     return reads.answer(
         Reads.Kind.LOOKUP,
+        request,
         parameters.demand(),
-        read -> {
-          List<SelectedMetadata> shards = read.lookUp(read.storage()::metadata);
-          Stream<MetricMetadata> families =
-              shards.stream()
-                  .flatMap(shard -> shard.families().stream())
-                  .filter(each -> metric.isEmpty() || metric.equals(each.family()));
-          List<MetricMetadata> sent = (limit < 0 ? families : families.limit(limit)).toList();
-          return read.mark(
-              PrometheusApi.success(json -> writeMetadata(json, sent)),
-              shards.stream().map(SelectedMetadata::index).toList());
-        });
+        _ -> read -> metadata(read, metric, limit < 0 ? Long.MAX_VALUE : limit));
   }
 
-  private static void writeMetadata(JsonOutput json, List<MetricMetadata> families)
-      throws IOException {
+  private static HttpReply metadata(Read read, String metric, long limit)
+      throws ApiError, InterruptedException {
+    List<SelectedMetadata> shards = read.lookUp(read.storage()::metadata);
+    BudgetScope budget = new BudgetScope(read.budget());
     Map<String, MetricMetadata> byName = new LinkedHashMap<>();
-    families.forEach(family -> byName.put(family.family(), family));
+    shards.stream()
+        .flatMap(shard -> shard.families().stream())
+        .filter(each -> metric.isEmpty() || metric.equals(each.family()))
+        .limit(limit)
+        .forEach(family -> {
+          budget.charge(BudgetScope.ENTRY_BYTES);
+          byName.put(family.family(), family);
+        });
+    return read.mark(
+        PrometheusApi.success(json -> writeMetadata(json, byName)),
+        shards.stream().map(SelectedMetadata::index).toList());
+  }
+
+  private static void writeMetadata(JsonOutput json, Map<String, MetricMetadata> byName)
+      throws IOException {
     json.object(
         byName,
         family -> {
@@ -184,34 +189,36 @@ record LookupEndpoints(PromQl engine, Reads reads) {
     if (endMs < startMs) {
       throw ApiError.badData("end timestamp must not be before start timestamp");
     }
-    Reads.Demand demand = parameters.demand();
-    List<List<Matcher>> selectors =
-        Expr.selectors(engine.parse(parameters.text("query"))).stream()
-            .map(VectorSelector::matchers)
-            .toList();
     return reads.answer(
-        Reads.Kind.QUERY, demand, read -> exemplars(read, selectors, startMs, endMs));
+        Reads.Kind.QUERY,
+        request,
+        parameters.demand(),
+        budget -> {
+          List<List<Matcher>> selectors =
+              Expr.selectors(engine.parse(parameters.text("query"), budget)).stream()
+                  .map(VectorSelector::matchers)
+                  .distinct()
+                  .toList();
+          return read -> read.call(() -> exemplars(read, selectors, startMs, endMs));
+        });
   }
 
   private static HttpReply exemplars(
       Read read, List<List<Matcher>> selectors, long startMs, long endMs) {
-    List<SelectedExemplars> shards = read.storage().exemplars(selectors, startMs, endMs);
+    BudgetScope budget = new BudgetScope(read.budget());
+    List<SelectedExemplars> shards = read.storage().exemplars(selectors, startMs, endMs, budget);
     List<Long> indexes = shards.stream().map(SelectedExemplars::index).toList();
     if (selectors.isEmpty()) { // Prometheus returns no result here either
       return read.mark(HttpReply.noContent(), indexes);
     }
     List<SeriesExemplars> series = new ArrayList<>();
     for (SelectedExemplars shard : shards) {
-      shard.series().forEach(each -> read.memory().add(SERIES_BYTES + bytes(each)));
+      budget.charge((long) BudgetScope.SLOT_BYTES * shard.series().size());
       series.addAll(shard.series());
     }
     series.sort(Comparator.comparing(SeriesExemplars::labels));
     return read.mark(
         PrometheusApi.success(json -> json.array(series, each -> write(json, each))), indexes);
-  }
-
-  private static long bytes(SeriesExemplars series) {
-    return series.labels().canonical().length + (long) EXEMPLAR_BYTES * series.exemplars().size();
   }
 
   private static void write(JsonOutput json, SeriesExemplars series) throws IOException {

@@ -26,13 +26,20 @@ public final class Permits {
 
   private final String what;
   private final int count;
+  private final String advice;
   private final Semaphore free;
   private final LongAdder refused = new LongAdder();
   private final ThreadPoolExecutor threads;
 
   /** {@code what} names the tasks in errors and thread names, such as {@code queries}. */
   public Permits(String what, int count) {
+    this(what, count, "");
+  }
+
+  /** {@code flag} sets the count, and is named in errors; empty if the count is fixed. */
+  Permits(String what, int count, String flag) {
     this.what = what;
+    this.advice = flag.isEmpty() ? "" : ", or raise " + flag;
     this.count = count;
     this.free = new Semaphore(count, true);
     this.threads = threads(what, count);
@@ -76,7 +83,11 @@ public final class Permits {
     if (!free.tryAcquire(waitNanos, TimeUnit.NANOSECONDS)) {
       refused.increment();
       throw ApiError.unavailable(
-          count + " " + what + " run already, and none of them ended in time; try again later");
+          count
+              + " "
+              + what
+              + " run already, and none of them ended in time; try again later"
+              + advice);
     }
     return new Permit();
   }

@@ -3,11 +3,14 @@ package io.rafttsdb.node.query;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.monitor.Deadline.RequestCanceled;
 import io.rafttsdb.node.monitor.MemoryPool.MemoryRefused;
+import io.rafttsdb.promql.value.QueryException.QueryCanceled;
 import io.rafttsdb.storage.model.QueryFailure.EngineClosed;
 import io.rafttsdb.storage.model.QueryFailure.LimitExceeded;
 import io.rafttsdb.storage.model.QueryFailure.MissingBlock;
 import io.rafttsdb.storage.model.QueryFailure.QueryOvertaken;
+import io.rafttsdb.storage.model.QueryFailure.ReadCanceled;
 import io.rafttsdb.storage.model.QueryFailure.UnreadableChunks;
 import java.io.IOException;
 import java.util.List;
@@ -69,7 +72,14 @@ public final class PrometheusApi {
         return plainText(e);
       } catch (LimitExceeded e) {
         return HttpReply.text(400, String.valueOf(e.getMessage()));
-      } catch (MemoryRefused | QueryOvertaken | MissingBlock | UnreadableChunks | EngineClosed e) {
+      } catch (MemoryRefused
+          | QueryOvertaken
+          | MissingBlock
+          | UnreadableChunks
+          | EngineClosed
+          | RequestCanceled
+          | ReadCanceled
+          | QueryCanceled e) {
         return plainText(ApiError.of(e));
       }
     };

@@ -6,17 +6,16 @@ import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.http.ServerSecurity.UserLabel;
-import io.rafttsdb.node.monitor.MemoryPool;
 import io.rafttsdb.node.monitor.MemoryPool.MemoryRefused;
+import io.rafttsdb.node.monitor.PooledBudget;
 import io.rafttsdb.node.query.Reads.Read;
 import io.rafttsdb.node.query.ShardedStorage.Querier;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.QueryLimits;
 import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.ast.Printer;
-import io.rafttsdb.promql.value.QueryException.QueryTimedOut;
+import io.rafttsdb.promql.value.QueryException.QueryLimitExceeded;
 import io.rafttsdb.promql.value.QueryResult;
-import io.rafttsdb.storage.model.RequestBudget;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.concurrent.atomic.AtomicLong;
@@ -104,8 +103,8 @@ record QueryEndpoint(
     return stepMs;
   }
 
-  private static QueryLimits within(ReadParameters parameters) throws ApiError {
-    QueryLimits within = QueryLimits.DEFAULT;
+  private QueryLimits within(ReadParameters parameters) throws ApiError {
+    QueryLimits within = reads.limits();
     Duration timeout = parameters.optionalDuration("timeout");
     if (timeout != null && timeout.compareTo(within.timeout()) < 0) {
       within = within.withTimeout(timeout.isNegative() ? Duration.ZERO : timeout);
@@ -129,9 +128,6 @@ record QueryEndpoint(
     QueryLimits within = within(parameters);
     Reads.Demand demand = parameters.demand();
     String text = parameters.text("query");
-    Query query =
-        new Query(text, engine.parse(text), startMs, endMs, stepMs, within, demand.label());
-    parameters.request().client().whenGone(Thread.currentThread()::interrupt);
     String client = parameters.request().client().address();
     long beginNanos = System.nanoTime();
     AtomicLong samples = new AtomicLong();
@@ -139,9 +135,14 @@ record QueryEndpoint(
     try {
       return reads.answer(
           Reads.Kind.QUERY,
+          parameters.request(),
           demand,
           within.timeout(),
-          read -> answer(query, parameters, limit, read, samples));
+          budget -> {
+            Expr expr = engine.parse(text, budget);
+            Query query = new Query(text, expr, startMs, endMs, stepMs, within, demand.label());
+            return read -> answer(query, parameters, limit, read, samples);
+          });
     } catch (ApiError e) {
       status = e.type().text();
       throw e;
@@ -153,21 +154,23 @@ record QueryEndpoint(
       throw e;
     } finally {
       slow.ended(
-          query, client, Duration.ofNanos(System.nanoTime() - beginNanos), samples.get(), status);
+          new SlowQueries.Asked(text, startMs, endMs, stepMs),
+          client,
+          Duration.ofNanos(System.nanoTime() - beginNanos),
+          samples.get(),
+          status);
     }
   }
 
   private HttpReply answer(
       Query query, ReadParameters parameters, int limit, Read read, AtomicLong samples)
       throws ApiError, InterruptedException {
-    if (read.left().isZero()) {
-      throw new QueryTimedOut();
-    }
+    read.budget().checkDeadline();
     String stats = parameters.text("stats"); // any value asks for totals, as in Prometheus
     boolean isCached = query.stepMs > 0 && stats.isEmpty() && !parameters.bypassesCache();
     try (Permits.Permit permit = read.permit();
         Querier series = read.querier()) {
-      long waitedNanos = read.elapsedNanos();
+      long waitedNanos = read.budget().deadline().elapsedNanos();
       RangeCache.Answer answer = permit.call(() -> evaluate(query, isCached, read, series));
       samples.set(answer.result().stats().samples());
       ResultJson.@Nullable Stats shown =
@@ -182,73 +185,76 @@ record QueryEndpoint(
   /** Evaluates the query, then releases all its memory except that of the result. */
   private RangeCache.Answer evaluate(Query query, boolean isCached, Read read, Querier series)
       throws ApiError {
-    MemoryPool.Share share = read.memory();
-    long beforeBytes = share.usedBytes();
-    SharedMemory memory = new SharedMemory(share);
+    PooledBudget budget = read.budget();
+    long beforeBytes = budget.memory().usedBytes();
     LongFunction<QueryResult> evaluation =
         startMs -> {
           series.close(); // releases the selection of a discarded partial evaluation
           QueryLimits left = query.within.withTimeout(read.left());
           return query.stepMs == 0
-              ? engine.instant(query.expr, startMs, series, left, memory)
-              : engine.range(query.expr, startMs, query.endMs, query.stepMs, series, left, memory);
+              ? engine.instant(query.expr, startMs, series, left, budget)
+              : engine.range(query.expr, startMs, query.endMs, query.stepMs, series, left, budget);
         };
     try {
       RangeCache.Answer answer =
           isCached
-              ? cache.evaluate(query, read.storage(), memory, evaluation)
+              ? cache.evaluate(query, read.storage(), budget, evaluation)
               : RangeCache.Answer.of(evaluation.apply(query.startMs));
       series.close();
-      share.remove(share.usedBytes() - beforeBytes - answer.result().stats().resultBytes());
+      long resultBytes = answer.result().stats().resultBytes();
+      budget.release(budget.memory().usedBytes() - beforeBytes - resultBytes);
       return answer;
+    } catch (QueryLimitExceeded e) {
+      throw withSamplesLimit(e, query.within.samplesMax());
     } catch (MemoryRefused e) {
       if (e.kind() == MemoryRefused.Kind.TAKEN) {
         throw e;
       }
-      throw new ApiError(
-          ApiError.Type.EXECUTION, size(query.steps(), series.count()) + e.getMessage());
+      throw new ApiError(ApiError.Type.EXECUTION, size(query.steps(), series) + e.getMessage());
     }
+  }
+
+  /** The engine says it in Prometheus's words, which name neither the flag nor its value. */
+  private static ApiError withSamplesLimit(QueryLimitExceeded e, long samplesMax) {
+    String message = String.valueOf(e.getMessage());
+    String advice =
+        (": --query.max-samples is " + samplesMax)
+            + "; raise it, or ask for fewer series, a larger step or a shorter time";
+    return new ApiError(
+        ApiError.Type.EXECUTION, message.contains("too many samples") ? message + advice : message);
   }
 
   /** Describes the query's size for an error message, so that the user can reduce it. */
-  private static String size(long steps, long series) {
-    if (series == 0) {
+  private static String size(long steps, Querier series) {
+    if (series.hasFailed()) {
       return "the query selects too many series: ";
     }
-    return "the query asks for "
-        + steps
-        + " steps of "
-        + series
-        + " series, "
-        + ((steps * series * Double.BYTES) >> 20)
-        + " MiB for a value of each: ";
-  }
-
-  /** Adapts a share of the read memory to the PromQL engine. */
-  record SharedMemory(MemoryPool.Share share) implements RequestBudget {
-    @Override
-    public void charge(long bytes) {
-      share.add(bytes);
+    long megabytes = (steps * series.count() * Double.BYTES) >> 20;
+    if (megabytes == 0) {
+      return ""; // steps and series are not what made it large
     }
-
-    @Override
-    public void release(long bytes) {
-      share.remove(bytes);
-    }
-
-    @Override
-    public void checkDeadline() {} // the engine enforces the timeout of its QueryLimits
+    return ("the query asks for " + steps + " steps of " + series.count() + " series, ")
+        + (megabytes + " MiB for a value of each: ");
   }
 
-  private HttpReply format(HttpRequest request) throws ApiError {
-    Expr expr = engine.parse(new ReadParameters(request).text("query"));
-    return PrometheusApi.success(json -> json.string(Printer.print(expr)));
-  }
-
-  private HttpReply parse(HttpRequest request) throws ApiError {
+  private HttpReply format(HttpRequest request) throws ApiError, InterruptedException {
     String query = new ReadParameters(request).text("query");
-    Expr expr = engine.parse(query);
-    return PrometheusApi.success(json -> new ParseTree(query, json).write(expr));
+    return reads.answerFromText(
+        request,
+        budget -> {
+          String formatted = Printer.print(engine.parse(query, budget), budget);
+          return PrometheusApi.success(json -> json.string(formatted));
+        });
+  }
+
+  private HttpReply parse(HttpRequest request) throws ApiError, InterruptedException {
+    String query = new ReadParameters(request).text("query");
+    return reads.answerFromText(
+        request,
+        budget -> {
+          Expr expr = engine.parse(query, budget);
+          return PrometheusApi.success(json -> new ParseTree(query, json).write(expr));
+        });
   }
 
   /** Logs slow queries to a dedicated logger, one JSON object per line. Thread-safe. */
@@ -262,6 +268,9 @@ record QueryEndpoint(
     private final Duration threshold;
     private final LongAdder count = new LongAdder();
 
+    /** A query as it was sent; it may have failed before it was parsed. */
+    record Asked(String text, long startMs, long endMs, long stepMs) {}
+
     /** Logs queries slower than the threshold; zero disables the log. */
     SlowQueries(Duration threshold) {
       this.threshold = threshold;
@@ -272,7 +281,7 @@ record QueryEndpoint(
     }
 
     /** {@code client} is the client's address. */
-    void ended(Query query, String client, Duration duration, long samples, String status) {
+    void ended(Asked query, String client, Duration duration, long samples, String status) {
       if (!threshold.isPositive() || duration.compareTo(threshold) <= 0) {
         return;
       }

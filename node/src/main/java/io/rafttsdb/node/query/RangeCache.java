@@ -187,10 +187,7 @@ final class RangeCache implements MetricSource {
       memory.charge(printed.length);
       return printed;
     }
-    memory.charge(enough);
-    printed = ResultJson.print(cached.matrix);
-    memory.release(enough);
-    memory.charge(printed.length);
+    printed = ResultJson.print(cached.matrix, memory);
     lock.lock();
     try {
       boolean isThere = cached.equals(results.get(key)); // there may be a newer one, or none
@@ -241,10 +238,11 @@ final class RangeCache implements MetricSource {
         || warnings == null
         || infos == null
         || hasHistograms(later)) {
+      memory.release(later.stats().resultBytes());
       return null;
     }
     (steps + NEW_STEPS_MIN == query.steps() ? hits : partialHits).increment();
-    memory.charge(cached.bytes);
+    memory.charge(cached.bytes + later.stats().resultBytes()); // the join copies both
     Matrix joined =
         JoinedRanges.join(cached.matrix, query.startMs(), (Matrix) later.value(), laterMs);
     QueryStats stats = later.stats();

@@ -1,6 +1,7 @@
 package io.rafttsdb.node.query;
 
 import io.rafttsdb.node.cluster.ReplicaSlot;
+import io.rafttsdb.node.config.NodeConfig.QueryPolicy;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.monitor.HeapPlan;
 import io.rafttsdb.node.monitor.MemoryPool;
@@ -37,11 +38,13 @@ public final class ReadEndpoints implements MetricSource {
       ReplicaSlot slot,
       InstantSource clock,
       Set<Feature> features,
+      QueryPolicy policy,
       Duration slowThreshold,
       long cacheBytesMax,
       HeapPlan heap) {
     this(
-        new Reads(slot, clock, new MemoryPool(() -> readBytesMax(heap, slot, cacheBytesMax))),
+        new Reads(
+            slot, clock, new MemoryPool(() -> readBytesMax(heap, slot, cacheBytesMax)), policy),
         clock,
         features,
         slowThreshold,
@@ -83,9 +86,13 @@ public final class ReadEndpoints implements MetricSource {
     new LookupEndpoints(engine, reads).register(router);
     new SearchEndpoints(engine, reads, clock).register(router);
     new RemoteReadEndpoint(reads).register(router);
-    new FederationEndpoint(engine, reads, QueryLimits.DEFAULT.lookback(), clock).register(router);
+    new FederationEndpoint(engine, reads, clock).register(router);
     new TsdbStatusEndpoint(reads).register(router);
-    ServerStatusEndpoints.registerConstant(router, engine);
+    ServerStatusEndpoints.registerConstant(router, engine, reads);
+  }
+
+  Reads reads() {
+    return reads;
   }
 
   /** For the evaluation of rules. */

@@ -8,14 +8,16 @@ import io.rafttsdb.promql.ast.Expr.VectorSelector;
 import io.rafttsdb.promql.ast.Modifiers;
 import io.rafttsdb.promql.parse.Parser.ParseError;
 import io.rafttsdb.storage.model.Matcher;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.Selection;
 import java.math.BigDecimal;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.OffsetDateTime;
-import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -133,20 +135,26 @@ public record ReadParameters(HttpRequest request) {
     return limit == 0 ? Integer.MAX_VALUE : (int) Math.min(limit, Integer.MAX_VALUE);
   }
 
-  public List<List<Matcher>> matcherSets(PromQl engine) throws ApiError {
-    return matcherSets(engine, SELECTORS);
+  /** The distinct selectors of {@code match[]}. They stay charged. */
+  public List<List<Matcher>> matcherSets(PromQl engine, RequestBudget budget) throws ApiError {
+    return matcherSets(engine, SELECTORS, budget);
   }
 
-  List<List<Matcher>> matcherSets(PromQl engine, String name) throws ApiError {
-    List<List<Matcher>> sets = new ArrayList<>();
-    for (String selector : request.parameterValues(name)) {
+  List<List<Matcher>> matcherSets(PromQl engine, String name, RequestBudget budget)
+      throws ApiError {
+    Set<List<Matcher>> sets = new LinkedHashSet<>();
+    for (String selector : distinctValues(name)) {
       try {
-        sets.add(selector(engine, selector));
+        sets.add(selector(engine, selector, budget));
       } catch (ParseError | IllegalArgumentException e) {
         throw ApiError.badParameter(name, e.getMessage());
       }
     }
-    return sets;
+    return List.copyOf(sets);
+  }
+
+  Set<String> distinctValues(String name) {
+    return new LinkedHashSet<>(request.parameterValues(name));
   }
 
   /** One selection per matcher set; without any set, one of all series. */
@@ -158,8 +166,9 @@ public record ReadParameters(HttpRequest request) {
   }
 
   /** Parses a series selector into its matchers; throws for any other expression. */
-  static List<Matcher> selector(PromQl engine, String text) {
-    if (engine.parse(text) instanceof VectorSelector vector
+  static List<Matcher> selector(PromQl engine, String text, RequestBudget budget) {
+    budget.checkDeadline();
+    if (engine.parse(text, budget) instanceof VectorSelector vector
         && vector.modifiers().equals(Modifiers.NONE)) {
       return vector.matchers();
     }

@@ -1,17 +1,26 @@
 package io.rafttsdb.node.query;
 
 import io.rafttsdb.node.cluster.ReplicaSlot;
+import io.rafttsdb.node.config.NodeConfig.QueryPolicy;
+import io.rafttsdb.node.config.PrometheusDuration;
 import io.rafttsdb.node.http.HttpReply;
+import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.ServerSecurity.UserLabel;
+import io.rafttsdb.node.monitor.Deadline;
+import io.rafttsdb.node.monitor.Deadline.RequestTimedOut;
 import io.rafttsdb.node.monitor.MemoryPool;
 import io.rafttsdb.node.monitor.MemoryPool.MemoryRefused;
+import io.rafttsdb.node.monitor.PooledBudget;
 import io.rafttsdb.promql.QueryLimits;
+import io.rafttsdb.promql.value.QueryException.QueryTimedOut;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaConfig;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.QueryFailure.EngineClosed;
+import io.rafttsdb.storage.model.RequestBudget;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -24,13 +33,14 @@ import java.util.UUID;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicReferenceArray;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Admits the reads of a node. A read gets a share of the memory of all reads, waits for the read
- * index that its consistency demands, and evaluates under a permit of its kind. Thread-safe.
+ * Admits the reads of a node. A read gets one budget of memory and time, is parsed within it, waits
+ * for the read index that its consistency demands, and evaluates under a permit of its kind.
+ * Thread-safe.
  *
  * <p>A read that finds the memory taken by others never waits while holding some: it releases its
  * share, waits for 1.5 times what it needed, and starts again. The third attempt waits for the most
@@ -49,8 +59,14 @@ class Reads {
 
   private static final int RUNS_MAX = 3;
 
-  /** A lookup of unknown size reserves one part in this many of the free memory. */
-  private static final int LOOKUP_PART = 8;
+  /** As in Prometheus. */
+  static final int REMOTE_READS_MAX = 10;
+
+  private static final int LOOKUPS_MAX = 10;
+  private static final int RULE_GROUPS_MAX = 4;
+
+  /** A larger request takes long enough to parse that it needs a permit for that too. */
+  private static final int QUICKLY_PARSED_BYTES = 16 << 10;
 
   /** Attempts of a read whose storage is replaced by a received snapshot each time. */
   private static final int ENGINES_MAX = 3;
@@ -58,36 +74,32 @@ class Reads {
   private final ReplicaSlot slot;
   private final InstantSource clock;
   private final MemoryPool pool;
+  private final QueryLimits limits;
   private final Map<Kind, Permits> permits = new EnumMap<>(Kind.class);
 
   /** The newest read barrier that passed, by shard. */
   private final AtomicReferenceArray<@Nullable Barrier> lastBarriers =
       new AtomicReferenceArray<>(ReplicaConfig.SHARDS_MAX);
 
-  Reads(ReplicaSlot slot, InstantSource clock, MemoryPool pool) {
+  Reads(ReplicaSlot slot, InstantSource clock, MemoryPool pool, QueryPolicy policy) {
     this.slot = slot;
     this.clock = clock;
     this.pool = pool;
-    for (Kind kind : Kind.values()) {
-      permits.put(kind, new Permits(kind.plural, kind.runningMax));
-    }
+    this.limits = policy.limits();
+    int queries = (int) policy.concurrencyMax();
+    permits.put(Kind.QUERY, new Permits("queries", queries, "--query.max-concurrency"));
+    permits.put(Kind.LOOKUP, new Permits("lookups", LOOKUPS_MAX));
+    permits.put(Kind.REMOTE_READ, new Permits("remote reads", REMOTE_READS_MAX));
+    permits.put(Kind.RULE_GROUP, new Permits("groups of rules", RULE_GROUPS_MAX));
   }
 
-  /** Each kind has its own permits. Queries and remote reads have as many as in Prometheus. */
+  /** Each kind has its own permits. */
   enum Kind {
-    QUERY("queries", 20),
+    QUERY,
     /** Of series, label names and label values. */
-    LOOKUP("lookups", 10),
-    REMOTE_READ("remote reads", 10),
-    RULE_GROUP("groups of rules", 4);
-
-    private final String plural;
-    final int runningMax;
-
-    Kind(String plural, int runningMax) {
-      this.plural = plural;
-      this.runningMax = runningMax;
-    }
+    LOOKUP,
+    REMOTE_READ,
+    RULE_GROUP
   }
 
   /**
@@ -177,30 +189,36 @@ class Reads {
     }
   }
 
-  /** Builds a reply, and charges the read's memory before it allocates. */
+  /** Parses a request within its budget. It runs again if the read starts over. */
+  @FunctionalInterface
+  interface Parsing<T> {
+    T parse(RequestBudget budget) throws ApiError;
+  }
+
+  /** Builds a reply, and charges the read's budget before it allocates. */
   @FunctionalInterface
   interface Answer {
     HttpReply to(Read read) throws ApiError, InterruptedException;
   }
 
-  record Read(
-      View view, MemoryPool.Share memory, Permits permits, long beginNanos, long deadlineNanos) {
+  /** The same for a request that reads no series. */
+  @FunctionalInterface
+  interface Task {
+    HttpReply run(PooledBudget budget) throws ApiError, InterruptedException;
+  }
+
+  record Read(View view, PooledBudget budget, Permits permits) {
 
     ShardedStorage storage() {
       return view.storage();
     }
 
     ShardedStorage.Querier querier() {
-      return view.storage().querier(memory);
-    }
-
-    /** Time since admission began. */
-    long elapsedNanos() {
-      return System.nanoTime() - beginNanos;
+      return view.storage().querier(budget);
     }
 
     Duration left() {
-      return Duration.ofNanos(Math.max(0, deadlineNanos - System.nanoTime()));
+      return budget.deadline().left();
     }
 
     Permits.Permit permit() throws ApiError, InterruptedException {
@@ -212,17 +230,9 @@ class Reads {
       return permits.call(left(), work);
     }
 
-    /**
-     * Runs a lookup under a permit, with memory reserved up front: its size is only known
-     * afterwards.
-     */
-    <T> T lookUp(Supplier<T> lookup) throws ApiError, InterruptedException {
-      return call(() -> {
-        long reserved = memory.addPartOfFree(LOOKUP_PART);
-        T found = lookup.get();
-        memory.remove(reserved);
-        return found;
-      });
+    /** Runs a lookup under a permit. What it leaves charged stays so until the reply is sent. */
+    <T> T lookUp(Function<BudgetScope, T> lookup) throws ApiError, InterruptedException {
+      return call(() -> lookup.apply(new BudgetScope(budget)));
     }
 
     HttpReply mark(HttpReply reply, List<Long> indexes) {
@@ -238,9 +248,14 @@ class Reads {
     return pool;
   }
 
+  /** This node's limits on its clients' reads; rules have their own. */
+  QueryLimits limits() {
+    return limits;
+  }
+
   /** Only waits for the read index: for reads that are cheap, or take memory and permit later. */
   View view(Demand demand) throws ApiError, InterruptedException {
-    return view(demand, QueryLimits.DEFAULT.timeout());
+    return view(demand, INDEX_WAIT_MAX);
   }
 
   /** The only way to the storage, so that a user's label always restricts what is seen. */
@@ -248,19 +263,29 @@ class Reads {
     return await(demand, timeout).restrictedTo(demand.label());
   }
 
-  HttpReply answer(Kind kind, Demand demand, Answer answer) throws ApiError, InterruptedException {
-    return answer(kind, demand, QueryLimits.DEFAULT.timeout(), answer);
+  HttpReply answer(Kind kind, HttpRequest request, Demand demand, Parsing<Answer> parsing)
+      throws ApiError, InterruptedException {
+    return answer(kind, request, demand, limits.timeout(), parsing);
   }
 
   /**
-   * Admits and answers a read; its memory stays reserved until the reply is sent. Starts again if a
-   * received snapshot has just replaced the storage.
+   * Admits, parses and answers a read; its memory stays reserved until the reply is sent. It is
+   * canceled if the client goes away, and starts again if a received snapshot has just replaced the
+   * storage.
    */
-  HttpReply answer(Kind kind, Demand demand, Duration timeout, Answer answer)
+  HttpReply answer(
+      Kind kind, HttpRequest request, Demand demand, Duration timeout, Parsing<Answer> parsing)
       throws ApiError, InterruptedException {
+    request.client().whenGone(Thread.currentThread()::interrupt);
+    Deadline deadline = Deadline.after(timeout);
+    Task read =
+        budget -> {
+          Answer answer = parse(kind, request, budget, parsing);
+          return answer.to(new Read(view(demand, timeout), budget, permits(kind)));
+        };
     for (int tries = 1; ; tries++) {
       try {
-        return answerWithinMemory(kind, demand, timeout, answer);
+        return withBudget(deadline, read);
       } catch (EngineClosed e) {
         if (tries == ENGINES_MAX) {
           throw e;
@@ -269,40 +294,71 @@ class Reads {
     }
   }
 
-  private HttpReply answerWithinMemory(Kind kind, Demand demand, Duration timeout, Answer answer)
+  /** Answers a request whose only cost is parsing it. */
+  HttpReply answerFromText(HttpRequest request, Parsing<HttpReply> parsing)
       throws ApiError, InterruptedException {
-    long beginNanos = System.nanoTime();
-    long deadlineNanos = beginNanos + timeout.toNanos();
+    return withBudget(budget -> parse(Kind.LOOKUP, request, budget, parsing));
+  }
+
+  /** Answers a request that needs a budget, but no read index. */
+  HttpReply withBudget(Task task) throws ApiError, InterruptedException {
+    return withBudget(Deadline.after(limits.timeout()), task);
+  }
+
+  private HttpReply withBudget(Deadline deadline, Task task) throws ApiError, InterruptedException {
     long bytes = REPLY_BYTES;
     for (int runs = 1; ; runs++) {
-      MemoryPool.Share memory = pool.take(bytes, memoryWait(deadlineNanos));
+      PooledBudget budget =
+          new PooledBudget(pool.take(bytes, deadline.leftUpTo(MEMORY_WAIT_MAX)), deadline);
       boolean isHeld = false;
       try {
-        memory.add(REPLY_BYTES);
-        View view = view(demand, timeout);
-        HttpReply reply =
-            answer.to(new Read(view, memory, permits(kind), beginNanos, deadlineNanos));
-        memory.keepUsed();
+        budget.charge(REPLY_BYTES);
+        HttpReply reply = task.run(budget);
+        budget.memory().keepUsed();
         isHeld = true;
-        return reply.holding(memory::close);
+        return reply.holding(budget::close);
       } catch (MemoryRefused e) {
         if (e.kind() == MemoryRefused.Kind.TOO_LARGE
             || runs == RUNS_MAX
-            || memoryWait(deadlineNanos).isZero()) {
+            || deadline.left().isZero()) {
           throw e;
         }
         bytes = runs + 1 < RUNS_MAX ? e.neededBytes() + e.neededBytes() / 2 : Long.MAX_VALUE;
+      } catch (RequestTimedOut | QueryTimedOut e) {
+        throw timedOut(deadline.timeout());
       } finally {
         if (!isHeld) {
-          memory.close();
+          budget.close();
         }
       }
     }
   }
 
-  private static Duration memoryWait(long deadlineNanos) {
-    long leftNanos = Math.max(0, deadlineNanos - System.nanoTime());
-    return Duration.ofNanos(Math.min(leftNanos, MEMORY_WAIT_MAX.toNanos()));
+  /** Begins with Prometheus's words, which clients may look for. */
+  private ApiError timedOut(Duration timeout) {
+    String limit = timeout.equals(limits.timeout()) ? "--query.timeout" : "the parameter timeout";
+    return new ApiError(
+        ApiError.Type.TIMEOUT,
+        ("query timed out in expression evaluation: " + limit + " is ")
+            + PrometheusDuration.format(timeout)
+            + "; raise it, or ask for fewer series or a shorter time");
+  }
+
+  <T> T parse(Kind kind, HttpRequest request, PooledBudget budget, Parsing<T> parsing)
+      throws ApiError, InterruptedException {
+    return sizeOf(request) <= QUICKLY_PARSED_BYTES
+        ? parsing.parse(budget)
+        : permits(kind).call(budget.deadline().left(), () -> parsing.parse(budget));
+  }
+
+  private static long sizeOf(HttpRequest request) {
+    long parameters = 0;
+    for (List<String> values : request.parameters().values()) {
+      for (String value : values) {
+        parameters += value.length();
+      }
+    }
+    return Math.max(parameters, request.body().length);
   }
 
   /** Waits until every shard satisfies the demand. Tests override it to read without Raft. */

@@ -3,15 +3,16 @@ package io.rafttsdb.node.query;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
-import io.rafttsdb.node.monitor.MemoryPool;
 import io.rafttsdb.node.monitor.MemoryPool.MemoryRefused;
+import io.rafttsdb.node.monitor.PooledBudget;
 import io.rafttsdb.node.query.RemoteReadResponse.ChunkedReadStream;
 import io.rafttsdb.node.text.TextInput;
-import io.rafttsdb.storage.model.LiteralRegex;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.QueryFailure.MissingBlock;
 import io.rafttsdb.storage.model.QueryFailure.UnreadableChunks;
-import io.rafttsdb.storage.model.RegexLimits;
+import io.rafttsdb.storage.model.RegexCompiler;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.SeriesView;
 import io.rafttsdb.wire.ProtoReader;
@@ -20,7 +21,9 @@ import io.rafttsdb.wire.Snappy;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 
 /**
  * {@code POST /api/v1/read}: remote read, stale markers included, bit for bit; with plain samples
@@ -40,34 +43,45 @@ record RemoteReadEndpoint(Reads reads) {
 
   private HttpReply answer(HttpRequest request) throws ApiError, InterruptedException {
     Reads.Demand demand = new ReadParameters(request).demand();
-    RemoteReadRequest asked = decoded(request.body());
     return reads.answer(
         Reads.Kind.REMOTE_READ,
+        request,
         demand,
-        read -> {
-          Permits.Permit permit = read.permit();
-          try {
-            return permit.call(() -> answer(request, asked, read, permit));
-          } catch (ApiError | InterruptedException | RuntimeException | Error e) {
-            permit.close();
-            throw e;
-          }
+        budget -> {
+          RemoteReadRequest asked = decoded(request.body(), budget);
+          return read -> answer(request, asked, read);
         });
   }
 
-  private static HttpReply answer(
-      HttpRequest request, RemoteReadRequest asked, Reads.Read read, Permits.Permit permit)
-      throws ApiError {
+  private static HttpReply answer(HttpRequest request, RemoteReadRequest asked, Reads.Read read)
+      throws ApiError, InterruptedException {
+    Permits.Permit permit = read.permit();
     ShardedStorage.Querier captured = read.querier();
+    try {
+      return permit.call(() -> answer(request, asked, read, permit, captured));
+    } catch (ApiError | InterruptedException | RuntimeException | Error e) {
+      captured.close();
+      permit.close();
+      throw e;
+    }
+  }
+
+  private static HttpReply answer(
+      HttpRequest request,
+      RemoteReadRequest asked,
+      Reads.Read read,
+      Permits.Permit permit,
+      ShardedStorage.Querier captured)
+      throws ApiError {
     List<List<SeriesView>> series =
         ReplicaReads.of(request, read.storage().replicaLabel())
-            .select(captured, asked.selections());
+            .select(captured, asked.selections(), read.budget());
     HttpReply reply =
         switch (asked.responseType()) {
           case SAMPLES -> {
             try (permit;
                 captured) {
-              yield samples(asked, series, read.memory());
+              yield samples(asked, series, read.budget());
             }
           }
           case STREAMED_XOR_CHUNKS ->
@@ -78,7 +92,7 @@ record RemoteReadEndpoint(Reads reads) {
                     // The stream holds the permit and the querier until it has been written.
                     try (permit;
                         captured) {
-                      write(asked, series, new ChunkedReadStream(out, read.memory()));
+                      write(asked, series, new ChunkedReadStream(out, read.budget()));
                     } catch (MissingBlock | UnreadableChunks | MemoryRefused e) {
                       throw new HttpReply.BodyFailure(PrometheusApi.plainText(ApiError.of(e)), e);
                     }
@@ -88,10 +102,9 @@ record RemoteReadEndpoint(Reads reads) {
   }
 
   private static HttpReply samples(
-      RemoteReadRequest read, List<List<SeriesView>> series, MemoryPool.Share share)
-      throws ApiError {
-    long beforeBytes = share.usedBytes();
-    RemoteReadResponse response = new RemoteReadResponse(share);
+      RemoteReadRequest read, List<List<SeriesView>> series, PooledBudget budget) throws ApiError {
+    long beforeBytes = budget.memory().usedBytes();
+    RemoteReadResponse response = new RemoteReadResponse(budget);
     for (int i = 0; i < read.queries().size(); i++) {
       if (read.queries().get(i).labelsOnly()) {
         response.labels(series.get(i));
@@ -100,7 +113,7 @@ record RemoteReadEndpoint(Reads reads) {
       }
     }
     byte[] body = response.compressed();
-    share.remove(share.usedBytes() - beforeBytes - body.length);
+    budget.release(budget.memory().usedBytes() - beforeBytes - body.length);
     return HttpReply.of(200, "application/x-protobuf", body)
         .withHeader("Content-Encoding", "snappy");
   }
@@ -124,7 +137,7 @@ record RemoteReadEndpoint(Reads reads) {
     }
   }
 
-  private static RemoteReadRequest decoded(byte[] body) throws ApiError {
+  private static RemoteReadRequest decoded(byte[] body, RequestBudget budget) throws ApiError {
     byte[] message;
     try {
       int length = Snappy.length(body);
@@ -132,13 +145,14 @@ record RemoteReadEndpoint(Reads reads) {
         throw ApiError.badData(
             "a read request of " + length + " bytes, expected at most " + REQUEST_BYTES_MAX);
       }
+      budget.charge(length);
       message = Snappy.decompress(body);
     } catch (MalformedMessage e) {
       throw ApiError.badData(
           "expected a snappy block, got " + body.length + " bytes that are none");
     }
     try {
-      return RemoteReadRequest.of(message);
+      return RemoteReadRequest.of(message, budget);
     } catch (IOException | IllegalArgumentException e) {
       throw ApiError.badData("expected a prometheus.ReadRequest: " + e.getMessage());
     }
@@ -167,6 +181,11 @@ record RemoteReadEndpoint(Reads reads) {
     private static final int MATCHER_NAME = 0x12;
     private static final int MATCHER_VALUE = 0x1a;
 
+    /** Memory of a query and of a matcher, with their slots in lists but without texts. */
+    private static final int QUERY_BYTES = 160;
+
+    private static final int MATCHER_BYTES = 72;
+
     /** The function hint with which Prometheus asks for label sets only. */
     private static final String SERIES = "series";
 
@@ -183,19 +202,21 @@ record RemoteReadEndpoint(Reads reads) {
      * Throws IllegalArgumentException for an invalid matcher or range, or if no accepted response
      * type is supported.
      */
-    static RemoteReadRequest of(byte[] message) throws IOException {
+    static RemoteReadRequest of(byte[] message, RequestBudget request) throws IOException {
+      BudgetScope budget = new BudgetScope(request);
+      RegexCompiler regexes = new RegexCompiler(request);
       ProtoReader in = new ProtoReader(message, 0, message.length);
       List<Query> queries = new ArrayList<>();
-      List<Integer> accepted = new ArrayList<>();
+      Set<Integer> accepted = new LinkedHashSet<>();
       while (in.hasMore()) {
         int tag = in.tag();
         switch (tag) {
-          case REQUEST_QUERY -> queries.add(query(in.message()));
-          case REQUEST_RESPONSE_TYPE -> accepted.add((int) in.varint());
+          case REQUEST_QUERY -> queries.add(query(in.message(), regexes, budget));
+          case REQUEST_RESPONSE_TYPE -> accept(accepted, in, budget);
           case REQUEST_RESPONSE_TYPES_PACKED -> {
             ProtoReader packed = in.message();
             while (packed.hasMore()) {
-              accepted.add((int) packed.varint());
+              accept(accepted, packed, budget);
             }
           }
           default -> in.skip(tag);
@@ -204,8 +225,15 @@ record RemoteReadEndpoint(Reads reads) {
       return new RemoteReadRequest(queries, chosen(accepted));
     }
 
+    private static void accept(Set<Integer> accepted, ProtoReader in, BudgetScope budget)
+        throws IOException {
+      if (accepted.add((int) in.varint())) {
+        budget.charge(2 * BudgetScope.ENTRY_BYTES);
+      }
+    }
+
     /** The first supported type. A client that names none predates the choice and gets samples. */
-    private static ResponseType chosen(List<Integer> accepted) {
+    private static ResponseType chosen(Set<Integer> accepted) {
       ResponseType[] known = ResponseType.values();
       for (int type : accepted) {
         if (type >= 0 && type < known.length) {
@@ -219,7 +247,9 @@ record RemoteReadEndpoint(Reads reads) {
       return ResponseType.SAMPLES;
     }
 
-    private static Query query(ProtoReader in) throws IOException {
+    private static Query query(ProtoReader in, RegexCompiler regexes, BudgetScope budget)
+        throws IOException {
+      budget.charge(QUERY_BYTES);
       long startMs = 0;
       long endMs = 0;
       List<Matcher> matchers = new ArrayList<>();
@@ -229,7 +259,7 @@ record RemoteReadEndpoint(Reads reads) {
         switch (tag) {
           case QUERY_START -> startMs = in.varint();
           case QUERY_END -> endMs = in.varint();
-          case QUERY_MATCHER -> matchers.add(matcher(in.message()));
+          case QUERY_MATCHER -> matchers.add(matcher(in.message(), regexes, budget));
           case QUERY_HINTS -> labelsOnly = isOfLabels(in.message());
           default -> in.skip(tag);
         }
@@ -251,7 +281,8 @@ record RemoteReadEndpoint(Reads reads) {
       return TextInput.decode(bytes, 0, bytes.length);
     }
 
-    private static Matcher matcher(ProtoReader in) throws IOException {
+    private static Matcher matcher(ProtoReader in, RegexCompiler regexes, BudgetScope budget)
+        throws IOException {
       int type = 0;
       String name = "";
       String value = "";
@@ -267,12 +298,9 @@ record RemoteReadEndpoint(Reads reads) {
       if (type < 0 || type >= TYPES.size()) {
         throw new IllegalArgumentException("matcher of type " + type + ", expected 0 to 3");
       }
-      Matcher.Type matching = TYPES.get(type);
-      boolean isRegex = matching == Matcher.Type.REGEX || matching == Matcher.Type.NOT_REGEX;
-      if (isRegex && LiteralRegex.values(value) == null) {
-        boolean _ = RegexLimits.checkAlternatives(value);
-      }
-      return new Matcher(matching, name, value);
+      budget.charge(MATCHER_BYTES + BudgetScope.bytesOf(name) + BudgetScope.bytesOf(value));
+      budget.workOn(value);
+      return regexes.matcher(TYPES.get(type), name, value);
     }
   }
 }

@@ -1,12 +1,13 @@
 package io.rafttsdb.node.query;
 
-import io.rafttsdb.node.monitor.MemoryPool;
 import io.rafttsdb.storage.model.BucketLayout;
 import io.rafttsdb.storage.model.BucketLayout.BucketSpans;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.FloatHistogram;
 import io.rafttsdb.storage.model.IntegerHistogram;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.Samples.SampleKind;
 import io.rafttsdb.storage.model.SeriesView;
@@ -39,12 +40,11 @@ final class RemoteReadResponse {
   private final ProtoWriter result = new ProtoWriter();
   private final ProtoWriter series = new ProtoWriter();
   private final ProtoWriter histogram = new ProtoWriter();
-  private final MemoryPool.Share memory;
-  private long countedBytes;
+  private final BudgetScope budget;
 
-  /** Allocations are charged to {@code memory} until the response is sent. */
-  RemoteReadResponse(MemoryPool.Share memory) {
-    this.memory = memory;
+  /** Allocations stay charged to the request. */
+  RemoteReadResponse(RequestBudget request) {
+    this.budget = new BudgetScope(request);
   }
 
   void result(List<SeriesView> views) throws ApiError {
@@ -85,11 +85,8 @@ final class RemoteReadResponse {
               + MESSAGE_BYTES_MAX
               + " bytes of samples: ask for fewer series or a shorter time");
     }
-    long bytes = COPIES * (message.length() + (long) more);
-    if (bytes > countedBytes) {
-      memory.add(bytes - countedBytes);
-      countedBytes = bytes;
-    }
+    budget.charge(Math.max(0, COPIES * (message.length() + (long) more) - budget.usedBytes()));
+    budget.work(1);
   }
 
   /** Clears a message and writes the labels of a series into it. */
@@ -157,7 +154,7 @@ final class RemoteReadResponse {
     static final int FRAME_BYTES = 8 << 20;
 
     private final OutputStream out;
-    private final MemoryPool.Share memory;
+    private final RequestBudget memory;
     private long countedBytes;
     private final ProtoWriter labels = new ProtoWriter();
     private final ProtoWriter chunks = new ProtoWriter();
@@ -166,7 +163,7 @@ final class RemoteReadResponse {
     private final CRC32C crc = new CRC32C();
 
     /** Buffers are charged to {@code memory}. */
-    ChunkedReadStream(OutputStream out, MemoryPool.Share memory) {
+    ChunkedReadStream(OutputStream out, RequestBudget memory) {
       this.memory = memory;
       this.out = out;
     }
@@ -195,7 +192,7 @@ final class RemoteReadResponse {
       byte[] data = chunk.data();
       long bytes = 2L * (chunks.length() + data.length); // the buffer doubles when it grows
       if (bytes > countedBytes) {
-        memory.add(bytes - countedBytes);
+        memory.charge(bytes - countedBytes);
         countedBytes = bytes;
       }
       head.clear();

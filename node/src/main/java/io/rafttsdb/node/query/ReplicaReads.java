@@ -2,8 +2,10 @@ package io.rafttsdb.node.query;
 
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.SeriesView;
 import java.util.ArrayList;
@@ -24,25 +26,36 @@ record ReplicaReads(String replicaLabel) {
   /** A longer value is no server's name, and is not worth a regular expression. */
   private static final int REPLICA_CHARS_MAX = 4096;
 
+  /** A widened matcher with its set of two values, without their texts. */
+  private static final int WIDENED_BYTES = 320;
+
+  /** A joined series with its list and its entry in a tree, without its labels. */
+  private static final int GROUP_BYTES = 128;
+
   static ReplicaReads of(HttpRequest request, String replicaLabel) {
     String agent = request.header("User-Agent");
     return new ReplicaReads(agent != null && agent.startsWith("Prometheus/") ? replicaLabel : "");
   }
 
-  List<List<SeriesView>> select(ShardedStorage.Querier querier, List<Selection> selections) {
+  List<List<SeriesView>> select(
+      ShardedStorage.Querier querier, List<Selection> selections, RequestBudget request) {
+    BudgetScope budget = new BudgetScope(request);
     List<List<SeriesView>> found =
-        new ArrayList<>(querier.select(selections.stream().map(this::widened).toList()));
+        new ArrayList<>(
+            querier.select(selections.stream().map(each -> widened(each, budget)).toList()));
     for (int i = 0; i < found.size(); i++) {
       if (selections.get(i).matchers().stream().anyMatch(this::isOfReplica)) {
-        found.set(i, joined(found.get(i)));
+        found.set(i, joined(found.get(i), budget));
       }
     }
     return found;
   }
 
-  private Selection widened(Selection all) {
+  private Selection widened(Selection all, BudgetScope budget) {
     List<Matcher> matchers =
-        all.matchers().stream().map(each -> isOfReplica(each) ? orAbsent(each) : each).toList();
+        all.matchers().stream()
+            .map(each -> isOfReplica(each) ? orAbsent(each, budget) : each)
+            .toList();
     return new Selection(matchers, all.minMs(), all.maxMs());
   }
 
@@ -53,7 +66,8 @@ record ReplicaReads(String replicaLabel) {
         && matcher.value().length() <= REPLICA_CHARS_MAX;
   }
 
-  private static Matcher orAbsent(Matcher equal) {
+  private static Matcher orAbsent(Matcher equal, BudgetScope budget) {
+    budget.charge(WIDENED_BYTES + 3 * BudgetScope.bytesOf(equal.value()));
     String quoted = equal.value().replaceAll("[\\\\.+*?()|\\[\\]{}^$]", "\\\\$0");
     return new Matcher(Matcher.Type.REGEX, equal.name(), quoted + "|");
   }
@@ -62,7 +76,8 @@ record ReplicaReads(String replicaLabel) {
    * Joins the series from before deduplication was turned on with their successors. Prometheus
    * strips its external labels from the answer, and expects distinct, sorted series after that.
    */
-  private List<SeriesView> joined(List<SeriesView> found) {
+  private List<SeriesView> joined(List<SeriesView> found, BudgetScope budget) {
+    budget.work(found.size());
     if (found.stream().allMatch(each -> each.labels().has(replicaLabel))
         || found.stream().noneMatch(each -> each.labels().has(replicaLabel))) {
       return found;
@@ -70,6 +85,8 @@ record ReplicaReads(String replicaLabel) {
     Map<Labels, List<SeriesView>> groups = new TreeMap<>();
     for (SeriesView each : found) {
       Labels labels = each.labels();
+      budget.charge(GROUP_BYTES + BudgetScope.bytesOf(labels));
+      budget.work(1);
       List<SeriesView> group =
           groups.computeIfAbsent(labels.without(replicaLabel), _ -> new ArrayList<>(2));
       group.add(labels.has(replicaLabel) ? group.size() : 0, each); // the deduplicated one wins

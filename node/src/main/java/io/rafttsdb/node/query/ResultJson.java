@@ -8,6 +8,7 @@ import io.rafttsdb.promql.value.Histogram.Bucket;
 import io.rafttsdb.promql.value.QueryResult.QueryStats;
 import io.rafttsdb.promql.value.Value;
 import io.rafttsdb.promql.value.Value.Points;
+import io.rafttsdb.storage.model.RequestBudget;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -116,8 +117,8 @@ record ResultJson(Query query, RangeCache.Answer answer, int limit, @Nullable St
   }
 
   /** Serializes a whole matrix exactly as {@link #write} would, without the closing brace. */
-  static byte[] print(Value.Matrix matrix) {
-    return JsonOutput.bytes(json -> matrix(json, matrix.series()));
+  static byte[] print(Value.Matrix matrix, RequestBudget budget) {
+    return JsonOutput.bytes(json -> matrix(json, matrix.series()), budget);
   }
 
   private static void matrix(JsonOutput json, List<Points> series) throws IOException {

@@ -1,7 +1,7 @@
 package io.rafttsdb.node.query;
 
-import io.rafttsdb.node.monitor.MemoryPool;
-import io.rafttsdb.node.query.QueryEndpoint.SharedMemory;
+import io.rafttsdb.node.monitor.Deadline;
+import io.rafttsdb.node.monitor.PooledBudget;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.PromQl.SeriesSource;
 import io.rafttsdb.promql.QueryLimits;
@@ -71,11 +71,10 @@ public final class RuleQueries {
      */
     public QueryResult instant(String text, long timeMs, UnaryOperator<SeriesSource> additions)
         throws ApiError, InterruptedException {
-      Expr expr = engine.parse(text);
-      try (MemoryPool.Share share = reads.memory().take(QUERY_BYTES, MEMORY_WAIT);
-          ShardedStorage.Querier series = storage.querier(share)) {
-        return engine.instant(
-            expr, timeMs, additions.apply(series), QueryLimits.DEFAULT, new SharedMemory(share));
+      try (PooledBudget budget = budget();
+          ShardedStorage.Querier series = storage.querier(budget)) {
+        Expr expr = engine.parse(text, budget);
+        return engine.instant(expr, timeMs, additions.apply(series), QueryLimits.DEFAULT, budget);
       } catch (RuntimeException e) {
         throw ApiError.of(e);
       }
@@ -90,8 +89,8 @@ public final class RuleQueries {
               .map(matcher -> new Selection(List.of(matcher), timeMs, timeMs))
               .toList();
       Set<Labels> found = new HashSet<>();
-      try (MemoryPool.Share share = reads.memory().take(QUERY_BYTES, MEMORY_WAIT);
-          ShardedStorage.Querier series = storage.querier(share)) {
+      try (PooledBudget budget = budget();
+          ShardedStorage.Querier series = storage.querier(budget)) {
         for (List<SeriesView> ofMetric : series.select(selections)) {
           for (SeriesView each : ofMetric) {
             if (goesOnAt(each.samples(), timeMs)) {
@@ -103,6 +102,12 @@ public final class RuleQueries {
       } catch (RuntimeException e) {
         throw ApiError.of(e);
       }
+    }
+
+    private PooledBudget budget() throws InterruptedException {
+      return new PooledBudget(
+          reads.memory().take(QUERY_BYTES, MEMORY_WAIT),
+          Deadline.after(QueryLimits.DEFAULT.timeout()));
     }
 
     private static boolean goesOnAt(SampleCursor samples, long timeMs) {

@@ -5,8 +5,11 @@ import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.ast.Quoting;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.MetricMetadata;
+import io.rafttsdb.storage.model.MetricMetadata.SelectedMetadata;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.Selection;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -19,7 +22,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.OptionalDouble;
-import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +36,9 @@ record SearchEndpoints(PromQl engine, Reads reads, InstantSource clock) {
   private static final int BATCH_DEFAULT = 100;
   private static final int PERCENT = 100;
   private static final Duration RANGE_DEFAULT = Duration.ofHours(1);
+
+  /** A result without its name, and its slot in a list. */
+  private static final int FOUND_BYTES = 24 + BudgetScope.SLOT_BYTES;
 
   private static final List<String> SUFFIXES = List.of("_bucket", "_sum", "_count");
 
@@ -52,7 +57,8 @@ record SearchEndpoints(PromQl engine, Reads reads, InstantSource clock) {
         request,
         "name",
         withMetadata,
-        (storage, selections) -> storage.labelValues(Labels.METRIC_NAME, selections));
+        (storage, selections, budget) ->
+            storage.labelValues(Labels.METRIC_NAME, selections, budget));
   }
 
   private HttpReply labelNames(HttpRequest request) throws ApiError, InterruptedException {
@@ -65,14 +71,14 @@ record SearchEndpoints(PromQl engine, Reads reads, InstantSource clock) {
       throw ApiError.badParameter("label", "expected the name of a label");
     }
     return answer(
-        request, "value", false, (storage, selections) -> storage.labelValues(label, selections));
+        request,
+        "value",
+        false,
+        (storage, selections, budget) -> storage.labelValues(label, selections, budget));
   }
 
   private HttpReply answer(
-      HttpRequest request,
-      String key,
-      boolean withMetadata,
-      BiFunction<ShardedStorage, List<Selection>, List<String>> lookup)
+      HttpRequest request, String key, boolean withMetadata, ShardedStorage.StringLookup lookup)
       throws ApiError, InterruptedException {
     ReadParameters parameters = new ReadParameters(request);
     NameSearch search = search(parameters);
@@ -80,49 +86,64 @@ record SearchEndpoints(PromQl engine, Reads reads, InstantSource clock) {
     boolean withScore = isTrue(parameters, "include_score", false);
     int limit = number(parameters, "limit", LIMIT_DEFAULT, 1, LIMIT_MAX);
     int batch = number(parameters, "batch_size", BATCH_DEFAULT, 1, Integer.MAX_VALUE);
-    List<Selection> selections = selections(parameters);
-    Reads.Demand demand = parameters.demand();
-    request.client().whenGone(Thread.currentThread()::interrupt);
     return reads.answer(
         Reads.Kind.LOOKUP,
-        demand,
-        read -> {
-          ShardedStorage storage = read.storage();
-          List<Long> indexes = storage.publishedIndexes();
-          List<Found> found =
-              read.lookUp(() -> fitting(lookup.apply(storage, selections), search, order));
-          List<Found> sent = found.subList(0, Math.min(limit, found.size()));
-          sent.forEach(each -> read.memory().add(LookupEndpoints.ENTRY_BYTES + each.name.length()));
-          Map<String, MetricMetadata> families =
-              withMetadata ? read.call(() -> families(storage)) : Map.of();
-          Results results =
-              new Results(key, sent, batch, withScore, families, found.size() > limit);
-          return read.mark(
-              HttpReply.streamed(200, "application/x-ndjson", results::write), indexes);
+        request,
+        parameters.demand(),
+        parsing -> {
+          List<Selection> selections = selections(parameters, parsing);
+          return read -> {
+            ShardedStorage storage = read.storage();
+            List<Long> indexes = storage.publishedIndexes();
+            Best best =
+                read.lookUp(budget -> {
+                  try (BudgetScope all = budget.nested()) {
+                    List<String> names = lookup.in(storage, selections, all);
+                    return Best.of(fitting(names, search, order, all), limit, budget);
+                  }
+                });
+            Map<String, MetricMetadata> families =
+                withMetadata ? read.lookUp(budget -> families(storage, budget)) : Map.of();
+            Results results =
+                new Results(key, best.found, batch, withScore, families, best.hasMore);
+            return read.mark(
+                HttpReply.streamed(200, "application/x-ndjson", results::write), indexes);
+          };
         });
   }
 
+  /** The first results, copied so that the others are not held while the reply is sent. */
+  private record Best(List<Found> found, boolean hasMore) {
+    static Best of(List<Found> all, int limit, BudgetScope budget) {
+      List<Found> first = all.subList(0, Math.min(limit, all.size()));
+      first.forEach(each -> budget.charge(FOUND_BYTES + BudgetScope.bytesOf(each.name)));
+      return new Best(List.copyOf(first), all.size() > limit);
+    }
+  }
+
   private static List<Found> fitting(
-      List<String> names, NameSearch search, Comparator<Found> order) {
+      List<String> names, NameSearch search, Comparator<Found> order, BudgetScope budget) {
     List<Found> found = new ArrayList<>();
     for (String name : names) {
-      OptionalDouble score = search.score(name);
+      OptionalDouble score = search.score(name, budget);
       if (score.isPresent()) {
+        budget.charge(FOUND_BYTES);
         found.add(new Found(name, score.getAsDouble()));
       }
     }
-    found.sort(order);
+    found.sort(budget.counting(order));
     return found;
   }
 
-  private List<Selection> selections(ReadParameters parameters) throws ApiError {
+  private List<Selection> selections(ReadParameters parameters, RequestBudget budget)
+      throws ApiError {
     long nowMs = clock.millis();
     long startMs = parameters.timeMs("start", nowMs - RANGE_DEFAULT.toMillis());
     long endMs = parameters.timeMs("end", nowMs);
     if (endMs < startMs) {
       throw ApiError.badParameter("end", "end timestamp must not be before start time");
     }
-    return ReadParameters.selections(parameters.matcherSets(engine), startMs, endMs);
+    return ReadParameters.selections(parameters.matcherSets(engine, budget), startMs, endMs);
   }
 
   private static NameSearch search(ReadParameters parameters) throws ApiError {
@@ -191,11 +212,12 @@ record SearchEndpoints(PromQl engine, Reads reads, InstantSource clock) {
     return (int) number;
   }
 
-  private static Map<String, MetricMetadata> families(ShardedStorage storage) {
+  private static Map<String, MetricMetadata> families(ShardedStorage storage, BudgetScope budget) {
     Map<String, MetricMetadata> families = new HashMap<>();
-    storage
-        .metadata()
-        .forEach(shard -> shard.families().forEach(each -> families.put(each.family(), each)));
+    for (SelectedMetadata shard : storage.metadata(budget)) {
+      budget.charge((long) BudgetScope.ENTRY_BYTES * shard.families().size());
+      shard.families().forEach(each -> families.put(each.family(), each));
+    }
     return families;
   }
 
@@ -280,40 +302,42 @@ record SearchEndpoints(PromQl engine, Reads reads, InstantSource clock) {
     }
 
     /** From 0 to 1; empty if the name does not match. */
-    OptionalDouble score(String name) {
+    OptionalDouble score(String name, BudgetScope budget) {
       if (texts.isEmpty()) {
         return OptionalDouble.of(1);
       }
       String given = isCaseSensitive ? name : name.toLowerCase(Locale.ROOT);
       return texts.stream()
-          .mapToDouble(text -> score(text, given))
+          .mapToDouble(text -> score(text, given, budget))
           .filter(score -> score >= 0 && score >= leastScore)
           .max();
     }
 
     /** Negative if the name does not match. */
-    private double score(String text, String name) {
+    private double score(String text, String name, BudgetScope budget) {
+      budget.workOn(name);
       if (name.startsWith(text)) {
         return 1;
       }
       return switch (algorithm) {
-        case SUBSEQUENCE -> subsequence(text, name);
+        case SUBSEQUENCE -> subsequence(text, name, budget);
         case JAROWINKLER -> {
           int place = name.indexOf(text);
           if (place >= 0) {
             yield 1 - PLACE_WEIGHT * place / (name.length() - text.length());
           }
-          yield leastScore > 0 ? similarity(text, name) : -1;
+          yield leastScore > 0 ? similarity(text, name, budget) : -1;
         }
       };
     }
 
     /** The best score over all start positions. Long consecutive runs count most. */
-    private static double subsequence(String text, String name) {
+    private static double subsequence(String text, String name, BudgetScope budget) {
       double best = -1;
       for (int start = name.indexOf(text.charAt(0));
           start >= 0;
           start = name.indexOf(text.charAt(0), start + 1)) {
+        budget.workOn(name);
         best = Math.max(best, subsequence(text, name, start));
       }
       return best;
@@ -344,11 +368,12 @@ record SearchEndpoints(PromQl engine, Reads reads, InstantSource clock) {
     }
 
     /** Jaro-Winkler similarity: 1 for equal strings, 0 if they have nothing in common. */
-    static double similarity(String one, String other) {
+    static double similarity(String one, String other, BudgetScope budget) {
       int reach = Math.max(0, Math.max(one.length(), other.length()) / 2 - 1);
       boolean[] taken = new boolean[other.length()];
       StringBuilder common = new StringBuilder();
       for (int i = 0; i < one.length(); i++) {
+        budget.workOn(other);
         int end = Math.min(other.length(), i + reach + 1);
         for (int j = Math.max(0, i - reach); j < end; j++) {
           if (!taken[j] && one.charAt(i) == other.charAt(j)) {

@@ -7,7 +7,6 @@ import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.query.RemoteReadResponse.ChunkedReadStream;
 import io.rafttsdb.promql.PromQl;
-import io.rafttsdb.promql.QueryLimits;
 import io.rafttsdb.promql.ast.AggregateOp;
 import io.rafttsdb.promql.ast.BinaryOp;
 import io.rafttsdb.promql.function.Functions;
@@ -64,14 +63,7 @@ public record ServerStatusEndpoints(
 
   private HttpReply flags() {
     Map<String, String> flags = new TreeMap<>(ConfigText.flags(config, settings.get()));
-    QueryLimits limits = QueryLimits.DEFAULT;
-    flags.put("query.lookback-delta", limits.lookback().toMinutes() + "m");
-    flags.put("query.max-concurrency", Integer.toString(Reads.Kind.QUERY.runningMax));
-    flags.put("query.max-samples", Long.toString(limits.samplesMax()));
-    flags.put("query.timeout", limits.timeout().toMinutes() + "m");
-    flags.put(
-        "storage.remote.read-concurrent-limit",
-        Integer.toString(Reads.Kind.REMOTE_READ.runningMax));
+    flags.put("storage.remote.read-concurrent-limit", Integer.toString(Reads.REMOTE_READS_MAX));
     flags.put(
         "storage.remote.read-max-bytes-in-frame", Integer.toString(ChunkedReadStream.FRAME_BYTES));
     flags.put("web.enable-lifecycle", "false");
@@ -115,7 +107,7 @@ public record ServerStatusEndpoints(
    * node scrapes nothing, and only answers once its log is replayed. Bad parameters are rejected as
    * in Prometheus.
    */
-  static void registerConstant(Router.Builder router, PromQl engine) {
+  static void registerConstant(Router.Builder router, PromQl engine, Reads reads) {
     router
         .get("/api/v1/status/buildinfo", PrometheusApi.handler(request -> buildInfo()))
         .get("/api/v1/notifications", PrometheusApi.handler(request -> fixed("[]")))
@@ -123,7 +115,7 @@ public record ServerStatusEndpoints(
         .get("/api/v1/targets", PrometheusApi.handler(ServerStatusEndpoints::targets))
         .get(
             "/api/v1/targets/metadata",
-            PrometheusApi.handler(request -> targetMetadata(request, engine)))
+            PrometheusApi.handler(request -> targetMetadata(request, engine, reads)))
         .get(
             "/api/v1/scrape_pools",
             PrometheusApi.handler(request -> fixed("{\"scrapePools\":[]}")));
@@ -150,11 +142,16 @@ public record ServerStatusEndpoints(
             + (isOfDropped ? "{}}" : "null}"));
   }
 
-  private static HttpReply targetMetadata(HttpRequest request, PromQl engine) throws ApiError {
+  private static HttpReply targetMetadata(HttpRequest request, PromQl engine, Reads reads)
+      throws ApiError, InterruptedException {
     ReadParameters parameters = new ReadParameters(request);
     long _ = parameters.number("limit");
-    var _ = parameters.matcherSets(engine, "match_target");
-    return fixed("[]");
+    return reads.answerFromText(
+        request,
+        budget -> {
+          var _ = parameters.matcherSets(engine, "match_target", budget);
+          return fixed("[]");
+        });
   }
 
   private static HttpReply fixed(String data) {

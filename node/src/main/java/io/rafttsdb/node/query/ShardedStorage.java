@@ -1,27 +1,30 @@
 package io.rafttsdb.node.query;
 
 import io.rafttsdb.node.http.ServerSecurity.UserLabel;
-import io.rafttsdb.node.monitor.MemoryPool;
 import io.rafttsdb.promql.PromQl.SeriesSource;
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.model.BudgetScope;
+import io.rafttsdb.storage.model.ChargedStrings;
 import io.rafttsdb.storage.model.Exemplar.SelectedExemplars;
 import io.rafttsdb.storage.model.Labels;
-import io.rafttsdb.storage.model.Labels.Bytewise;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.MetricMetadata.SelectedMetadata;
 import io.rafttsdb.storage.model.QueryFailure.LimitExceeded;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleChanges.Mark;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;
 import io.rafttsdb.storage.model.SeriesView;
 import io.rafttsdb.storage.model.Settings;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
-import java.util.TreeSet;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -84,71 +87,65 @@ record ShardedStorage(List<Shard> shards, @Nullable Matcher only) {
     return only == null ? matchers : Stream.concat(matchers.stream(), Stream.of(only)).toList();
   }
 
-  /** A querier for one read, charged to its memory. */
-  Querier querier(MemoryPool.Share memory) {
-    return querier(memory, Querier.SERIES_MAX);
+  /** A querier for one read, charged to its budget. */
+  Querier querier(RequestBudget budget) {
+    return querier(budget, Querier.SERIES_MAX);
   }
 
-  Querier querier(MemoryPool.Share memory, int seriesMax) {
-    return new Querier(memory, seriesMax);
-  }
-
-  /** Selects in each shard; throws LimitExceeded above {@code seriesMax} series in total. */
-  private List<SelectedSeries> select(List<Selection> selections, int seriesMax) {
-    List<SelectedSeries> selected = new ArrayList<>(shards.size());
-    List<Selection> visible = visible(selections);
-    int left = seriesMax;
-    try {
-      for (Shard shard : shards) {
-        SelectedSeries ofShard = shard.select(visible, left);
-        selected.add(ofShard);
-        left -= count(ofShard);
-      }
-      return selected;
-    } catch (RuntimeException | Error e) {
-      selected.forEach(SelectedSeries::close);
-      throw e;
-    }
+  Querier querier(RequestBudget budget, int seriesMax) {
+    return new Querier(budget, seriesMax);
   }
 
   private static int count(SelectedSeries selected) {
     return selected.series().stream().mapToInt(List::size).sum();
   }
 
+  /** Finds label names or values. The result stays charged. */
+  @FunctionalInterface
+  interface StringLookup {
+    List<String> in(ShardedStorage storage, List<Selection> selections, BudgetScope budget);
+  }
+
   /** Label names of the series that any of the selections has, sorted bytewise. */
-  List<String> labelNames(List<Selection> selections) {
+  List<String> labelNames(List<Selection> selections, BudgetScope budget) {
     List<Selection> visible = visible(selections);
-    return union(shard -> shard.labelNames(visible));
+    return union(budget, (shard, scope) -> shard.labelNames(visible, scope));
   }
 
   /** Values of a label in the series that any of the selections has, sorted bytewise. */
-  List<String> labelValues(String name, List<Selection> selections) {
+  List<String> labelValues(String name, List<Selection> selections, BudgetScope budget) {
     List<Selection> visible = visible(selections);
-    return union(shard -> shard.labelValues(name, visible));
+    return union(budget, (shard, scope) -> shard.labelValues(name, visible, scope));
   }
 
-  List<SelectedExemplars> exemplars(List<List<Matcher>> selectors, long minMs, long maxMs) {
+  List<SelectedExemplars> exemplars(
+      List<List<Matcher>> selectors, long minMs, long maxMs, BudgetScope budget) {
     List<List<Matcher>> visible = selectors.stream().map(this::visibleBy).toList();
-    return shards.stream().map(shard -> shard.exemplars(visible, minMs, maxMs)).toList();
+    return shards.stream().map(shard -> shard.exemplars(visible, minMs, maxMs, budget)).toList();
   }
 
   /**
    * The metadata of each shard; a family is in at most one. A restricted view has the metadata of
    * its visible metrics, whoever wrote it.
    */
-  List<SelectedMetadata> metadata() {
+  List<SelectedMetadata> metadata(BudgetScope budget) {
     List<SelectedMetadata> all = shards.stream().map(Shard::metadata).toList();
     if (only == null) {
       return all;
     }
-    Selection ever = new Selection(List.of(), Long.MIN_VALUE, Long.MAX_VALUE);
-    Set<String> metrics = new HashSet<>(labelValues(Labels.METRIC_NAME, List.of(ever)));
-    return all.stream()
-        .map(shard ->
-            new SelectedMetadata(
-                shard.index(),
-                shard.families().stream().filter(each -> isOf(each.family(), metrics)).toList()))
-        .toList();
+    all.forEach(shard -> budget.charge((long) BudgetScope.SLOT_BYTES * shard.families().size()));
+    try (BudgetScope names = budget.nested()) {
+      Selection ever = new Selection(List.of(), Long.MIN_VALUE, Long.MAX_VALUE);
+      List<String> visible = labelValues(Labels.METRIC_NAME, List.of(ever), names);
+      names.charge((long) BudgetScope.ENTRY_BYTES * visible.size());
+      Set<String> metrics = new HashSet<>(visible);
+      return all.stream()
+          .map(shard ->
+              new SelectedMetadata(
+                  shard.index(),
+                  shard.families().stream().filter(each -> isOf(each.family(), metrics)).toList()))
+          .toList();
+    }
   }
 
   private static boolean isOf(String family, Set<String> metrics) {
@@ -156,13 +153,18 @@ record ShardedStorage(List<Shard> shards, @Nullable Matcher only) {
         || SUFFIXES.stream().anyMatch(suffix -> metrics.contains(family + suffix));
   }
 
-  private List<String> union(Function<Shard, List<String>> lookup) {
+  private List<String> union(
+      BudgetScope budget, BiFunction<Shard, BudgetScope, List<String>> lookup) {
     if (shards.size() == 1) {
-      return lookup.apply(shards.getFirst());
+      return lookup.apply(shards.getFirst(), budget);
     }
-    TreeSet<String> found = new TreeSet<>(Bytewise.ORDER);
-    shards.forEach(shard -> found.addAll(lookup.apply(shard)));
-    return List.copyOf(found);
+    ChargedStrings found = new ChargedStrings(budget);
+    for (Shard shard : shards) {
+      try (BudgetScope ofShard = budget.nested()) {
+        lookup.apply(shard, ofShard).forEach(found::add);
+      }
+    }
+    return found.toSorted();
   }
 
   /** Each shard's current log index; a later read sees this one or a higher one. */
@@ -184,72 +186,81 @@ record ShardedStorage(List<Shard> shards, @Nullable Matcher only) {
     return changedMs;
   }
 
-  /** Selects the series of one query within its memory, and records each shard's log index. */
+  /** Selects the series of one query within its budget, and records each shard's log index. */
   final class Querier implements SeriesSource, AutoCloseable {
-    /** Maximum series over all selectors of a query. */
+    /** Maximum series over all distinct selectors of a query. */
     static final int SERIES_MAX = 2_000_000;
 
-    /** Memory of a selected series: where its samples are, in the Head and in blocks. */
-    static final long SERIES_BYTES = 384;
+    /** A selection's entry among the distinct ones, its restricted copy, and its slots in lists. */
+    private static final int SELECTION_BYTES = 192;
 
-    /** The first attempt reserves 1/16 of the free memory: enough for all but huge selections. */
-    private static final int FIRST_PART = 16;
-
-    private final MemoryPool.Share memory;
+    private final RequestBudget request;
+    private final BudgetScope budget;
     private final int seriesMax;
     private final List<SelectedSeries> selected = new ArrayList<>(1);
     private List<Long> indexes = List.of();
-    private long bytes;
+    private long count;
+    private boolean hasFailed;
 
-    private Querier(MemoryPool.Share memory, int seriesMax) {
-      this.memory = memory;
+    private Querier(RequestBudget request, int seriesMax) {
+      this.request = request;
+      this.budget = new BudgetScope(request);
       this.seriesMax = seriesMax;
     }
 
+    /** Equal selections are selected once, and get the same list. */
     @Override
     public List<List<SeriesView>> select(List<Selection> selections) {
-      List<SelectedSeries> ofShards = selectWithinMemory(selections);
-      selected.addAll(ofShards);
+      hasFailed = true;
+      budget.charge((long) SELECTION_BYTES * selections.size());
+      List<Selection> distinct = new ArrayList<>();
+      Map<Selection, Integer> places = new HashMap<>();
+      int[] placeOf = new int[selections.size()];
+      for (int k = 0; k < placeOf.length; k++) {
+        budget.work(1L + selections.get(k).matchers().size());
+        placeOf[k] = places.computeIfAbsent(selections.get(k), _ -> distinct.size());
+        if (placeOf[k] == distinct.size()) {
+          distinct.add(selections.get(k));
+        }
+      }
+      List<SelectedSeries> ofShards = selectInShards(visible(distinct));
       indexes = ofShards.stream().map(SelectedSeries::index).toList();
-      return ofShards.size() == 1 ? ofShards.getFirst().series() : merged(ofShards);
+      List<List<SeriesView>> found =
+          ofShards.size() == 1 ? ofShards.getFirst().series() : merged(ofShards);
+      hasFailed = false;
+      return Arrays.stream(placeOf).mapToObj(found::get).toList();
     }
 
-    private static List<List<SeriesView>> merged(List<SelectedSeries> shards) {
+    /** Throws {@link LimitExceeded} above the limit on all shards' series together. */
+    private List<SelectedSeries> selectInShards(List<Selection> selections) {
+      List<SelectedSeries> ofShards = new ArrayList<>(shards.size());
+      int left = seriesMax;
+      for (Shard shard : shards) {
+        try {
+          ofShards.add(shard.select(selections, left, request));
+        } catch (LimitExceeded e) {
+          throw new LimitExceeded(seriesMax); // the other names only what was left of it
+        }
+        selected.add(ofShards.getLast());
+        left -= ShardedStorage.count(ofShards.getLast());
+      }
+      count += seriesMax - left;
+      return ofShards;
+    }
+
+    private List<List<SeriesView>> merged(List<SelectedSeries> shards) {
+      shards.forEach(
+          shard -> budget.charge((long) BudgetScope.SLOT_BYTES * ShardedStorage.count(shard)));
       List<List<SeriesView>> merged = new ArrayList<>();
       for (int k = 0; k < shards.getFirst().series().size(); k++) {
         List<SeriesView> all = new ArrayList<>();
         for (SelectedSeries shard : shards) {
           all.addAll(shard.series().get(k));
         }
-        all.sort(Comparator.comparing(SeriesView::labels));
+        all.sort(budget.counting(Comparator.comparing(SeriesView::labels)));
         merged.add(all);
       }
       return merged;
-    }
-
-    /** Reserves memory up front, since the number of series is only known afterwards. */
-    private List<SelectedSeries> selectWithinMemory(List<Selection> selections) {
-      long beforeBytes = memory.bytes();
-      for (int part = FIRST_PART; ; part = Math.max(1, part / 8)) {
-        long reserved = memory.addPartOfFree(part);
-        int fit = (int) Math.min(seriesMax, reserved / SERIES_BYTES);
-        try {
-          List<SelectedSeries> found = ShardedStorage.this.select(selections, fit);
-          bytes = found.stream().mapToLong(ShardedStorage::count).sum() * SERIES_BYTES;
-          return found;
-        } catch (LimitExceeded e) {
-          if (fit == seriesMax) {
-            throw e;
-          }
-        } finally {
-          memory.remove(reserved - bytes);
-          memory.keep(beforeBytes);
-        }
-        if (part == 1) { // all the free memory was not enough
-          memory.add(reserved + SERIES_BYTES);
-          memory.remove(reserved + SERIES_BYTES);
-        }
-      }
     }
 
     /** Each shard's log index at the last selection; empty before the first. */
@@ -257,17 +268,23 @@ record ShardedStorage(List<Shard> shards, @Nullable Matcher only) {
       return indexes;
     }
 
-    /** Number of series selected, over all selectors. */
+    /** Number of series selected, over all distinct selectors. */
     long count() {
-      return bytes / SERIES_BYTES;
+      return count;
     }
 
+    /** Whether the last selection ended with an exception. */
+    boolean hasFailed() {
+      return hasFailed;
+    }
+
+    /** Releases what was selected; the querier may then select again. */
     @Override
     public void close() {
       selected.forEach(SelectedSeries::close);
       selected.clear();
-      memory.remove(bytes);
-      bytes = 0;
+      budget.close();
+      count = 0;
     }
   }
 }

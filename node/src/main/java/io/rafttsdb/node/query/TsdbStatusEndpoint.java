@@ -7,6 +7,7 @@ import io.rafttsdb.node.query.Reads.Consistency;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.ManifestPart;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.HeadStats;
 import io.rafttsdb.storage.model.HeadStats.LabelCounts;
 import io.rafttsdb.storage.model.Labels;
@@ -26,11 +27,6 @@ import java.util.TreeSet;
 record TsdbStatusEndpoint(Reads reads) {
 
   private static final int LIMIT_DEFAULT = 10;
-
-  /**
-   * Memory per unit of the limit: an entry in each of the four lists, and in their sorted copies.
-   */
-  private static final int COUNT_BYTES = 4 * 256;
 
   /** Higher limits are reduced to this. */
   private static final int LIMIT_MAX = 10_000;
@@ -78,19 +74,17 @@ record TsdbStatusEndpoint(Reads reads) {
 
   private HttpReply answer(HttpRequest request) throws ApiError, InterruptedException {
     int limit = limit(new ReadParameters(request));
-    return reads.answer(
-        Reads.Kind.QUERY,
-        LOCAL_STATE,
-        read -> {
-          read.memory().add((long) COUNT_BYTES * limit);
-          List<Shard> shards = read.storage().shards();
-          List<Long> indexes = read.storage().publishedIndexes();
-          List<HeadStats> stats = shards.stream().map(Shard::stats).toList();
-          Cardinality cardinality =
-              read.call(
-                  () -> Cardinality.of(shards.stream().map(Shard::labelCounts).toList(), limit));
-          return read.mark(PrometheusApi.success(json -> write(json, stats, cardinality)), indexes);
-        });
+    return reads.answer(Reads.Kind.QUERY, request, LOCAL_STATE, _ -> read -> answer(read, limit));
+  }
+
+  private static HttpReply answer(Reads.Read read, int limit)
+      throws ApiError, InterruptedException {
+    List<Shard> shards = read.storage().shards();
+    List<Long> indexes = read.storage().publishedIndexes();
+    List<HeadStats> stats = shards.stream().map(Shard::stats).toList();
+    List<LabelCounts> counts = shards.stream().map(Shard::labelCounts).toList();
+    Cardinality cardinality = read.lookUp(budget -> Cardinality.of(counts, limit, budget));
+    return read.mark(PrometheusApi.success(json -> write(json, stats, cardinality)), indexes);
   }
 
   private static int limit(ReadParameters parameters) throws ApiError {
@@ -130,7 +124,13 @@ record TsdbStatusEndpoint(Reads reads) {
    */
   static final class Cardinality {
 
-    record Count(String name, long value) {}
+    record Count(String name, long value) {
+
+      /** With its name, and its slots in the queue and in the sorted copy. */
+      long memoryBytes() {
+        return 24 + 2 * BudgetScope.SLOT_BYTES + BudgetScope.bytesOf(name);
+      }
+    }
 
     /** Larger ones first, equal ones by name. */
     private static final Comparator<Count> LARGEST_FIRST =
@@ -140,10 +140,12 @@ record TsdbStatusEndpoint(Reads reads) {
 
     private static final class Largest {
       private final int limit;
+      private final BudgetScope budget;
       private final PriorityQueue<Count> smallestFirst =
           new PriorityQueue<>(LARGEST_FIRST.reversed());
 
-      Largest(int limit) {
+      Largest(int limit, BudgetScope budget) {
+        this.budget = budget;
         this.limit = limit;
       }
 
@@ -154,9 +156,10 @@ record TsdbStatusEndpoint(Reads reads) {
       }
 
       void add(Count count) {
+        budget.charge(count.memoryBytes());
         smallestFirst.add(count);
         if (smallestFirst.size() > limit) {
-          smallestFirst.remove();
+          budget.release(smallestFirst.remove().memoryBytes());
         }
       }
 
@@ -169,26 +172,37 @@ record TsdbStatusEndpoint(Reads reads) {
     private static final int LENGTHS_BYTES = 2;
 
     private final List<LabelCounts> shards;
+    private final BudgetScope budget;
     private final Largest metrics;
     private final Largest values;
     private final Largest bytes;
     private final Largest pairs;
     private long pairCount;
 
-    private Cardinality(List<LabelCounts> shards, int limit) {
+    private Cardinality(List<LabelCounts> shards, int limit, BudgetScope budget) {
       this.shards = shards;
-      this.metrics = new Largest(limit);
-      this.values = new Largest(limit);
-      this.bytes = new Largest(limit);
-      this.pairs = new Largest(limit);
+      this.budget = budget;
+      this.metrics = new Largest(limit, budget);
+      this.values = new Largest(limit, budget);
+      this.bytes = new Largest(limit, budget);
+      this.pairs = new Largest(limit, budget);
     }
 
     /** Computes the top {@code limit} entries of each statistic. */
-    static Cardinality of(List<LabelCounts> shards, int limit) {
-      Cardinality cardinality = new Cardinality(shards, limit);
-      TreeSet<String> names = new TreeSet<>();
-      shards.forEach(shard -> names.addAll(shard.names()));
-      names.forEach(cardinality::count);
+    static Cardinality of(List<LabelCounts> shards, int limit, BudgetScope budget) {
+      Cardinality cardinality = new Cardinality(shards, limit, budget);
+      try (BudgetScope tree = budget.nested()) {
+        TreeSet<String> names = new TreeSet<>();
+        for (LabelCounts shard : shards) {
+          for (String name : shard.names()) {
+            tree.work(1);
+            if (names.add(name)) {
+              tree.charge(BudgetScope.ENTRY_BYTES + BudgetScope.SLOT_BYTES);
+            }
+          }
+        }
+        names.forEach(cardinality::count);
+      }
       return cardinality;
     }
 
@@ -202,6 +216,7 @@ record TsdbStatusEndpoint(Reads reads) {
         shard.forEachValue(
             name,
             (value, here) -> {
+              budget.work(1);
               if (seriesOf(earlier, name, value) == 0) {
                 long series = here + seriesOf(later, name, value);
                 pair(name, value, series);

@@ -18,6 +18,7 @@ import io.rafttsdb.promql.ast.NumberText;
 import io.rafttsdb.promql.ast.Printer;
 import io.rafttsdb.promql.parse.Parser.ParseError;
 import io.rafttsdb.storage.model.Matcher;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.Sha256;
 import java.io.IOException;
 import java.net.URI;
@@ -177,7 +178,7 @@ record RuleListing(RuleStore store, PromQl engine) {
         Set.copyOf(request.parameterValues("file[]")),
         Set.copyOf(request.parameterValues("rule_group[]")),
         Set.copyOf(request.parameterValues("rule_name[]")),
-        parameters.matcherSets(engine));
+        parameters.matcherSets(engine, RequestBudget.UNLIMITED));
   }
 
   private static boolean excludesAlerts(ReadParameters parameters) throws ApiError {

@@ -17,6 +17,7 @@ import io.rafttsdb.node.config.NodeConfig;
 import io.rafttsdb.node.config.NodeConfig.AlertmanagerAccess;
 import io.rafttsdb.node.config.NodeConfig.BackupPolicy;
 import io.rafttsdb.node.config.NodeConfig.MemberAddress;
+import io.rafttsdb.node.config.NodeConfig.QueryPolicy;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.PeerName;
@@ -178,6 +179,7 @@ final class PeerClientTest {
               false,
               1,
               null,
+              QueryPolicy.DEFAULT,
               Duration.ZERO,
               0,
               List.of(),
@@ -379,6 +381,7 @@ final class PeerClientTest {
         false,
         1,
         null,
+        QueryPolicy.DEFAULT,
         Duration.ZERO,
         0,
         List.of(),

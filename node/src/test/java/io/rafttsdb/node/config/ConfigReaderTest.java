@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.node.config.ConfigReader.ConfigError;
 import io.rafttsdb.node.config.NodeConfig.MemberAddress;
+import io.rafttsdb.node.config.NodeConfig.QueryPolicy;
 import io.rafttsdb.node.monitor.HeapPlan;
 import java.io.IOException;
 import java.nio.charset.Charset;
@@ -52,6 +53,7 @@ final class ConfigReaderTest {
         .containsExactly(new MemberAddress("node1", config.httpBind(), config.raftBind()));
     assertThat(config.storagePath()).isEqualTo(Path.of("data/"));
     assertThat(config.blockRange()).isNull();
+    assertThat(config.queries()).isEqualTo(QueryPolicy.DEFAULT);
     assertThat(config.headBytesMax())
         .isEqualTo(HeapPlan.headBytesMaxOf(Runtime.getRuntime().maxMemory()));
     assertThat(config.snapshotLogBytes()).isEqualTo(64L << 20);
@@ -94,6 +96,15 @@ final class ConfigReaderTest {
   }
 
   @Test
+  void queryLimitsComeFromKeysAndFlags() throws Exception {
+    Path file = file("raft-tsdb.query { timeout = 10s, max-samples = 7, max-concurrency = 3 }");
+    Map<String, String> flags = Map.of("--query.timeout", "30s", "--query.lookback-delta", "1h");
+
+    assertThat(ConfigReader.read(file, flags).queries())
+        .isEqualTo(new QueryPolicy(Duration.ofSeconds(30), 7, 3, Duration.ofHours(1)));
+  }
+
+  @Test
   void aLoneNodeThatListensEverywhereIsItsOwnMemberOnLoopback() throws ConfigError {
     NodeConfig config = ConfigReader.read(null, Map.of("--web.listen-address", ":9191"));
 
@@ -123,6 +134,10 @@ final class ConfigReaderTest {
           storage.head-bytes-max = 1MiB             | storage.head-bytes-max of 1048576 bytes, expected at least 16777216
           self-monitoring.enabled = perhaps         | 1: raft-tsdb.self-monitoring.enabled: expected true or false
           self-monitoring.interval = 10ms           | self-monitoring.interval of 10ms, expected 1s to 1h
+          query.timeout = 0s                        | query.timeout of 0s, expected 1ms to 366d
+          query.lookback-delta = 2y                 | query.lookback-delta of 730d, expected 1ms to 366d
+          query.max-samples = 0                     | query.max-samples of 0, expected 1 or more
+          query.max-concurrency = 0                 | query.max-concurrency of 0, expected 1 to 1000
           backup.keep = 0                           | backup.keep of 0, expected 1 or more
           backup.interval = 0s                      | backup.interval of 0s, expected 1s to 366d
           backup.keep-for = 1h                      | backup.keep-for of 1h, expected at least backup.interval, 6h

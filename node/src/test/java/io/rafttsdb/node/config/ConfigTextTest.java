@@ -1,5 +1,6 @@
 package io.rafttsdb.node.config;
 
+import static java.util.Map.entry;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
@@ -76,17 +77,28 @@ class ConfigTextTest {
     String feature = "promql-experimental-functions";
     NodeConfig config =
         ConfigReader.read(
-            null, Map.of("--web.enable-admin-api", "true", "--enable-feature", feature));
+            null,
+            Map.of(
+                "--web.enable-admin-api",
+                "true",
+                "--enable-feature",
+                feature,
+                "--query.timeout",
+                "90s"));
     assertThat(ConfigText.flags(config, null))
         .containsExactlyInAnyOrderEntriesOf(
-            Map.of(
-                "web.listen-address", "127.0.0.1:9090",
-                "web.enable-admin-api", "true",
-                "enable-feature", feature,
-                "storage.tsdb.path", "data",
-                "storage.tsdb.min-block-duration", "2h",
-                "storage.tsdb.retention.time", "15d",
-                "storage.tsdb.retention.size", "0B"));
+            Map.ofEntries(
+                entry("web.listen-address", "127.0.0.1:9090"),
+                entry("web.enable-admin-api", "true"),
+                entry("enable-feature", feature),
+                entry("query.timeout", "1m30s"),
+                entry("query.max-samples", "50000000"),
+                entry("query.max-concurrency", "20"),
+                entry("query.lookback-delta", "5m"),
+                entry("storage.tsdb.path", "data"),
+                entry("storage.tsdb.min-block-duration", "2h"),
+                entry("storage.tsdb.retention.time", "15d"),
+                entry("storage.tsdb.retention.size", "0B")));
     assertThat(ConfigText.retention(new Settings(7_200_000, 0))).isEqualTo("15d");
   }
 }

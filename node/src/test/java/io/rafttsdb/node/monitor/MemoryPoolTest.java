@@ -37,15 +37,12 @@ final class MemoryPoolTest {
 
   @Test
   void whatWasWaitedForStaysSetApart() throws Exception {
-    try (MemoryPool.Share share = pool.take(80 * MIB, LONG);
-        MemoryPool.Share _ = pool.take(20 * MIB, LONG)) {
-      long before = share.bytes();
-      long part = share.addPartOfFree(2); // nothing is free but its own
-      assertThat(part).isEqualTo(40 * MIB);
-      share.remove(part);
-      share.keep(before);
-      share.add(80 * MIB);
-      assertThat(refusalOf(() -> share.add(1)).kind()).isEqualTo(Kind.TAKEN);
+    try (MemoryPool.Share share = pool.take(60 * MIB, LONG);
+        MemoryPool.Share other = pool.take(MIB, LONG)) {
+      share.add(30 * MIB);
+      share.remove(30 * MIB);
+      assertThat(refusalOf(() -> other.add(30 * MIB)).kind()).isEqualTo(Kind.TAKEN);
+      share.add(60 * MIB);
     }
   }
 
@@ -63,11 +60,29 @@ final class MemoryPoolTest {
   }
 
   @Test
-  void theLimitOfOneRequestIsOnWaitingAndNotOnWhatIsFree() throws Exception {
+  void aShareCannotGrowIntoTheRoomForSmallOnes() throws Exception {
     try (MemoryPool.Share share = pool.take(Long.MAX_VALUE, LONG)) {
       assertThat(share.bytes()).isEqualTo(max.get() / 8 * 7);
-      share.add(max.get());
+      share.add(share.bytes());
+      assertThat(refusalOf(() -> share.add(1)).kind()).isEqualTo(Kind.TOO_LARGE);
     }
+  }
+
+  @Test
+  void largeSharesTogetherLeaveRoomForSmallOnes() throws Exception {
+    try (MemoryPool.Share one = pool.take(50 * MIB, LONG);
+        MemoryPool.Share other = pool.take(MIB, LONG)) {
+      other.add(37 * MIB);
+      assertThat(refusalOf(() -> other.add(MIB)).kind()).isEqualTo(Kind.TAKEN);
+      assertThat(refusalOf(() -> take(5 * MIB, Duration.ZERO)).kind()).isEqualTo(Kind.TAKEN);
+      try (MemoryPool.Share small = pool.take(MIB, Duration.ZERO)) {
+        small.add(4 * MIB);
+        assertThat(refusalOf(() -> small.add(MIB)).kind()).isEqualTo(Kind.TAKEN);
+        one.keepUsed();
+        small.add(MIB);
+      }
+    }
+    pool.take(Long.MAX_VALUE, Duration.ZERO).close(); // nothing still counts as large
   }
 
   @Test
@@ -85,11 +100,11 @@ final class MemoryPoolTest {
   @Test
   void whoHasAShareNeverWaitsForMore() throws Exception {
     try (MemoryPool.Share one = pool.take(60 * MIB, LONG);
-        MemoryPool.Share other = pool.take(40 * MIB, LONG)) {
+        MemoryPool.Share other = pool.take(max.get() / 8 * 7 - 60 * MIB, LONG)) {
       one.add(60 * MIB);
-      other.add(40 * MIB);
+      other.add(other.bytes());
       assertThat(refusalOf(() -> one.add(1)).kind()).isEqualTo(Kind.TAKEN);
-      assertThat(refusalOf(() -> other.add(1)).neededBytes()).isEqualTo(40 * MIB + 1);
+      assertThat(refusalOf(() -> other.add(1)).neededBytes()).isEqualTo(other.bytes() + 1);
     }
     assertThat(pool.numbers().refusedTaken()).isEqualTo(2);
   }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rafttsdb.node.query.TsdbStatusEndpoint.Cardinality;
 import io.rafttsdb.node.query.TsdbStatusEndpoint.Cardinality.Count;
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Settings;
@@ -36,7 +37,9 @@ class CardinalityTest {
         shard(
             Labels.of("__name__", "up", "job", "api", "n", "22"),
             Labels.of("__name__", "down", "job", "api"));
-    Cardinality counted = Cardinality.of(List.of(first.labelCounts(), second.labelCounts()), 10);
+    Cardinality counted =
+        Cardinality.of(
+            List.of(first.labelCounts(), second.labelCounts()), 10, BudgetScope.unlimited());
 
     assertThat(counted.pairCount()).isEqualTo(7);
     assertThat(counted.seriesByMetric()).containsExactly(new Count("up", 3), new Count("down", 1));
@@ -61,7 +64,8 @@ class CardinalityTest {
         IntStream.range(0, 100)
             .mapToObj(i -> Labels.of("__name__", "m" + i % 7, "n", String.valueOf(i)))
             .toArray(Labels[]::new);
-    Cardinality counted = Cardinality.of(List.of(shard(series).labelCounts()), 2);
+    Cardinality counted =
+        Cardinality.of(List.of(shard(series).labelCounts()), 2, BudgetScope.unlimited());
 
     assertThat(counted.pairCount()).isEqualTo(107);
     assertThat(counted.seriesByMetric()).containsExactly(new Count("m0", 15), new Count("m1", 15));

@@ -2,6 +2,7 @@ package io.rafttsdb.node.query;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.node.config.NodeConfig.QueryPolicy;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpServer;
 import io.rafttsdb.node.http.PlainServer;
@@ -25,7 +26,9 @@ import org.junit.jupiter.api.Test;
 final class LongReadsTest {
 
   private static final int READS =
-      Math.min(Runtime.getRuntime().availableProcessors(), Reads.Kind.QUERY.runningMax);
+      (int)
+          Math.min(
+              Runtime.getRuntime().availableProcessors(), QueryPolicy.DEFAULT.concurrencyMax());
   private static final Duration LIMIT = Duration.ofSeconds(20);
 
   private final CountDownLatch begun = new CountDownLatch(READS);
@@ -46,14 +49,20 @@ final class LongReadsTest {
             (demand, timeout) ->
                 new Reads.View(
                     new ShardedStorage(List.of(new Shard())), demand.consistency(), 0, null),
-            1 << 30);
+            1 << 30,
+            QueryPolicy.DEFAULT);
     Reads.Demand demand = new Reads.Demand(Consistency.STALE, null, "", null);
     Router router =
         Router.builder()
             .get(
                 "/long",
-                PrometheusApi.handler(_ ->
-                    reads.answer(Reads.Kind.QUERY, demand, LIMIT, read -> read.call(this::spin))))
+                PrometheusApi.handler(request ->
+                    reads.answer(
+                        Reads.Kind.QUERY,
+                        request,
+                        demand,
+                        LIMIT,
+                        _ -> read -> read.call(this::spin))))
             .get("/-/healthy", _ -> HttpReply.text(200, "healthy"))
             .post("/write", _ -> HttpReply.noContent())
             .build();

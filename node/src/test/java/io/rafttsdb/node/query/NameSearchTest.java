@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.within;
 
 import io.rafttsdb.node.query.SearchEndpoints.NameSearch;
 import io.rafttsdb.node.query.SearchEndpoints.NameSearch.Algorithm;
+import io.rafttsdb.storage.model.BudgetScope;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -13,7 +14,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 class NameSearchTest {
 
   private static double score(Algorithm algorithm, double least, String text, String name) {
-    return new NameSearch(List.of(text), algorithm, least, true).score(name).orElse(-1);
+    return new NameSearch(List.of(text), algorithm, least, true)
+        .score(name, BudgetScope.unlimited())
+        .orElse(-1);
   }
 
   @ParameterizedTest
@@ -38,8 +41,11 @@ class NameSearchTest {
   @Test
   void oneTextIsEnoughAndCaseMayNotMatter() {
     NameSearch search = new NameSearch(List.of("UP", "x"), Algorithm.SUBSEQUENCE, 0, false);
-    assertThat(search.score("up").orElse(0)).isEqualTo(1);
-    assertThat(search.score("down")).isEmpty();
-    assertThat(new NameSearch(List.of(), Algorithm.SUBSEQUENCE, 0, true).score("down")).isPresent();
+    assertThat(search.score("up", BudgetScope.unlimited()).orElse(0)).isEqualTo(1);
+    assertThat(search.score("down", BudgetScope.unlimited())).isEmpty();
+    assertThat(
+            new NameSearch(List.of(), Algorithm.SUBSEQUENCE, 0, true)
+                .score("down", BudgetScope.unlimited()))
+        .isPresent();
   }
 }

@@ -227,7 +227,9 @@ class QueryEndpointsTest {
             "query",
             List.of("query=up", "timeout=0"),
             503,
-            error("timeout", "query timed out in expression evaluation")));
+            error(
+                "timeout",
+                "query timed out in expression evaluation: the parameter timeout is 0s; raise it, or ask for fewer series or a shorter time")));
   }
 
   @ParameterizedTest

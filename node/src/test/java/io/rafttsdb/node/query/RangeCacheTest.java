@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.node.HeadImages;
 import io.rafttsdb.node.Slow;
-import io.rafttsdb.node.monitor.MemoryPool;
 import io.rafttsdb.node.monitor.NodeMetrics;
 import io.rafttsdb.node.query.QueryEndpoint.Query;
 import io.rafttsdb.node.query.ShardedStorage.Querier;
@@ -39,7 +38,6 @@ import io.rafttsdb.storage.shard.part.PartStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -90,7 +88,6 @@ class RangeCacheTest {
   @TempDir private Path directory;
   private final PromQl engine = new PromQl(QueryLimits.DEFAULT);
   private final RangeCache cache = new RangeCache(engine, 1 << 20);
-  private final MemoryPool memory = new MemoryPool(() -> 64 << 20);
   private final Shard other = new Shard();
   private PartStore store;
   private PartBuilder builder;
@@ -282,8 +279,7 @@ class RangeCacheTest {
   private RangeCache.Answer ask(Query query, Runnable entry, boolean isOvertaken)
       throws InterruptedException {
     ShardedStorage storage = new ShardedStorage(List.of(shard, other));
-    try (MemoryPool.Share share = memory.take(1 << 20, Duration.ofSeconds(1));
-        Querier series = storage.querier(share)) {
+    try (Querier series = storage.querier(RequestBudget.UNLIMITED)) {
       SeriesSource source =
           selections -> {
             if (!isOvertaken) {
@@ -308,8 +304,7 @@ class RangeCacheTest {
 
   private QueryResult anew(Query query) throws InterruptedException {
     ShardedStorage storage = new ShardedStorage(List.of(shard, other));
-    try (MemoryPool.Share share = memory.take(1 << 20, Duration.ofSeconds(1));
-        Querier series = storage.querier(share)) {
+    try (Querier series = storage.querier(RequestBudget.UNLIMITED)) {
       return engine.range(query.expr(), query.startMs(), query.endMs(), STEP_MS, series);
     }
   }

@@ -3,6 +3,7 @@ package io.rafttsdb.node.query;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.cluster.ReplicaSlot;
+import io.rafttsdb.node.config.NodeConfig.QueryPolicy;
 import io.rafttsdb.node.http.HttpServer;
 import io.rafttsdb.node.http.PlainServer;
 import io.rafttsdb.node.http.Router;
@@ -58,19 +59,24 @@ final class ReadServer implements AutoCloseable {
    * @param memoryBytes for all that is read at a time
    */
   ReadServer(long memoryBytes) throws IOException {
+    this(memoryBytes, QueryPolicy.DEFAULT);
+  }
+
+  ReadServer(long memoryBytes, QueryPolicy policy) throws IOException {
     this.endpoints =
         endpoints(
             (demand, timeout) ->
                 new Reads.View(
                     new ShardedStorage(List.of(storage)), demand.consistency(), 1_000, null),
-            memoryBytes);
+            memoryBytes,
+            policy);
     this.server = start(endpoints);
     storage.configure(new Settings(Settings.BLOCK_RANGE_DEFAULT_MS, 0));
     storage.publish(index);
   }
 
   ReadServer(Gate gate) throws IOException {
-    this.endpoints = endpoints(gate, MEMORY_BYTES);
+    this.endpoints = endpoints(gate, MEMORY_BYTES, QueryPolicy.DEFAULT);
     this.server = start(endpoints);
   }
 
@@ -80,9 +86,12 @@ final class ReadServer implements AutoCloseable {
     Reads.View await(Reads.Demand demand, Duration timeout) throws ApiError, InterruptedException;
   }
 
-  static Reads reads(Gate gate, long memoryBytes) {
+  static Reads reads(Gate gate, long memoryBytes, QueryPolicy policy) {
     return new Reads(
-        new ReplicaSlot(), () -> Instant.ofEpochMilli(NOW_MS), new MemoryPool(() -> memoryBytes)) {
+        new ReplicaSlot(),
+        () -> Instant.ofEpochMilli(NOW_MS),
+        new MemoryPool(() -> memoryBytes),
+        policy) {
       @Override
       View await(Demand demand, Duration timeout) throws ApiError, InterruptedException {
         return gate.await(demand, timeout);
@@ -90,9 +99,9 @@ final class ReadServer implements AutoCloseable {
     };
   }
 
-  private static ReadEndpoints endpoints(Gate gate, long memoryBytes) {
+  private static ReadEndpoints endpoints(Gate gate, long memoryBytes, QueryPolicy policy) {
     return new ReadEndpoints(
-        reads(gate, memoryBytes),
+        reads(gate, memoryBytes, policy),
         () -> Instant.ofEpochMilli(NOW_MS),
         Set.of(),
         Duration.ofNanos(1),

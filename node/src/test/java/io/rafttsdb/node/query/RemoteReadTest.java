@@ -279,6 +279,26 @@ class RemoteReadTest {
   }
 
   @Test
+  void regularExpressionsAreChargedBeforeTheyAreCompiled() throws Exception {
+    byte[] query =
+        message(out -> {
+          for (int i = 0; i < 5_000; i++) {
+            String regex = "[a-z]{1000}" + i;
+            out.writeByteArray(
+                3,
+                message(matcher -> {
+                  matcher.writeInt32(1, 2);
+                  matcher.writeString(2, "n");
+                  matcher.writeString(3, regex);
+                }));
+          }
+        });
+    HttpResponse<byte[]> refused = read(types(SAMPLES), query);
+    assertThat(refused.statusCode()).isEqualTo(422);
+    assertThat(new String(refused.body(), UTF_8)).contains("one request may have 56 MiB");
+  }
+
+  @Test
   void theFirstKnownTypeIsTaken() throws Exception {
     byte[] query = query("m", 0, ReadServer.NOW_MS, "");
     for (byte[] first : List.of(types(), types(SAMPLES, CHUNKS), types(7, SAMPLES))) {

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.rafttsdb.node.LoggedLines;
 import io.rafttsdb.node.query.QueryEndpoint.Query;
 import io.rafttsdb.node.query.QueryEndpoint.SlowQueries;
+import io.rafttsdb.node.query.QueryEndpoint.SlowQueries.Asked;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.QueryLimits;
 import io.rafttsdb.storage.model.Labels;
@@ -35,7 +36,7 @@ class SlowQueriesTest {
   @Test
   void whatTakesLongerThanTheThresholdIsLoggedInOneLine() {
     SlowQueries slow = new SlowQueries(SECOND);
-    Query asked = query("up{a=\"\n\"}", 1_500, 61_500, 15_000);
+    Asked asked = new Asked("up{a=\"\n\"}", 1_500, 61_500, 15_000);
     slow.ended(asked, "10.0.0.7", SECOND, 5, "success");
     assertThat(lines.all()).isEmpty();
 
@@ -50,7 +51,7 @@ class SlowQueriesTest {
   @Test
   void aLongQueryIsShortened() {
     new SlowQueries(SECOND)
-        .ended(query("x".repeat(1 << 20), 0, 0, 0), "", SECOND.plusNanos(1), 0, "ok");
+        .ended(new Asked("x".repeat(1 << 20), 0, 0, 0), "", SECOND.plusNanos(1), 0, "ok");
     assertThat(lines.all().getFirst())
         .hasSizeLessThan(SlowQueries.QUERY_LENGTH_MAX + 200)
         .contains("xxx... (1048576 characters)\"");
@@ -59,7 +60,7 @@ class SlowQueriesTest {
   @Test
   void withoutAThresholdNothingIsLogged() {
     SlowQueries none = new SlowQueries(Duration.ZERO);
-    none.ended(query("up", 0, 0, 0), "", Duration.ofDays(1), 0, "success");
+    none.ended(new Asked("up", 0, 0, 0), "", Duration.ofDays(1), 0, "success");
     assertThat(lines.all()).isEmpty();
   }
 
