@@ -17,11 +17,14 @@ record Outcome(Kind kind, String text) {
 
   private static final Set<Integer> REFUSING_STATUSES = Set.of(400, 413, 414, 422, 431, 503);
 
-  /** A limit is named by its value, or by the key or flag that sets it. */
+  /**
+   * A limit is named by its value, or by the key or flag that sets it, or in Prometheus's words.
+   */
   private static final Pattern NAMES_A_LIMIT =
       Pattern.compile(
           "(at most|more than|longer than|limit of|may have|of the) \\d"
-              + "|storage\\.head-bytes-max|query\\.(timeout|max-samples|max-concurrency)");
+              + "|storage\\.head-bytes-max|query\\.(timeout|max-samples|max-concurrency)"
+              + "|would load too many samples into memory");
 
   private static final int SHOWN_LENGTH_MAX = 400;
 

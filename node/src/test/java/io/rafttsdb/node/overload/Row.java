@@ -14,8 +14,8 @@ import java.util.stream.IntStream;
  * @param attempts builds what each of so many clients does
  * @param mustAnswer whether it needs little memory if done well, so that alone it is not refused
  * @param fillsNode whether it leaves the node full, so that what follows needs a new one
- * @param family rows that differ only in a name run eight at once together, which saves most of the
- *     table's time; empty if the row runs with eight clients of its own
+ * @param family similar rows run eight at once together, which saves most of the table's time;
+ *     empty if the row runs with eight clients of its own
  */
 record Row(
     String name,
@@ -78,9 +78,12 @@ record Row(
     if (rows.size() == 1) {
       return rows.getFirst();
     }
-    return ofEach(
-        rows.stream().map(Row::name).collect(Collectors.joining(", ")),
-        rows.getFirst().setup,
-        (limits, client) -> rows.get(client % rows.size()).attempts.apply(limits, 1).getFirst());
+    Row all =
+        ofEach(
+            rows.stream().map(Row::name).collect(Collectors.joining(", ")),
+            rows.getFirst().setup,
+            (limits, client) ->
+                rows.get(client % rows.size()).attempts.apply(limits, 1).getFirst());
+    return rows.getFirst().fillsNode ? all.filling() : all;
   }
 }

@@ -188,8 +188,7 @@ final class RuleRows {
       for (String method : List.of("POST", "PUT")) {
         rows.add(
             file(method, path, "too long", _ -> "a".repeat(Limits.TIMES * RuleFile.LENGTH_MAX))
-                .covering(method + " " + path + "/{names...}")
-                .inFamily("too long"));
+                .covering(method + " " + path + "/{names...}"));
       }
     }
     String path = PATHS.getFirst();
@@ -223,10 +222,11 @@ final class RuleRows {
 
   private static Row file(String method, String path, String what, Function<Limits, String> text) {
     return Row.of(
-        method + " " + path + "/{names...}: " + what,
-        Setup.EMPTY,
-        limits ->
-            Request.of(method, path + "/n").withBody(YAML, text.apply(limits).getBytes(UTF_8)));
+            method + " " + path + "/{names...}: " + what,
+            Setup.EMPTY,
+            limits ->
+                Request.of(method, path + "/n").withBody(YAML, text.apply(limits).getBytes(UTF_8)))
+        .inFamily("rule file");
   }
 
   /** Offers ten times the rules that the cluster stores, up to the first refusal. */

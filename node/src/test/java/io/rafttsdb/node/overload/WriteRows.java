@@ -55,15 +55,20 @@ final class WriteRows {
 
   /** Small bodies that decompress to ten times the limit of their format. */
   private void tooLarge() {
-    add(
+    addTooLarge(
         "remote write 1.0: too large",
         _ -> Request.post(REMOTE_WRITE, Request.PROTOBUF, snappyZeros()));
-    add("remote write 2.0: too large", _ -> Request.post(REMOTE_WRITE, VERSION_2, snappyZeros()));
-    add("OTLP protobuf: too large", _ -> spaces(OTLP, Request.PROTOBUF, OTLP_BYTES_MAX));
-    add("OTLP JSON: too large", _ -> spaces(OTLP, JSON, OTLP_BYTES_MAX));
-    add("line protocol: too large", _ -> spaces("/write", PLAIN, MESSAGE_BYTES_MAX));
-    add("text format: a long line", _ -> spaces(TEXT, PLAIN, LINE_BYTES_MAX));
-    add("OpenMetrics: a long line", _ -> spaces(TEXT, OPEN_METRICS, LINE_BYTES_MAX));
+    addTooLarge(
+        "remote write 2.0: too large", _ -> Request.post(REMOTE_WRITE, VERSION_2, snappyZeros()));
+    addTooLarge("OTLP protobuf: too large", _ -> spaces(OTLP, Request.PROTOBUF, OTLP_BYTES_MAX));
+    addTooLarge("OTLP JSON: too large", _ -> spaces(OTLP, JSON, OTLP_BYTES_MAX));
+    addTooLarge("line protocol: too large", _ -> spaces("/write", PLAIN, MESSAGE_BYTES_MAX));
+    addTooLarge("text format: a long line", _ -> spaces(TEXT, PLAIN, LINE_BYTES_MAX));
+    addTooLarge("OpenMetrics: a long line", _ -> spaces(TEXT, OPEN_METRICS, LINE_BYTES_MAX));
+  }
+
+  private void addTooLarge(String name, Function<Limits, Row.Attempt> request) {
+    rows.add(Row.of(name, Setup.EMPTY, request).inFamily("too large"));
   }
 
   private static byte[] snappyZeros() {
@@ -82,7 +87,11 @@ final class WriteRows {
   private void amplified() {
     add(
         "remote write 1.0: empty labels",
-        _ -> remoteWrite(field(1, filled(MESSAGE_BYTES_MAX, 0x0a, 0))));
+        limits ->
+            remoteWrite(
+                field(
+                    1,
+                    floatAt(limits.timeMs(), 1).raw(filled(MESSAGE_BYTES_MAX, 0x0a, 0)).bytes())));
     add("remote write 1.0: empty series", _ -> remoteWrite(filled(MESSAGE_BYTES_MAX, 0x0a, 0)));
     add("remote write 2.0: empty symbols", _ -> version2(filled(MESSAGE_BYTES_MAX, 0x22, 0)));
     add("remote write 2.0: a long symbol in many series", WriteRows::longSymbolInLabels);
@@ -259,7 +268,8 @@ final class WriteRows {
                     Limits.tenTimes(limits.headBytes(), (long) SERIES_BYTES * SERIES_PER_REQUEST),
                 request,
                 Request.get("/api/v1/status/tsdb?limit=10000"))
-            .covering("POST " + path, "GET /api/v1/status/tsdb"));
+            .covering("POST " + path, "GET /api/v1/status/tsdb")
+            .inFamily("new series"));
   }
 
   /**
@@ -275,14 +285,14 @@ final class WriteRows {
             name,
             Setup.EMPTY,
             (limits, client) -> {
-              Request first =
-                  request.apply(limits, "m" + client); // built ahead, to arrive together
+              String metric = "m" + Integer.toHexString(name.hashCode()) + "_" + client;
+              Request first = request.apply(limits, metric); // built ahead, to arrive together
               return node -> {
                 Outcome outcome = first.run(node);
                 for (int i = 1;
                     i < count.apply(limits) && outcome.kind() == Outcome.Kind.ANSWERED;
                     i++) {
-                  outcome = request.apply(limits, "m" + client + "_" + i).run(node);
+                  outcome = request.apply(limits, metric + "_" + i).run(node);
                 }
                 return Outcome.worst(List.of(outcome, listing.run(node)));
               };
