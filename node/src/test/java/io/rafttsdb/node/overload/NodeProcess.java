@@ -35,7 +35,7 @@ final class NodeProcess implements AutoCloseable {
       System.getProperty("rafttsdb.heap.classpath", System.getProperty("java.class.path"));
 
   /** The rest of a reply is read and dropped. */
-  private static final int KEPT_BYTES_MAX = 256 << 10;
+  private static final int KEPT_BYTES_MAX = 4 << 20;
 
   /** A larger body waits for "100 Continue", since the node does not read what it refuses. */
   private static final int UNANNOUNCED_BYTES_MAX = 64 << 20;

@@ -184,12 +184,18 @@ final class QueryRows {
         List.of("histogram_quantile(0.99, rate(latency[30d]))", "sum_over_time(latency[30d])")) {
       rows.add(ofLongHistogram(query).answered());
     }
+    // One of each kind: every row decodes the whole series, which takes seconds.
+    for (String function :
+        List.of("avg_over_time(", "changes(", "last_over_time(", "quantile_over_time(0.5, ")) {
+      rows.add(ofLongHistogram(function + "latency[30d]) or small"));
+    }
     rows.add(ofLongHistogram("latency[30d]"));
     rows.add(ofLongHistogram("rate(latency[30d:10ms])"));
   }
 
   private static Row ofLongHistogram(String query) {
-    return Row.of(query, Setup.LONG_HISTOGRAM, limits -> instantQuery("POST", limits, query));
+    return Row.of(query, Setup.LONG_HISTOGRAM, limits -> instantQuery("POST", limits, query))
+        .inFamily("long histogram");
   }
 
   private void overSteps(String kind, String template, String names) {
@@ -209,19 +215,8 @@ final class QueryRows {
     }
   }
 
-  /** RANGE is a long subquery in one row, and the stored samples of a histogram in another. */
   private void overLongRange(String template, String names) {
-    String found = template + " or small"; // many functions have no value for histograms
-    instant("function", found.replace("RANGE", "vector(time())[LONG]"), names);
-    for (String name : names.split(" ", -1)) {
-      String query = found.replace("NAME", name).replace("RANGE", "latency[30d]");
-      rows.add(
-          Row.of(
-                  "function " + name + " of a long histogram",
-                  Setup.LONG_HISTOGRAM,
-                  limits -> instantQuery("POST", limits, query))
-              .inFamily("function"));
-    }
+    instant("function", template.replace("RANGE", "vector(time())[LONG]") + " or small", names);
   }
 
   private static Row overSteps(String name, Function<Limits, String> query) {

@@ -287,7 +287,6 @@ final class RouteRows {
         "GET /-/healthy",
         "GET /-/ready",
         "GET /health",
-        "GET /metrics",
         "GET /api/v1/alertmanagers",
         "GET /api/v1/status/config",
         "GET /api/v1/status/flags",
@@ -300,6 +299,7 @@ final class RouteRows {
         "GET /api/v1/cluster/scrub",
         "GET /api/v1/cluster/settings",
         "GET /api/v1/cluster/status");
+    fixed("has a limited number of series", "GET /metrics");
     fixed(
         "has a short entry for each block, file or backup",
         "GET /api/v1/status/tsdb/blocks",

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 final class SmallHeapTest {
 
-  private static final String QUICK_ROWS = "^function (abs|ceil)$";
+  private static final String QUICK_ROWS = "^function (abs|rate|label_join)$";
 
   private static final int CLIENTS = 8;
 

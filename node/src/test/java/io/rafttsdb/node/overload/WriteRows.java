@@ -179,7 +179,8 @@ final class WriteRows {
                                     RawRequest.metadata(
                                         1, name + "_" + i, "x".repeat(helpBytes), "")))),
                 Request.get("/api/v1/metadata"))
-            .covering("GET /api/v1/metadata"));
+            .covering("GET /api/v1/metadata")
+            .inFamily("new series"));
     rows.add(
         offering(
                 "HA replicas",
@@ -301,7 +302,7 @@ final class WriteRows {
   }
 
   private void add(String name, Function<Limits, Row.Attempt> request) {
-    rows.add(Row.of(name, Setup.EMPTY, request));
+    rows.add(Row.of(name, Setup.EMPTY, request).inFamily("amplified"));
   }
 
   private static Request remoteWrite(byte[] message) {
