@@ -1,6 +1,5 @@
 package io.rafttsdb.raft;
 
-import io.rafttsdb.command.CommandCodec;
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.command.Stamp;
@@ -96,11 +95,18 @@ final class RaftGroupClient implements WriteBatcher.Log, Quorum {
     return division;
   }
 
+  /** Every command reaches Ratis through this method. */
   @Override
   public void submit(RaftEntry entry, WriteBatcher.Answer answer) {
     Decisions decisions = storage.decisions();
     if (decisions != null) {
       entry.stamp(Stamp.of(decisions));
+    }
+    // Ratis would step down over a larger entry, and a start would take it for damage.
+    int bytes = entry.getContent().size();
+    if (bytes > RatisProperties.PAYLOAD_BYTES_MAX) {
+      answer.accept(new ReplicaFailure.TooLarge(bytes, RatisProperties.PAYLOAD_BYTES_MAX));
+      return;
     }
     RaftClientRequest request =
         request(RaftClientRequest.writeRequestType()).setMessage(entry).build();
@@ -288,12 +294,6 @@ final class RaftGroupClient implements WriteBatcher.Log, Quorum {
   public CompletableFuture<CommandResult> propose(LogCommand command) {
     CompletableFuture<CommandResult> result = new CompletableFuture<>();
     RaftEntry entry = RaftEntry.of(command);
-    // Ratis would step down over a larger entry, and a start would take it for damage.
-    int bytes = CommandCodec.entryBytesMax(entry.getContent().size());
-    if (bytes > RatisProperties.PAYLOAD_BYTES_MAX) {
-      return CompletableFuture.failedFuture(
-          new ReplicaFailure.TooLarge(bytes, RatisProperties.PAYLOAD_BYTES_MAX));
-    }
     submit(
         entry,
         failure -> {

@@ -51,6 +51,9 @@ import org.jspecify.annotations.Nullable;
  * ReplicaFailure}, and repeating a call is harmless.
  */
 public final class ShardReplica implements AutoCloseable {
+  /** A longer command is refused with {@link ReplicaFailure.TooLarge}. */
+  public static final int COMMAND_BYTES_MAX = RatisProperties.PAYLOAD_BYTES_MAX;
+
   private static final Duration BARRIER_RETRY = Duration.ofMillis(50);
   private static final Duration CHECK_PAUSE = Duration.ofMillis(500);
   private static final Duration VERSION_PAUSE = Duration.ofMillis(200);

@@ -45,6 +45,9 @@ public record ClusterStore(ReplicaSlot slot, PeerTransport peers) {
   private static final int OVERTAKEN = 409;
   private static final int REFUSED = 422;
 
+  private static final String TOO_LARGE =
+      "a log entry may have at most " + ShardReplica.COMMAND_BYTES_MAX + " bytes";
+
   public void register(Router.Builder router) {
     router.post(PATH, this::answer);
   }
@@ -125,6 +128,11 @@ public record ClusterStore(ReplicaSlot slot, PeerTransport peers) {
       throw new StoreUnavailable("no leader is known");
     }
     byte[] entry = CommandCodec.encode(new LogCommand.Commit(transaction));
+    // The leader's HTTP server may drop so large a body, which would look like an outage; and a
+    // leader of release 0.1.0 would step down over it.
+    if (entry.length > ShardReplica.COMMAND_BYTES_MAX) {
+      throw new IllegalArgumentException(TOO_LARGE);
+    }
     String target = PATH + "?" + ReplicaSlot.SHARD_PARAMETER + "=" + home.shard();
     java.net.http.HttpRequest request =
         peers
@@ -170,8 +178,9 @@ public record ClusterStore(ReplicaSlot slot, PeerTransport peers) {
     } catch (TimeoutException e) {
       return new Answer(503, "no majority confirmed it within " + LIMIT.toSeconds() + " s");
     } catch (ReplicaFailure e) {
-      int status = e instanceof ReplicaFailure.TooLarge ? REFUSED : 503;
-      return new Answer(status, String.valueOf(e.getMessage()));
+      return e instanceof ReplicaFailure.TooLarge
+          ? new Answer(REFUSED, TOO_LARGE)
+          : new Answer(503, String.valueOf(e.getMessage()));
     }
   }
 
