@@ -31,6 +31,11 @@ public final class Router {
     public boolean takesForms() {
       return false;
     }
+
+    @Override
+    public boolean computes() {
+      return handler.computes();
+    }
   }
 
   record Route(String pattern, List<String> segments, Map<String, Handler> byMethod) {
