@@ -104,14 +104,30 @@ public final class RaftTsdbClient implements AutoCloseable {
   public QueryResult queryRange(
       String expression, Instant start, Instant end, Duration step, ReadOptions options)
       throws IOException, InterruptedException {
+    return evaluate("/api/v1/query_range", range(expression, start, end, step), options);
+  }
+
+  /** A range query with its own lookback delta instead of the node's. */
+  public QueryResult queryRange(
+      String expression,
+      Instant start,
+      Instant end,
+      Duration step,
+      Duration lookback,
+      ReadOptions options)
+      throws IOException, InterruptedException {
     return evaluate(
         "/api/v1/query_range",
-        new Parameters()
-            .add("query", expression)
-            .add("start", start)
-            .add("end", end)
-            .addMillis("step", step.toMillis()),
+        range(expression, start, end, step).addMillis("lookback_delta", lookback.toMillis()),
         options);
+  }
+
+  private static Parameters range(String expression, Instant start, Instant end, Duration step) {
+    return new Parameters()
+        .add("query", expression)
+        .add("start", start)
+        .add("end", end)
+        .addMillis("step", step.toMillis());
   }
 
   /**
