@@ -12,7 +12,6 @@ import io.rafttsdb.node.config.RuleSettings;
 import io.rafttsdb.node.rules.Rule;
 import io.rafttsdb.node.rules.RuleGroup;
 import io.rafttsdb.node.rules.RuleNamespaces;
-import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.model.Labels;
 import java.io.IOException;
 import java.io.InputStream;
@@ -81,8 +80,8 @@ final class RulesBackfillCommand implements Callable<Integer> {
 
   private final InstantSource clock = InstantSource.system();
 
-  /** Times at which a group is evaluated. */
-  private record Slots(long firstMs, long lastMs, long intervalMs) {}
+  /** Times at which a group is evaluated, and how far its selectors look back from each. */
+  private record Slots(long firstMs, long lastMs, long intervalMs, Duration lookback) {}
 
   @Override
   public Integer call() throws IOException, InterruptedException {
@@ -116,12 +115,15 @@ final class RulesBackfillCommand implements Callable<Integer> {
 
   /** The same times as those at which the cluster evaluates the group. */
   private Slots slots(RuleGroup group) throws IOException, InterruptedException {
-    JsonObject settings = cluster.settings();
-    RuleGroup.SampleTimes times =
-        group.sampleTimes(namespace, RuleSettings.DEFAULT.with(settings.texts()), clock.millis());
+    RuleSettings settings = RuleSettings.DEFAULT.with(cluster.settings().texts());
+    RuleGroup.SampleTimes times = group.sampleTimes(namespace, settings, clock.millis());
     long lastMs = end == null ? times.newestMs() : Math.min(times.newestMs(), end.toEpochMilli());
     long steps = (times.newestMs() - start.time().toEpochMilli()) / times.intervalMs();
-    return new Slots(times.newestMs() - steps * times.intervalMs(), lastMs, times.intervalMs());
+    return new Slots(
+        times.newestMs() - steps * times.intervalMs(),
+        lastMs,
+        times.intervalMs(),
+        settings.lookback());
   }
 
   private static void evaluate(
@@ -134,7 +136,7 @@ final class RulesBackfillCommand implements Callable<Integer> {
       Instant to =
           Instant.ofEpochMilli(Math.min(slots.lastMs, fromMs + stepsMs - slots.intervalMs));
       try {
-        if (client.queryRange(rule.expr(), from, to, step, OPTIONS).value()
+        if (client.queryRange(rule.expr(), from, to, step, slots.lookback, OPTIONS).value()
             instanceof Matrix matrix) {
           for (TimeSeries series : matrix.series()) {
             Labels.Builder ofSeries = Labels.EMPTY.toBuilder();

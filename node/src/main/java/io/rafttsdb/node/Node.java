@@ -195,7 +195,8 @@ public final class Node implements AutoCloseable {
             monitor::answering,
             config.ruleFiles(),
             (security == null ? "http://" : "https://") + config.self().http(),
-            config.alertmanagers());
+            config.alertmanagers(),
+            tracker);
     Backups localBackups =
         new Backups(directory.path(), peers, clock, config.blockPolicy().bytesPerSecond());
     this.backups =

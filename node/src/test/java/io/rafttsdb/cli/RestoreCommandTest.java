@@ -60,6 +60,7 @@ final class RestoreCommandTest {
         "ha_replica_label=",
         "receive_relabel_configs=- action: labeldrop\n  regex: \"a&b=ü\"\n",
         "external_labels=site=a",
+        "rule_lookback_delta=15m",
         "alertmanagers=" + alertmanager);
     StringBuilder history = new StringBuilder();
     for (int days : List.of(200, 100, 1)) {

@@ -135,6 +135,7 @@ final class SettingsCommandTest {
             "evaluation_interval  1m",
             "rule_query_offset    10s",
             "rules_catch_up       1h",
+            "rule_lookback_delta  5m",
             "external_url         ",
             "external_labels      ",
             "alert_relabel_configs ",

@@ -52,7 +52,7 @@ final class SalvagedShard implements Closeable {
   /** They are stored with the rules, so no other shard has a copy. */
   private static final String RULE_SETTINGS =
       "alertmanagers, external_labels, external_url, alert_relabel_configs, evaluation_interval,"
-          + " rule_query_offset and rules_catch_up";
+          + " rule_query_offset, rule_lookback_delta and rules_catch_up";
 
   final OfflineReplica replica;
   final ShardRecovery storage;

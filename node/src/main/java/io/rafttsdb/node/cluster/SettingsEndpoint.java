@@ -87,15 +87,18 @@ public record SettingsEndpoint(
     return List.copyOf(names);
   }
 
+  private int clusterVersion() {
+    return slot.replica().map(replica -> replica.storage().clusterVersion()).orElse(0);
+  }
+
   /** The change itself has been made, so a failure here does not fail the request. */
   private void markExplicit(SettingsChange change) throws InterruptedException {
-    int version = slot.replica().map(replica -> replica.storage().clusterVersion()).orElse(0);
     List<Transaction.Change> marks =
         SettingsText.names(change).stream()
             .filter(name -> store.applied(EXPLICIT + name).isEmpty())
             .map(name -> new Transaction.Change(EXPLICIT + name, "yes"))
             .toList();
-    if (version < ClusterVersions.RECOVERY || marks.isEmpty()) {
+    if (clusterVersion() < ClusterVersions.RECOVERY || marks.isEmpty()) {
       return;
     }
     try {
@@ -149,6 +152,11 @@ public record SettingsEndpoint(
   private void changeRules(Map<String, String> texts)
       throws StoreUnavailable, InterruptedException {
     RuleSettings _ = RuleSettings.DEFAULT.with(texts); // checks the values
+    if (texts.containsKey(RuleSettings.LOOKBACK) && clusterVersion() < ClusterVersions.RECOVERY) {
+      throw new StoreUnavailable(
+          (RuleSettings.LOOKBACK + " needs cluster version " + ClusterVersions.RECOVERY)
+              + ": upgrade the members that run an older release");
+    }
     List<Transaction.Change> changes =
         texts.entrySet().stream()
             .map(each -> new Transaction.Change(RULES + each.getKey(), each.getValue()))

@@ -22,6 +22,7 @@ import java.util.stream.Stream;
  * @param interval the evaluation interval of groups that set none
  * @param queryOffset how far before its slot a rule is evaluated, to allow for late senders
  * @param catchUp missed slots older than this are skipped
+ * @param lookback the lookback delta of rules; the same on every node, since any may evaluate them
  * @param externalUrl the URL at which users reach the cluster; empty if not set
  * @param externalLabels added to every alert that has no label of the same name
  * @param alertRelabeling applied to an alert's labels before it is sent to Alertmanagers
@@ -31,6 +32,7 @@ public record RuleSettings(
     Duration interval,
     Duration queryOffset,
     Duration catchUp,
+    Duration lookback,
     String externalUrl,
     SortedMap<String, String> externalLabels,
     RelabelRules alertRelabeling,
@@ -44,11 +46,15 @@ public record RuleSettings(
   private static final String ALERT_RELABEL_CONFIGS = "alert_relabel_configs";
   private static final String ALERTMANAGERS = "alertmanagers";
 
+  /** Can be set from cluster version 7 on; older members would ignore it. */
+  public static final String LOOKBACK = "rule_lookback_delta";
+
   public static final Set<String> NAMES =
       Set.of(
           INTERVAL,
           QUERY_OFFSET,
           CATCH_UP,
+          LOOKBACK,
           EXTERNAL_URL,
           EXTERNAL_LABELS,
           ALERT_RELABEL_CONFIGS,
@@ -59,6 +65,7 @@ public record RuleSettings(
           Duration.ofMinutes(1),
           Duration.ofSeconds(10),
           Duration.ofHours(1),
+          Duration.ofMinutes(5),
           "",
           new TreeMap<>(),
           RelabelRules.NONE,
@@ -70,6 +77,9 @@ public record RuleSettings(
           "expected an interval above 0 and no negative duration, got "
               + (interval + ", " + queryOffset + " and " + catchUp));
     }
+    if (lookback.toMillis() < 1) {
+      throw new IllegalArgumentException(LOOKBACK + ": expected a duration above 0");
+    }
     externalLabels = Collections.unmodifiableSortedMap(new TreeMap<>(externalLabels));
     alertmanagers = List.copyOf(alertmanagers);
   }
@@ -80,6 +90,7 @@ public record RuleSettings(
         value(texts, INTERVAL, PrometheusDuration::parse, interval),
         value(texts, QUERY_OFFSET, PrometheusDuration::parse, queryOffset),
         value(texts, CATCH_UP, PrometheusDuration::parse, catchUp),
+        value(texts, LOOKBACK, PrometheusDuration::parse, lookback),
         value(texts, EXTERNAL_URL, url -> url.isBlank() ? "" : "" + address(url), externalUrl),
         value(texts, EXTERNAL_LABELS, RuleSettings::labels, externalLabels),
         value(texts, ALERT_RELABEL_CONFIGS, RelabelRules::parse, alertRelabeling),
@@ -137,6 +148,7 @@ public record RuleSettings(
     texts.put(INTERVAL, PrometheusDuration.format(interval));
     texts.put(QUERY_OFFSET, PrometheusDuration.format(queryOffset));
     texts.put(CATCH_UP, PrometheusDuration.format(catchUp));
+    texts.put(LOOKBACK, PrometheusDuration.format(lookback));
     texts.put(EXTERNAL_URL, externalUrl);
     texts.put(
         EXTERNAL_LABELS,

@@ -1,46 +1,64 @@
 package io.rafttsdb.node.query;
 
+import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.monitor.Deadline;
+import io.rafttsdb.node.monitor.MemoryPool.MemoryRefused;
 import io.rafttsdb.node.monitor.PooledBudget;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.PromQl.SeriesSource;
 import io.rafttsdb.promql.QueryLimits;
-import io.rafttsdb.promql.ast.Expr;
+import io.rafttsdb.promql.ast.DurationText;
 import io.rafttsdb.promql.value.QueryResult;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.Samples;
 import io.rafttsdb.storage.model.Samples.SampleKind;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.SeriesView;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 
 /**
- * Runs the queries of rules. They share limits and memory with other queries but have their own
- * permits, so that dashboards don't delay them. Thread-safe.
+ * Runs the queries of rules. They share the memory and limits of other queries, but not their
+ * lookback, and have their own permits, so that dashboards don't delay them. Thread-safe.
  */
 public final class RuleQueries {
 
   private static final Duration MEMORY_WAIT = Duration.ofSeconds(10);
 
-  /** Reserved before a query starts; it requests more as needed. */
+  /** Reserved before an evaluation starts; it requests more as needed. */
   private static final long QUERY_BYTES = 64 << 10;
+
+  /** The buffers and the compressor of a reply. */
+  private static final long REPLY_BYTES = 512 << 10;
+
+  /**
+   * A group may take this many timeouts, so that one rule that times out does not fail the rest.
+   */
+  private static final int TIMEOUTS_PER_GROUP = 2;
+
+  /** An entry in a set, and the object of its labels. */
+  private static final long FOUND_BYTES = 96;
 
   private static final Reads.Demand LINEARIZABLE =
       new Reads.Demand(Reads.Consistency.LINEARIZABLE, null, "", null);
 
   private final Reads reads;
   private final PromQl engine;
+  private final QueryLimits limits;
 
   RuleQueries(Reads reads, PromQl engine) {
     this.reads = reads;
     this.engine = engine;
+    this.limits = reads.limits();
   }
 
   @FunctionalInterface
@@ -48,66 +66,214 @@ public final class RuleQueries {
     T with(View storage) throws ApiError, InterruptedException;
   }
 
-  /** Runs work that sees all writes acknowledged before the call, using one read index. */
-  public <T> T evaluate(Work<T> work) throws ApiError, InterruptedException {
+  /**
+   * Runs the evaluation of a group, with one budget and one deadline. It sees all writes
+   * acknowledged before the call, using one read index.
+   *
+   * @param interval the group's; it may take that long even if the query timeout is shorter
+   * @param stateBytes the memory for the group's stored state. It is waited for and never refused
+   *     as too large: the store limits it, and without it no firing alert could be sent again.
+   */
+  public <T> T evaluate(Duration interval, LongSupplier stateBytes, Work<T> work)
+      throws ApiError, InterruptedException {
     ShardedStorage storage = reads.view(LINEARIZABLE).storage();
+    Duration timeouts = limits.timeout().multipliedBy(TIMEOUTS_PER_GROUP);
+    Duration timeout = interval.compareTo(timeouts) > 0 ? interval : timeouts;
     return reads
         .permits(Reads.Kind.RULE_GROUP)
-        .call(QueryLimits.DEFAULT.timeout(), () -> work.with(new View(storage)));
+        .call(
+            limits.timeout(),
+            () -> {
+              // At most half, so that the rules can still run, and resolve those alerts.
+              long bytes =
+                  Math.min(stateBytes.getAsLong(), reads.memory().numbers().bytesMax() / 2);
+              try (PooledBudget budget = budget(QUERY_BYTES + bytes, timeout)) {
+                budget.charge(Math.min(bytes, budget.memory().bytes()));
+                return work.with(new View(storage, budget));
+              }
+            });
   }
 
-  /** The storage for the rules of one group. Not thread-safe. */
+  @FunctionalInterface
+  public interface Answer {
+    HttpReply with(RequestBudget budget) throws ApiError;
+  }
+
+  /**
+   * Answers a read of the rules API. The budget lasts until the reply is sent, and has room for
+   * {@code writingBytes} even then, when a refusal could only cut the reply short. As stored rules
+   * and alerts must stay readable, that room is waited for, and not refused as too large.
+   */
+  public HttpReply reply(long writingBytes, Answer answer) throws ApiError, InterruptedException {
+    PooledBudget budget = budget(REPLY_BYTES + writingBytes);
+    boolean isHeld = false;
+    try {
+      budget.charge(budget.memory().bytes());
+      HttpReply reply = answer.with(budget).holding(budget::close);
+      isHeld = true;
+      return reply;
+    } finally {
+      if (!isHeld) {
+        budget.close();
+      }
+    }
+  }
+
+  /** A budget for a change of rules. It waits until so much memory is free. */
+  public PooledBudget budget(long expectedBytes) throws ApiError, InterruptedException {
+    return budget(expectedBytes, limits.timeout());
+  }
+
+  private PooledBudget budget(long bytes, Duration timeout) throws ApiError, InterruptedException {
+    try {
+      return new PooledBudget(reads.memory().take(bytes, MEMORY_WAIT), Deadline.after(timeout));
+    } catch (MemoryRefused e) {
+      throw ApiError.of(e);
+    }
+  }
+
+  /** The storage and the budget for one evaluation of a group. Not thread-safe. */
   public final class View {
     private final ShardedStorage storage;
+    private final PooledBudget group;
+    private final RequestBudget budget = new RuleBudget();
+    private Deadline ofRule;
 
-    private View(ShardedStorage storage) {
+    private View(ShardedStorage storage, PooledBudget group) {
       this.storage = storage;
+      this.group = group;
+      this.ofRule = group.deadline();
+    }
+
+    /** The group's budget, which also checks the timeout of the current rule. */
+    public RequestBudget budget() {
+      return budget;
+    }
+
+    private final class RuleBudget implements RequestBudget {
+      @Override
+      public void charge(long bytes) {
+        group.charge(bytes);
+      }
+
+      @Override
+      public void release(long bytes) {
+        group.release(bytes);
+      }
+
+      @Override
+      public void checkDeadline() {
+        group.checkDeadline();
+        ofRule.check();
+      }
+    }
+
+    /** Starts the timeout of a rule, for its expression and its templates together. */
+    public void beginRule() {
+      ofRule = Deadline.after(limits.timeout());
+    }
+
+    /** Returns the memory that a rule needed only while it ran to the other reads. */
+    public void endRule() {
+      ofRule = group.deadline();
+      group.memory().keepUsed();
+    }
+
+    /** What a failure of a query or of the budget means for a rule. */
+    public ApiError error(RuntimeException failure) {
+      ApiError error = ApiError.of(failure);
+      if (error.type() != ApiError.Type.TIMEOUT) {
+        return error;
+      }
+      return new ApiError(
+          ApiError.Type.TIMEOUT,
+          group.deadline().left().isZero()
+              ? "the group timed out, after its interval or twice --query.timeout: split the group,"
+                  + " or make its slow rules cheaper"
+              : ("the rule timed out after " + DurationText.format(limits.timeout().toMillis()))
+                  + " (--query.timeout): make its expression or templates cheaper, or raise the"
+                  + " timeout");
     }
 
     /**
      * Evaluates an instant query.
      *
-     * @param additions overlays samples that are not stored yet
+     * @param additions overlays samples that are not stored yet; what it charges to {@link #budget}
+     *     is released with the query
+     * @param holder is charged for the result
      */
-    public QueryResult instant(String text, long timeMs, UnaryOperator<SeriesSource> additions)
-        throws ApiError, InterruptedException {
-      try (PooledBudget budget = budget();
-          ShardedStorage.Querier series = storage.querier(budget)) {
-        Expr expr = engine.parse(text, budget);
-        return engine.instant(expr, timeMs, additions.apply(series), QueryLimits.DEFAULT, budget);
-      } catch (RuntimeException e) {
-        throw ApiError.of(e);
-      }
+    public QueryResult instant(
+        String text,
+        long timeMs,
+        Duration lookback,
+        UnaryOperator<SeriesSource> additions,
+        RequestBudget holder)
+        throws ApiError {
+      return read(
+          series ->
+              engine.instant(
+                  engine.parse(text, budget),
+                  timeMs,
+                  additions.apply(series),
+                  limits.withLookback(lookback),
+                  budget),
+          result -> result.stats().resultBytes(),
+          holder);
     }
 
-    /** The series of these metrics that have a non-stale sample at exactly this time. */
-    public Set<Labels> seriesAt(Collection<String> metrics, long timeMs)
-        throws ApiError, InterruptedException {
+    /**
+     * The series of these metrics that have a non-stale sample at exactly this time. They stay
+     * charged to the group.
+     */
+    public List<Labels> seriesAt(Collection<String> metrics, long timeMs) throws ApiError {
       List<Selection> selections =
           metrics.stream()
               .map(name -> new Matcher(Matcher.Type.EQUAL, Labels.METRIC_NAME, name))
               .map(matcher -> new Selection(List.of(matcher), timeMs, timeMs))
               .toList();
-      Set<Labels> found = new HashSet<>();
-      try (PooledBudget budget = budget();
-          ShardedStorage.Querier series = storage.querier(budget)) {
-        for (List<SeriesView> ofMetric : series.select(selections)) {
-          for (SeriesView each : ofMetric) {
-            if (goesOnAt(each.samples(), timeMs)) {
-              found.add(each.labels());
-            }
-          }
-        }
-        return found;
-      } catch (RuntimeException e) {
-        throw ApiError.of(e);
-      }
+      return read(
+          series -> presentAt(series.select(selections), timeMs),
+          found -> found.stream().mapToLong(View::bytes).sum(),
+          budget);
     }
 
-    private PooledBudget budget() throws InterruptedException {
-      return new PooledBudget(
-          reads.memory().take(QUERY_BYTES, MEMORY_WAIT),
-          Deadline.after(QueryLimits.DEFAULT.timeout()));
+    private List<Labels> presentAt(List<List<SeriesView>> selected, long timeMs) {
+      List<Labels> found = new ArrayList<>();
+      for (List<SeriesView> ofMetric : selected) {
+        for (SeriesView each : ofMetric) {
+          budget.checkDeadline();
+          if (goesOnAt(each.samples(), timeMs)) {
+            Labels labels = each.labels();
+            budget.charge(bytes(labels));
+            found.add(labels);
+          }
+        }
+      }
+      return found;
+    }
+
+    private static long bytes(Labels labels) {
+      return FOUND_BYTES + labels.canonical().length;
+    }
+
+    /** Releases all that a read has charged, and then charges the holder for its result. */
+    private <T> T read(
+        Function<SeriesSource, T> read, ToLongFunction<T> resultBytes, RequestBudget holder)
+        throws ApiError {
+      long beforeBytes = group.memory().usedBytes();
+      try {
+        T result;
+        try (ShardedStorage.Querier series = storage.querier(budget)) {
+          budget.checkDeadline();
+          result = read.apply(series);
+        } finally {
+          group.release(group.memory().usedBytes() - beforeBytes);
+        }
+        holder.charge(resultBytes.applyAsLong(result));
+        return result;
+      } catch (RuntimeException e) {
+        throw error(e);
+      }
     }
 
     private static boolean goesOnAt(SampleCursor samples, long timeMs) {

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -16,8 +17,9 @@ import org.jspecify.annotations.Nullable;
  * An alert as stored in the Raft log, so that no state has to be restored after a failover. Times
  * are slot times in milliseconds; 0 if the event has not happened.
  *
- * @param rule identifies the rule within its group, see {@link #ruleOf}
- * @param labels all labels, including the alert name
+ * @param rule identifies the rule within its group, see {@link RuleGroup#ruleIds}
+ * @param labels all labels, including the alert name; like the annotations, shared between the
+ *     states of an alert and never modified
  * @param keptMs since when it keeps firing although its condition has ended
  * @param sentMs when it was last sent to the Alertmanagers
  */
@@ -47,6 +49,12 @@ record Alert(
   /** Resend interval of an unchanged alert. */
   static final long RESEND_MS = 60_000;
 
+  /** The JSON of an alert without its texts, with the longest state and numbers, and a comma. */
+  private static final long STORED_OVERHEAD = 200;
+
+  /** Four quotes, a colon and a comma. */
+  private static final int STORED_PAIR_OVERHEAD = 6;
+
   enum State {
     /** Its condition holds, but not yet for long enough. */
     PENDING,
@@ -60,11 +68,11 @@ record Alert(
   }
 
   Alert {
-    labels = Collections.unmodifiableSortedMap(new TreeMap<>(labels));
-    annotations = Collections.unmodifiableSortedMap(new TreeMap<>(annotations));
+    labels = Collections.unmodifiableSortedMap(labels);
+    annotations = Collections.unmodifiableSortedMap(annotations);
   }
 
-  /** A new pending alert; {@code rule} comes from {@link #ruleOf}. */
+  /** A new pending alert; {@code rule} comes from {@link RuleGroup#ruleIds}. */
   static Alert pending(
       String rule,
       SortedMap<String, String> labels,
@@ -72,19 +80,6 @@ record Alert(
       double value,
       long sinceMs) {
     return new Alert(rule, labels, annotations, State.PENDING, value, sinceMs, 0, 0, 0, 0);
-  }
-
-  /**
-   * Identifies a rule within its group by name and labels, so that it keeps its alerts across any
-   * other change. Rules that share both are numbered in order.
-   */
-  static String ruleOf(RuleGroup group, int place) {
-    Rule rule = group.rules().get(place);
-    long before =
-        group.rules().subList(0, place).stream()
-            .filter(each -> each.name().equals(rule.name()) && each.labels().equals(rule.labels()))
-            .count();
-    return rule.name() + rule.labels() + (before == 0 ? "" : before);
   }
 
   boolean isActive() {
@@ -164,8 +159,7 @@ record Alert(
     if (!isActive()) {
       return List.of();
     }
-    Labels.Builder since = Labels.EMPTY.toBuilder();
-    labels.forEach(since::set);
+    Labels.Builder since = builder(labels);
     Labels.Builder present = since.set(Labels.METRIC_NAME, SINCE_SERIES).build().toBuilder();
     present.set(Labels.METRIC_NAME, SERIES).set(STATE_LABEL, state.text());
     return List.of(present.build(), since.build());
@@ -174,6 +168,34 @@ record Alert(
   /** As Go prints it: {@code 1e+00}. */
   String valueText() {
     return FloatText.scientific(value);
+  }
+
+  /**
+   * An upper bound on the length of its JSON. It is the same in every state, so an alert that fits
+   * into the store when it is pending still does when it fires or is resolved.
+   */
+  long storedLength() {
+    long length = STORED_OVERHEAD + escapedLength(rule);
+    for (SortedMap<String, String> texts : List.of(labels, annotations)) {
+      for (Map.Entry<String, String> each : texts.entrySet()) {
+        length +=
+            STORED_PAIR_OVERHEAD + escapedLength(each.getKey()) + escapedLength(each.getValue());
+      }
+    }
+    return length;
+  }
+
+  private static long escapedLength(String text) {
+    long length = text.length();
+    for (int i = 0; i < text.length(); i++) {
+      char c = text.charAt(i);
+      if (c == '"' || c == '\\' || c == '\n' || c == '\t' || c == '\r') {
+        length++;
+      } else if (c < ' ') {
+        length += 5; // four hexadecimal digits
+      }
+    }
+    return length;
   }
 
   JsonObject json() {
@@ -194,6 +216,12 @@ record Alert(
     NavigableMap<String, String> texts = new TreeMap<>();
     labels.forEach(texts::put);
     return texts;
+  }
+
+  static Labels.Builder builder(SortedMap<String, String> texts) {
+    Labels.Builder labels = new Labels.Builder();
+    texts.forEach(labels::set);
+    return labels;
   }
 
   static JsonObject object(SortedMap<String, String> texts) {

@@ -1,13 +1,15 @@
 package io.rafttsdb.node.rules;
 
 import io.rafttsdb.node.config.RuleSettings;
+import io.rafttsdb.node.monitor.ScopedBudget;
 import io.rafttsdb.node.rules.Rule.RuleFailure;
 import io.rafttsdb.node.template.Template;
 import io.rafttsdb.node.template.Template.AlertValues;
-import io.rafttsdb.node.template.Template.AlertValues.Queries;
 import io.rafttsdb.node.template.Template.TemplateError;
 import io.rafttsdb.promql.value.Value.Element;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.RequestBudget;
+import io.rafttsdb.storage.model.Transaction.KeyValue;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -15,96 +17,193 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.ToLongFunction;
 
 /**
- * Advances the alerts of one rule from one slot to the next, as Prometheus does.
- *
- * @param place the rule's index in its group
+ * Advances the alerts of one rule from one slot to the next, as Prometheus does. For one use, on
+ * one thread.
  */
-record AlertingRule(
-    RuleGroup group, int place, RuleSettings settings, Queries queries, long slotMs) {
+final class AlertingRule {
+
+  /** The objects of an alert, and the copies of its fixed fields on their way into the log. */
+  private static final int ALERT_BYTES = 1400;
+
+  /** A character in its string, and its copies on their way into the log. */
+  private static final int CHARACTER_BYTES = 2 + EntrySize.COPIES;
+
+  /**
+   * What the rule is evaluated with.
+   *
+   * @param since gives the activation time of a new alert, by its labels
+   * @param lengthMax limit on the stored length of the rule's alerts
+   * @param budget stays charged with the alerts that are returned
+   */
+  record Context(
+      RuleSettings settings,
+      long slotMs,
+      TemplateQueries queries,
+      ToLongFunction<SortedMap<String, String>> since,
+      long lengthMax,
+      RequestBudget budget) {}
+
+  /** A label or annotation of the rule, with its template parsed. */
+  private record Field(String name, Function<AlertValues, String> text) {}
+
+  private final RuleGroup group;
+  private final Rule rule;
+  private final String id;
+  private final Context context;
+
+  /** The stored length of the alerts built so far. */
+  private long length;
+
+  /** {@code id} is the rule's in {@link RuleGroup#ruleIds}. */
+  AlertingRule(RuleGroup group, Rule rule, String id, Context context) {
+    this.group = group;
+    this.rule = rule;
+    this.id = id;
+    this.context = context;
+  }
 
   /**
    * The rule's alerts at this slot.
    *
    * @param before its alerts at the previous slot
    * @param found the result of its expression
-   * @param since gives the activation time of a new alert, by its labels
    */
-  List<Alert> next(
-      List<Alert> before, List<Element> found, ToLongFunction<SortedMap<String, String>> since)
-      throws RuleFailure {
-    Rule rule = group.rules().get(place);
-    String name = Alert.ruleOf(group, place);
-    Map<SortedMap<String, String>, Alert> present = new LinkedHashMap<>();
-    for (Element each : found) {
-      Alert alert = pending(rule, name, each, since);
-      if (present.put(alert.labels(), alert) != null) {
-        throw new RuleFailure(
-            "vector contains metrics with the same labelset after applying alert labels");
-      }
-    }
+  List<Alert> next(List<Alert> before, List<Element> found) throws RuleFailure {
+    checkLimit(found.size()); // each result is an active alert
+    Map<SortedMap<String, String>, Alert> present = pending(found);
     List<Alert> next = new ArrayList<>();
     for (Alert each : before) {
       Alert same = each.isActive() ? present.remove(each.labels()) : null;
       Alert now =
           same == null
-              ? each.ends(slotMs, rule.keepFiringForMs())
-              : each.holds(same, slotMs, rule.forMs());
+              ? each.ends(context.slotMs, rule.keepFiringForMs())
+              : each.holds(same, context.slotMs, rule.forMs());
       if (now != null && (now.isActive() || !present.containsKey(now.labels()))) {
+        length += same == null ? now.storedLength() : 0;
         next.add(now);
       }
     }
     for (Alert each : present.values()) {
-      next.add(each.holds(each, slotMs, rule.forMs()));
+      next.add(each.holds(each, context.slotMs, rule.forMs()));
     }
-    long active = next.stream().filter(Alert::isActive).count();
-    if (group.limit() > 0 && active > group.limit()) {
-      throw new RuleFailure("exceeded limit of " + group.limit() + " with " + active + " alerts");
-    }
+    checkLimit(next.stream().filter(Alert::isActive).count());
+    checkLength(length);
     return next;
   }
 
-  /** The alert that a result is if it is new. */
-  private Alert pending(
-      Rule rule,
-      String ruleName,
-      Element element,
-      ToLongFunction<SortedMap<String, String>> since) {
-    NavigableMap<String, String> ofSeries = Alert.texts(element.labels());
-    AlertValues values =
-        new AlertValues(
-            ofSeries,
-            settings.externalLabels(),
-            settings.externalUrl(),
-            element.histogram() == null ? element.value() : element.histogram().toString(),
-            slotMs,
-            queries);
-    SortedMap<String, String> labels = new TreeMap<>(ofSeries);
-    var _ = labels.remove(Labels.METRIC_NAME);
-    group.labels().forEach((name, text) -> set(labels, name, expanded(text, values)));
-    rule.labels().forEach((name, text) -> set(labels, name, expanded(text, values)));
-    labels.put(Alert.NAME, rule.name());
-    NavigableMap<String, String> annotations = new TreeMap<>();
-    rule.annotations().forEach((name, text) -> annotations.put(name, expanded(text, values)));
-    return Alert.pending(ruleName, labels, annotations, element.value(), since.applyAsLong(labels));
+  private void checkLimit(long active) throws RuleFailure {
+    if (group.limit() > 0 && active > group.limit()) {
+      throw new RuleFailure("exceeded limit of " + group.limit() + " with " + active + " alerts");
+    }
   }
 
-  private static void set(SortedMap<String, String> labels, String name, String value) {
-    if (value.isEmpty()) {
-      labels.remove(name);
-    } else {
-      labels.put(name, value);
+  private void checkLength(long storedLength) throws RuleFailure {
+    if (storedLength > context.lengthMax) {
+      throw new RuleFailure(
+          ("the alerts of the group exceed the limit of " + KeyValue.VALUE_LENGTH_MAX)
+              + " characters: aggregate the expression, shorten the annotations, or split the"
+              + " group");
+    }
+  }
+
+  /** The alerts that the results are if they are new, by their labels. */
+  private Map<SortedMap<String, String>, Alert> pending(List<Element> found) throws RuleFailure {
+    Map<SortedMap<String, String>, Alert> pending = new LinkedHashMap<>();
+    if (found.isEmpty()) {
+      return pending;
+    }
+    try (ScopedBudget templates = new ScopedBudget(context.budget)) {
+      List<Field> labels = fields(group.labels(), templates);
+      labels.addAll(fields(rule.labels(), templates));
+      List<Field> annotations = fields(rule.annotations(), templates);
+      for (Element each : found) {
+        context.budget.checkDeadline();
+        context.queries.nextAlert();
+        Alert alert = pending(each, labels, annotations);
+        length += alert.storedLength();
+        checkLength(length);
+        if (pending.put(alert.labels(), alert) != null) {
+          throw new RuleFailure(
+              "vector contains metrics with the same labelset after applying alert labels");
+        }
+      }
+    }
+    return pending;
+  }
+
+  private Alert pending(Element element, List<Field> labelFields, List<Field> annotationFields)
+      throws RuleFailure {
+    long pairs = (long) element.labels().count() + labelFields.size() + annotationFields.size();
+    long characters = (long) id.length() + element.labels().canonical().length;
+    context.budget.charge(
+        ALERT_BYTES + RuleGroup.PAIR_BYTES * pairs + CHARACTER_BYTES * characters);
+    NavigableMap<String, String> labels = Alert.texts(element.labels());
+    AlertValues values =
+        new AlertValues(
+            labels,
+            context.settings.externalLabels(),
+            context.settings.externalUrl(),
+            element.histogram() == null ? element.value() : element.histogram().toString(),
+            context.slotMs,
+            context.queries,
+            context.budget);
+    labels.remove(Labels.METRIC_NAME);
+    expand(labelFields, values, labels);
+    labels.values().removeIf(String::isEmpty);
+    labels.put(Alert.NAME, rule.name());
+    NavigableMap<String, String> annotations = new TreeMap<>();
+    expand(annotationFields, values, annotations);
+    return Alert.pending(
+        id, labels, annotations, element.value(), context.since.applyAsLong(labels));
+  }
+
+  /** Checks the length after each field, since a single alert may have thousands of long ones. */
+  private void expand(List<Field> fields, AlertValues values, Map<String, String> into)
+      throws RuleFailure {
+    long characters = 0;
+    for (Field field : fields) {
+      String text = field.text.apply(values);
+      characters += text.length();
+      checkLength(length + characters);
+      context.budget.charge((long) CHARACTER_BYTES * (field.name.length() + text.length()));
+      into.put(field.name, text);
+    }
+  }
+
+  private static List<Field> fields(Map<String, String> texts, RequestBudget budget) {
+    List<Field> fields = new ArrayList<>();
+    texts.forEach((name, text) -> {
+      budget.checkDeadline();
+      budget.charge(RuleGroup.PAIR_BYTES + Template.parsedBytes(text));
+      fields.add(new Field(name, expander(text)));
+    });
+    return fields;
+  }
+
+  private static Function<AlertValues, String> expander(String text) {
+    if (!text.contains("{{")) {
+      return _ -> text;
+    }
+    try {
+      Template template = Template.parse(text);
+      return values -> {
+        try {
+          return template.expand(values);
+        } catch (TemplateError e) {
+          return shown(e);
+        }
+      };
+    } catch (TemplateError e) {
+      return _ -> shown(e);
     }
   }
 
   /** An alert with a wrong text is better than none. */
-  private static String expanded(String text, AlertValues values) {
-    try {
-      return text.contains("{{") ? Template.parse(text).expand(values) : text;
-    } catch (TemplateError e) {
-      return "<error expanding template: " + e.getMessage() + ">";
-    }
+  private static String shown(TemplateError error) {
+    return "<error expanding template: " + error.getMessage() + ">";
   }
 }

@@ -43,7 +43,14 @@ final class Alertmanager implements AutoCloseable {
   /** Queue capacity; beyond it the oldest alerts are dropped. */
   private static final int ALERTS_MAX = 10_000;
 
+  /** The same for their stored length: as much as the alerts of all groups can have. */
+  private static final long LENGTH_MAX = 32 << 20;
+
   private static final int ALERTS_PER_REQUEST = 256;
+
+  /** A request takes no more alerts once their texts and expressions have so many characters. */
+  private static final int REQUEST_LENGTH = 1 << 20;
+
   private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
   private static final int SUCCESS_CLASS = 2; // HTTP 2xx
 
@@ -55,19 +62,12 @@ final class Alertmanager implements AutoCloseable {
   // Guarded by this.
   private final SequencedMap<SortedMap<String, String>, Notification> waiting =
       new LinkedHashMap<>();
+  private long waitingLength;
   private boolean isClosed;
 
   private final LongAdder sent = new LongAdder();
   private final LongAdder errors = new LongAdder();
   private final LongAdder dropped = new LongAdder();
-
-  /**
-   * An alert as it is sent.
-   *
-   * @param labels identify the alert to an Alertmanager
-   * @param outdatedMs a failed send is not retried after this time
-   */
-  record Notification(SortedMap<String, String> labels, String json, long outdatedMs) {}
 
   Alertmanager(URI address, AlertmanagerAccess access, InstantSource clock) {
     this.address = URI.create(address + PATH);
@@ -78,12 +78,24 @@ final class Alertmanager implements AutoCloseable {
   }
 
   synchronized void enqueue(List<Notification> notifications) {
-    notifications.forEach(each -> waiting.putLast(each.labels, each));
-    while (waiting.size() > ALERTS_MAX) {
-      var _ = waiting.pollFirstEntry();
+    notifications.forEach(this::add);
+    while (waiting.size() > ALERTS_MAX || waitingLength > LENGTH_MAX) {
+      var _ = removeFirst();
       dropped.increment();
     }
     notifyAll();
+  }
+
+  private synchronized void add(Notification notification) {
+    Notification replaced = waiting.putLast(notification.labels(), notification);
+    waitingLength += notification.alert().storedLength();
+    waitingLength -= replaced == null ? 0 : replaced.alert().storedLength();
+  }
+
+  private synchronized Notification removeFirst() {
+    Notification first = waiting.pollFirstEntry().getValue();
+    waitingLength -= first.alert().storedLength();
+    return first;
   }
 
   private void run() {
@@ -108,8 +120,13 @@ final class Alertmanager implements AutoCloseable {
       wait();
     }
     List<Notification> taken = new ArrayList<>();
-    while (!isClosed && !waiting.isEmpty() && taken.size() < ALERTS_PER_REQUEST) {
-      taken.add(waiting.pollFirstEntry().getValue());
+    long length = 0;
+    while (!isClosed
+        && !waiting.isEmpty()
+        && taken.size() < ALERTS_PER_REQUEST
+        && length < REQUEST_LENGTH) {
+      taken.add(removeFirst());
+      length += taken.getLast().alert().storedLength() + taken.getLast().expr().length();
     }
     return taken;
   }
@@ -133,10 +150,10 @@ final class Alertmanager implements AutoCloseable {
   private synchronized void putBack(List<Notification> notifications) {
     long nowMs = clock.millis();
     for (Notification each : notifications) {
-      if (each.outdatedMs > nowMs) {
-        var _ = waiting.putIfAbsent(each.labels, each);
-      } else {
+      if (each.validMs() <= nowMs) {
         dropped.increment();
+      } else if (!waiting.containsKey(each.labels())) {
+        add(each);
       }
     }
   }

@@ -1,19 +1,22 @@
 package io.rafttsdb.node.rules;
 
-import io.rafttsdb.node.cluster.ClusterStore.Committed;
+import io.rafttsdb.node.activity.ActivityTracker;
+import io.rafttsdb.node.activity.ActivityTracker.Activity;
 import io.rafttsdb.node.cluster.ClusterStore.StoreUnavailable;
 import io.rafttsdb.node.config.RuleSettings;
+import io.rafttsdb.node.monitor.MemoryPool.MemoryRefused;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.query.ApiError;
 import io.rafttsdb.node.query.RuleQueries;
 import io.rafttsdb.node.query.RuleQueries.View;
 import io.rafttsdb.node.rules.GroupStatus.RuleStatus;
-import io.rafttsdb.node.rules.RuleStore.Evaluated;
 import io.rafttsdb.node.rules.RuleStore.GroupKey;
-import io.rafttsdb.node.rules.RuleStore.Slot;
 import io.rafttsdb.node.rules.RuleStore.StoredGroup;
 import io.rafttsdb.node.rules.SlotPlan.Next;
+import io.rafttsdb.node.rules.SlotStore.Done;
+import io.rafttsdb.node.rules.SlotStore.Evaluated;
+import io.rafttsdb.node.rules.SlotStore.Slot;
 import io.rafttsdb.promql.PromQl.SeriesSource;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
@@ -22,7 +25,6 @@ import io.rafttsdb.storage.model.SeriesView;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -53,9 +55,11 @@ final class GroupEvaluator implements MetricSource {
   private static final Duration OUTAGE = Duration.ofMinutes(1);
 
   private final RuleStore store;
+  private final SlotStore state;
   private final RuleQueries queries;
   private final InstantSource clock;
   private final Notifier notifier;
+  private final ActivityTracker tracker;
 
   /** For each group, the next slot on this node and when it was first tried. */
   private final Map<GroupKey, Attempt> attempts = new ConcurrentHashMap<>();
@@ -75,35 +79,58 @@ final class GroupEvaluator implements MetricSource {
   private final LongAdder slots = new LongAdder();
   private final LongAdder missed = new LongAdder();
 
-  GroupEvaluator(RuleStore store, RuleQueries queries, InstantSource clock, Notifier notifier) {
+  GroupEvaluator(
+      RuleStore store,
+      SlotStore state,
+      RuleQueries queries,
+      InstantSource clock,
+      Notifier notifier,
+      ActivityTracker tracker) {
     this.store = store;
+    this.state = state;
     this.queries = queries;
     this.clock = clock;
     this.notifier = notifier;
+    this.tracker = tracker;
   }
 
   /**
    * The schedule under which a group is evaluated.
    *
    * @param nowMs slots up to this time are due
+   * @param self name of this member
    * @param next name of the member that is to evaluate the following slot
    */
-  record Assignment(SlotPlan plan, long nowMs, String next) {}
+  record Assignment(SlotPlan plan, long nowMs, String self, String next) {}
 
-  /** Evaluates the next slot if it is due; returns whether its result was committed. */
+  /** Evaluates the next slot if it is due; returns whether this node has completed it. */
   boolean evaluateNext(StoredGroup group, Assignment assignment)
       throws ApiError, InterruptedException {
-    return queries.evaluate(storage -> {
-      Slot before = store.slots().get(group.key()); // at least as new as the storage view
-      Next due =
-          assignment.plan.next(before == null ? null : before.status().slotMs(), assignment.nowMs);
-      try {
-        return due.slotMs() <= assignment.nowMs
-            && evaluate(storage, group, before, due, assignment);
-      } catch (StoreUnavailable e) {
-        throw new ApiError(ApiError.Type.UNAVAILABLE, e.getMessage()); // the slot is tried again
-      }
-    });
+    return queries.evaluate(
+        Duration.ofMillis(assignment.plan.intervalMs()),
+        () -> stateBytes(group),
+        storage -> {
+          Slot before = state.slot(group.key()); // at least as new as the storage view
+          Next due =
+              assignment.plan.next(
+                  before == null ? null : before.status().slotMs(), assignment.nowMs);
+          if (due.slotMs() > assignment.nowMs) {
+            return false;
+          }
+          String description = "rule group " + group.group().name() + " of " + group.namespace();
+          try (Activity _ = tracker.begin(description)) {
+            return evaluate(storage, group, before, due, assignment);
+          } catch (StoreUnavailable e) {
+            throw new ApiError(
+                ApiError.Type.UNAVAILABLE, e.getMessage()); // the slot is tried again
+          }
+        });
+  }
+
+  /** For the previous alerts, and for the ids and the statuses of the rules. */
+  private long stateBytes(StoredGroup group) {
+    return state.alerts(group.key()).parsedBytes()
+        + 2 * RuleGroup.memoryBytes(List.of(group.group()));
   }
 
   private boolean evaluate(
@@ -113,8 +140,8 @@ final class GroupEvaluator implements MetricSource {
     RuleSettings settings = store.settings();
     // Read after the slot: if the alerts are newer, so is the stored slot, and the commit is
     // rejected.
-    List<Alert> alertsBefore = store.alerts(group.key());
-    store.deliverLast(group.key());
+    List<Alert> alertsBefore = state.alerts(group.key()).parse();
+    state.deliverLast(group.key());
     long sampleMs = assignment.plan.sampleMs(due.slotMs());
     boolean isLate =
         assignment.nowMs - due.slotMs() >= OUTAGE.toMillis() + assignment.plan.intervalMs();
@@ -138,6 +165,7 @@ final class GroupEvaluator implements MetricSource {
             new GroupEvaluation.Slot(
                 due.slotMs(),
                 sampleMs,
+                state.shards(),
                 isLate ? inputs::over : source -> source,
                 waitedNanos < STORAGE_WAIT.toNanos()));
     List<RuleStatus> rules =
@@ -168,10 +196,10 @@ final class GroupEvaluator implements MetricSource {
         evaluation.alerts().stream()
             .map(each -> isSent.test(each) ? each.sent(due.slotMs()) : each)
             .toList();
-    Committed committed =
-        store.commit(
-            group, before, new Evaluated(status, alertsBefore, alerts, evaluation.recorded()));
-    if (!committed.isTaken()) {
+    Evaluated result =
+        new Evaluated(status, StoredAlerts.of(alerts), evaluation.recorded(), assignment.self);
+    Done committed = state.commit(group, before, result);
+    if (committed == null) {
       return false;
     }
     if (committed.refusedSamples() > 0) { // limits apply to rules as they do to other writes
@@ -189,7 +217,7 @@ final class GroupEvaluator implements MetricSource {
     slots.increment();
     missed.add(due.missed());
     evaluations.add(rules.size());
-    failures.add(rules.stream().filter(rule -> !rule.isOk()).count());
+    failures.add(committed.status().rules().stream().filter(rule -> !rule.isOk()).count());
     withoutSeries.add(rules.stream().filter(RuleStatus::findsNothing).count());
     return true;
   }
@@ -201,6 +229,9 @@ final class GroupEvaluator implements MetricSource {
    */
   private Set<String> ownMetrics(GroupKey key, GroupStatus status, RuleSettings settings) {
     Set<String> own = new HashSet<>(status.records());
+    if (own.isEmpty()) {
+      return own;
+    }
     for (StoredGroup other : store.applied()) {
       if (!other.key().equals(key) && other.plan(settings).recordsAt(status.sampleMs())) {
         other.group().records().forEach(own::remove);
@@ -209,18 +240,44 @@ final class GroupEvaluator implements MetricSource {
     return own;
   }
 
-  /** Writes stale markers for the series of a deleted group. */
-  void end(GroupKey key, Slot last) throws ApiError, StoreUnavailable, InterruptedException {
-    GroupStatus status = last.status();
-    Recorded ends = new Recorded(status.sampleMs() + 1);
-    store.alerts(key).forEach(each -> ends.end(each.series()));
+  /** Removes the state of a deleted group, and writes stale markers for its series. */
+  void end(GroupKey key, Slot last) throws ApiError, InterruptedException {
+    boolean _ =
+        queries.evaluate(
+            Duration.ZERO,
+            () -> state.alerts(key).parsedBytes(),
+            storage -> {
+              try {
+                state.end(key, last, staleMarkers(storage, key, last.status()));
+                return true;
+              } catch (StoreUnavailable e) {
+                throw new ApiError(ApiError.Type.UNAVAILABLE, e.getMessage());
+              }
+            });
+  }
+
+  /** Leaves out markers that exceed a limit, which no retry would change. */
+  private Recorded staleMarkers(View storage, GroupKey key, GroupStatus status) throws ApiError {
+    Recorded ends = new Recorded(status.sampleMs() + 1, state.shards());
+    List<Labels> ofAlerts =
+        state.alerts(key).parse().stream().flatMap(each -> each.series().stream()).toList();
     Set<String> metrics = ownMetrics(key, status, store.settings());
-    ends.end(queries.evaluate(storage -> storage.seriesAt(metrics, status.sampleMs())));
-    store.end(key, last, ends);
+    try {
+      ends.end(ofAlerts, EntrySize.KEYS_BYTES, storage.budget());
+      ends.end(
+          storage.seriesAt(metrics, status.sampleMs()), EntrySize.KEYS_BYTES, storage.budget());
+    } catch (ApiError | MemoryRefused e) {
+      if (e instanceof ApiError error && error.type() == ApiError.Type.UNAVAILABLE) {
+        throw error;
+      }
+      log.warn("{}: stale markers were left out: {}", key, e.getMessage());
+    }
+    return ends;
   }
 
   /** Drops the state of all other groups. */
-  void retain(Collection<GroupKey> groups) {
+  void retain(Set<GroupKey> groups) {
+    state.retain(groups);
     attempts.keySet().retainAll(groups);
     lastNotifiedMs.keySet().retainAll(groups);
   }

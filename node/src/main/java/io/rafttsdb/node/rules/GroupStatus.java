@@ -25,9 +25,35 @@ public record GroupStatus(
     List<String> records,
     List<RuleStatus> rules) {
 
+  /** An error may quote a long expression or label set, and the status goes into the log. */
+  private static final int ERROR_LENGTH_MAX = 4 << 10;
+
+  private static final int ALL_ERRORS_LENGTH_MAX = 512 << 10;
+
   public GroupStatus {
     records = List.copyOf(records);
-    rules = List.copyOf(rules);
+    long failed = rules.stream().filter(rule -> !rule.isOk()).count();
+    int lengthMax = (int) Math.max(1, ALL_ERRORS_LENGTH_MAX / Math.max(1, failed));
+    rules = rules.stream().map(rule -> rule.with(cut(rule.error, lengthMax))).toList();
+  }
+
+  private static String cut(String error, int lengthMax) {
+    if (error.length() <= lengthMax) {
+      return error;
+    }
+    boolean splitsPair = Character.isHighSurrogate(error.charAt(lengthMax - 1));
+    return error.substring(0, splitsPair ? lengthMax - 1 : lengthMax) + "...";
+  }
+
+  /** The same status, with this error for each rule that has none. */
+  GroupStatus failed(String error) {
+    List<RuleStatus> all =
+        rules.stream().map(rule -> rule.isOk() ? rule.with(error) : rule).toList();
+    return new GroupStatus(slotMs, sampleMs, next, evaluatedMs, nanos, missed, records, all);
+  }
+
+  GroupStatus continuedBy(String member) {
+    return new GroupStatus(slotMs, sampleMs, member, evaluatedMs, nanos, missed, records, rules);
   }
 
   /**
@@ -38,6 +64,14 @@ public record GroupStatus(
    * @param read number of series that its selectors matched; -1 if it has none or the query failed
    */
   public record RuleStatus(String error, long evaluatedMs, long nanos, int results, int read) {
+
+    public RuleStatus {
+      error = cut(error, ERROR_LENGTH_MAX);
+    }
+
+    private RuleStatus with(String otherError) {
+      return new RuleStatus(otherError, evaluatedMs, nanos, results, read);
+    }
 
     public boolean isOk() {
       return error.isEmpty();

@@ -1,17 +1,11 @@
 package io.rafttsdb.node.rules;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.rafttsdb.node.config.NodeConfig.AlertmanagerAccess;
 import io.rafttsdb.node.config.RuleSettings;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
-import io.rafttsdb.node.rules.Alertmanager.Notification;
-import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.model.Labels;
 import java.net.URI;
-import java.net.URLEncoder;
-import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -48,25 +42,19 @@ final class Notifier implements MetricSource, AutoCloseable {
       return;
     }
     long validMs = clock.millis() + INTERVALS_VALID * Math.max(intervalMs, Alert.RESEND_MS);
-    Map<String, String> links = new HashMap<>();
-    for (int place = 0; place < group.rules().size(); place++) {
-      links.put(Alert.ruleOf(group, place), link(settings, group.rules().get(place)));
+    Map<String, String> expressions = new HashMap<>();
+    List<String> ids = group.ruleIds();
+    for (int place = 0; place < ids.size(); place++) {
+      expressions.put(ids.get(place), group.rules().get(place).expr());
     }
+    String url = settings.externalUrl().isEmpty() ? ownUrl : settings.externalUrl();
     List<Notification> notifications = new ArrayList<>();
     for (Alert each : alerts) {
       SortedMap<String, String> labels = labels(each, settings);
-      if (labels.isEmpty()) {
-        continue; // dropped by alert relabeling
+      if (!labels.isEmpty()) { // else dropped by alert relabeling
+        String expr = expressions.getOrDefault(each.rule(), "");
+        notifications.add(new Notification(labels, each, url, expr, validMs));
       }
-      long endMs = each.isActive() ? validMs : each.resolvedMs();
-      JsonObject json =
-          new JsonObject()
-              .with("labels", Alert.object(labels))
-              .with("annotations", Alert.object(each.annotations()))
-              .with("startsAt", Instant.ofEpochMilli(each.firedMs()))
-              .with("endsAt", Instant.ofEpochMilli(endMs))
-              .with("generatorURL", links.getOrDefault(each.rule(), ""));
-      notifications.add(new Notification(labels, json.toLine(), validMs));
     }
     for (Alertmanager each : present(settings.alertmanagers())) {
       each.enqueue(notifications);
@@ -80,15 +68,8 @@ final class Notifier implements MetricSource, AutoCloseable {
     if (settings.alertRelabeling().isEmpty()) {
       return labels;
     }
-    Labels.Builder all = new Labels.Builder();
-    labels.forEach(all::set);
-    Labels changed = settings.alertRelabeling().apply(all.build());
+    Labels changed = settings.alertRelabeling().apply(Alert.builder(labels).build());
     return Alert.texts(changed == null ? Labels.EMPTY : changed);
-  }
-
-  private String link(RuleSettings settings, Rule rule) {
-    String base = settings.externalUrl().isEmpty() ? ownUrl : settings.externalUrl();
-    return base + "/graph?g0.expr=" + URLEncoder.encode(rule.expr(), UTF_8) + "&g0.tab=1";
   }
 
   /** Reconciles the Alertmanagers with the settings; those that remain keep their queues. */

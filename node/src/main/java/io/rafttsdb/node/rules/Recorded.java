@@ -2,7 +2,9 @@ package io.rafttsdb.node.rules;
 
 import io.rafttsdb.promql.PromQl.SeriesSource;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.NativeHistogram;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.SampleCursor.SequentialCursor;
@@ -15,6 +17,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -34,24 +37,80 @@ final class Recorded {
     }
   }
 
+  /** A result with its labels' object, its map entries and its row in a batch. */
+  private static final int RESULT_BYTES = 224;
+
+  /** What {@link #over} allocates for a series that it adds to a selection. */
+  private static final int SELECTED_BYTES = 96;
+
   private final long timeMs;
+  private final int shards;
   private final SortedMap<Labels, Result> results = new TreeMap<>();
 
-  Recorded(long timeMs) {
+  /** So that a selector need not look at the results of all earlier rules. */
+  private final Map<String, List<Labels>> byMetric = new HashMap<>();
+
+  private EntrySize size = EntrySize.EMPTY;
+
+  Recorded(long timeMs, int shards) {
     this.timeMs = timeMs;
+    this.shards = shards;
   }
 
-  /** Returns whether the series is new; the first rule to record a series wins. */
-  boolean add(Labels labels, Result result) {
-    return results.putIfAbsent(labels, result) == null;
+  /** The results of one rule, which count once all of them are there. */
+  final class Draft {
+    private final RequestBudget budget;
+    private final Map<Labels, Result> added = new LinkedHashMap<>();
+    private EntrySize total = size;
+
+    /** The budget is charged for the results and for committing them. */
+    Draft(RequestBudget budget) {
+      this.budget = budget;
+    }
+
+    /** Returns false if the draft has this series already. */
+    boolean add(Labels labels, Result result) {
+      long rowBytes = EntrySize.rowBytes(labels, result);
+      budget.charge(RESULT_BYTES + (1 + EntrySize.COPIES) * rowBytes);
+      if (!results.containsKey(labels)) {
+        total = total.plus(ShardRouting.shardOf(labels, shards), rowBytes);
+      }
+      return added.putIfAbsent(labels, result) == null;
+    }
+
+    /** The size of the entry with this draft. */
+    EntrySize total() {
+      return total;
+    }
+
+    /** The first rule to record a series wins. */
+    void record() {
+      added.forEach((labels, result) -> {
+        if (results.putIfAbsent(labels, result) == null) {
+          byMetric.computeIfAbsent(labels.metricName(), _ -> new ArrayList<>()).add(labels);
+        }
+      });
+      size = total;
+    }
   }
 
-  /** Adds stale markers for series that are no longer recorded. */
-  void end(Collection<Labels> gone) {
-    gone.forEach(labels -> add(labels, new Result(Samples.STALE, null)));
+  /**
+   * Adds stale markers for those of these series that were not recorded. Adds none if they don't
+   * fit into the entry beside {@code stateBytes}: the series then end after the lookback.
+   */
+  void end(Collection<Labels> series, long stateBytes, RequestBudget budget) {
+    Draft markers = new Draft(budget);
+    for (Labels labels : series) {
+      if (!results.containsKey(labels)
+          && markers.add(labels, new Result(Samples.STALE, null))
+          && !markers.total.fits(stateBytes)) {
+        return;
+      }
+    }
+    markers.record();
   }
 
-  ShardedSamples byShard(int shards) {
+  ShardedSamples byShard() {
     Map<Integer, SampleBatch.Builder> builders = new HashMap<>();
     results.forEach((labels, result) -> {
       int shard = ShardRouting.shardOf(labels, shards);
@@ -68,31 +127,35 @@ final class Recorded {
     return new ShardedSamples(parts);
   }
 
-  /** A view of the storage that includes these results. */
-  SeriesSource over(SeriesSource storage) {
+  /** A view of the storage that includes these results, and charges the query's budget. */
+  SeriesSource over(SeriesSource storage, RequestBudget budget) {
     return selections -> {
       List<List<SeriesView>> below = storage.select(selections);
       List<List<SeriesView>> all = new ArrayList<>();
       for (int i = 0; i < below.size(); i++) {
-        all.add(with(below.get(i), selections.get(i)));
+        all.add(with(below.get(i), selections.get(i), budget));
       }
       return all;
     };
   }
 
-  private List<SeriesView> with(List<SeriesView> below, Selection selection) {
+  private List<SeriesView> with(List<SeriesView> below, Selection selection, RequestBudget budget) {
     if (timeMs < selection.minMs() || timeMs > selection.maxMs()) {
       return below;
     }
     SortedMap<Labels, Result> added = new TreeMap<>();
-    results.forEach((labels, result) -> {
-      if (selection.matchers().stream().allMatch(each -> each.matches(labels.get(each.name())))) {
-        added.put(labels, result);
+    for (Labels labels : candidates(selection)) {
+      budget.checkDeadline();
+      if (selection.matchers().stream()
+          .allMatch(each -> each.matches(labels.get(each.name()), budget))) {
+        budget.charge(SELECTED_BYTES);
+        added.put(labels, results.get(labels));
       }
-    });
+    }
     if (added.isEmpty()) {
       return below;
     }
+    budget.charge(3L * Integer.BYTES * below.size()); // the list grows, and is sorted
     List<SeriesView> all = new ArrayList<>();
     for (SeriesView series : below) {
       Result result = added.remove(series.labels());
@@ -101,6 +164,15 @@ final class Recorded {
     added.forEach((labels, result) -> all.add(new Extended(labels, null, timeMs, result)));
     all.sort(Comparator.comparing(SeriesView::labels));
     return all;
+  }
+
+  private Collection<Labels> candidates(Selection selection) {
+    for (Matcher each : selection.matchers()) {
+      if (each.type() == Matcher.Type.EQUAL && each.name().equals(Labels.METRIC_NAME)) {
+        return byMetric.getOrDefault(each.value(), List.of());
+      }
+    }
+    return results.keySet();
   }
 
   /** A stored series, if there is one, plus the recorded sample. */

@@ -1,7 +1,9 @@
 package io.rafttsdb.node.rules;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -59,10 +61,12 @@ public record RuleChange(Kind kind, String namespace, String group, List<String>
     if (before == null) {
       return new RuleChange(Kind.ADD, namespace, group.name(), names(group));
     }
+    Set<Rule> old = new HashSet<>(before.rules());
+    Set<Rule> next = new HashSet<>(group.rules());
     List<String> names =
         Stream.concat(
-                before.rules().stream().filter(rule -> !group.rules().contains(rule)),
-                group.rules().stream().filter(rule -> !before.rules().contains(rule)))
+                before.rules().stream().filter(rule -> !next.contains(rule)),
+                group.rules().stream().filter(rule -> !old.contains(rule)))
             .map(Rule::name)
             .distinct()
             .toList();

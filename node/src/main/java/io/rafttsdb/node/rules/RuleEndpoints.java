@@ -6,24 +6,40 @@ import io.rafttsdb.node.cluster.ClusterStore.StoreUnavailable;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.monitor.Deadline.RequestCanceled;
+import io.rafttsdb.node.monitor.Deadline.RequestTimedOut;
+import io.rafttsdb.node.monitor.MemoryPool.MemoryRefused;
+import io.rafttsdb.node.monitor.PooledBudget;
+import io.rafttsdb.node.monitor.ScopedBudget;
+import io.rafttsdb.node.query.ApiError;
 import io.rafttsdb.node.query.PrometheusApi;
+import io.rafttsdb.node.query.RuleQueries;
 import io.rafttsdb.node.rules.RuleStore.StoredGroup;
+import io.rafttsdb.storage.model.RequestBudget;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.function.BiFunction;
 
 /**
  * Mimir's ruler API, which mimirtool, Alloy and Grafana use to read and change rules: {@code
  * /config/v1/rules}, and {@code /rules} for older versions of Grafana. The messages are Mimir's
  * too: Grafana detects from them that rules are editable.
  */
-record RuleEndpoints(RuleStore store, RuleListing listing) {
+record RuleEndpoints(RuleStore store, RuleQueries queries, RuleListing listing) {
 
   private static final List<String> PATHS = List.of("/config/v1/rules", "/rules");
 
   private static final String YAML = "application/yaml";
+
+  /** A character takes up to three bytes. */
+  private static final int BODY_BYTES_MAX = 3 * RuleFile.LENGTH_MAX;
+
+  /** What a change of an ordinary file takes; it waits for that much, and may charge more. */
+  private static final int EXPECTED_BYTES_PER_BYTE = 32;
 
   private static final String ACCEPTED =
       "{\"status\":\"success\",\"data\":null,\"errorType\":\"\",\"error\":\"\"}";
@@ -38,46 +54,97 @@ record RuleEndpoints(RuleStore store, RuleListing listing) {
       router
           .get(path, handler(request -> namespaces(store.read())))
           .get(below, handler(this::read))
-          .postData(below, handler(this::put))
-          .putData(below, handler(this::replace))
-          .add("DELETE", below, handler(this::delete));
+          .postData(below, changing(this::put))
+          .putData(below, changing(this::replace))
+          .add("DELETE", below, changing(this::delete));
     }
   }
 
   @FunctionalInterface
   private interface Endpoint {
-    HttpReply answer(HttpRequest request) throws StoreUnavailable, InterruptedException;
+    HttpReply answer(HttpRequest request) throws ApiError, StoreUnavailable, InterruptedException;
+  }
+
+  @FunctionalInterface
+  private interface Edit {
+    HttpReply answer(HttpRequest request, RequestBudget budget)
+        throws StoreUnavailable, InterruptedException;
+  }
+
+  private static Router.Handler handler(Endpoint endpoint) {
+    return new TextHandler(endpoint);
   }
 
   /** Syntax and limit errors are passed on verbatim. */
-  private static Router.Handler handler(Endpoint endpoint) {
-    return request -> {
+  private record TextHandler(Endpoint endpoint) implements Router.Handler {
+    @Override
+    public HttpReply handle(HttpRequest request) throws InterruptedException {
       try {
         return endpoint.answer(request);
-      } catch (StoreUnavailable e) {
+      } catch (ApiError | StoreUnavailable e) {
+        return HttpReply.unavailable(String.valueOf(e.getMessage()));
+      } catch (MemoryRefused e) {
+        return e.kind() == MemoryRefused.Kind.TAKEN
+            ? HttpReply.unavailable(String.valueOf(e.getMessage()))
+            : HttpReply.text(
+                400,
+                ("these rules need more than " + (e.neededBytes() >> 20) + " MiB of memory, which")
+                    + " exceeds the limit for one request: split the namespace, or give the node"
+                    + " more heap (-Xmx)");
+      } catch (RequestTimedOut e) {
+        return HttpReply.unavailable(
+            "reading the rules " + e.getMessage() + " (--query.timeout): split the namespace");
+      } catch (RequestCanceled e) {
         return HttpReply.unavailable(String.valueOf(e.getMessage()));
       } catch (IllegalArgumentException e) {
         return HttpReply.text(400, String.valueOf(e.getMessage()));
       }
-    };
+    }
+
+    @Override
+    public boolean computes() {
+      return true;
+    }
   }
 
-  private static HttpReply namespaces(List<StoredGroup> groups) {
-    return yaml(RuleNamespaces.write(StoredGroup.byNamespace(groups)));
+  private Router.Handler changing(Edit edit) {
+    return handler(request -> {
+      int bytes = request.body().length;
+      if (bytes > BODY_BYTES_MAX) {
+        throw new IllegalArgumentException(
+            ("the rules have " + bytes + " bytes and exceed the limit of " + RuleFile.LENGTH_MAX)
+                + " characters: split them into several namespaces");
+      }
+      try (PooledBudget budget = queries.budget((long) EXPECTED_BYTES_PER_BYTE * bytes)) {
+        return edit.answer(request, budget);
+      }
+    });
   }
 
-  private static HttpReply yaml(String text) {
-    return HttpReply.of(200, YAML, text.getBytes(UTF_8));
+  private HttpReply namespaces(List<StoredGroup> groups) throws ApiError, InterruptedException {
+    SortedMap<String, List<RuleGroup>> namespaces = StoredGroup.byNamespace(groups);
+    long bytes = namespaces.values().stream().mapToLong(RuleFile::writingBytes).max().orElse(0);
+    return yaml(bytes, out -> RuleNamespaces.write(namespaces, out));
   }
 
-  private HttpReply read(HttpRequest request) throws StoreUnavailable, InterruptedException {
+  private HttpReply yaml(long writingBytes, HttpReply.BodyWriter writer)
+      throws ApiError, InterruptedException {
+    return queries.reply(writingBytes, _ -> HttpReply.streamed(200, YAML, writer));
+  }
+
+  private HttpReply read(HttpRequest request)
+      throws ApiError, StoreUnavailable, InterruptedException {
     List<String> names = names(request);
     if (names.size() == 1) {
       return namespaces(ofNamespace(names.getFirst()));
     }
-    return group(names)
-        .map(found -> yaml(RuleFile.writeGroup(found.group())))
-        .orElseGet(RuleEndpoints::noGroup);
+    StoredGroup found = group(names).orElse(null);
+    if (found == null) {
+      return noGroup();
+    }
+    return yaml(
+        RuleFile.writingBytes(List.of(found.group())),
+        out -> out.write(RuleFile.writeGroup(found.group()).getBytes(UTF_8)));
   }
 
   /**
@@ -111,10 +178,26 @@ record RuleEndpoints(RuleStore store, RuleListing listing) {
     return HttpReply.text(404, "group does not exist");
   }
 
+  /** Reads the body; only the groups stay charged, not their YAML tree. */
+  private static List<RuleGroup> parse(
+      HttpRequest request,
+      RequestBudget budget,
+      BiFunction<String, RequestBudget, List<RuleGroup>> parser) {
+    List<RuleGroup> groups;
+    try (ScopedBudget tree = new ScopedBudget(budget)) {
+      tree.charge(2L * request.body().length);
+      groups = parser.apply(new String(request.body(), UTF_8), tree);
+    }
+    budget.charge(RuleGroup.memoryBytes(groups));
+    return groups;
+  }
+
   /** Adds a group, or replaces the one with the same name. */
-  private HttpReply put(HttpRequest request) throws StoreUnavailable, InterruptedException {
-    RuleGroup group = RuleFile.parseGroup(new String(request.body(), UTF_8));
-    store.change(namespace(names(request)), groups -> groups.put(group.name(), group));
+  private HttpReply put(HttpRequest request, RequestBudget budget)
+      throws StoreUnavailable, InterruptedException {
+    RuleGroup group =
+        parse(request, budget, (text, tree) -> List.of(RuleFile.parseGroup(text, tree))).getFirst();
+    store.change(namespace(names(request)), budget, groups -> groups.put(group.name(), group));
     return accepted();
   }
 
@@ -122,9 +205,10 @@ record RuleEndpoints(RuleStore store, RuleListing listing) {
    * Replaces all groups of a namespace with those of a file. Unchanged groups and their alerts are
    * left alone.
    */
-  private HttpReply replace(HttpRequest request) throws StoreUnavailable, InterruptedException {
+  private HttpReply replace(HttpRequest request, RequestBudget budget)
+      throws StoreUnavailable, InterruptedException {
     String namespace = namespace(names(request));
-    List<RuleGroup> wanted = RuleFile.parse(new String(request.body(), UTF_8));
+    List<RuleGroup> wanted = parse(request, budget, RuleFile::parse);
     List<RuleGroup> present = ofNamespace(namespace).stream().map(StoredGroup::group).toList();
     Set<String> gone = new HashSet<>();
     present.forEach(group -> gone.add(group.name()));
@@ -135,6 +219,7 @@ record RuleEndpoints(RuleStore store, RuleListing listing) {
     }
     store.change(
         namespace,
+        budget,
         groups -> {
           groups.keySet().removeAll(gone);
           changed.forEach(group -> groups.put(group.name(), group));
@@ -142,13 +227,14 @@ record RuleEndpoints(RuleStore store, RuleListing listing) {
     return accepted();
   }
 
-  private HttpReply delete(HttpRequest request) throws StoreUnavailable, InterruptedException {
+  private HttpReply delete(HttpRequest request, RequestBudget budget)
+      throws StoreUnavailable, InterruptedException {
     List<String> names = names(request);
     if (names.size() == 1) {
       if (ofNamespace(names.getFirst()).isEmpty()) {
         return HttpReply.text(404, "group namespace does not exist");
       }
-      store.change(names.getFirst(), Map::clear);
+      store.change(names.getFirst(), budget, Map::clear);
       return accepted();
     }
     StoredGroup group = group(names).orElse(null);
@@ -159,7 +245,7 @@ record RuleEndpoints(RuleStore store, RuleListing listing) {
       return HttpReply.text(
           400, "this group stands for stored rules that can't be read; delete the whole namespace");
     }
-    store.change(group.namespace(), groups -> groups.remove(names.getLast()));
+    store.change(group.namespace(), budget, groups -> groups.remove(names.getLast()));
     return accepted();
   }
 

@@ -3,6 +3,7 @@ package io.rafttsdb.node.rules;
 import io.rafttsdb.node.rules.RuleFile.RuleError.Fault;
 import io.rafttsdb.promql.ast.DurationText;
 import io.rafttsdb.promql.parse.Feature;
+import io.rafttsdb.storage.model.RequestBudget;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -30,6 +31,9 @@ public final class RuleFile {
   /** Maximum number of rules in a file, across all groups. */
   public static final int RULES_MAX = 10_000;
 
+  /** Writing takes this many times the memory of the groups: maps, YAML nodes, and the text. */
+  private static final int WRITING_FACTOR = 4;
+
   private RuleFile() {}
 
   /**
@@ -43,15 +47,20 @@ public final class RuleFile {
 
   /** Like {@link #parse(String)}, with optional PromQL features enabled. */
   public static List<RuleGroup> parse(String yaml, Set<Feature> features) {
-    return check(yaml, features).groups();
+    return RuleReader.file(yaml, features, RequestBudget.UNLIMITED);
+  }
+
+  /** Like {@link #parse(String)}, for a file from a request. */
+  static List<RuleGroup> parse(String yaml, RequestBudget budget) {
+    return RuleReader.file(yaml, Feature.none(), budget);
   }
 
   /**
    * Reads a file that a cluster has accepted, perhaps under another release. Expressions and
    * templates are not checked: an invalid one fails when its rule is evaluated.
    */
-  static List<RuleGroup> parseStored(String yaml) {
-    return RuleReader.stored(yaml);
+  static List<RuleGroup> parseStored(String yaml, RequestBudget budget) {
+    return RuleReader.stored(yaml, budget);
   }
 
   /**
@@ -60,7 +69,11 @@ public final class RuleFile {
    * @throws RuleError with every fault found
    */
   public static RuleGroup parseGroup(String yaml) {
-    return RuleReader.group(yaml);
+    return parseGroup(yaml, RequestBudget.UNLIMITED);
+  }
+
+  static RuleGroup parseGroup(String yaml, RequestBudget budget) {
+    return RuleReader.group(yaml, budget);
   }
 
   /**
@@ -69,7 +82,7 @@ public final class RuleFile {
    * @throws RuleError with every fault found
    */
   public static Checked check(String yaml, Set<Feature> features) {
-    return RuleReader.file(yaml, features);
+    return RuleReader.checked(yaml, features);
   }
 
   /**
@@ -89,6 +102,11 @@ public final class RuleFile {
 
   public static String writeGroup(RuleGroup group) {
     return yaml().dump(fields(group));
+  }
+
+  /** The memory to charge before writing these groups. */
+  static long writingBytes(List<RuleGroup> groups) {
+    return WRITING_FACTOR * RuleGroup.memoryBytes(groups);
   }
 
   private static Yaml yaml() {

@@ -226,7 +226,10 @@ public final class RuleFiles {
           Pause.of(PAUSE);
         }
       } catch (ConfigError | IOException | IllegalArgumentException e) {
-        log.error("rule_files: the cluster gets no rules from here: {}", e.getMessage());
+        log.error(
+            "rule_files: no rules were loaded: {}. Load them with `raft-tsdb rules sync {}`",
+            e.getMessage(),
+            String.join(" ", places));
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt(); // the node stops
       }

@@ -3,8 +3,12 @@ package io.rafttsdb.node.rules;
 import io.rafttsdb.node.config.RuleSettings;
 import io.rafttsdb.node.rules.RuleStore.GroupKey;
 import io.rafttsdb.storage.model.Labels;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -25,6 +29,12 @@ public record RuleGroup(
     SortedMap<String, String> labels,
     List<Rule> rules) {
 
+  /** The objects of a parsed rule or group, without its labels and characters. */
+  private static final int RULE_BYTES = 320;
+
+  /** A label or annotation in a map, without its characters. */
+  static final int PAIR_BYTES = 140;
+
   public RuleGroup {
     if (name.isEmpty() || intervalMs < 0 || queryOffsetMs < -1 || limit < 0) {
       throw new IllegalArgumentException(
@@ -43,6 +53,41 @@ public record RuleGroup(
         .distinct()
         .sorted()
         .toList();
+  }
+
+  /**
+   * Identifies each rule by name and labels, so that it keeps its alerts across any other change.
+   * Rules that share both are numbered in order.
+   */
+  List<String> ruleIds() {
+    Map<List<Object>, Integer> counts = new HashMap<>();
+    List<String> ids = new ArrayList<>();
+    for (Rule rule : rules) {
+      int before = counts.merge(List.of(rule.name(), rule.labels()), 1, Integer::sum) - 1;
+      ids.add(rule.name() + rule.labels() + (before == 0 ? "" : before));
+    }
+    return ids;
+  }
+
+  /** An estimate of the memory that these groups take. */
+  static long memoryBytes(Collection<RuleGroup> groups) {
+    long bytes = 0;
+    for (RuleGroup group : groups) {
+      bytes += RULE_BYTES + 2L * group.name.length() + memoryBytes(group.labels);
+      for (Rule rule : group.rules) {
+        bytes += RULE_BYTES + 2L * (rule.name().length() + rule.expr().length());
+        bytes += memoryBytes(rule.labels()) + memoryBytes(rule.annotations());
+      }
+    }
+    return bytes;
+  }
+
+  private static long memoryBytes(Map<String, String> texts) {
+    long bytes = 0;
+    for (Map.Entry<String, String> each : texts.entrySet()) {
+      bytes += PAIR_BYTES + 2L * (each.getKey().length() + each.getValue().length());
+    }
+    return bytes;
   }
 
   /** The labels under which a recording rule stores a result series. */

@@ -5,18 +5,21 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.rafttsdb.node.cluster.ClusterStore.StoreUnavailable;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
+import io.rafttsdb.node.monitor.Deadline.RequestTimedOut;
+import io.rafttsdb.node.monitor.MemoryPool.MemoryRefused;
+import io.rafttsdb.node.monitor.ScopedBudget;
 import io.rafttsdb.node.query.ApiError;
 import io.rafttsdb.node.query.JsonOutput;
 import io.rafttsdb.node.query.PrometheusApi;
 import io.rafttsdb.node.query.ReadParameters;
+import io.rafttsdb.node.query.RuleQueries;
 import io.rafttsdb.node.rules.GroupStatus.RuleStatus;
-import io.rafttsdb.node.rules.RuleStore.GroupKey;
-import io.rafttsdb.node.rules.RuleStore.Slot;
 import io.rafttsdb.node.rules.RuleStore.StoredGroup;
+import io.rafttsdb.node.rules.SlotStore.Slot;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.ast.NumberText;
 import io.rafttsdb.promql.ast.Printer;
-import io.rafttsdb.promql.parse.Parser.ParseError;
+import io.rafttsdb.promql.value.QueryException.InvalidQuery;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.Sha256;
@@ -24,6 +27,7 @@ import java.io.IOException;
 import java.net.URI;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
@@ -32,12 +36,15 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
  * {@code GET /api/v1/rules}, {@code /alerts} and {@code /alertmanagers}, in Prometheus's format.
+ * The alerts are parsed and written one group at a time, so a request needs the memory of the
+ * largest.
  */
-record RuleListing(RuleStore store, PromQl engine) {
+record RuleListing(RuleStore store, SlotStore state, RuleQueries queries, PromQl engine) {
 
   /** The spellings that Go's ParseBool accepts. */
   private static final Set<String> TRUE = Set.of("1", "t", "T", "true", "True", "TRUE");
@@ -45,6 +52,9 @@ record RuleListing(RuleStore store, PromQl engine) {
   private static final Set<String> FALSE = Set.of("", "0", "f", "F", "false", "False", "FALSE");
 
   private static final String NEVER = "0001-01-01T00:00:00Z";
+
+  /** What a request holds for each group that it lists. */
+  private static final int GROUP_BYTES = 128;
 
   /** Prometheus's order. */
   private static final Comparator<StoredGroup> BY_NAMES =
@@ -68,19 +78,22 @@ record RuleListing(RuleStore store, PromQl engine) {
       return isIn(files, group.namespace()) && isIn(groups, group.group().name());
     }
 
-    boolean takes(Rule rule, SortedMap<String, String> labels) {
+    boolean takes(RuleGroup group, Rule rule) {
       return (type.isEmpty() || type.equals(rule.isAlert() ? "alert" : "record"))
           && isIn(rules, rule.name())
-          && (matchers.isEmpty() || matchers.stream().anyMatch(each -> fits(each, labels)));
+          && (matchers.isEmpty() || matchers.stream().anyMatch(each -> fits(each, group, rule)));
     }
 
     private static boolean isIn(Set<String> names, String name) {
       return names.isEmpty() || names.contains(name);
     }
 
-    private static boolean fits(List<Matcher> matchers, SortedMap<String, String> labels) {
+    private static boolean fits(List<Matcher> matchers, RuleGroup group, Rule rule) {
       return matchers.stream()
-          .allMatch(matcher -> matcher.matches(labels.getOrDefault(matcher.name(), "")));
+          .allMatch(matcher -> {
+            String ofGroup = group.labels().getOrDefault(matcher.name(), "");
+            return matcher.matches(rule.labels().getOrDefault(matcher.name(), ofGroup));
+          });
     }
   }
 
@@ -103,8 +116,8 @@ record RuleListing(RuleStore store, PromQl engine) {
     }
   }
 
-  private record ShownGroup(
-      StoredGroup stored, @Nullable GroupStatus status, List<ShownRule> rules) {}
+  /** {@code places} are the indexes of the rules that the filter takes. */
+  private record ShownGroup(StoredGroup stored, BitSet places) {}
 
   private List<StoredGroup> groups(HttpRequest request) throws ApiError, InterruptedException {
     List<StoredGroup> groups = new ArrayList<>();
@@ -120,14 +133,37 @@ record RuleListing(RuleStore store, PromQl engine) {
   }
 
   HttpReply alerts(HttpRequest request) throws ApiError, InterruptedException {
-    List<Alert> active = new ArrayList<>();
-    for (StoredGroup each : groups(request)) {
-      store.alerts(each.key()).stream().filter(Alert::isActive).forEach(active::add);
+    List<StoredGroup> groups = groups(request);
+    return queries.reply(
+        writingBytes(groups),
+        _ ->
+            PrometheusApi.success(json -> {
+              json.open().key("alerts").raw("[");
+              String separator = "";
+              for (StoredGroup group : groups) {
+                for (Alert alert : activeAlerts(group)) {
+                  json.raw(separator);
+                  write(json, alert);
+                  separator = ",";
+                }
+              }
+              json.raw("]");
+              json.close();
+            }));
+  }
+
+  /** The memory for writing the largest of these groups. */
+  private long writingBytes(List<StoredGroup> groups) {
+    long bytes = 0;
+    for (StoredGroup each : groups) {
+      long ofRules = RuleGroup.memoryBytes(List.of(each.group()));
+      bytes = Math.max(bytes, ofRules + state.alerts(each.key()).parsedBytes());
     }
-    return PrometheusApi.success(json -> {
-      json.open().key("alerts").array(active, alert -> write(json, alert));
-      json.close();
-    });
+    return bytes + (long) GROUP_BYTES * groups.size();
+  }
+
+  private List<Alert> activeAlerts(StoredGroup group) {
+    return state.alerts(group.key()).parse().stream().filter(Alert::isActive).toList();
   }
 
   /** The configured Alertmanagers; every node that evaluates a group sends to all of them. */
@@ -144,30 +180,26 @@ record RuleListing(RuleStore store, PromQl engine) {
 
   HttpReply rules(HttpRequest request) throws ApiError, InterruptedException {
     ReadParameters parameters = new ReadParameters(request);
-    Filter filter = filter(parameters);
     boolean excludesAlerts = excludesAlerts(parameters);
     int limit = groupLimit(parameters);
-    List<StoredGroup> groups = groups(request);
-    Map<GroupKey, Slot> slots = store.slots();
-    List<ShownGroup> shown = new ArrayList<>();
-    for (StoredGroup group : from(parameters.text("group_next_token"), groups)) {
-      Slot last = slots.get(group.key());
-      ShownGroup each = shown(group, last == null ? null : last.status(), filter);
-      if (!each.rules.isEmpty()) {
-        shown.add(each);
-      }
-    }
-    List<ShownGroup> now = shown.subList(0, Math.min(shown.size(), limit));
-    return PrometheusApi.success(json -> {
-      json.open().key("groups").array(now, group -> write(json, group, excludesAlerts));
-      if (now.size() < shown.size()) {
-        json.field("groupNextToken", token(shown.get(now.size()).stored));
-      }
-      json.close();
-    });
+    List<StoredGroup> groups = from(parameters.text("group_next_token"), groups(request));
+    return queries.reply(
+        writingBytes(groups),
+        budget -> {
+          List<ShownGroup> shown = shown(groups, filter(parameters, budget), budget);
+          List<ShownGroup> now = shown.subList(0, Math.min(shown.size(), limit));
+          return PrometheusApi.success(json -> {
+            json.open().key("groups");
+            json.array(now, group -> write(json, group, excludesAlerts, budget));
+            if (now.size() < shown.size()) {
+              json.field("groupNextToken", token(shown.get(now.size()).stored));
+            }
+            json.close();
+          });
+        });
   }
 
-  private Filter filter(ReadParameters parameters) throws ApiError {
+  private Filter filter(ReadParameters parameters, RequestBudget budget) throws ApiError {
     HttpRequest request = parameters.request();
     String type = parameters.text("type").toLowerCase(Locale.ROOT);
     if (!Set.of("", "alert", "record").contains(type)) {
@@ -178,7 +210,7 @@ record RuleListing(RuleStore store, PromQl engine) {
         Set.copyOf(request.parameterValues("file[]")),
         Set.copyOf(request.parameterValues("rule_group[]")),
         Set.copyOf(request.parameterValues("rule_name[]")),
-        parameters.matcherSets(engine, RequestBudget.UNLIMITED));
+        parameters.matcherSets(engine, budget));
   }
 
   private static boolean excludesAlerts(ReadParameters parameters) throws ApiError {
@@ -224,31 +256,51 @@ record RuleListing(RuleStore store, PromQl engine) {
     return HexFormat.of().formatHex(Sha256.newDigest().digest(names));
   }
 
-  private ShownGroup shown(StoredGroup stored, @Nullable GroupStatus status, Filter filter) {
-    List<ShownRule> rules = new ArrayList<>();
-    List<Rule> all = filter.takes(stored) ? stored.group().rules() : List.of();
-    // If the group has changed since its last evaluation, the statuses belong to other rules.
-    List<RuleStatus> known =
-        status == null || status.rules().size() != all.size() ? List.of() : status.rules();
-    List<Alert> alerts = all.isEmpty() ? List.of() : store.alerts(stored.key());
-    for (int i = 0; i < all.size(); i++) {
-      SortedMap<String, String> labels = new TreeMap<>(stored.group().labels());
-      labels.putAll(all.get(i).labels());
-      if (filter.takes(all.get(i), labels)) {
-        String name = Alert.ruleOf(stored.group(), i);
-        List<Alert> active =
-            alerts.stream().filter(each -> each.isActive() && each.rule().equals(name)).toList();
-        rules.add(new ShownRule(all.get(i), labels, active, known.isEmpty() ? null : known.get(i)));
+  /** The groups of which the filter takes a rule. */
+  private static List<ShownGroup> shown(
+      List<StoredGroup> groups, Filter filter, RequestBudget budget) {
+    List<ShownGroup> shown = new ArrayList<>();
+    for (StoredGroup stored : groups) {
+      List<Rule> rules = filter.takes(stored) ? stored.group().rules() : List.of();
+      BitSet places = new BitSet();
+      for (int place = 0; place < rules.size(); place++) {
+        budget.checkDeadline();
+        places.set(place, filter.takes(stored.group(), rules.get(place)));
+      }
+      if (!places.isEmpty()) {
+        shown.add(new ShownGroup(stored, places));
       }
     }
-    return new ShownGroup(stored, status, rules);
+    return shown;
   }
 
-  private void write(JsonOutput json, ShownGroup shown, boolean excludesAlerts) throws IOException {
+  private void write(
+      JsonOutput json, ShownGroup shown, boolean excludesAlerts, RequestBudget budget)
+      throws IOException {
     RuleGroup group = shown.stored.group();
-    GroupStatus status = shown.status;
+    Slot last = state.slot(shown.stored.key());
+    GroupStatus status = last == null ? null : last.status();
+    // If the group has changed since its last evaluation, the statuses belong to other rules.
+    List<RuleStatus> known =
+        status == null || status.rules().size() != group.rules().size()
+            ? List.of()
+            : status.rules();
+    Map<String, List<Alert>> alerts =
+        activeAlerts(shown.stored).stream().collect(Collectors.groupingBy(Alert::rule));
+    List<String> ids = alerts.isEmpty() ? List.of() : group.ruleIds();
     json.open().field("name", group.name()).field("file", shown.stored.namespace());
-    json.key("rules").array(shown.rules, rule -> write(json, rule, excludesAlerts));
+    json.key("rules");
+    json.array(
+        shown.places.stream().boxed().toList(),
+        place -> {
+          Rule rule = group.rules().get(place);
+          SortedMap<String, String> labels = new TreeMap<>(group.labels());
+          labels.putAll(rule.labels());
+          List<Alert> active =
+              alerts.isEmpty() ? List.of() : alerts.getOrDefault(ids.get(place), List.of());
+          RuleStatus ofRule = known.isEmpty() ? null : known.get(place);
+          write(json, new ShownRule(rule, labels, active, ofRule), excludesAlerts, budget);
+        });
     json.key("interval").raw(seconds(shown.stored.plan(store.settings()).intervalMs()));
     json.field("limit", group.limit());
     writeTimes(
@@ -263,14 +315,15 @@ record RuleListing(RuleStore store, PromQl engine) {
     json.field("lastEvaluation", lastMs == null ? NEVER : Instant.ofEpochMilli(lastMs).toString());
   }
 
-  private void write(JsonOutput json, ShownRule shown, boolean excludesAlerts) throws IOException {
+  private void write(JsonOutput json, ShownRule shown, boolean excludesAlerts, RequestBudget budget)
+      throws IOException {
     Rule rule = shown.rule;
     RuleStatus status = shown.status;
     json.open();
     if (rule.isAlert()) {
       json.field("state", shown.state());
     }
-    json.field("name", rule.name()).field("query", query(rule));
+    json.field("name", rule.name()).field("query", query(rule, budget));
     if (rule.isAlert()) {
       json.key("duration").raw(seconds(rule.forMs()));
       json.key("keepFiringFor").raw(seconds(rule.keepFiringForMs()));
@@ -309,12 +362,12 @@ record RuleListing(RuleStore store, PromQl engine) {
 
   /**
    * The expression as Prometheus prints it, or as written if it needs a feature that this node
-   * lacks.
+   * lacks, or more memory or time than the request has left.
    */
-  private String query(Rule rule) {
-    try {
-      return Printer.print(engine.parse(rule.expr()));
-    } catch (ParseError e) {
+  private String query(Rule rule, RequestBudget budget) {
+    try (ScopedBudget tree = new ScopedBudget(budget)) {
+      return Printer.print(engine.parse(rule.expr(), tree), tree);
+    } catch (InvalidQuery | MemoryRefused | RequestTimedOut e) {
       return rule.expr();
     }
   }

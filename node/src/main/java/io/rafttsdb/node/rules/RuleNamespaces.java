@@ -4,22 +4,21 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.query.JsonOutput;
 import io.rafttsdb.storage.model.Transaction.KeyValue;
+import java.io.IOException;
+import java.io.OutputStream;
 import java.io.StringReader;
-import java.io.StringWriter;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.regex.Pattern;
-import org.yaml.snakeyaml.DumperOptions.FlowStyle;
 import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.error.YAMLException;
 import org.yaml.snakeyaml.nodes.MappingNode;
-import org.yaml.snakeyaml.nodes.Node;
 import org.yaml.snakeyaml.nodes.NodeTuple;
 import org.yaml.snakeyaml.nodes.ScalarNode;
-import org.yaml.snakeyaml.nodes.Tag;
 
 /** Mimir's YAML format for all of a cluster's rules: a list of groups for each namespace. */
 public final class RuleNamespaces {
@@ -51,14 +50,17 @@ public final class RuleNamespaces {
     return groups.stream().anyMatch(StoredNamespace::isUnreadable);
   }
 
-  public static String write(SortedMap<String, List<RuleGroup>> namespaces) {
+  /** Writes one namespace at a time, so that the memory for the largest is enough. */
+  static void write(SortedMap<String, List<RuleGroup>> namespaces, OutputStream out)
+      throws IOException {
     if (namespaces.isEmpty()) {
-      return "{}\n";
+      out.write("{}\n".getBytes(UTF_8));
     }
-    StringBuilder yaml = new StringBuilder();
-    namespaces.forEach((namespace, groups) ->
-        yaml.append(key(namespace)).append(RuleFile.write(groups).substring(GROUPS.length())));
-    return yaml.toString();
+    for (Map.Entry<String, List<RuleGroup>> each : namespaces.entrySet()) {
+      byte[] file = RuleFile.write(each.getValue()).getBytes(UTF_8);
+      out.write(key(each.getKey()).getBytes(UTF_8));
+      out.write(file, GROUPS.length(), file.length - GROUPS.length());
+    }
   }
 
   /** A JSON string is also a valid YAML string. */
@@ -86,23 +88,11 @@ public final class RuleNamespaces {
         if (!(each.getKeyNode() instanceof ScalarNode namespace)) {
           throw new IllegalArgumentException("expected the name of a namespace before its groups");
         }
-        namespaces.put(
-            namespace.getValue(),
-            RuleFile.parseStored(file(reader, namespace, each.getValueNode())));
+        namespaces.put(namespace.getValue(), RuleReader.stored(each.getValueNode()));
       }
     } catch (YAMLException e) {
       throw new IllegalArgumentException("expected groups by namespace, in YAML: " + e, e);
     }
     return namespaces;
-  }
-
-  private static String file(Yaml writer, ScalarNode place, Node groups) {
-    ScalarNode key =
-        new ScalarNode(
-            Tag.STR, GROUPS, place.getStartMark(), place.getEndMark(), place.getScalarStyle());
-    StringWriter text = new StringWriter();
-    writer.serialize(
-        new MappingNode(Tag.MAP, List.of(new NodeTuple(key, groups)), FlowStyle.BLOCK), text);
-    return text.toString();
   }
 }

@@ -2,6 +2,7 @@ package io.rafttsdb.node.rules;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rafttsdb.node.monitor.ScopedBudget;
 import io.rafttsdb.node.rules.RuleFile.Checked;
 import io.rafttsdb.node.rules.RuleFile.RuleError;
 import io.rafttsdb.node.rules.RuleFile.RuleError.Fault;
@@ -14,7 +15,7 @@ import io.rafttsdb.promql.parse.Parser;
 import io.rafttsdb.promql.parse.Parser.ParseError;
 import io.rafttsdb.promql.value.QueryException.InvalidQuery;
 import io.rafttsdb.storage.model.Labels;
-import java.io.StringReader;
+import io.rafttsdb.storage.model.RequestBudget;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -28,7 +29,6 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.DumperOptions.ScalarStyle;
 import org.yaml.snakeyaml.LoaderOptions;
-import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.error.Mark;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
 import org.yaml.snakeyaml.error.YAMLException;
@@ -63,9 +63,18 @@ final class RuleReader {
   /** Longest text that a fault quotes, in characters. */
   private static final int SHOWN_MAX = 100;
 
-  private final String[] lines;
+  /** How much is checked beyond the structure; each includes the one before. */
+  private enum Checks {
+    NONE,
+    /** Of expressions and templates. */
+    SYNTAX,
+    DUPLICATES
+  }
+
+  private final String yaml;
   private final Set<Feature> features;
-  private final boolean checksSyntax; // of expressions and templates
+  private final Checks checks;
+  private final RequestBudget budget;
   private final List<Fault> faults = new ArrayList<>();
   private final List<Fault> warnings = new ArrayList<>();
   private final Map<List<Object>, Integer> ruleLines = new HashMap<>();
@@ -75,41 +84,57 @@ final class RuleReader {
   private int characters;
   private int rules;
 
-  private RuleReader(String yaml, Set<Feature> features, boolean checksSyntax) {
-    this.lines = yaml.split("\r\n|[\n\r]", -1);
+  private RuleReader(String yaml, Set<Feature> features, Checks checks, RequestBudget budget) {
+    this.yaml = yaml;
     this.features = features;
-    this.checksSyntax = checksSyntax;
+    this.checks = checks;
+    this.budget = budget;
   }
 
-  static Checked file(String yaml, Set<Feature> features) {
-    return new RuleReader(yaml, features, true).file(compose(yaml));
+  static Checked checked(String yaml, Set<Feature> features) {
+    RuleReader reader = new RuleReader(yaml, features, Checks.DUPLICATES, RequestBudget.UNLIMITED);
+    return new Checked(reader.file(), List.copyOf(reader.warnings));
   }
 
-  static List<RuleGroup> stored(String yaml) {
-    return new RuleReader(yaml, Feature.none(), false).file(compose(yaml)).groups();
+  static List<RuleGroup> file(String yaml, Set<Feature> features, RequestBudget budget) {
+    return new RuleReader(yaml, features, Checks.SYNTAX, budget).file();
   }
 
-  private Checked file(@Nullable Node root) {
-    return end(root == null ? List.of() : groups(root));
+  static List<RuleGroup> stored(String yaml, RequestBudget budget) {
+    return new RuleReader(yaml, Feature.none(), Checks.NONE, budget).file();
   }
 
-  static RuleGroup group(String yaml) {
-    RuleReader reader = new RuleReader(yaml, Feature.none(), true);
-    Node root = compose(yaml);
+  /** Reads a list of stored groups that is part of a larger document. */
+  static List<RuleGroup> stored(Node groups) {
+    RuleReader reader = new RuleReader("", Feature.none(), Checks.NONE, RequestBudget.UNLIMITED);
+    return reader.end(reader.groups(groups, groups));
+  }
+
+  private List<RuleGroup> file() {
+    Node root = compose();
+    return end(
+        root == null
+            ? List.of()
+            : groups(root, fields(root, FILE_FIELDS, "a rule file").get("groups")));
+  }
+
+  static RuleGroup group(String yaml, RequestBudget budget) {
+    RuleReader reader = new RuleReader(yaml, Feature.none(), Checks.SYNTAX, budget);
+    Node root = reader.compose();
     if (root == null) {
       throw unreadable(null, "a group with a name and rules", "nothing");
     }
-    return reader.end(reader.group(root)).groups().getFirst();
+    return reader.end(reader.group(root)).getFirst();
   }
 
-  private Checked end(List<RuleGroup> groups) {
+  private List<RuleGroup> end(List<RuleGroup> groups) {
     if (!faults.isEmpty()) {
       throw new RuleError(faults);
     }
-    return new Checked(groups, List.copyOf(warnings));
+    return groups;
   }
 
-  private static @Nullable Node compose(String yaml) {
+  private @Nullable Node compose() {
     if (yaml.length() > RuleFile.LENGTH_MAX) {
       throw unreadable(null, "at most " + RuleFile.LENGTH_MAX + " characters", yaml.length() + "");
     }
@@ -117,7 +142,7 @@ final class RuleReader {
     // Count() limits what aliases expand to.
     options.setMaxAliasesForCollections(RuleFile.LENGTH_MAX);
     try {
-      return new Yaml(options).compose(new StringReader(yaml));
+      return ChargedYaml.compose(yaml, options, budget);
     } catch (MarkedYAMLException e) {
       throw unreadable(e.getProblemMark(), "YAML", e.getProblem() + "");
     } catch (YAMLException e) {
@@ -144,7 +169,7 @@ final class RuleReader {
   }
 
   private void fault(int line, int column, String expected, String got) {
-    faults.add(new Fault(line, column, group, rule, expected, got));
+    faults.add(new Fault(line, column, cut(group), cut(rule), expected, got));
     if (faults.size() == FAULTS_MAX) {
       throw new RuleError(faults);
     }
@@ -159,7 +184,7 @@ final class RuleReader {
     String part = value.substring(begin, end < 0 ? value.length() : end);
     int line = mark.getLine() + (int) value.substring(0, begin).lines().count();
     line += at.getScalarStyle() == ScalarStyle.LITERAL ? 1 : 0;
-    String source = line < lines.length ? lines[line] : "";
+    String source = yaml.lines().skip(line).findFirst().orElse("");
     int from = line == mark.getLine() ? source.offsetByCodePoints(0, mark.getColumn()) : 0;
     int found = source.indexOf(part, from);
     if (found < 0) {
@@ -218,10 +243,12 @@ final class RuleReader {
     Set<String> names = new HashSet<>();
     all.forEach(pair -> names.add(nameOf(pair)));
     for (Node source : sources) {
+      count(source, 1); // an alias may stand for a long list of empty mappings
       if (source instanceof MappingNode other) {
         for (NodeTuple pair : merged(other, depth + 1)) {
           count(source, nameOf(pair).length() + 1);
           if (names.add(nameOf(pair))) {
+            budget.charge(RuleGroup.PAIR_BYTES);
             all.add(pair);
           }
         }
@@ -247,6 +274,9 @@ final class RuleReader {
 
   /** A mapping's entries; empty if the node is missing or null. */
   private Map<String, Node> pairs(@Nullable Node node, String of) {
+    budget.checkDeadline();
+    // An alias repeats a mapping without adding to the tree.
+    budget.charge((long) RuleGroup.PAIR_BYTES * merged(node).size());
     Map<String, Node> pairs = new LinkedHashMap<>();
     for (NodeTuple pair : merged(node)) {
       String name = text(pair.getKeyNode(), "a name");
@@ -338,11 +368,10 @@ final class RuleReader {
     }
   }
 
-  private List<RuleGroup> groups(Node root) {
-    Map<String, Node> fields = fields(root, FILE_FIELDS, "a rule file");
+  private List<RuleGroup> groups(Node root, @Nullable Node list) {
     List<RuleGroup> groups = new ArrayList<>();
     Map<String, Integer> names = new HashMap<>();
-    List<Node> nodes = list(fields.get("groups"), "groups");
+    List<Node> nodes = list(list, "groups");
     if (nodes.size() > RuleFile.GROUPS_MAX) {
       fault(root, "at most " + RuleFile.GROUPS_MAX + " groups", nodes.size() + "");
       return groups;
@@ -416,7 +445,9 @@ final class RuleReader {
       return List.of();
     }
     Rule read = new Rule(isAlert, name, expr, forMs, keepFiringForMs, labels, annotations);
-    warnOfDuplicate(node, read, groupLabels);
+    if (checks == Checks.DUPLICATES) {
+      warnOfDuplicate(node, read, groupLabels);
+    }
     return List.of(read);
   }
 
@@ -431,9 +462,9 @@ final class RuleReader {
     String expr = text(node, "an expression");
     if (expr.isEmpty()) {
       fault(node == null ? rule : node, "an expression as expr", "none");
-    } else if (checksSyntax && node instanceof ScalarNode scalar) {
-      try {
-        Parser.parse(expr, features);
+    } else if (checks != Checks.NONE && node instanceof ScalarNode scalar) {
+      try (ScopedBudget tree = new ScopedBudget(budget)) {
+        Parser.parse(expr, features, tree);
       } catch (InvalidQuery e) {
         int offset = e instanceof ParseError error ? error.offset() : 0;
         faultIn(scalar, offset, "an expression", "an error at " + e.getMessage());
@@ -453,8 +484,10 @@ final class RuleReader {
       }
       String text = text(value, "one text as " + name);
       labels.put(name, text);
-      if (checksSyntax && templates && value instanceof ScalarNode scalar) {
-        try {
+      if (checks != Checks.NONE && templates && value instanceof ScalarNode scalar) {
+        try (ScopedBudget tree = new ScopedBudget(budget)) {
+          tree.checkDeadline();
+          tree.charge(Template.parsedBytes(text));
           Template.parse(text);
         } catch (TemplateError e) {
           faultIn(scalar, e.offset(), "a template as " + name, "an error at " + e.getMessage());

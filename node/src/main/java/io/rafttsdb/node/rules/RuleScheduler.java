@@ -1,14 +1,13 @@
 package io.rafttsdb.node.rules;
 
-import io.rafttsdb.node.cluster.ClusterStore.StoreUnavailable;
 import io.rafttsdb.node.cluster.Pause;
 import io.rafttsdb.node.cluster.ReplicaSlot;
 import io.rafttsdb.node.monitor.ClockGauge;
 import io.rafttsdb.node.query.ApiError;
 import io.rafttsdb.node.rules.GroupEvaluator.Assignment;
 import io.rafttsdb.node.rules.RuleStore.GroupKey;
-import io.rafttsdb.node.rules.RuleStore.Slot;
 import io.rafttsdb.node.rules.RuleStore.StoredGroup;
+import io.rafttsdb.node.rules.SlotStore.Slot;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.model.ClusterVersions;
@@ -22,6 +21,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,6 +45,7 @@ final class RuleScheduler implements AutoCloseable {
 
   private final ReplicaSlot slot;
   private final RuleStore store;
+  private final SlotStore state;
   private final GroupEvaluator evaluator;
   private final ClockGauge clockGauge;
   private final Supplier<Set<String>> reachable;
@@ -61,11 +62,13 @@ final class RuleScheduler implements AutoCloseable {
   public RuleScheduler(
       ReplicaSlot slot,
       RuleStore store,
+      SlotStore state,
       GroupEvaluator evaluator,
       ClockGauge clockGauge,
       Supplier<Set<String>> reachable) {
     this.slot = slot;
     this.store = store;
+    this.state = state;
     this.evaluator = evaluator;
     this.clockGauge = clockGauge;
     this.reachable = reachable;
@@ -102,14 +105,14 @@ final class RuleScheduler implements AutoCloseable {
   }
 
   private void poll(List<String> voters, String self, boolean isLeading) {
-    Map<GroupKey, Slot> last = store.slots();
+    Map<GroupKey, Slot> last = state.slots();
     List<StoredGroup> groups = store.applied();
     for (StoredGroup group : groups) {
       if (isDue(group, last.get(group.key()), voters, self)) {
         start(Job.EVALUATION, group.key(), () -> evaluate(group, voters, self));
       }
     }
-    evaluator.retain(groups.stream().map(StoredGroup::key).toList());
+    evaluator.retain(groups.stream().map(StoredGroup::key).collect(Collectors.toSet()));
     if (isLeading) {
       groups.forEach(group -> last.remove(group.key()));
       for (StoredGroup group : groups) {
@@ -131,7 +134,7 @@ final class RuleScheduler implements AutoCloseable {
 
   @FunctionalInterface
   private interface Work {
-    void run() throws ApiError, StoreUnavailable, InterruptedException;
+    void run() throws ApiError, InterruptedException;
   }
 
   /** Starts work on a thread of its own, unless the group has some in progress. */
@@ -145,7 +148,7 @@ final class RuleScheduler implements AutoCloseable {
     try {
       try {
         work.run();
-      } catch (ApiError | StoreUnavailable e) {
+      } catch (ApiError e) {
         log.debug("{}: {} is tried again", key, job.retried, e);
         Pause.of(PAUSE);
       } catch (RuntimeException e) {
@@ -184,7 +187,8 @@ final class RuleScheduler implements AutoCloseable {
       SlotPlan plan = group.plan(store.settings());
       String next = nextEvaluator(plan.order(voters), self);
       goesOn =
-          evaluator.evaluateNext(group, new Assignment(plan, nowMs(), next)) && next.equals(self);
+          evaluator.evaluateNext(group, new Assignment(plan, nowMs(), self, next))
+              && next.equals(self);
     }
   }
 

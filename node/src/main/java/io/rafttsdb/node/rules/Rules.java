@@ -1,5 +1,6 @@
 package io.rafttsdb.node.rules;
 
+import io.rafttsdb.node.activity.ActivityTracker;
 import io.rafttsdb.node.cluster.ClusterStore;
 import io.rafttsdb.node.cluster.ReplicaSlot;
 import io.rafttsdb.node.config.NodeConfig.AlertmanagerAccess;
@@ -17,6 +18,10 @@ import java.util.function.Supplier;
 
 /** Wires up a node's rule evaluation, notification and rule API. */
 public final class Rules implements MetricSource, AutoCloseable {
+
+  /** The parsed rules of the whole cluster may take one part in this many of the heap. */
+  private static final int RULES_HEAP_SHARE = 8;
+
   private final Notifier notifier;
   private final GroupEvaluator evaluator;
   private final RuleScheduler scheduler;
@@ -31,6 +36,7 @@ public final class Rules implements MetricSource, AutoCloseable {
    * @param places rule files, as for {@link RuleFiles#read}
    * @param ownUrl this node's URL, for links in alerts
    * @param access credentials for the Alertmanagers
+   * @param tracker records the groups that are being evaluated
    */
   public Rules(
       ReplicaSlot slot,
@@ -42,13 +48,16 @@ public final class Rules implements MetricSource, AutoCloseable {
       Supplier<Set<String>> reachable,
       List<String> places,
       String ownUrl,
-      AlertmanagerAccess access) {
-    RuleStore rules = new RuleStore(store);
+      AlertmanagerAccess access,
+      ActivityTracker tracker) {
+    RuleStore rules = new RuleStore(store, Runtime.getRuntime().maxMemory() / RULES_HEAP_SHARE);
+    SlotStore state = new SlotStore(store);
     this.notifier = new Notifier(clock, ownUrl, access);
-    this.evaluator = new GroupEvaluator(rules, queries, clock, notifier);
-    this.scheduler = new RuleScheduler(slot, rules, evaluator, clockGauge, reachable);
+    this.evaluator = new GroupEvaluator(rules, state, queries, clock, notifier, tracker);
+    this.scheduler = new RuleScheduler(slot, rules, state, evaluator, clockGauge, reachable);
     this.files = new RuleFileLoader(rules, places);
-    this.endpoints = new RuleEndpoints(rules, new RuleListing(rules, engine));
+    this.endpoints =
+        new RuleEndpoints(rules, queries, new RuleListing(rules, state, queries, engine));
   }
 
   public void register(Router.Builder router) {

@@ -1,6 +1,7 @@
 package io.rafttsdb.node.rules;
 
 import io.rafttsdb.node.rules.RuleFile.RuleError;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.Transaction.KeyValue;
 import java.util.List;
 import java.util.TreeMap;
@@ -27,7 +28,8 @@ final class StoredNamespace {
 
   static List<RuleGroup> groups(KeyValue stored) {
     try {
-      return RuleFile.parseStored(stored.value());
+      // It was read within a budget before it was stored, and no refusal could help now.
+      return RuleFile.parseStored(stored.value(), RequestBudget.UNLIMITED);
     } catch (RuleError e) {
       log.error(
           "{} can't be read and is not evaluated; replace or delete the namespace: {}",

@@ -18,7 +18,7 @@ import io.rafttsdb.node.template.Template.BoundedText;
 import io.rafttsdb.node.template.Template.TemplateError;
 import io.rafttsdb.node.template.Values.Arguments;
 import io.rafttsdb.node.template.Values.Nil;
-import io.rafttsdb.promql.value.QueryException;
+import io.rafttsdb.promql.value.QueryException.EvaluationError;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -39,18 +39,23 @@ final class Expansion {
 
   private static final int CHARACTERS_PER_STEP = 64;
 
+  private static final int STEPS_PER_DEADLINE_CHECK = 256;
+
   /** Maximum nesting of template calls, actions and pipelines. */
   private static final int DEPTH_MAX = 200;
 
   private final Template template;
   private final AlertValues alert;
+  private final ExpansionMemory memory;
   private final BoundedText out = new BoundedText();
   private Deque<Binding> variables = new ArrayDeque<>(); // the newest first
   private int steps;
+  private int checkedSteps;
   private int depth;
 
-  Expansion(Template template, AlertValues alert) {
+  Expansion(Template template, AlertValues alert, ExpansionMemory memory) {
     this.template = template;
+    this.memory = memory;
     this.alert = alert;
   }
 
@@ -87,6 +92,10 @@ final class Expansion {
     steps += count;
     if (steps > STEPS_MAX) {
       throw error(offset, "expected at most " + STEPS_MAX + " steps, got more");
+    }
+    if (steps - checkedSteps >= STEPS_PER_DEADLINE_CHECK) {
+      checkedSteps = steps;
+      alert.budget().checkDeadline();
     }
   }
 
@@ -277,16 +286,19 @@ final class Expansion {
       return shortCircuit(function, operands, dot, piped);
     }
     List<Object> values = arguments(operands, dot, piped);
-    for (Object value : values) {
-      step(
-          function.offset(),
-          value instanceof String text ? text.length() / CHARACTERS_PER_STEP : 0);
-    }
+    beforeCall(function.offset(), values);
     try {
-      return Functions.call(name, new Call(alert, values));
-    } catch (IllegalArgumentException | QueryException e) {
+      return memory.result(Functions.call(name, new Call(alert, values)));
+    } catch (IllegalArgumentException | EvaluationError e) {
       throw error(function.offset(), name + ": " + e.getMessage());
     }
+  }
+
+  private void beforeCall(int offset, List<Object> arguments) {
+    for (Object value : arguments) {
+      step(offset, value instanceof String text ? text.length() / CHARACTERS_PER_STEP : 0);
+    }
+    memory.beforeCall(arguments);
   }
 
   /** The first value that is true for {@code or}, false for {@code and}; else the last. */
@@ -309,8 +321,10 @@ final class Expansion {
   private Object field(Field field, List<Operand> operands, Object dot, List<Object> piped) {
     Object of = operand(field.of(), dot);
     List<Object> values = arguments(operands, dot, piped);
+    beforeCall(field.offset(), values);
     try {
-      return field(of, field.name(), values);
+      Object value = field(of, field.name(), values);
+      return of instanceof GoTime || of instanceof GoDuration ? memory.result(value) : value;
     } catch (IllegalArgumentException e) {
       throw error(field.offset(), "." + field.name() + ": " + e.getMessage());
     }

@@ -6,6 +6,7 @@ import static java.util.Map.entry;
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
+import io.rafttsdb.node.monitor.ScopedBudget;
 import io.rafttsdb.node.template.GoTime.GoDuration;
 import io.rafttsdb.node.template.StringFunctions.HostPort;
 import io.rafttsdb.node.template.Template.AlertValues;
@@ -14,12 +15,12 @@ import io.rafttsdb.node.template.Template.BoundedText;
 import io.rafttsdb.node.template.Values.Arguments;
 import io.rafttsdb.node.template.Values.Nil;
 import io.rafttsdb.promql.ast.DurationText;
+import io.rafttsdb.storage.model.RegexInput;
 import io.rafttsdb.storage.model.RegexLimits;
 import io.rafttsdb.storage.model.RegexSyntax;
 import io.rafttsdb.storage.model.RegexTemplate;
 import java.net.URI;
 import java.net.URLEncoder;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 
@@ -57,9 +58,9 @@ final class Functions {
           entry("ge", new Function(2, 2, call -> !Values.less(call.any(0), call.any(1)))),
           entry("query", new Function(1, 1, call -> call.alert().queries().query(call.text(0)))),
           entry("first", new Function(1, 1, Functions::first)),
-          entry("label", new Function(2, 2, call -> label(call.sample(1), call.text(0)))),
+          entry("label", new Function(2, 2, call -> call.sample(1).label(call.text(0)))),
           entry("value", new Function(1, 1, call -> call.sample(0).value())),
-          entry("strvalue", new Function(1, 1, call -> label(call.sample(0), "__value__"))),
+          entry("strvalue", new Function(1, 1, call -> call.sample(0).label("__value__"))),
           entry("sortByLabel", new Function(2, 2, Functions::sortByLabel)),
           entry("humanize", new Function(1, 1, call -> Humanized.decimal(call.number(0)))),
           entry("humanize1024", new Function(1, 1, call -> Humanized.binary(call.number(0)))),
@@ -78,8 +79,11 @@ final class Functions {
           entry("toLower", new Function(1, 1, call -> StringFunctions.lower(call.text(0)))),
           entry(
               "match",
-              new Function(2, 2, call -> pattern(call.text(0)).matcher(call.text(1)).find())),
-          entry("reReplaceAll", new Function(3, 3, Functions::replaceAll)),
+              new Function(
+                  2, 2, call -> withRegex(call, pattern -> matcher(call, pattern, 1).find()))),
+          entry(
+              "reReplaceAll",
+              new Function(3, 3, call -> withRegex(call, pattern -> replaceAll(call, pattern)))),
           entry("graphLink", new Function(1, 1, call -> link(call.text(0), 0))),
           entry("tableLink", new Function(1, 1, call -> link(call.text(0), 1))),
           entry("args", new Function(0, ANY, call -> Arguments.of(call.values()))),
@@ -134,9 +138,11 @@ final class Functions {
       throw wrong(index, "a sample");
     }
 
+    @SuppressWarnings(
+        "unchecked") // templates have no other lists, and a copy would cost each alert
     List<Sample> samples(int index) {
       if (values.get(index) instanceof List<?> list) {
-        return list.stream().map(Sample.class::cast).toList();
+        return (List<Sample>) list;
       }
       throw wrong(index, "the result of a query");
     }
@@ -210,15 +216,9 @@ final class Functions {
     return samples.getFirst();
   }
 
-  private static String label(Sample sample, String name) {
-    return sample.labels().getOrDefault(name, "");
-  }
-
   private static Object sortByLabel(Call call) {
     String name = call.text(0);
-    return call.samples(1).stream()
-        .sorted(Comparator.comparing((Sample sample) -> label(sample, name)))
-        .toList();
+    return call.alert().queries().sorted(call.samples(1), name);
   }
 
   private static double seconds(String duration) {
@@ -227,27 +227,40 @@ final class Functions {
         / (negative ? -1000.0 : 1000.0);
   }
 
-  private static Pattern pattern(String regex) {
-    try {
-      RegexLimits.check(regex);
-      return RegexSyntax.compile(regex);
+  private interface RegexUse {
+    Object apply(Pattern pattern);
+  }
+
+  /** Compiles the call's first argument, which is charged for as long as it is used. */
+  private static Object withRegex(Call call, RegexUse use) {
+    String regex = call.text(0);
+    try (ScopedBudget compiled = new ScopedBudget(call.alert().budget())) {
+      compiled.checkDeadline();
+      compiled.charge(RegexLimits.capturingBytes(regex));
+      return use.apply(RegexSyntax.compile(regex));
     } catch (PatternSyntaxException e) {
       throw new IllegalArgumentException("regex " + regex + ": " + e.getDescription(), e);
     }
   }
 
-  private static Object replaceAll(Call call) {
-    Pattern pattern = pattern(call.text(0));
+  private static Matcher matcher(Call call, Pattern pattern, int argument) {
+    return pattern.matcher(
+        RegexInput.of(call.text(argument), call.alert().budget()::checkDeadline));
+  }
+
+  private static Object replaceAll(Call call, Pattern pattern) {
     RegexTemplate replacement = new RegexTemplate(call.text(1));
     String text = call.text(2);
-    Matcher match = pattern.matcher(text);
+    Matcher match = matcher(call, pattern, 2);
     BoundedText replaced = new BoundedText();
     int end = 0;
     int previous = -1;
     while (match.find()) {
+      call.alert().budget().checkDeadline();
       // As in Go, an empty match right after the previous match is ignored.
       if (match.end() > match.start() || match.start() != previous) {
         replaced.append(text.substring(end, match.start()));
+        replaced.checkRoom(replacement.length(match, pattern));
         replaced.append(replacement.expand(match, pattern));
         end = match.end();
       }

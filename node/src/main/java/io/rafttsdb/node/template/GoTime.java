@@ -1,5 +1,6 @@
 package io.rafttsdb.node.template;
 
+import io.rafttsdb.node.template.Template.BoundedText;
 import java.math.BigDecimal;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -93,16 +94,16 @@ record GoTime(ZonedDateTime time) {
   }
 
   private String format(String layout) {
-    StringBuilder text = new StringBuilder();
+    BoundedText text = new BoundedText();
     Matcher part = PART.matcher(layout);
     int start = 0;
     while (part.find()) {
-      text.append(layout, start, part.start());
+      text.append(layout.substring(start, part.start()));
       String pattern = PARTS.getOrDefault(part.group(), "");
       text.append(time.format(DateTimeFormatter.ofPattern(pattern, Locale.ENGLISH)));
       start = part.end();
     }
-    return text.append(layout, start, layout.length()).toString();
+    return text.append(layout.substring(start)).toString();
   }
 
   @Override

@@ -2,16 +2,19 @@ package io.rafttsdb.node.template;
 
 import io.rafttsdb.node.template.Template.BoundedText;
 import java.util.Locale;
+import java.util.function.IntUnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 
 /** The template functions on strings: escaping, case conversion and host names. */
 final class StringFunctions {
 
-  /** A word continues after an apostrophe or a dot, as in "don't". */
+  /**
+   * A word continues after an apostrophe or a dot, as in "don't". Possessive, since a greedy group
+   * recurses for each repetition.
+   */
   private static final Pattern WORD =
-      Pattern.compile("[\\p{L}\\p{N}\\p{M}_]+(['.:\u2019\u00b7][\\p{L}\\p{N}\\p{M}_]+)*");
+      Pattern.compile("[\\p{L}\\p{N}\\p{M}_]++(?:['.:\u2019\u00b7][\\p{L}\\p{N}\\p{M}_]++)*+");
 
   private static final Pattern LETTER = Pattern.compile("\\p{L}");
 
@@ -64,17 +67,17 @@ final class StringFunctions {
 
   /** Maps each code point on its own, as Go does, so a German sharp s stays as it is. */
   static String upper(String text) {
-    return text.codePoints()
-        .map(Character::toUpperCase)
-        .mapToObj(Character::toString)
-        .collect(Collectors.joining());
+    return mapped(text, Character::toUpperCase);
   }
 
   static String lower(String text) {
-    return text.codePoints()
-        .map(Character::toLowerCase)
-        .mapToObj(Character::toString)
-        .collect(Collectors.joining());
+    return mapped(text, Character::toLowerCase);
+  }
+
+  private static String mapped(String text, IntUnaryOperator mapping) {
+    StringBuilder mapped = new StringBuilder(text.length());
+    text.codePoints().map(mapping).forEach(mapped::appendCodePoint);
+    return mapped.toString();
   }
 
   /**

@@ -1,8 +1,10 @@
 package io.rafttsdb.node.template;
 
 import io.rafttsdb.promql.ast.Expr.Span;
-import io.rafttsdb.promql.value.QueryException;
+import io.rafttsdb.promql.value.QueryException.EvaluationError;
+import io.rafttsdb.storage.model.RequestBudget;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -14,6 +16,9 @@ public final class Template {
 
   /** Maximum length in characters of a template, its output and any intermediate string. */
   public static final int LENGTH_MAX = 1 << 16;
+
+  /** An upper bound on the memory of the tokens and the syntax tree, per character. */
+  private static final int PARSED_BYTES_PER_CHARACTER = 128;
 
   /** What Prometheus declares before each template of an alert, beside {@code $}. */
   static final Map<String, Function<AlertValues, Object>> FIELDS =
@@ -52,14 +57,25 @@ public final class Template {
     return Parser.parse(text);
   }
 
+  /** The memory to charge before {@link #parse}, and for as long as its result is kept. */
+  public static long parsedBytes(String text) {
+    return text.contains("{{")
+        ? (long) PARSED_BYTES_PER_CHARACTER * Math.min(text.length(), LENGTH_MAX)
+        : 0;
+  }
+
   /**
-   * Expands the template for an alert.
+   * Expands the template for an alert. Intermediate values are charged to the alert's budget until
+   * the call ends; a refusal or a timeout of the budget is passed on as it is.
    *
    * @throws TemplateError if an argument has the wrong type, a query fails, or the length or step
    *     limit is exceeded
    */
   public String expand(AlertValues alert) {
-    return new Expansion(this, alert).expand();
+    alert.budget().checkDeadline();
+    try (ExpansionMemory memory = new ExpansionMemory(alert.budget())) {
+      return new Expansion(this, alert, memory).expand();
+    }
   }
 
   /**
@@ -69,6 +85,7 @@ public final class Template {
    * @param externalUrl the cluster's URL for users
    * @param value {@code $value}: a Double, or the text of a native histogram
    * @param timeMs the evaluation time, which {@code now} returns
+   * @param budget limits the memory and time of an expansion
    */
   public record AlertValues(
       SortedMap<String, String> labels,
@@ -76,7 +93,8 @@ public final class Template {
       String externalUrl,
       Object value,
       long timeMs,
-      Queries queries) {
+      Queries queries,
+      RequestBudget budget) {
 
     public AlertValues {
       if (!(value instanceof Double || value instanceof String)) {
@@ -92,9 +110,14 @@ public final class Template {
       /**
        * Evaluates an expression at the time of the alert.
        *
-       * @throws QueryException which becomes the template's error
+       * @throws EvaluationError which becomes the template's error
        */
       List<Sample> query(String expr);
+
+      /** Implements {@code sortByLabel}. An implementation that keeps results can keep this too. */
+      default List<Sample> sorted(List<Sample> samples, String label) {
+        return samples.stream().sorted(Comparator.comparing(each -> each.label(label))).toList();
+      }
     }
 
     /**
@@ -105,6 +128,10 @@ public final class Template {
     public record Sample(SortedMap<String, String> labels, double value) {
       public Sample {
         labels = Collections.unmodifiableSortedMap(new TreeMap<>(labels));
+      }
+
+      String label(String name) {
+        return labels.getOrDefault(name, "");
       }
     }
   }
@@ -144,7 +171,7 @@ public final class Template {
       return this;
     }
 
-    private void checkRoom(int more) {
+    void checkRoom(long more) {
       if (more > Template.LENGTH_MAX - text.length()) {
         throw new IllegalArgumentException(
             "expected text of at most " + Template.LENGTH_MAX + " characters, got more");

@@ -22,15 +22,19 @@ import java.util.regex.Pattern;
  */
 final class Values {
 
+  // Possessive, so that a long number neither overflows the stack nor takes quadratic time.
+  private static final String DIGITS = "\\d(?:_?\\d)*+";
+
   private static final Pattern WHOLE =
       Pattern.compile(
-          "[+-]?(0[xX](_?[0-9a-fA-F])+|0[bB](_?[01])+|0[oO]?(_?[0-7])+|0|[1-9](_?\\d)*)");
+          "[+-]?(0[xX](?:_?[0-9a-fA-F])++|0[bB](?:_?[01])++|0[oO]?(?:_?[0-7])++|0"
+              + "|[1-9](?:_?\\d)*+)");
 
   private static final Pattern DECIMAL =
-      Pattern.compile("[+-]?(\\d(_?\\d)*\\.?(\\d(_?\\d)*)?|\\.\\d(_?\\d)*)([eE][+-]?\\d(_?\\d)*)?");
+      Pattern.compile("[+-]?(N\\.?(N)?|\\.N)([eE][+-]?N)?".replace("N", DIGITS));
 
   private static final Pattern HEXADECIMAL =
-      Pattern.compile("[+-]?0[xX][0-9a-fA-F]*\\.?[0-9a-fA-F]*[pP][+-]?\\d+");
+      Pattern.compile("[+-]?0[xX][0-9a-fA-F]*+\\.?[0-9a-fA-F]*+[pP][+-]?\\d+");
 
   private static final Pattern INFINITE = Pattern.compile("(?i)[+-]?(inf|infinity)");
 

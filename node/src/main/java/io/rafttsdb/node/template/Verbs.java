@@ -122,8 +122,11 @@ record Verbs(String flags, int width, int precision, char verb, BoundedText text
   private void whole(long value) {
 
     if (verb == 'c' || verb == 'q') {
-      String character =
-          Character.isValidCodePoint((int) value) ? Character.toString((int) value) : "\ufffd";
+      boolean isCharacter =
+          value >= 0
+              && value <= Character.MAX_CODE_POINT
+              && Character.getType((int) value) != Character.SURROGATE;
+      String character = isCharacter ? Character.toString((int) value) : "\ufffd";
       pad(verb == 'c' ? character : quoted(character, '\''));
       return;
     }

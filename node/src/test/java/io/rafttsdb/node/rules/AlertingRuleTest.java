@@ -4,13 +4,23 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.node.config.RuleSettings;
+import io.rafttsdb.node.monitor.Deadline;
+import io.rafttsdb.node.monitor.Deadline.RequestTimedOut;
+import io.rafttsdb.node.monitor.MemoryPool;
+import io.rafttsdb.node.monitor.MemoryPool.MemoryRefused;
+import io.rafttsdb.node.monitor.PooledBudget;
+import io.rafttsdb.node.rules.AlertingRule.Context;
 import io.rafttsdb.node.rules.Rule.RuleFailure;
 import io.rafttsdb.promql.value.Value.Element;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.RequestBudget;
+import java.time.Duration;
+import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -40,8 +50,122 @@ final class AlertingRuleTest {
     for (double value : values) {
       found.add(new Element(SERIES, value));
     }
-    return new AlertingRule(group, 0, RuleSettings.DEFAULT, expr -> List.of(), minute * MINUTE_MS)
-        .next(before, found, labels -> minute * MINUTE_MS);
+    return rule(group, minute, (_, _) -> List.of(), RequestBudget.UNLIMITED).next(before, found);
+  }
+
+  private static AlertingRule rule(
+      RuleGroup group, long minute, TemplateQueries.Source source, RequestBudget budget) {
+    long slotMs = minute * MINUTE_MS;
+    TemplateQueries queries = new TemplateQueries(source, budget);
+    return new AlertingRule(
+        group,
+        group.rules().getFirst(),
+        group.ruleIds().getFirst(),
+        new Context(
+            RuleSettings.DEFAULT, slotMs, queries, _ -> slotMs, StoredAlerts.LENGTH_MAX, budget));
+  }
+
+  private static RuleGroup annotated(int limit, String template) {
+    Rule rule =
+        new Rule(true, "A", "m", 0, 0, new TreeMap<>(), new TreeMap<>(Map.of("a", template)));
+    return new RuleGroup("g", 0, -1, limit, new TreeMap<>(), List.of(rule));
+  }
+
+  /** Results that exist only when they are read; {@code read} counts that. */
+  private static List<Element> results(int count, AtomicInteger read) {
+    return new AbstractList<>() {
+      @Override
+      public Element get(int index) {
+        read.incrementAndGet();
+        return new Element(Labels.of("i", "" + index), index);
+      }
+
+      @Override
+      public int size() {
+        return count;
+      }
+    };
+  }
+
+  private static PooledBudget budget(long bytes, Duration timeout) throws InterruptedException {
+    return new PooledBudget(
+        new MemoryPool(() -> bytes).take(0, Duration.ZERO), Deadline.after(timeout));
+  }
+
+  @Test
+  void limitsEndTheLoopOverTheResults() throws Exception {
+    AtomicInteger read = new AtomicInteger();
+    List<Element> found = results(100_000, read);
+    TemplateQueries.Source none = (_, _) -> List.of();
+
+    AlertingRule limited = rule(annotated(5, ""), 1, none, RequestBudget.UNLIMITED);
+    assertThatThrownBy(() -> limited.next(List.of(), found))
+        .hasMessage("exceeded limit of 5 with 100000 alerts");
+    assertThat(read).hasValue(0);
+
+    RuleGroup group = annotated(0, "x".repeat(10_000));
+    assertThatThrownBy(() -> rule(group, 1, none, RequestBudget.UNLIMITED).next(List.of(), found))
+        .hasMessageContaining("limit of 2097152 characters");
+    assertThat(read.getAndSet(0)).isBetween(200, 210);
+
+    RequestBudget small = budget(1 << 20, Duration.ofDays(1));
+    assertThatThrownBy(() -> rule(group, 1, none, small).next(List.of(), found))
+        .isInstanceOf(MemoryRefused.class);
+    assertThat(read.getAndSet(0)).isLessThan(100);
+
+    RequestBudget late = budget(1 << 30, Duration.ZERO);
+    assertThatThrownBy(() -> rule(group, 1, none, late).next(List.of(), found))
+        .isInstanceOf(RequestTimedOut.class);
+  }
+
+  @Test
+  void aTemplateQueryRunsOnceForAllAlertsEvenIfItFails() throws Exception {
+    List<String> asked = new ArrayList<>();
+    TemplateQueries.Source source =
+        (expr, _) -> {
+          asked.add(expr);
+          if (expr.equals("bad")) {
+            throw new RuleFailure("it failed");
+          }
+          return results(10, new AtomicInteger());
+        };
+    String template =
+        "{{ query `m` | sortByLabel `i` | first | label `i` }}{{ if gt $value 0.0 }}{{ query `bad` }}{{ end }}";
+
+    List<Alert> alerts =
+        rule(annotated(0, template), 1, source, RequestBudget.UNLIMITED)
+            .next(List.of(), results(100, new AtomicInteger()));
+
+    assertThat(asked).containsExactly("m", "bad");
+    assertThat(alerts.getFirst().annotations()).containsEntry("a", "0");
+    assertThat(alerts.getLast().annotations().get("a")).contains("query: it failed");
+  }
+
+  @Test
+  void queriesThatDifferForEachAlertAreNotAllKept() throws Exception {
+    RequestBudget budget = budget(2 * TemplateQueries.KEPT_BYTES_MAX, Duration.ofDays(1));
+    RuleGroup group = annotated(0, "{{ query $labels.i | len }}");
+
+    List<Alert> alerts =
+        rule(group, 1, (_, _) -> results(500, new AtomicInteger()), budget)
+            .next(List.of(), results(100, new AtomicInteger()));
+
+    assertThat(alerts).hasSize(100).allMatch(each -> each.annotations().containsValue("500"));
+  }
+
+  @Test
+  void theStoredLengthCoversEveryStateAndEscape() throws RuleFailure {
+    long minute = 30_000_000;
+    RuleGroup group = annotated(0, "a \"b\" \\ \n\t\r \u0001 \u00e9");
+    Alert firing = next(group, List.of(), minute, -1).getFirst().sent(minute * MINUTE_MS);
+    Alert resolved = next(group, List.of(firing), minute + 1).getFirst();
+
+    long length = resolved.json().toLine().length() + 1L;
+    assertThat(firing.storedLength())
+        .isEqualTo(resolved.storedLength())
+        .isBetween(length, length + 10);
+    assertThat(StoredAlerts.of(List.of(firing, resolved)).parse())
+        .containsExactly(firing, resolved);
   }
 
   /** A digit for each minute in which the condition holds, and the state that follows from it. */
@@ -88,7 +212,7 @@ final class AlertingRuleTest {
 
   @Test
   void twoOfEqualLabelsAreAnError() {
-    assertThatThrownBy(() -> next(group(0, 0), List.of(), 1, 1, 2))
+    assertThatThrownBy(() -> next(annotated(0, ""), List.of(), 1, 1, 2))
         .isInstanceOf(RuleFailure.class)
         .hasMessageContaining("same labelset");
   }

@@ -1,10 +1,13 @@
 package io.rafttsdb.node.rules;
 
+import static io.rafttsdb.storage.model.RequestBudget.UNLIMITED;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.command.CommandCodec;
 import io.rafttsdb.node.rules.GroupEvaluator.LateInputs;
 import io.rafttsdb.node.rules.Recorded.Result;
 import io.rafttsdb.promql.PromQl.SeriesSource;
+import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.SampleBatch;
@@ -78,32 +81,60 @@ final class RecordedTest {
     return all;
   }
 
+  private static void record(Recorded recorded, Labels labels, long bits) {
+    Recorded.Draft draft = recorded.new Draft(UNLIMITED);
+    assertThat(draft.add(labels, new Result(bits, null))).isTrue();
+    draft.record();
+  }
+
+  @Test
+  void staleMarkersThatDoNotFitAreLeftOut() {
+    Recorded recorded = new Recorded(20, 1);
+    record(recorded, M, 7);
+    recorded.end(Set.of(N), ShardReplica.COMMAND_BYTES_MAX, UNLIMITED);
+    assertThat(Objects.requireNonNull(recorded.byShard().parts().get(0)).rowCount()).isOne();
+  }
+
+  @Test
+  void theEstimatedSizeIsCloseToTheEncodedOne() {
+    Recorded recorded = new Recorded(1_800_000_000_000L, 1);
+    Recorded.Draft draft = recorded.new Draft(UNLIMITED);
+    for (int i = 0; i < 300; i++) {
+      var _ = draft.add(Labels.of("__name__", "m", "a", "x".repeat(i + 1)), Result.of(i));
+    }
+    draft.record();
+    SampleBatch batch = Objects.requireNonNull(recorded.byShard().parts().get(0));
+    long encoded = CommandCodec.encodeRequest(batch).length;
+    assertThat(draft.total().firstBytes()).isBetween(encoded, encoded + batch.rowCount());
+  }
+
   @Test
   void resultsStandInTheirPlaceAmongWhatIsStored() {
-    Recorded recorded = new Recorded(20);
-    assertThat(recorded.add(M, new Result(7, null))).isTrue();
-    assertThat(recorded.add(M, new Result(8, null))).isFalse();
+    Recorded recorded = new Recorded(20, 1);
+    record(recorded, M, 7);
+    record(recorded, M, 8);
     Selection selection = of("m", 0, 100);
     List<SeriesView> none = List.of();
 
-    assertThat(read(recorded.over(asked -> List.of(none)), selection))
+    assertThat(read(recorded.over(asked -> List.of(none), UNLIMITED), selection))
         .containsExactly(List.of(20L, 7L));
     for (long[] stored : new long[][] {{10, 30}, {10, 20, 30}}) {
       SeriesSource storage = asked -> List.of(List.of(new Stored(M, stored)));
-      assertThat(read(recorded.over(storage), selection))
+      assertThat(read(recorded.over(storage, UNLIMITED), selection))
           .containsExactly(List.of(10L, 10L, 20L, 7L, 30L, 30L));
     }
     SeriesSource other = asked -> List.of(List.of(new Stored(N, 5)));
-    assertThat(read(recorded.over(other), of("n", 0, 100))).containsExactly(List.of(5L, 5L));
-    assertThat(read(recorded.over(asked -> List.of(none)), of("m", 21, 100))).isEmpty();
+    assertThat(read(recorded.over(other, UNLIMITED), of("n", 0, 100)))
+        .containsExactly(List.of(5L, 5L));
+    assertThat(read(recorded.over(asked -> List.of(none), UNLIMITED), of("m", 21, 100))).isEmpty();
   }
 
   @Test
   void whatIsNotRecordedAnyMoreEnds() {
-    Recorded recorded = new Recorded(20);
-    assertThat(recorded.add(M, new Result(7, null))).isTrue();
-    recorded.end(Set.of(M, N));
-    SampleBatch batch = Objects.requireNonNull(recorded.byShard(1).parts().get(0));
+    Recorded recorded = new Recorded(20, 1);
+    record(recorded, M, 7);
+    recorded.end(Set.of(M, N), 0, UNLIMITED);
+    SampleBatch batch = Objects.requireNonNull(recorded.byShard().parts().get(0));
     assertThat(batch.valueBits(0)).isEqualTo(7);
     assertThat(batch.valueBits(1)).isEqualTo(Samples.STALE);
   }

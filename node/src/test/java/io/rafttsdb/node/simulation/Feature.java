@@ -21,7 +21,7 @@ enum Feature {
   IMPORTS,
   /** The cluster begins with a backup. */
   RESTORE,
-  /** Key-values and samples in one entry, as rules write them. */
+  /** Key-values and samples in one entry, as rules write them, and the lookback of rules. */
   TRANSACTIONS,
   RETENTION_BY_TIME,
   RETENTION_BY_SIZE,

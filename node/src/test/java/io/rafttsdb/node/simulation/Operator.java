@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.LogCommand.CommandResult;
+import io.rafttsdb.node.cluster.SettingsEndpoint;
+import io.rafttsdb.node.config.RuleSettings;
 import io.rafttsdb.node.ingest.WritePath.Decoded;
 import io.rafttsdb.node.simulation.Ledger.Place;
 import io.rafttsdb.node.simulation.Request.Sample;
@@ -14,6 +16,7 @@ import io.rafttsdb.storage.ShardSnapshot;
 import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
 import io.rafttsdb.storage.model.AppendResult.Judged;
 import io.rafttsdb.storage.model.BlockLabels;
+import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.SampleBatch;
@@ -163,7 +166,7 @@ record Operator(
     Transaction transaction =
         new Transaction(
             List.of(new Condition(key, chance.oneIn(5) ? revision + 1 : revision)),
-            List.of(new Change(key, chance.oneIn(5) ? null : "at " + timestampMs)),
+            withRuleLookback(shard, new Change(key, chance.oneIn(5) ? null : "at " + timestampMs)),
             batch);
     if (shard.commit(new LogCommand.Commit(transaction)).command()
         instanceof CommandResult.Committed(Outcome.Taken taken)) {
@@ -171,6 +174,16 @@ record Operator(
       Judged judged = (Judged) Objects.requireNonNull(taken.samples());
       Writes.acknowledge(shard, samples, new Decoded(batch, 0), judged);
     }
+  }
+
+  /** The setting is a key-value of the first shard. */
+  private List<Change> withRuleLookback(TwinShard shard, Change change) {
+    if (!shard.equals(shards.getFirst())
+        || shard.leader().clusterVersion() < ClusterVersions.RECOVERY) {
+      return List.of(change);
+    }
+    String lookback = (1 + Math.floorMod(scrapers.nowMs() / 1000, 60)) + "m";
+    return List.of(change, new Change(SettingsEndpoint.RULES + RuleSettings.LOOKBACK, lookback));
   }
 
   /** Repeats an earlier command about blocks or versions, which must not change any answer. */

@@ -4,6 +4,7 @@ import io.rafttsdb.node.template.Template.AlertValues;
 import io.rafttsdb.node.template.Template.AlertValues.Queries;
 import io.rafttsdb.node.template.Template.AlertValues.Sample;
 import io.rafttsdb.promql.value.QueryException.EvaluationError;
+import io.rafttsdb.storage.model.RequestBudget;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -33,12 +34,17 @@ public final class AlertExample {
   }
 
   public static AlertValues of(Map<String, String> labels, double value) {
+    return of(labels, value, RequestBudget.UNLIMITED);
+  }
+
+  public static AlertValues of(Map<String, String> labels, double value, RequestBudget budget) {
     return new AlertValues(
         new TreeMap<>(labels),
         new TreeMap<>(EXTERNAL_LABELS),
         EXTERNAL_URL,
         value,
         TIME_MS,
-        QUERIES);
+        QUERIES,
+        budget);
   }
 }

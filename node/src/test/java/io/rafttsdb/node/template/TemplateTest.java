@@ -3,12 +3,20 @@ package io.rafttsdb.node.template;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.node.monitor.Deadline;
+import io.rafttsdb.node.monitor.Deadline.RequestTimedOut;
+import io.rafttsdb.node.monitor.MemoryPool;
+import io.rafttsdb.node.monitor.MemoryPool.MemoryRefused;
+import io.rafttsdb.node.monitor.PooledBudget;
 import io.rafttsdb.node.template.Template.AlertValues;
 import io.rafttsdb.node.template.Template.TemplateError;
+import io.rafttsdb.storage.model.RequestBudget;
+import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What Go's and Prometheus's documentation say of templates, construct by construct. */
 final class TemplateTest {
@@ -182,6 +190,8 @@ final class TemplateTest {
           {{ $x := "ab" }}{{ range 40 }}{{ $x = print $x $x }}{{ end }} => characters, got more
           {{ $x := args 1 }}{{ range 18 }}{{ $x = args $x $x }}{{ end }}{{ $x }} => characters, got more
           {{ $x := args 1 }}{{ range 1000 }}{{ $x = args $x }}{{ end }} => args: expected at most 20 levels
+          {{ $x := "1" }}{{ range 60 }}{{ $x = (toTime 28700000).Format $x }}{{ end }} => characters, got more
+          {{ reReplaceAll ".+" (reReplaceAll "." "$$0" (printf "%30000d" 1)) (printf "%65000d" 1) }} => characters, got more
           {{ printf "%60000d%60000d" 1 1 }} => characters, got more
           {{ printf "%[0]*d" 1 }} => expected a whole number of at most
           {{ printf "%*d" -9223372036854775808 1 }} => expected a whole number of at most
@@ -193,6 +203,56 @@ final class TemplateTest {
     assertThatThrownBy(() -> parsed.expand(ALERT))
         .isInstanceOf(TemplateError.class)
         .hasMessageContaining(message);
+  }
+
+  @Test
+  void intermediateTextsAreChargedUntilTheExpansionEnds() throws Exception {
+    MemoryPool.Share memory = new MemoryPool(() -> 4 << 20).take(0, Duration.ZERO);
+    AlertValues alert =
+        AlertExample.of(Map.of(), 1, new PooledBudget(memory, Deadline.after(Duration.ofDays(1))));
+    String variable = "{{ $a := printf `%60000d` 1 }}";
+
+    assertThat(Template.parse(variable.repeat(10)).expand(alert)).isEmpty();
+    assertThatThrownBy(() -> Template.parse(variable.repeat(100)).expand(alert))
+        .isInstanceOf(MemoryRefused.class);
+    assertThat(memory.usedBytes()).isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"{{ range 10000 }}{{ end }}", "{{ match `a*b` (printf `%5000d` 1) }}"})
+  void longLoopsAndMatchesCheckTheDeadline(String template) {
+    RequestBudget endsSoon =
+        new RequestBudget() {
+          private int checks;
+
+          @Override
+          public void charge(long bytes) {}
+
+          @Override
+          public void release(long bytes) {}
+
+          @Override
+          public void checkDeadline() {
+            if (++checks > 10) {
+              Deadline.after(Duration.ZERO).check();
+            }
+          }
+        };
+    AlertValues alert = AlertExample.of(Map.of(), 1, endsSoon);
+
+    assertThatThrownBy(() -> Template.parse(template).expand(alert))
+        .isInstanceOf(RequestTimedOut.class);
+  }
+
+  @Test
+  void longNumbersAndWordsDoNotOverflowTheStack() {
+    assertThat(expanded("{{ 0." + "1".repeat(60_000) + " }}")).startsWith("0.111");
+    assertThat(expanded("{{ title `" + "a.".repeat(30_000) + "` }}")).startsWith("A.a.");
+  }
+
+  @Test
+  void halfOfASurrogatePairIsNoCharacter() {
+    assertThat(expanded("{{ printf `%c` 0xD800 }}")).isEqualTo("\ufffd");
   }
 
   @Test

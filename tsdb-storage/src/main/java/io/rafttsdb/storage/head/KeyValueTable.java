@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 record KeyValueTable(NavigableMap<String, KeyValue> values, long revision, long length) {
 
   static final int KEYS_MAX = 100_000;
-  static final int KEY_LENGTH_MAX = 1 << 10;
-  static final int VALUE_LENGTH_MAX = 2 << 20;
+  static final int KEY_LENGTH_MAX = KeyValue.KEY_LENGTH_MAX;
+  static final int VALUE_LENGTH_MAX = KeyValue.VALUE_LENGTH_MAX;
 
   /** Limit for all keys and values together. All lengths are in Java chars. */
   static final long LENGTH_MAX = 32 << 20;

@@ -167,7 +167,7 @@ public final class RegexLimits {
   }
 
   /** Checks an expression whose groups are read, and estimates the memory of its compiled form. */
-  static long capturingBytes(String expression) {
+  public static long capturingBytes(String expression) {
     Size size = size(expression);
     return size.bytes + size.captureBytes;
   }

@@ -69,5 +69,10 @@ public record Transaction(
 
     /** The revision of a key that has no value. */
     public static final long ABSENT = 0;
+
+    /** Like the limit on values, in Java chars, and part of the format. */
+    public static final int KEY_LENGTH_MAX = 1 << 10;
+
+    public static final int VALUE_LENGTH_MAX = 2 << 20;
   }
 }

@@ -1,0 +1,66 @@
+package io.rafttsdb.node.rules;
+
+import io.rafttsdb.command.CommandCodec;
+import io.rafttsdb.node.rules.Recorded.Result;
+import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.SampleBatch;
+import io.rafttsdb.storage.model.Transaction.KeyValue;
+
+/**
+ * What the samples of a slot take in its log entry. With it, the rule that makes an entry too large
+ * fails early and alone. The log has the last word: see {@link SlotStore#commit}.
+ *
+ * @param firstBytes encoded samples of the first shard
+ * @param otherBytes those of the other shards, before {@link ShardedSamples} turns them into text
+ */
+record EntrySize(long firstBytes, long otherBytes) {
+
+  static final EntrySize EMPTY = new EntrySize(0, 0);
+
+  /** How many copies of an entry's content exist at a time while it is encoded. */
+  static final int COPIES = 5;
+
+  /** Room for the keys, conditions and headers of a slot's entry. */
+  static final int KEYS_BYTES = 8 << 10;
+
+  /** The row's code, the length of its labels, and a float; equal timestamps cost nothing. */
+  private static final long ROW_BYTES = 11;
+
+  static long rowBytes(Labels labels, Result result) {
+    if (result.histogram() == null) {
+      return ROW_BYTES + labels.canonical().length;
+    }
+    SampleBatch.Builder row = new SampleBatch.Builder();
+    row.series(labels);
+    row.histogram(0, result.histogram());
+    return CommandCodec.encodeRequest(row.build()).length;
+  }
+
+  EntrySize plus(int shard, long rowBytes) {
+    return shard == 0
+        ? new EntrySize(firstBytes + rowBytes, otherBytes)
+        : new EntrySize(firstBytes, otherBytes + rowBytes);
+  }
+
+  /** Whether these samples can be committed together with so many bytes of other state. */
+  boolean fits(long stateBytes) {
+    return othersLength() <= KeyValue.VALUE_LENGTH_MAX
+        && stateBytes + firstBytes + othersLength() <= ShardReplica.COMMAND_BYTES_MAX;
+  }
+
+  private long othersLength() {
+    return otherBytes * 4 / 3; // Base64
+  }
+
+  /** For a size that does not fit: which limit it exceeds. */
+  String excess() {
+    String limit =
+        othersLength() > KeyValue.VALUE_LENGTH_MAX
+            ? "1.5 MiB for the shards other than the first"
+            : "4 MiB for one evaluation";
+    return "the results of the group exceed the limit of "
+        + limit
+        + ": aggregate the expression, or split the rules over several groups";
+  }
+}

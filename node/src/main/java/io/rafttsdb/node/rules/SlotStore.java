@@ -1,0 +1,299 @@
+package io.rafttsdb.node.rules;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.rafttsdb.node.cluster.ClusterStore;
+import io.rafttsdb.node.cluster.ClusterStore.Committed;
+import io.rafttsdb.node.cluster.ClusterStore.StoreUnavailable;
+import io.rafttsdb.node.rules.RuleStore.GroupKey;
+import io.rafttsdb.node.rules.RuleStore.Parsed;
+import io.rafttsdb.node.rules.RuleStore.StoredGroup;
+import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.storage.model.SampleBatch;
+import io.rafttsdb.storage.model.Transaction;
+import io.rafttsdb.storage.model.Transaction.Change;
+import io.rafttsdb.storage.model.Transaction.Condition;
+import io.rafttsdb.storage.model.Transaction.KeyValue;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The progress, alerts and samples of rule groups, in the replicated key-value store. State that
+ * the store refuses is kept in this node's memory instead, and read as if it were stored. The node
+ * then goes on like a single Prometheus: its alerts fire and are sent, and its API shows the error.
+ * Thread-safe as long as a group is written by one thread at a time.
+ */
+final class SlotStore {
+  private static final Logger log = LoggerFactory.getLogger(SlotStore.class);
+
+  /** Limit on the characters of all refused alerts in memory; beyond it the stored ones count. */
+  private static final long REFUSED_LENGTH_MAX = 2L * KeyValue.VALUE_LENGTH_MAX;
+
+  /**
+   * The last evaluated slot of a group.
+   *
+   * @param revision that of the stored slot, which the next commit must find
+   */
+  record Slot(GroupStatus status, long revision) {}
+
+  /** A slot whose alerts, and perhaps its status too, the store has refused. */
+  private record Refused(GroupStatus status, @Nullable StoredAlerts alerts) {
+    long length() {
+      return alerts == null ? 0 : alerts.json().length();
+    }
+  }
+
+  private final ClusterStore store;
+  private final Parsed<Slot> parsed = new Parsed<>(SlotStore::parse);
+  private final ConcurrentMap<GroupKey, Refused> refused = new ConcurrentHashMap<>();
+
+  /** The samples that this node last delivered to other shards, by the group's samples key. */
+  private final ConcurrentMap<String, String> delivered = new ConcurrentHashMap<>();
+
+  SlotStore(ClusterStore store) {
+    this.store = store;
+  }
+
+  private static Slot parse(KeyValue value) {
+    try {
+      GroupStatus status = JsonObject.parse(value.value().getBytes(UTF_8), GroupStatus::of);
+      return new Slot(status, value.revision());
+    } catch (IOException e) {
+      throw new UncheckedIOException("the state of rules can't be read: " + value.key(), e);
+    }
+  }
+
+  int shards() {
+    return store.shards();
+  }
+
+  /** The last slot of each group, as this node knows it. */
+  Map<GroupKey, Slot> slots() {
+    Map<GroupKey, Slot> all = new HashMap<>();
+    for (KeyValue each : store.applied(RuleStore.SLOTS)) {
+      all.put(GroupKey.ofSlot(each.key()), parsed.of(each));
+    }
+    refused.forEach((key, own) -> all.put(key, later(all.get(key), own)));
+    return all;
+  }
+
+  /** Null if the group was never evaluated. */
+  @Nullable Slot slot(GroupKey key) {
+    Slot stored = storedSlot(key);
+    Refused own = refused.get(key);
+    return own == null ? stored : later(stored, own);
+  }
+
+  private static Slot later(@Nullable Slot stored, Refused own) {
+    if (stored == null) {
+      return new Slot(own.status, KeyValue.ABSENT);
+    }
+    return own.status.slotMs() > stored.status.slotMs()
+        ? new Slot(own.status, stored.revision)
+        : stored;
+  }
+
+  private @Nullable Slot storedSlot(GroupKey key) {
+    return applied(key.slotKey()).map(parsed::of).orElse(null);
+  }
+
+  /** The alerts of a group, as this node knows them. */
+  StoredAlerts alerts(GroupKey key) {
+    Refused own = refused.get(key);
+    if (own != null && own.alerts != null) {
+      Slot stored = storedSlot(key);
+      if (stored == null || stored.status.slotMs() <= own.status.slotMs()) {
+        return own.alerts;
+      }
+    }
+    return storedAlerts(key);
+  }
+
+  private StoredAlerts storedAlerts(GroupKey key) {
+    return applied(key.alertsKey())
+        .map(each -> new StoredAlerts(each.value()))
+        .orElse(StoredAlerts.NONE);
+  }
+
+  private Optional<KeyValue> applied(String key) {
+    return RuleStore.withKey(key, store.applied(key));
+  }
+
+  /** The result of a slot; {@code evaluator} is the name of this member. */
+  record Evaluated(GroupStatus status, StoredAlerts alerts, Recorded samples, String evaluator) {}
+
+  /**
+   * A slot that is done.
+   *
+   * @param status with an error for each rule if the store has refused some of the result
+   * @param refusedSamples how many samples the shard's own limits rejected
+   */
+  record Done(GroupStatus status, int refusedSamples) {}
+
+  /**
+   * Commits the result of a slot atomically. If the store refuses it, commits it with an error and
+   * without samples, or else only the error; what is still refused stays in memory.
+   *
+   * @param before the previous slot; null if there was none
+   * @return null if another node committed the slot first, or the rules have changed meanwhile
+   */
+  @Nullable Done commit(StoredGroup group, @Nullable Slot before, Evaluated evaluated)
+      throws StoreUnavailable, InterruptedException {
+    GroupKey key = group.key();
+    long revision = before == null ? KeyValue.ABSENT : before.revision;
+    Commit commit =
+        new Commit(key, List.of(group.unchanged(), new Condition(key.slotKey(), revision)));
+    ShardedSamples sharded = evaluated.samples.byShard();
+    String others = sharded.others();
+    Committed committed;
+    try {
+      committed = commit.of(evaluated.status, evaluated.alerts, others, sharded.parts().get(0));
+    } catch (IllegalArgumentException e) {
+      return commitWithoutSamples(commit, evaluated, e.getMessage());
+    }
+    if (!committed.isTaken()) {
+      return null;
+    }
+    refused.remove(key);
+    deliver(key, others, sharded);
+    return new Done(evaluated.status, committed.refusedSamples());
+  }
+
+  private @Nullable Done commitWithoutSamples(
+      Commit commit, Evaluated evaluated, @Nullable String refusal)
+      throws StoreUnavailable, InterruptedException {
+    String error = error("the group's samples were not stored", refusal);
+    GroupStatus status = evaluated.status.failed(error);
+    try {
+      if (!commit.of(status, evaluated.alerts, "", null).isTaken()) {
+        return null;
+      }
+    } catch (IllegalArgumentException e) {
+      return commitOnlyError(commit, evaluated, e.getMessage());
+    }
+    log.warn("{}: {}", commit.key, error);
+    refused.remove(commit.key);
+    return new Done(status, 0);
+  }
+
+  private @Nullable Done commitOnlyError(
+      Commit commit, Evaluated evaluated, @Nullable String refusal)
+      throws StoreUnavailable, InterruptedException {
+    String error = error("the group's samples and alerts were not stored", refusal);
+    GroupStatus status = evaluated.status.failed(error);
+    try {
+      if (!commit.of(status, storedAlerts(commit.key), "", null).isTaken()) {
+        return null;
+      }
+    } catch (IllegalArgumentException e) {
+      // No other member learns of this slot, so this one has to continue.
+      status = status.continuedBy(evaluated.evaluator);
+    }
+    log.warn("{}: {}", commit.key, error);
+    keep(commit.key, status, evaluated.alerts);
+    return new Done(status, 0);
+  }
+
+  private static String error(String what, @Nullable String refusal) {
+    return (what + ": " + refusal)
+        + ". Split the group, aggregate its results, shorten its name or delete other rules,"
+        + " depending on the limit";
+  }
+
+  private synchronized void keep(GroupKey key, GroupStatus status, StoredAlerts alerts) {
+    Refused earlier = refused.get(key);
+    long others =
+        refused.values().stream().mapToLong(Refused::length).sum()
+            - (earlier == null ? 0 : earlier.length());
+    boolean fits = others + alerts.json().length() <= REFUSED_LENGTH_MAX;
+    refused.put(key, new Refused(status, fits ? alerts : null));
+  }
+
+  /** The attempts to commit one slot; each throws IllegalArgumentException if it is refused. */
+  private final class Commit {
+    private final GroupKey key;
+    private final List<Condition> conditions;
+
+    Commit(GroupKey key, List<Condition> conditions) {
+      this.key = key;
+      this.conditions = conditions;
+    }
+
+    Committed of(
+        GroupStatus status, StoredAlerts alerts, String others, @Nullable SampleBatch ofFirstShard)
+        throws StoreUnavailable, InterruptedException {
+      List<Change> changes = new ArrayList<>();
+      changes.add(new Change(key.slotKey(), status.json().toLine()));
+      changes.add(change(key.samplesKey(), others));
+      if (!alerts.equals(storedAlerts(key))) {
+        changes.add(change(key.alertsKey(), alerts.json()));
+      }
+      return store.commit(new Transaction(conditions, changes, ofFirstShard));
+    }
+  }
+
+  private static Change change(String key, String valueOrEmpty) {
+    return new Change(key, valueOrEmpty.isEmpty() ? null : valueOrEmpty);
+  }
+
+  /** Writes the stale markers of a deleted group and removes its evaluation state. */
+  void end(GroupKey key, Slot last, Recorded ends) throws StoreUnavailable, InterruptedException {
+    deliverLast(key);
+    delivered.remove(key.samplesKey());
+    ShardedSamples sharded = ends.byShard();
+    deliver(sharded);
+    var _ =
+        store.commit(
+            new Transaction(
+                List.of(new Condition(key.slotKey(), last.revision)),
+                List.of(
+                    new Change(key.slotKey(), null),
+                    new Change(key.alertsKey(), null),
+                    new Change(key.samplesKey(), null)),
+                sharded.parts().get(0)));
+  }
+
+  /** Drops what this node holds in memory for all other groups. */
+  void retain(Set<GroupKey> groups) {
+    refused.keySet().retainAll(groups);
+  }
+
+  /**
+   * Delivers the last slot's samples to their shards, in case the node that committed it could not.
+   */
+  void deliverLast(GroupKey key) throws StoreUnavailable, InterruptedException {
+    KeyValue last = applied(key.samplesKey()).orElse(null);
+    if (last != null && !last.value().equals(delivered.get(key.samplesKey()))) {
+      deliver(key, last.value(), ShardedSamples.parse(last.value()));
+    }
+  }
+
+  private void deliver(GroupKey key, String others, ShardedSamples samples)
+      throws StoreUnavailable, InterruptedException {
+    deliver(samples);
+    if (others.isEmpty()) {
+      delivered.remove(key.samplesKey());
+    } else {
+      delivered.put(key.samplesKey(), others);
+    }
+  }
+
+  private void deliver(ShardedSamples samples) throws StoreUnavailable, InterruptedException {
+    for (Map.Entry<Integer, SampleBatch> each : samples.parts().entrySet()) {
+      if (each.getKey() > 0) {
+        var _ = store.write(each.getKey(), each.getValue()); // idempotent
+      }
+    }
+  }
+}

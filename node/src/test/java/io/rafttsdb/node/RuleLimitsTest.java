@@ -1,0 +1,243 @@
+package io.rafttsdb.node;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.sun.net.httpserver.HttpServer;
+import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.storage.model.Transaction;
+import io.rafttsdb.storage.model.Transaction.Change;
+import io.rafttsdb.storage.model.Transaction.Outcome;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URLEncoder;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Groups that exceed a limit show that in their health, and their alerts are still sent. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+final class RuleLimitsTest {
+
+  private static final String NAMESPACE = "/config/v1/rules/ns";
+  private static final Pattern ALERT_NAME = Pattern.compile("\"alertname\":\"(\\w+)\"");
+
+  /** An expression with 60 results. */
+  private static final String MANY =
+      IntStream.range(0, 60)
+          .mapToObj(i -> "label_replace(vector(1), \"i\", \"" + i + "\", \"\", \"\")")
+          .collect(Collectors.joining(" or "));
+
+  private final Set<String> sent = ConcurrentHashMap.newKeySet();
+  private final List<String> fillers = new ArrayList<>();
+  private HttpServer alertmanager;
+  private NodesInProcess nodes;
+
+  @BeforeAll
+  void start(@TempDir Path directory) throws Exception {
+    alertmanager = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    alertmanager.createContext(
+        "/",
+        exchange -> {
+          String body = new String(exchange.getRequestBody().readAllBytes(), UTF_8);
+          ALERT_NAME.matcher(body).results().forEach(name -> sent.add(name.group(1)));
+          exchange.sendResponseHeaders(200, -1);
+          exchange.close();
+        });
+    alertmanager.start();
+    nodes = new NodesInProcess(directory, 1, "shards = 2");
+    nodes.startAll();
+    set("alertmanagers=http://127.0.0.1:" + alertmanager.getAddress().getPort());
+  }
+
+  @AfterEach
+  void deleteRules() throws Exception {
+    emptyStore();
+    nodes.delete(0, NAMESPACE);
+    await()
+        .atMost(NodesInProcess.LIMIT)
+        .until(() -> nodes.replica(0).orElseThrow().storage().keyValues("rule-slots/").isEmpty());
+  }
+
+  @AfterAll
+  void stop() {
+    nodes.close();
+    alertmanager.stop(0);
+  }
+
+  @Test
+  void aRecordingRuleWithTooLargeResultsFailsAlone() throws Exception {
+    load(
+        "g",
+        "{record: large, expr: '" + MANY + "', labels: {a: " + "x".repeat(80_000) + "}}",
+        "{record: small, expr: vector(1)}",
+        "{alert: BesideLarge, expr: small}");
+
+    awaitSent("BesideLarge");
+    assertThat(errors()).hasSize(3).endsWith("", "");
+    assertThat(errors().getFirst()).contains("the results of the group exceed the limit of");
+    awaitQuery("small", "\"1\"");
+  }
+
+  @Test
+  void aFloodOfAlertsFailsOnlyItsRule() throws Exception {
+    load(
+        "g",
+        "{alert: Flood, expr: '" + MANY + "', annotations: {a: " + "x".repeat(40_000) + "}}",
+        "{alert: BesideFlood, expr: vector(1)}");
+
+    awaitSent("BesideFlood");
+    assertThat(errors().getFirst()).contains("exceed the limit of 2097152 characters");
+    assertThat(errors().getLast()).isEmpty();
+  }
+
+  @Test
+  void alertsAreStoredWithoutSamplesThatDoNotFitBesideThem() throws Exception {
+    load(
+        "g",
+        "{record: dropped, expr: vector(1)}",
+        "{alert: LongLabels, for: 1s, expr: '"
+            + MANY
+            + "', labels: {a: '{{ printf `%30000d` 1 }}'}}");
+
+    awaitSent("LongLabels");
+    assertThat(errors()).allMatch(error -> error.startsWith("the group's samples were not stored"));
+    assertThat(query("dropped")).contains("\"result\":[]");
+    assertThat(nodes.replica(0).orElseThrow().storage().keyValues("rule-alerts/")).hasSize(1);
+  }
+
+  @Test
+  void alertsThatDoNotFitIntoALogEntryStillFire() throws Exception {
+    String threeBytesEach = "\u4e16".repeat(25_000);
+    load(
+        "g",
+        "{alert: Wide, for: 1s, expr: '" + MANY + "', annotations: {a: " + threeBytesEach + "}}");
+
+    awaitSent("Wide");
+    assertThat(errors().getFirst()).contains("alerts were not stored", "a log entry may have");
+    assertThat(nodes.replica(0).orElseThrow().storage().keyValues("rule-slots/").getFirst().value())
+        .as("the other nodes show the error too")
+        .contains("alerts were not stored");
+  }
+
+  @Test
+  void aGroupWhoseNameIsTooLongForAKeyStillAlerts() throws Exception {
+    load("\u4e16".repeat(120), "{alert: LongName, for: 1s, expr: vector(1)}");
+
+    awaitSent("LongName");
+    assertThat(errors().getFirst()).contains("expected at most 1024", "shorten its name");
+    assertThat(nodes.get(0, "/api/v1/alerts").body()).contains("LongName", "firing");
+  }
+
+  @Test
+  void aGroupAlertsWhileTheStoreIsFullAndRecoversAfterwards() throws Exception {
+    load("g", "{alert: Full, for: 1s, expr: trouble}");
+    await().atMost(NodesInProcess.LIMIT).until(() -> errors().equals(List.of("")));
+    for (int length = 2 << 20; length > 0; length /= 2) {
+      while (store(List.of(new Change("filler/" + fillers.size(), "x".repeat(length))))) {
+        fillers.add("filler/" + fillers.size());
+      }
+    }
+    var _ = nodes.write(0, "trouble", System.currentTimeMillis(), 1, NodesInProcess.LIMIT);
+
+    awaitSent("Full");
+    assertThat(errors().getFirst()).contains("were not stored: all values would have");
+    String firing = nodes.get(0, "/api/v1/alerts").body();
+
+    emptyStore();
+    await().atMost(NodesInProcess.LIMIT).until(() -> errors().equals(List.of("")));
+    assertThat(nodes.get(0, "/api/v1/alerts").body()).isEqualTo(firing);
+    awaitQuery("ALERTS{alertname='Full'}", "firing");
+  }
+
+  @Test
+  void rulesLookBackAsFarAsTheClusterSettingSays() throws Exception {
+    long timeMs = System.currentTimeMillis() - Duration.ofMinutes(10).toMillis();
+    var _ = nodes.write(0, "old", timeMs, 7, NodesInProcess.LIMIT);
+    load("g", "{record: seen, expr: old or on () vector(0)}");
+    awaitQuery("seen", "\"0\"");
+
+    set("rule_lookback_delta=1h");
+    awaitQuery("seen", "\"7\"");
+    assertThat(query("old")).contains("\"result\":[]");
+    assertThat(postSetting("rule_lookback_delta=0s").body()).contains("a duration above 0");
+  }
+
+  @Test
+  void aBodyFarAboveTheLimitIsRefusedUnread() throws Exception {
+    HttpResponse<String> answer = nodes.post(0, NAMESPACE, new byte[4 << 20]);
+
+    assertThat(answer.statusCode()).isEqualTo(400);
+    assertThat(answer.body()).contains("the limit of 1048576 characters");
+  }
+
+  private void emptyStore() throws Exception {
+    assertThat(store(fillers.stream().map(key -> new Change(key, null)).toList())).isTrue();
+    fillers.clear();
+  }
+
+  private boolean store(List<Change> changes) throws Exception {
+    Transaction transaction = new Transaction(List.of(), changes, null);
+    return nodes.replica(0).orElseThrow().commit(transaction).get() instanceof Outcome.Taken;
+  }
+
+  private HttpResponse<String> postSetting(String setting) throws Exception {
+    return nodes.post(0, "/api/v1/cluster/settings?" + setting, new byte[0]);
+  }
+
+  private void set(String setting) {
+    await().atMost(NodesInProcess.LIMIT).until(() -> postSetting(setting).statusCode() == 200);
+  }
+
+  private void load(String name, String... rules) throws Exception {
+    String group =
+        "{name: %s, interval: 500ms, query_offset: 0s, rules: [%s]}"
+            .formatted(name, String.join(", ", rules));
+    HttpResponse<String> answer = nodes.post(0, NAMESPACE, group.getBytes(UTF_8));
+    assertThat(answer.statusCode()).as(answer.body()).isEqualTo(202);
+  }
+
+  private void awaitSent(String alert) {
+    await()
+        .atMost(NodesInProcess.LIMIT)
+        .untilAsserted(
+            () -> assertThat(sent).as("sent, with the errors %s", errors()).contains(alert));
+  }
+
+  private String query(String expr) throws Exception {
+    return nodes.get(0, "/api/v1/query?query=" + URLEncoder.encode(expr, UTF_8)).body();
+  }
+
+  private void awaitQuery(String expr, String part) {
+    await(expr).atMost(NodesInProcess.LIMIT).until(() -> query(expr).contains(part));
+  }
+
+  /** The error of each rule; empty if it is healthy. */
+  private List<String> errors() throws Exception {
+    byte[] body = nodes.get(0, "/api/v1/rules?exclude_alerts=true").body().getBytes(UTF_8);
+    JsonObject group =
+        JsonObject.parse(body).object("data").list("groups", each -> each).getFirst();
+    return group.list(
+        "rules",
+        rule ->
+            switch (rule.text("health")) {
+              case "ok" -> "";
+              case "err" -> rule.text("lastError");
+              default -> "not evaluated";
+            });
+  }
+}

@@ -1,0 +1,45 @@
+package io.rafttsdb.node.rules;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.rafttsdb.node.NodesInProcess;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class RuleTimeoutTest {
+
+  /** Each match takes billions of steps. */
+  private static final String RULES =
+      """
+      groups:
+        - name: g
+          interval: 1s
+          rules:
+            - alert: Slow
+              expr: vector(1)
+              annotations:
+                a: '{{ range 100 }}{{ match "%sx" (printf "%%60000d" 1) }}{{ end }}'
+            - {alert: Later, expr: vector(1)}
+      """
+          .formatted(".{1000}".repeat(30));
+
+  @Test
+  void aRuleWithASlowTemplateTimesOutAndTheNextOneRuns(@TempDir Path directory) throws Exception {
+    Path file = Files.writeString(directory.resolve("slow.yml"), RULES);
+    String more = "query.timeout = 1s\nrule_files = [\"" + file + "\"]";
+    try (NodesInProcess nodes = new NodesInProcess(directory, 1, more)) {
+      nodes.startAll();
+
+      await()
+          .atMost(NodesInProcess.LIMIT)
+          .untilAsserted(() ->
+              assertThat(nodes.get(0, "/api/v1/rules").body())
+                  .contains(
+                      "the rule timed out after 1s (--query.timeout)",
+                      "\"state\":\"firing\",\"name\":\"Later\""));
+    }
+  }
+}
