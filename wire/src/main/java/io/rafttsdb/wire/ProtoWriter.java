@@ -6,6 +6,7 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 import java.util.Arrays;
+import java.util.function.LongConsumer;
 
 /**
  * Writes the fields of a protobuf message into memory that grows up to a limit; what goes beyond it
@@ -28,11 +29,23 @@ public final class ProtoWriter {
   private static final int LATER_LENGTH_BYTES = 4;
 
   private final int bytesMax;
+  private final LongConsumer growth;
   private byte[] bytes;
   private int length;
 
   public ProtoWriter(int bytesMax) {
+    this(bytesMax, bytes -> {});
+  }
+
+  /**
+   * A writer whose memory is accounted for.
+   *
+   * @param growth is told by how many bytes the buffer is about to grow, which it may prevent by
+   *     throwing; and, as a negative number, by how many it has shrunk
+   */
+  public ProtoWriter(int bytesMax, LongConsumer growth) {
     this.bytesMax = bytesMax;
+    this.growth = growth;
     this.bytes = new byte[Math.min(BYTES_FIRST, bytesMax)];
   }
 
@@ -63,7 +76,9 @@ public final class ProtoWriter {
   public void clear(int keptBytesMax) {
     length = 0;
     if (bytes.length > keptBytesMax) {
+      int before = bytes.length;
       bytes = new byte[Math.min(BYTES_FIRST, bytesMax)];
+      growth.accept((long) bytes.length - before);
     }
   }
 
@@ -77,7 +92,9 @@ public final class ProtoWriter {
     if (more > bytesMax - length) {
       throw new MessageTooLong(length + more, bytesMax);
     }
-    bytes = Arrays.copyOf(bytes, (int) Math.min(bytesMax, Math.max(length + more, 2L * length)));
+    int size = (int) Math.min(bytesMax, Math.max(length + more, 2L * length));
+    growth.accept((long) size - bytes.length);
+    bytes = Arrays.copyOf(bytes, size);
   }
 
   /** A number without a tag, as an element of a packed field. */

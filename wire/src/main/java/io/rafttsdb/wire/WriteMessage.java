@@ -1,6 +1,7 @@
 package io.rafttsdb.wire;
 
 import io.rafttsdb.wire.ProtoWriter.MessageTooLong;
+import java.util.function.LongConsumer;
 
 /**
  * Builds a {@code prometheus.WriteRequest} of remote write 1.0: one series after another, each with
@@ -22,6 +23,7 @@ public final class WriteMessage {
   /** Memory beyond this, made for one large message, is not kept. */
   private static final int KEPT_BYTES_MAX = 4 << 20;
 
+  private final LongConsumer growth;
   private final ProtoWriter message;
   private final ProtoWriter metadata;
   private final ProtoWriter series;
@@ -33,10 +35,21 @@ public final class WriteMessage {
   }
 
   public WriteMessage(int bytesMax) {
-    this.message = new ProtoWriter(bytesMax);
-    this.metadata = new ProtoWriter(bytesMax);
-    this.series = new ProtoWriter(bytesMax);
-    this.nested = new ProtoWriter(bytesMax);
+    this(bytesMax, bytes -> {});
+  }
+
+  /**
+   * A message whose memory is accounted for.
+   *
+   * @param growth as for {@link ProtoWriter}; also told the length of each message before it is
+   *     built
+   */
+  public WriteMessage(int bytesMax, LongConsumer growth) {
+    this.growth = growth;
+    this.message = new ProtoWriter(bytesMax, growth);
+    this.metadata = new ProtoWriter(bytesMax, growth);
+    this.series = new ProtoWriter(bytesMax, growth);
+    this.nested = new ProtoWriter(bytesMax, growth);
   }
 
   /** Begins a series; one that was begun and not ended is discarded. */
@@ -148,6 +161,7 @@ public final class WriteMessage {
   /** Returns the message and clears this builder. */
   public byte[] build() {
     message.raw(metadata.bytes(), 0, metadata.length());
+    growth.accept(message.length());
     byte[] built = message.copy();
     clear();
     return built;
@@ -158,5 +172,6 @@ public final class WriteMessage {
     message.clear(KEPT_BYTES_MAX);
     metadata.clear(KEPT_BYTES_MAX);
     series.clear(KEPT_BYTES_MAX);
+    nested.clear(KEPT_BYTES_MAX);
   }
 }

@@ -406,7 +406,7 @@ record CsvDialect(
     }
 
     private long number(String text) {
-      BigDecimal count = new BigDecimal(text);
+      BigDecimal count = EpochUnit.count(text);
       if (count.scale() < 0) {
         throw new IllegalArgumentException(
             "expected all digits of a time, got \""

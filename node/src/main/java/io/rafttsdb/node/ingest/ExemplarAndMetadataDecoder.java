@@ -26,17 +26,28 @@ final class ExemplarAndMetadataDecoder {
 
   private final ProtoReader fields = new ProtoReader();
 
-  /** Labels without a value are left out. */
-  Exemplar exemplar(ProtoReader series) throws MalformedMessage, BadItem {
+  /** Labels without a value are left out. The result is not charged, only the parsing. */
+  Exemplar exemplar(ProtoReader series, BudgetMeter meter) throws MalformedMessage, BadItem {
+    long mark = meter.used();
+    try {
+      return read(series, meter);
+    } finally {
+      meter.releaseTo(mark);
+    }
+  }
+
+  private Exemplar read(ProtoReader series, BudgetMeter meter) throws MalformedMessage, BadItem {
     Labels.Builder labels = new Labels.Builder();
     int count = 0;
     long valueBits = 0; // fields with their default values are left out
     long timestampMs = 0;
     fields.enter(series);
+    meter.charge((long) RawLabels.PARSED_COPIES * (series.position() - fields.position()));
     while (fields.hasMore()) {
       int tag = fields.tag();
       switch (tag) {
-        case SeriesMessage.EXEMPLAR_LABEL -> count += RawLabels.addLabel(fields.message(), labels);
+        case SeriesMessage.EXEMPLAR_LABEL ->
+            count = RawLabels.addLabel(fields.message(), labels, count, meter);
         case SeriesMessage.EXEMPLAR_VALUE -> valueBits = fields.fixed64();
         case SeriesMessage.EXEMPLAR_TIMESTAMP -> timestampMs = fields.varint();
         default -> fields.skip(tag);

@@ -6,6 +6,7 @@ import io.rafttsdb.node.ingest.Refusals.ExemplarsAndMetadata;
 import io.rafttsdb.node.ingest.WriteReply.Written;
 import io.rafttsdb.node.relabel.RelabelRules;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.wire.ProtoReader;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import io.rafttsdb.wire.ProtoWriter;
@@ -30,7 +31,8 @@ import org.jspecify.annotations.Nullable;
 final class LabelRewriter {
 
   /** Limit on the caches of all rewriters together. The one that exceeds it clears its own. */
-  private static final long KEPT_BYTES_MAX = 64L << 20;
+  private static final long KEPT_BYTES_MAX =
+      Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 8);
 
   /** Two arrays, an entry and its place in the table. */
   private static final long ENTRY_BYTES = 120;
@@ -82,8 +84,11 @@ final class LabelRewriter {
     return rules.text();
   }
 
-  Request rewrite(byte[] message, int length) throws MalformedMessage {
-    ProtoWriter out = new ProtoWriter(MessageSink.MESSAGE_BYTES_MAX);
+  /** The new message stays charged. */
+  Request rewrite(byte[] message, int length, RequestBudget budget) throws MalformedMessage {
+    BudgetMeter meter = new BudgetMeter(budget);
+    BudgetMeter written = new BudgetMeter(budget);
+    ProtoWriter out = new ProtoWriter(MessageSink.MESSAGE_BYTES_MAX, written::charge);
     ProtoReader request = new ProtoReader(message, 0, length);
     ProtoReader fields = new ProtoReader();
     Written dropped = Written.NOTHING;
@@ -97,11 +102,12 @@ final class LabelRewriter {
         continue;
       }
       int end = request.lengthDelimitedEnd();
+      meter.work(end - start);
       int labels = request.position();
       int labelsEnd = RawLabels.end(fields, message, labels, end);
       fields.reset(message, labelsEnd, end);
       try {
-        byte[] changed = changed(message, labels, labelsEnd);
+        byte[] changed = changed(message, labels, labelsEnd, meter);
         if (changed != null) {
           out.varint(WriteMessage.SERIES, (long) changed.length + end - labelsEnd);
           out.raw(changed, 0, changed.length);
@@ -123,7 +129,11 @@ final class LabelRewriter {
       }
       request.moveTo(end);
     }
-    return new Request(out.copy(), dropped, refusals);
+    meter.releaseAll();
+    budget.charge(out.length());
+    Request rewritten = new Request(out.copy(), dropped, refusals);
+    written.releaseAll();
+    return rewritten;
   }
 
   /** Counts what follows the labels of a series. */
@@ -141,7 +151,7 @@ final class LabelRewriter {
     return new Written(floats, histograms, exemplars);
   }
 
-  private byte @Nullable [] changed(byte[] message, int start, int end)
+  private byte @Nullable [] changed(byte[] message, int start, int end, BudgetMeter meter)
       throws MalformedMessage, BadItem {
     long hash = RawLabels.hash(message, start, end);
     Rewritten known = kept.get(hash);
@@ -149,7 +159,7 @@ final class LabelRewriter {
       return known.to;
     }
     byte[] from = Arrays.copyOfRange(message, start, end);
-    Labels labels = rules.apply(RawLabels.parse(message, start, end));
+    Labels labels = rules.apply(RawLabels.parse(message, start, end, meter));
     if (labels != null && user != null) {
       labels = labels.toBuilder().set(user.name(), user.value()).build();
     }

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.ingest;
 
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.wire.WriteMessage;
 
 /** Receives the remote write 1.0 messages that a request in another protocol is transcoded into. */
@@ -12,7 +13,12 @@ public interface MessageSink {
   /** A message is flushed once it reaches this many bytes. */
   int MESSAGE_BYTES = 1 << 20;
 
-  /** The caller must not modify the message afterwards. */
+  /** A builder that charges its buffers, and each message that it builds. */
+  static WriteMessage newMessage(RequestBudget budget) {
+    return new WriteMessage(MESSAGE_BYTES_MAX, BudgetMeter.growthOf(budget));
+  }
+
+  /** The caller must not modify the message afterwards. The sink releases its charge. */
   void take(byte[] message) throws Stopped, InterruptedException;
 
   default void takeFull(WriteMessage message) throws Stopped, InterruptedException {
@@ -27,7 +33,7 @@ public interface MessageSink {
     }
   }
 
-  /** The storage is unavailable, so transcoding must stop. Has no stack trace. */
+  /** Nothing more can be stored, so transcoding must stop. Has no stack trace. */
   final class Stopped extends Exception {
     private static final long serialVersionUID = 1L;
 

@@ -32,6 +32,15 @@ final class RawLabels {
   /** Tag of a label that was {@link #setAside set aside}: field 15, which no protocol uses. */
   static final byte ASIDE = 0x7a;
 
+  /** More labels than this can't fit in {@link RequestDecoder#LABELS_BYTES_MAX}. */
+  static final int COUNT_MAX = RequestDecoder.LABELS_BYTES_MAX / 5;
+
+  /** Memory of a label while it is parsed: two arrays and an entry of a tree. */
+  private static final int PARSED_BYTES = 88;
+
+  /** Copies of a label's text while it is parsed. */
+  static final int PARSED_COPIES = 3;
+
   private static final byte[] NONE = {};
 
   private static final VarHandle LONG =
@@ -355,24 +364,32 @@ final class RawLabels {
     return size;
   }
 
-  /** Labels without a value are left out. */
-  static Labels parse(byte[] message, int start, int end) throws MalformedMessage, BadItem {
-    Labels.Builder labels = new Labels.Builder();
-    int count = 0;
-    ProtoReader fields = new ProtoReader(message, start, end);
-    while (fields.hasMore()) {
-      int _ = fields.tag();
-      count += addLabel(fields.message(), labels);
+  /** Labels without a value are left out. The result is not charged, only the parsing. */
+  static Labels parse(byte[] message, int start, int end, BudgetMeter meter)
+      throws MalformedMessage, BadItem {
+    long mark = meter.used();
+    try {
+      meter.charge((long) PARSED_COPIES * (end - start));
+      Labels.Builder labels = new Labels.Builder();
+      int count = 0;
+      ProtoReader fields = new ProtoReader(message, start, end);
+      while (fields.hasMore()) {
+        int _ = fields.tag();
+        count = addLabel(fields.message(), labels, count, meter);
+      }
+      Labels set = built(labels, count);
+      if (!set.has(Labels.METRIC_NAME)) {
+        throw new BadItem("no label " + Labels.METRIC_NAME);
+      }
+      return set;
+    } finally {
+      meter.releaseTo(mark);
     }
-    Labels set = built(labels, count);
-    if (!set.has(Labels.METRIC_NAME)) {
-      throw new BadItem("no label " + Labels.METRIC_NAME);
-    }
-    return set;
   }
 
-  /** Parses a label and adds it unless its value is empty. Returns the number added, 0 or 1. */
-  static int addLabel(ProtoReader fields, Labels.Builder labels) throws MalformedMessage, BadItem {
+  /** Parses a label and adds it unless its value is empty. Returns the new count of labels. */
+  static int addLabel(ProtoReader fields, Labels.Builder labels, int count, BudgetMeter meter)
+      throws MalformedMessage, BadItem {
     String name = "";
     String value = "";
     while (fields.hasMore()) {
@@ -386,13 +403,17 @@ final class RawLabels {
       }
     }
     if (name.isEmpty()) {
-      throw new BadItem("empty label name with the value \"" + value + "\"");
+      throw new BadItem("empty label name with the value \"" + Refusals.excerpt(value) + "\"");
     }
     if (value.isEmpty()) {
-      return 0;
+      return count;
     }
+    if (count == COUNT_MAX) {
+      throw new BadItem("expected at most " + COUNT_MAX + " labels, found more");
+    }
+    meter.charge(PARSED_BYTES);
     labels.set(name, value);
-    return 1;
+    return count + 1;
   }
 
   static Labels built(Labels.Builder labels, int count) throws BadItem {

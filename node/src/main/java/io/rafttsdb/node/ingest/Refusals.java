@@ -62,6 +62,11 @@ public final class Refusals {
     }
   }
 
+  /** As much of a text as a message can show, so that quoting it costs little. */
+  public static String excerpt(String text) {
+    return text.length() <= LINE_MAX ? text : text.substring(0, LINE_MAX);
+  }
+
   /** Notes that a series unknown to this node was refused for lack of room. */
   void markNewSeries() {
     hasNewSeries = true;

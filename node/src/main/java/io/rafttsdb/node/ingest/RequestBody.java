@@ -1,5 +1,6 @@
 package io.rafttsdb.node.ingest;
 
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import io.rafttsdb.wire.ProtoWriter.MessageTooLong;
@@ -20,6 +21,21 @@ record RequestBody(byte[] bytes, boolean isCompressed) {
 
   static RequestBody plain(byte[] message) {
     return new RequestBody(message, false);
+  }
+
+  /** The length of the message; 0 if that is invalid, which reading it will report. */
+  int decodedLength() {
+    try {
+      int length = isCompressed ? Snappy.length(bytes) : bytes.length;
+      return length > MessageSink.MESSAGE_BYTES_MAX ? 0 : length;
+    } catch (MalformedMessage e) {
+      return 0;
+    }
+  }
+
+  /** Memory that {@link #compressed} takes: the compressor's buffer, and the result. */
+  long compressingBytes() {
+    return isCompressed ? 0 : 2L * bytes.length;
   }
 
   /** The body for forwarding to a leader. */
@@ -52,7 +68,11 @@ record RequestBody(byte[] bytes, boolean isCompressed) {
       return isSpent || message.length > KEPT_BYTES_MAX;
     }
 
-    <T> T read(RequestBody body, Reading<T> reading) throws BadRequest {
+    /** Charges a buffer that is too large to be kept. */
+    <T> T read(RequestBody body, RequestBudget budget, Reading<T> reading) throws BadRequest {
+      int needed = body.isCompressed ? body.decodedLength() : 0;
+      int charged = needed > KEPT_BYTES_MAX ? needed : 0;
+      budget.charge(charged);
       try {
         int length = body.isCompressed ? decompress(body.bytes) : body.bytes.length;
         isSpent |= length > KEPT_BYTES_MAX;
@@ -61,6 +81,8 @@ record RequestBody(byte[] bytes, boolean isCompressed) {
         throw BadRequest.of(e);
       } catch (MessageTooLong e) {
         throw BadRequest.of(e);
+      } finally {
+        budget.release(charged);
       }
     }
 

@@ -11,6 +11,7 @@ import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.Replica;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleBatch.Sender;
 import io.rafttsdb.storage.model.Samples;
@@ -20,8 +21,10 @@ import io.rafttsdb.wire.ProtoReader;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import io.rafttsdb.wire.SeriesMessage;
 import io.rafttsdb.wire.WriteMessage;
+import java.util.HashSet;
 import java.util.List;
-import java.util.function.Supplier;
+import java.util.Set;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,6 +49,9 @@ final class RequestDecoder {
 
   /** Least size of a sample in the log, except for stale histograms. */
   private static final int SAMPLE_BYTES = Long.BYTES;
+
+  /** Limit on the memory of a part. Only tiny histograms reach it before an entry is full. */
+  static final int PART_MEMORY_MAX = 48 << 20;
 
   /** A larger batch, made for one large request, is not kept. */
   private static final int KEPT_SAMPLES_MAX = 1 << 16;
@@ -74,14 +80,27 @@ final class RequestDecoder {
       boolean takesStarts,
       SenderReader senders,
       LabelComparison labels,
-      Home home) {}
+      Home home,
+      BudgetMeter meter,
+      LongFunction<String> admission,
+      Set<Labels> admitted) {}
+
+  /**
+   * What a part may take.
+   *
+   * @param budget is charged for the part, which stays charged
+   * @param admission is given the size of a new series in the Head, and returns why it is refused;
+   *     empty if it is accepted
+   */
+  record Allowance(RequestBudget budget, LongFunction<String> admission) {
+    static final Allowance UNLIMITED = new Allowance(RequestBudget.UNLIMITED, _ -> "");
+  }
 
   /** Which shard a request is for, of how many. */
   record Home(int shard, int shards) {}
 
   private final SeriesCache cache;
   private final ReplicaFilter replicas;
-  private final Supplier<String> seriesRefusal;
   private SampleBatch.Builder batch = new SampleBatch.Builder();
   private final ProtoReader request = new ProtoReader();
   private final ProtoReader series = new ProtoReader();
@@ -143,6 +162,12 @@ final class RequestDecoder {
   /** Its ref from the cache or the storage; -1 before the lookup. */
   private long knownRef;
 
+  /** Whether the storage was asked for it to judge a duplicate. */
+  private boolean isLookedUp;
+
+  /** The histogram being decoded; null for any other item. */
+  private @Nullable NativeHistogram current;
+
   /** Whether this row makes its sender the owner of the series. */
   private boolean isTakingOver;
 
@@ -152,18 +177,14 @@ final class RequestDecoder {
   /** A metadata entry of the request that the storage already has. */
   private @Nullable MetricMetadata repeatedMetadata;
 
-  /**
-   * @param seriesRefusal why new series are refused at the moment; empty if they are accepted
-   */
-  RequestDecoder(SeriesCache cache, ReplicaFilter replicas, Supplier<String> seriesRefusal) {
+  RequestDecoder(SeriesCache cache, ReplicaFilter replicas) {
     this.cache = cache;
     this.replicas = replicas;
-    this.seriesRefusal = seriesRefusal;
   }
 
   /** This decoder, or a new one if it holds on to a large request. */
   RequestDecoder recycled() {
-    return buffer.isSpent() ? new RequestDecoder(cache, replicas, seriesRefusal) : this;
+    return buffer.isSpent() ? new RequestDecoder(cache, replicas) : this;
   }
 
   /** Decodes one part of a request. Samples that are invalid or after maxMs go to the refusals. */
@@ -174,18 +195,31 @@ final class RequestDecoder {
       long maxMs,
       Naming naming,
       Home home,
-      Refusals refusals)
+      Refusals refusals,
+      Allowance allowance)
       throws BadRequest {
     boolean takesStarts = storage.clusterVersion() >= ClusterVersions.START_TIMES;
     SenderReader of = new SenderReader(storage.settings(), replicas);
     Terms terms =
-        new Terms(storage, maxMs, naming, refusals, takesStarts, of, new LabelComparison(of), home);
+        new Terms(
+            storage,
+            maxMs,
+            naming,
+            refusals,
+            takesStarts,
+            of,
+            new LabelComparison(of),
+            home,
+            new BudgetMeter(allowance.budget),
+            allowance.admission,
+            new HashSet<>());
     from = place;
     bytes = 0;
     isFull = false;
     try {
       return buffer.read(
           body,
+          allowance.budget,
           (plain, length) -> {
             message = plain;
             RequestBody.Place next = decode(length, terms);
@@ -212,7 +246,9 @@ final class RequestDecoder {
     repeatedMetadata = null;
     request.reset(message, from.field(), length);
     while (request.hasMore()) {
+      int before = request.position();
       int count = lookAhead(terms);
+      terms.meter.work(request.position() - before);
       for (int i = 0; i < count; i++) {
         int item = series(i, terms);
         if (isFull) {
@@ -242,25 +278,30 @@ final class RequestDecoder {
   }
 
   /** Reserves bytes in the current part, or marks the part as full. */
-  private boolean hasRoom(int more) {
-    if (bytes + more > from.bytesMax() && !batch.isEmpty()) {
+  private boolean hasRoom(int more, Terms terms) {
+    if ((bytes + more > from.bytesMax() || terms.meter.used() > PART_MEMORY_MAX)
+        && !batch.isEmpty()) {
       isFull = true;
       return false;
     }
+    terms.meter.charge((long) PartCost.MEMORY_PER_LOG_BYTE * more);
     bytes += more;
     return true;
   }
 
   /** Relabels the request. The result shares no memory with this decoder. */
-  LabelRewriter.Request rewrite(RequestBody body, LabelRewriter labels) throws BadRequest {
-    return buffer.read(body, labels::rewrite);
+  LabelRewriter.Request rewrite(RequestBody body, LabelRewriter labels, RequestBudget budget)
+      throws BadRequest {
+    return buffer.read(body, budget, (plain, length) -> labels.rewrite(plain, length, budget));
   }
 
   /** The settings name the replica label, which routing ignores. */
-  List<RequestSplitter.Part> split(RequestBody body, int shards, @Nullable Settings settings)
+  List<RequestSplitter.Part> split(
+      RequestBody body, int shards, @Nullable Settings settings, RequestBudget budget)
       throws BadRequest {
     SenderReader of = new SenderReader(settings, replicas);
-    return buffer.read(body, (plain, length) -> splitter.split(plain, length, shards, of));
+    return buffer.read(
+        body, budget, (plain, length) -> splitter.split(plain, length, shards, of, budget));
   }
 
   /**
@@ -358,6 +399,7 @@ final class RequestDecoder {
     series.reset(message, Math.max(labelsEnd, from.item()), ends[i]);
     sender = senders[i];
     knownRef = refs[i];
+    isLookedUp = false;
     isTakingOver = false;
     row = RowState.NOT_BEGUN;
     sampleMs = Long.MIN_VALUE;
@@ -366,6 +408,7 @@ final class RequestDecoder {
     int item = series.position();
     while (series.hasMore() && !isFull) {
       item = series.position();
+      current = null;
       int tag = series.tag();
       switch (tag) {
         case SeriesMessage.SAMPLE -> {
@@ -404,7 +447,7 @@ final class RequestDecoder {
       terms.refusals.addDuplicateFloat();
       return;
     }
-    if (isAccepted(timestampMs, terms)) {
+    if (isAccepted(timestampMs, SAMPLE_BYTES, terms)) {
       if (needsStartSample(startMs, timestampMs, terms) && valueBits != Samples.STALE) {
         batch.sample(startMs, 0).asStart();
       }
@@ -414,16 +457,20 @@ final class RequestDecoder {
   }
 
   private void histogram(int start, int end, Terms terms) throws MalformedMessage, BadRequest {
+    terms.meter.work(PartCost.ITEM_BYTES); // even if it is refused
     histogram.read(message, start, end);
     long timestampMs = histogram.timestampMs();
     try {
       NativeHistogram decoded = histogram.histogram();
+      current = decoded;
       if (isDuplicate(timestampMs, 0, decoded, terms)) {
         terms.refusals.addDuplicateHistogram();
         return;
       }
-      if (isAccepted(timestampMs, terms)) {
+      if (isAccepted(timestampMs, SAMPLE_BYTES + PartCost.logBytes(decoded), terms)) {
+        terms.meter.charge(PartCost.memoryBytes(decoded));
         if (needsStartSample(histogram.startMs(), timestampMs, terms) && !decoded.isStale()) {
+          terms.meter.charge(PartCost.memoryBytes(decoded));
           batch.histogram(histogram.startMs(), decoded.empty()).asStart();
         }
         noteOrder(timestampMs);
@@ -445,7 +492,8 @@ final class RequestDecoder {
     if (sender == null || isTakingOver || terms.naming == Naming.BY_LABELS || isFull) {
       return false;
     }
-    if (known(terms) == SampleBatch.NO_REF && row == RowState.NOT_BEGUN) {
+    if (known(terms) == SampleBatch.NO_REF && row == RowState.NOT_BEGUN && !isLookedUp) {
+      isLookedUp = true; // only once: refused samples leave the row as it is
       knownRef = stored(terms);
     }
     long known = knownRef;
@@ -481,7 +529,8 @@ final class RequestDecoder {
   /** Looks the current series up in the storage, and caches its ref. */
   private long stored(Terms terms) throws MalformedMessage {
     try {
-      long found = terms.storage.refOf(RawLabels.parse(message, labelsStart, labelsEnd));
+      long found =
+          terms.storage.refOf(RawLabels.parse(message, labelsStart, labelsEnd, terms.meter));
       if (found != SampleBatch.NO_REF) {
         cache.put(labelsHash, found);
       }
@@ -516,7 +565,7 @@ final class RequestDecoder {
       return;
     }
     try {
-      Exemplar decoded = attachments.exemplar(series);
+      Exemplar decoded = attachments.exemplar(series, terms.meter);
       if (decoded.timestampMs() > terms.maxMs) {
         refused.addExemplar(ExemplarsAndMetadata.Reason.OUT_OF_BOUNDS);
       } else if (decoded.labels().canonical().length
@@ -525,6 +574,7 @@ final class RequestDecoder {
       } else if (reserveInRow(SAMPLE_BYTES + decoded.labels().canonical().length, terms)) {
         isSorted &= decoded.timestampMs() >= exemplarMs;
         exemplarMs = decoded.timestampMs();
+        terms.meter.charge(PartCost.ITEM_BYTES);
         batch.exemplar(decoded);
       } else if (!isFull) {
         refused.addExemplar(ExemplarsAndMetadata.Reason.SERIES);
@@ -550,7 +600,8 @@ final class RequestDecoder {
           && decoded.equals(terms.storage.metadataOf(decoded.family()))) {
         repeatedMetadata = decoded;
       } else if (hasRoom(
-          decoded.family().length() + decoded.help().length() + decoded.unit().length())) {
+          decoded.family().length() + decoded.help().length() + decoded.unit().length(), terms)) {
+        terms.meter.charge(2 * PartCost.ITEM_BYTES);
         batch.metadata(decoded);
       }
     } catch (BadItem e) {
@@ -564,12 +615,13 @@ final class RequestDecoder {
   }
 
   /** Opens the series' row if needed. Records a refusal, unless the part is merely full. */
-  private boolean isAccepted(long timestampMs, Terms terms) throws MalformedMessage, BadRequest {
+  private boolean isAccepted(long timestampMs, int logBytes, Terms terms)
+      throws MalformedMessage, BadRequest {
     if (timestampMs > terms.maxMs) {
       refuse(timestampMs, Reason.OUT_OF_BOUNDS.words(), terms);
       return false;
     }
-    if (reserveInRow(SAMPLE_BYTES, terms)) {
+    if (reserveInRow(logBytes, terms)) {
       return true;
     }
     if (!isFull) {
@@ -596,7 +648,7 @@ final class RequestDecoder {
       row = begin(more, terms);
       return row == RowState.OPEN;
     }
-    return row == RowState.OPEN && hasRoom(more);
+    return row == RowState.OPEN && hasRoom(more, terms);
   }
 
   /** Called at the first sample, so that a series without samples leaves no trace. */
@@ -604,21 +656,21 @@ final class RequestDecoder {
     if (terms.naming == Naming.BY_REF) {
       long known = known(terms);
       if (known != SampleBatch.NO_REF) {
-        return begin(known, more);
+        return begin(known, more, terms);
       }
     }
     Labels labels;
     try {
-      labels = RawLabels.parse(message, labelsStart, labelsEnd);
+      labels = RawLabels.parse(message, labelsStart, labelsEnd, terms.meter);
     } catch (BadItem e) {
       badReason = terms.refusals.isFull() ? "" : e.getMessage() + ": series=" + labelsText();
       return RowState.BAD;
     }
-    long found = terms.naming == Naming.BY_REF ? terms.storage.refOf(labels) : SampleBatch.NO_REF;
-    if (found != SampleBatch.NO_REF) {
+    long found = terms.storage.refOf(labels);
+    if (found != SampleBatch.NO_REF && terms.naming == Naming.BY_REF) {
       cache.put(labelsHash, found);
       knownRef = found;
-      return begin(found, more);
+      return begin(found, more, terms);
     }
     // Existing series were checked when they were created.
     if (terms.home.shards > 1
@@ -633,26 +685,40 @@ final class RequestDecoder {
               + " bytes, expected at most "
               + LABELS_BYTES_MAX
               + ": metric "
-              + labels.metricName();
+              + Refusals.excerpt(labels.metricName());
       return RowState.BAD;
     }
-    // BY_LABELS is a retry for series that existed at the lookup, so they may be recreated.
-    String refused = terms.naming == Naming.BY_REF ? seriesRefusal.get() : "";
+    String refused = found == SampleBatch.NO_REF ? admit(labels, terms) : "";
     if (!refused.isEmpty()) {
       badReason = terms.refusals.haveNewSeries() ? null : refused; // reported once
       terms.refusals.markNewSeries();
       return RowState.BAD;
     }
-    if (!hasRoom(length + more)) {
+    if (!hasRoom(length + more, terms)) {
       return RowState.NOT_BEGUN;
     }
+    terms.meter.charge(PartCost.ITEM_BYTES);
     batch.series(labels).sender(sender);
     ref = SampleBatch.NO_REF;
     return RowState.OPEN;
   }
 
-  private RowState begin(long known, int more) {
-    if (!hasRoom(1 + more)) {
+  /**
+   * Why a new series is refused, or "". A backfill has many rows of one series, which count once.
+   */
+  private String admit(Labels labels, Terms terms) {
+    if (!terms.admitted.add(labels)) {
+      return "";
+    }
+    String refused = terms.admission.apply(PartCost.headBytes(labels, current));
+    if (!refused.isEmpty()) {
+      terms.admitted.remove(labels);
+    }
+    return refused;
+  }
+
+  private RowState begin(long known, int more, Terms terms) {
+    if (!hasRoom(1 + more, terms)) {
       return RowState.NOT_BEGUN;
     }
     batch.series(known).sender(sender);

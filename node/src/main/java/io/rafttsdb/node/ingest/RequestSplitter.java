@@ -1,6 +1,7 @@
 package io.rafttsdb.node.ingest;
 
 import io.rafttsdb.node.ingest.Refusals.BadItem;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.ShardRouting;
 import io.rafttsdb.wire.ProtoReader;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
@@ -26,7 +27,7 @@ final class RequestSplitter {
   private final ProtoReader request = new ProtoReader();
   private final ProtoReader series = new ProtoReader();
 
-  // For each field of the current request: its end offset and its shard.
+  // For each run of fields with the same shard: its end offset and that shard.
   private int[] ends = new int[FIELDS_FIRST];
   private byte[] homes = new byte[FIELDS_FIRST];
   private int count;
@@ -35,12 +36,19 @@ final class RequestSplitter {
   @SuppressWarnings("ArrayRecordComponent") // handed through, never compared
   record Part(int shard, byte[] message) {}
 
-  /** Omits shards with nothing to write. Parses the whole message before it returns any part. */
-  List<Part> split(byte[] message, int length, int shards, SenderReader senders)
+  /**
+   * Omits shards with nothing to write. Parses the whole message before it returns any part. The
+   * parts stay charged, at the length of the message.
+   */
+  List<Part> split(
+      byte[] message, int length, int shards, SenderReader senders, RequestBudget budget)
       throws MalformedMessage {
+    budget.charge(length);
+    BudgetMeter meter = new BudgetMeter(budget);
     try {
-      return parts(message, length, shards, senders);
+      return parts(message, length, shards, senders, meter);
     } finally {
+      meter.releaseAll();
       if (ends.length > KEPT_FIELDS_MAX) {
         ends = new int[FIELDS_FIRST];
         homes = new byte[FIELDS_FIRST];
@@ -48,16 +56,18 @@ final class RequestSplitter {
     }
   }
 
-  private List<Part> parts(byte[] message, int length, int shards, SenderReader senders)
+  private List<Part> parts(
+      byte[] message, int length, int shards, SenderReader senders, BudgetMeter meter)
       throws MalformedMessage {
     int[] lengths = new int[shards];
     count = 0;
     request.reset(message, 0, length);
     int start = 0;
     while (request.hasMore()) {
-      int shard = next(message, shards, senders);
+      int shard = next(message, shards, senders, meter);
       int end = request.position();
-      keep(end, shard);
+      keep(end, shard, meter);
+      meter.work(end - start);
       lengths[shard] += end - start;
       start = end;
     }
@@ -82,20 +92,26 @@ final class RequestSplitter {
     return some;
   }
 
-  private int next(byte[] message, int shards, SenderReader senders) throws MalformedMessage {
+  private int next(byte[] message, int shards, SenderReader senders, BudgetMeter meter)
+      throws MalformedMessage {
     int tag = request.tag();
     if (tag != WriteMessage.SERIES) {
       request.skip(tag);
       return HOME;
     }
     int end = request.lengthDelimitedEnd();
-    int shard = shardOf(message, request.position(), end, shards, senders);
+    int shard = shardOf(message, request.position(), end, shards, senders, meter);
     request.moveTo(end);
     return shard;
   }
 
-  private void keep(int end, int shard) {
+  private void keep(int end, int shard, BudgetMeter meter) {
+    if (count > 0 && homes[count - 1] == shard) {
+      ends[count - 1] = end;
+      return;
+    }
     if (count == ends.length) {
+      meter.charge(count * (Integer.BYTES + 1L));
       ends = Arrays.copyOf(ends, count * 2);
       homes = Arrays.copyOf(homes, count * 2);
     }
@@ -104,7 +120,8 @@ final class RequestSplitter {
     count++;
   }
 
-  private int shardOf(byte[] message, int start, int end, int shards, SenderReader senders)
+  private int shardOf(
+      byte[] message, int start, int end, int shards, SenderReader senders, BudgetMeter meter)
       throws MalformedMessage {
     int labelsEnd = senders.labelsEnd(series, message, start, end);
     int shard = RawLabels.shardOf(message, start, labelsEnd, shards);
@@ -112,7 +129,7 @@ final class RequestSplitter {
       return shard;
     }
     try {
-      return ShardRouting.shardOf(RawLabels.parse(message, start, labelsEnd), shards);
+      return ShardRouting.shardOf(RawLabels.parse(message, start, labelsEnd, meter), shards);
     } catch (BadItem e) {
       return HOME;
     }

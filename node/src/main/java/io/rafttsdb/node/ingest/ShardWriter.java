@@ -8,13 +8,11 @@ import io.rafttsdb.node.ha.ReplicaFilter;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.http.ServerSecurity.UserLabel;
-import io.rafttsdb.node.ingest.RequestBody.Place;
-import io.rafttsdb.node.ingest.RequestDecoder.Home;
-import io.rafttsdb.node.ingest.RequestDecoder.Naming;
 import io.rafttsdb.node.ingest.RequestSplitter.Part;
-import io.rafttsdb.node.ingest.TranscodedWrite.MessageBudget;
+import io.rafttsdb.node.ingest.WriteBudget.Exceeded;
 import io.rafttsdb.node.ingest.WriteReply.Written;
 import io.rafttsdb.node.monitor.HeadGauge;
+import io.rafttsdb.node.monitor.HeapPlan;
 import io.rafttsdb.node.monitor.Instruments;
 import io.rafttsdb.node.query.ReadToken;
 import io.rafttsdb.raft.Member;
@@ -22,12 +20,9 @@ import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ReplicaFailure.NotLeader;
 import io.rafttsdb.raft.ReplicaFailure.TooLarge;
 import io.rafttsdb.raft.ShardReplica;
-import io.rafttsdb.storage.model.AppendResult;
 import io.rafttsdb.storage.model.IngestSettings;
-import io.rafttsdb.storage.model.SampleBatch;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.Settings;
-import io.rafttsdb.wire.ProtoReader.MalformedMessage;
-import io.rafttsdb.wire.ProtoWriter.MessageTooLong;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -41,10 +36,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -61,11 +54,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ShardWriter {
 
-  /** How far ahead of this node's clock a sample may be, as in Prometheus. */
-  static final Duration FUTURE_MAX = Duration.ofMinutes(10);
+  /** Reserved per byte of a message that is relabeled or split; more is charged as needed. */
+  private static final int SPLITTING_FACTOR = 3;
 
-  /** Extra wait after the deadline for an entry that is in the log, since its outcome is near. */
-  static final Duration GRACE = Duration.ofMillis(500);
+  private static final int SPLITTING_BYTES_MIN = 64 << 10;
 
   /**
    * Longest wait for a new leader to become ready, which usually takes milliseconds. An election
@@ -81,16 +73,14 @@ public final class ShardWriter {
   private static final String RULES_CHANGED =
       "a change of receive_relabel_configs has not reached every node yet";
 
-  private static final AppendResult NOTHING_APPENDED = new AppendResult.Judged(0, 0, 0, List.of());
-
   private final ReplicaSlot slot;
-  private final InstantSource clock;
   private final HeadGauge head;
   private final Supplier<String> refusal;
   private final LeaderForwarder forwarder;
   private final Instruments instruments;
-  private final MessageBudget budget = new MessageBudget(Runtime.getRuntime().maxMemory());
+  private final WriteMemory memory;
   private final BlockingQueue<RequestDecoder> decoders;
+  private final LogAppender appender;
 
   private static final int REWRITERS_MAX = 1_000;
 
@@ -114,7 +104,6 @@ public final class ShardWriter {
       ReplicaActivity activity,
       int decodersMax) {
     this.slot = slot;
-    this.clock = clock;
     this.head = head;
     this.refusal = refusal;
     this.forwarder = new LeaderForwarder(peers);
@@ -123,8 +112,10 @@ public final class ShardWriter {
     SeriesCache cache = new SeriesCache();
     ReplicaFilter replicas = new ReplicaFilter(activity);
     for (int i = 0; i < decodersMax; i++) {
-      decoders.add(new RequestDecoder(cache, replicas, head::seriesRefusal));
+      decoders.add(new RequestDecoder(cache, replicas));
     }
+    this.memory = new WriteMemory(HeapPlan.ofThisProcess(head.ownLimitBytes()));
+    this.appender = new LogAppender(slot, clock, head, memory, decoders);
   }
 
   /**
@@ -133,6 +124,7 @@ public final class ShardWriter {
    * @param headers the content headers for forwarding
    * @param rules the relabeling rules that this node has applied to it
    * @param isForwarded whether another node forwarded it here; it is then not forwarded again
+   * @param budget is charged for compressing the body; not needed if that is compressed already
    */
   private record Write(
       ShardReplica replica,
@@ -140,19 +132,38 @@ public final class ShardWriter {
       long deadlineNanos,
       Map<String, String> headers,
       String rules,
-      boolean isForwarded) {
+      boolean isForwarded,
+      RequestBudget budget) {
 
-    static Write of(Part part, ShardReplica replica, String rules, long deadlineNanos) {
+    static Write of(
+        Part part, ShardReplica replica, String rules, RequestBudget budget, long deadlineNanos) {
       RequestBody body = RequestBody.plain(part.message());
-      return new Write(replica, body, deadlineNanos, MESSAGE_HEADERS, rules, false);
+      return new Write(replica, body, deadlineNanos, MESSAGE_HEADERS, rules, false, budget);
     }
   }
 
-  /** One attempt to append a part. Its refusals count only if the append succeeds. */
-  private record Attempt(Place place, Naming naming, RequestBody.Part part, Refusals refusals) {}
+  WriteMemory memory() {
+    return memory;
+  }
 
-  MessageBudget budget() {
-    return budget;
+  /** Runs a write with a budget for its messages; see {@link WriteBudget#run}. */
+  WriteReply withBudget(long expectedBytes, long deadlineNanos, BudgetedWrite write)
+      throws InterruptedException {
+    try (WriteBudget budget = memory.forMessages(deadlineNanos)) {
+      return budget.run(expectedBytes, () -> write.run(budget));
+    } catch (Exceeded e) {
+      memory.countRefusal();
+      return e.reply();
+    } catch (BadRequest e) {
+      return WriteReply.of(e);
+    } catch (TimeoutException e) {
+      return WriteReply.unavailable(e);
+    }
+  }
+
+  @FunctionalInterface
+  interface BudgetedWrite {
+    WriteReply run(WriteBudget budget) throws BadRequest, TimeoutException, InterruptedException;
   }
 
   UUID clusterId() throws TimeoutException {
@@ -167,25 +178,26 @@ public final class ShardWriter {
     return "this node is not ready: " + slot.notReadyReason();
   }
 
-  /** Writes a request in another protocol, reserving {@code bytes} for its decoded body. */
-  public WriteReply write(HttpRequest request, long bytes, TranscodedWrite.Transcoding transcoding)
+  /**
+   * Writes a request in another protocol. The transcoding may be started over, and must then make
+   * the same samples.
+   *
+   * @param decodedBytes the expected length of the decompressed body
+   * @param heldBytes how much memory the transcoding is expected to hold beside its messages
+   */
+  public WriteReply write(
+      HttpRequest request,
+      long decodedBytes,
+      long heldBytes,
+      TranscodedWrite.Transcoding transcoding)
       throws InterruptedException {
-    long deadlineNanos = WriteEndpoint.deadlineNanos();
-    try {
-      UUID clusterId = clusterId();
-      long needed = bytes + TranscodedWrite.MESSAGES_BYTES;
-      try (MessageBudget.Share share = budget.take(needed, deadlineNanos)) {
-        return new TranscodedWrite(this, share, clusterId, request.userLabel()).write(transcoding);
-      }
-    } catch (BadRequest e) {
-      return WriteReply.of(e);
-    } catch (MalformedMessage e) {
-      return WriteReply.of(BadRequest.of(e));
-    } catch (MessageTooLong e) {
-      return WriteReply.of(BadRequest.of(e));
-    } catch (TimeoutException e) {
-      return WriteReply.unavailable(e);
-    }
+    long messagesBytes = TranscodedWrite.messagesBytes(decodedBytes);
+    return withBudget(
+        heldBytes + messagesBytes,
+        WriteEndpoint.deadlineNanos(),
+        budget ->
+            new TranscodedWrite(this, budget, messagesBytes, clusterId(), request)
+                .write(transcoding));
   }
 
   /**
@@ -202,13 +214,21 @@ public final class ShardWriter {
     RequestBody block = RequestBody.snappy(body);
     LabelRewriter labels = rewriter(shards, user);
     if (shards.size() == 1 && labels == null) {
-      return write(new Write(shards.getFirst(), block, deadlineNanos, headers, "", false));
+      return write(
+          new Write(
+              shards.getFirst(),
+              block,
+              deadlineNanos,
+              headers,
+              "",
+              false,
+              RequestBudget.UNLIMITED));
     }
-    try (MessageBudget.Share share = budget.take(deadlineNanos)) {
-      return write(block, shards, labels, share::keep, deadlineNanos);
-    } catch (TimeoutException e) {
-      return WriteReply.unavailable(e);
-    }
+    return withBudget(
+        SPLITTING_BYTES_MIN + (long) SPLITTING_FACTOR * block.decodedLength(),
+        deadlineNanos,
+        budget ->
+            write(block, shards, labels, budget, () -> budget.keepUsedPlus(0), deadlineNanos));
   }
 
   /** {@code rulesChecksum} is as {@link LeaderForwarder#RULES_HEADER} has it. */
@@ -226,11 +246,14 @@ public final class ShardWriter {
       return WriteReply.unavailable(RULES_CHANGED);
     }
     RequestBody block = RequestBody.snappy(body);
-    return write(new Write(shards.get(shard), block, deadlineNanos, Map.of(), "", true));
+    return write(
+        new Write(
+            shards.get(shard), block, deadlineNanos, Map.of(), "", true, RequestBudget.UNLIMITED));
   }
 
-  /** Writes a message that this node built. The caller holds a share of the budget for it. */
-  WriteReply writeMessage(byte[] message, @Nullable UserLabel user, long deadlineNanos)
+  /** Writes a message that this node built. The caller has charged it to the budget. */
+  WriteReply writeMessage(
+      byte[] message, @Nullable UserLabel user, RequestBudget budget, long deadlineNanos)
       throws InterruptedException {
     List<ShardReplica> shards = slot.shards();
     if (!knowsSettings(shards)) {
@@ -238,17 +261,18 @@ public final class ShardWriter {
     }
     LabelRewriter labels = rewriter(shards, user);
     if (shards.size() == 1 && labels == null) {
-      return write(Write.of(new Part(0, message), shards.getFirst(), "", deadlineNanos));
+      return write(Write.of(new Part(0, message), shards.getFirst(), "", budget, deadlineNanos));
     }
-    return write(RequestBody.plain(message), shards, labels, _ -> {}, deadlineNanos);
+    return write(RequestBody.plain(message), shards, labels, budget, () -> {}, deadlineNanos);
   }
 
-  /** Relabels, splits and writes a body. Reports the total size of the parts to {@code taken}. */
+  /** Relabels, splits and writes a body. Runs {@code whenSplit} before it waits for the log. */
   private WriteReply write(
       RequestBody body,
       List<ShardReplica> shards,
       @Nullable LabelRewriter labels,
-      LongConsumer taken,
+      RequestBudget budget,
+      Runnable whenSplit,
       long deadlineNanos)
       throws InterruptedException {
     if (shards.isEmpty()) {
@@ -264,16 +288,17 @@ public final class ShardWriter {
     Refusals refusals = new Refusals();
     Written dropped = Written.NOTHING; // samples that the rules drop count as written
     try {
-      RequestDecoder decoder = take(decoders, deadlineNanos);
+      RequestDecoder decoder = LogAppender.take(decoders, deadlineNanos);
       try {
         RequestBody relabelled = body;
         if (labels != null) {
-          LabelRewriter.Request request = decoder.rewrite(body, labels);
+          LabelRewriter.Request request = decoder.rewrite(body, labels, budget);
           relabelled = RequestBody.plain(request.message());
           dropped = request.dropped();
           refusals = request.refusals();
         }
-        parts = decoder.split(relabelled, shards.size(), settings);
+        parts = decoder.split(relabelled, shards.size(), settings, budget);
+        budget.release(labels == null ? 0 : relabelled.bytes().length);
       } finally {
         decoders.add(decoder.recycled());
       }
@@ -282,14 +307,15 @@ public final class ShardWriter {
     } catch (TimeoutException e) {
       return WriteReply.unavailable(e);
     }
-    taken.accept(parts.stream().mapToLong(part -> part.message().length).sum());
+    whenSplit.run();
     refusals.attachments().count(instruments);
     String rules = labels == null ? "" : labels.rules();
     WriteReply reply =
         (parts.isEmpty()
                 ? nothingLeft(shards.getFirst(), rules)
-                : write(parts, shards, rules, deadlineNanos))
+                : write(parts, shards, rules, budget, deadlineNanos))
             .plus(dropped);
+    budget.release(parts.stream().mapToLong(part -> part.message().length).sum());
     return refusals.isEmpty()
         ? reply
         : WriteReply.joined(shards.getFirst().clusterId(), List.of(WriteReply.of(refusals), reply));
@@ -366,11 +392,15 @@ public final class ShardWriter {
 
   /** Writes all parts concurrently, the first one on this thread. */
   private WriteReply write(
-      List<Part> parts, List<ShardReplica> shards, String rules, long deadlineNanos)
+      List<Part> parts,
+      List<ShardReplica> shards,
+      String rules,
+      RequestBudget budget,
+      long deadlineNanos)
       throws InterruptedException {
     List<FutureTask<WriteReply>> tasks = new ArrayList<>();
     for (Part part : parts) {
-      Write write = Write.of(part, shards.get(part.shard()), rules, deadlineNanos);
+      Write write = Write.of(part, shards.get(part.shard()), rules, budget, deadlineNanos);
       tasks.add(new FutureTask<>(() -> write(write)));
     }
     tasks.subList(1, tasks.size()).forEach(Thread.ofVirtual().name("write-part")::start);
@@ -381,6 +411,9 @@ public final class ShardWriter {
         replies.add(task.get());
       }
     } catch (ExecutionException e) {
+      if (e.getCause() instanceof Exceeded exceeded) {
+        throw exceeded;
+      }
       throw new IllegalStateException("writing a part failed in an unknown way", e.getCause());
     } finally {
       tasks.forEach(task -> task.cancel(true));
@@ -400,7 +433,7 @@ public final class ShardWriter {
     }
     awaitReady(replica, write.deadlineNanos);
     try {
-      WriteReply reply = store(write);
+      WriteReply reply = appender.store(replica, write.body, write.deadlineNanos);
       reply.refusals().attachments().count(instruments);
       // At least the index of the write's own entry, which was applied here.
       long index = replica.storage().publishedIndex();
@@ -408,6 +441,9 @@ public final class ShardWriter {
       return reply.withHeader(ReadToken.HEADER, token.toString());
     } catch (BadRequest e) {
       return WriteReply.of(e);
+    } catch (Exceeded e) {
+      memory.countRefusal();
+      return e.reply();
     } catch (NotLeader e) {
       return forward(write, e.leader());
     } catch (TooLarge e) {
@@ -445,6 +481,7 @@ public final class ShardWriter {
     if (left.isZero()) {
       return WriteReply.unavailable("the request's time is over");
     }
+    write.budget.charge(write.body.compressingBytes());
     instruments
         .counter("raft_tsdb_write_forwarded_total", "Write requests sent on to the leader.")
         .inc();
@@ -453,131 +490,10 @@ public final class ShardWriter {
           .forward(write.replica, leader, write.headers, write.rules, write.body.compressed(), left)
           .withHeader(WriteReply.LEADER, leader.httpAddress());
     } catch (LeaderChanged e) {
-      return write(write); // writes are idempotent
-    }
-  }
-
-  /**
-   * Stores all samples that are not refused, in one log entry or, if they don't fit, in several.
-   * These are appended one at a time: if one were lost and the next stored, the retry would be out
-   * of order for series that are in both. Each part is decoded just before its append, so a request
-   * holds at most one entry's memory, and no decoder while it waits for the log. After an exception
-   * the sender retries the whole request, which is idempotent.
-   */
-  private WriteReply store(Write write)
-      throws BadRequest, ReplicaFailure, TimeoutException, InterruptedException {
-    if (write.replica.storage().settings() == null) { // decoding needs the replica label
-      throw new TimeoutException("the cluster has no settings yet");
-    }
-    Refusals refusals = new Refusals();
-    Attempt attempt = decode(write, Place.START, Naming.BY_REF);
-    // Decode the rest too, so that a malformed body is refused before any of it is stored.
-    for (Place rest = attempt.part.next(); rest != null; ) {
-      rest = decode(write, rest, Naming.BY_REF).part.next();
-    }
-    Written written = Written.NOTHING;
-    while (true) {
-      try {
-        switch (append(attempt, write)) {
-          case AppendResult.Judged judged -> {
-            SampleBatch batch = attempt.part.batch();
-            attempt.refusals.addAll(judged, batch, write.replica.storage());
-            refusals.addAll(attempt.refusals);
-            written = written.plus(Written.of(judged, batch));
-            Place next = attempt.part.next();
-            if (next == null) {
-              return WriteReply.stored(refusals, written.plus(refusals.leftOut()));
-            }
-            attempt = decode(write, next, Naming.BY_REF);
-          }
-          case AppendResult.UnknownRef(long ref) -> {
-            if (attempt.naming == Naming.BY_LABELS) {
-              throw new IllegalStateException("a batch without refs has the unknown ref " + ref);
-            }
-            // A series was removed between lookup and apply. Recreate it from its labels.
-            attempt = decode(write, attempt.place, Naming.BY_LABELS);
-          }
-          case AppendResult.WrongLabels _ ->
-              throw new TimeoutException("this node's series changed during the request; retry it");
-          case AppendResult.NoSettings _ ->
-              throw new TimeoutException("the cluster has no settings yet");
-        }
-      } catch (TooLarge e) {
-        attempt = shorter(write, attempt, e);
-      }
-    }
-  }
-
-  /** Decodes half as much, after a part turned out larger in the log than estimated. */
-  private Attempt shorter(Write write, Attempt attempt, TooLarge failure)
-      throws BadRequest, TooLarge, TimeoutException, InterruptedException {
-    int bytesMax = Math.min(attempt.place.bytesMax(), attempt.part.bytes()) / 2;
-    if (bytesMax == 0) {
-      throw failure; // a single item, which RequestDecoder accepts only if it fits
-    }
-    return decode(write, attempt.place.withBytesMax(bytesMax), attempt.naming);
-  }
-
-  private Attempt decode(Write write, Place place, Naming naming)
-      throws BadRequest, TimeoutException, InterruptedException {
-    Refusals refusals = new Refusals();
-    RequestDecoder decoder = take(decoders, write.deadlineNanos);
-    try {
-      long maxMs = clock.millis() + FUTURE_MAX.toMillis();
-      RequestBody.Part part =
-          decoder.decode(
-              write.body,
-              place,
-              write.replica.storage(),
-              maxMs,
-              naming,
-              new Home(write.replica.shard(), slot.shards().size()),
-              refusals);
-      return new Attempt(place, naming, part, refusals);
+      // Retried below; writes are idempotent.
     } finally {
-      decoders.add(decoder.recycled());
+      write.budget.release(write.body.compressingBytes());
     }
-  }
-
-  static <T> T take(BlockingQueue<T> free, long deadlineNanos)
-      throws TimeoutException, InterruptedException {
-    T taken = free.poll(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
-    if (taken == null) {
-      throw new TimeoutException("too many requests wait to be decoded");
-    }
-    return taken;
-  }
-
-  private static AppendResult append(Attempt attempt, Write write)
-      throws ReplicaFailure, TimeoutException, InterruptedException {
-    SampleBatch batch = attempt.part.batch();
-    if (batch.isEmpty()) {
-      if (attempt.refusals.haveNewSeries() || attempt.refusals.duplicates() > 0) {
-        confirmLeadership(write);
-      }
-      return NOTHING_APPENDED;
-    }
-    try {
-      Duration left = GRACE.plusNanos(write.deadlineNanos - System.nanoTime());
-      return ReplicaFailure.await(write.replica.append(batch, write.deadlineNanos), left);
-    } catch (TimeoutException e) {
-      throw new TimeoutException("no majority confirmed the samples in time; they may be stored");
-    }
-  }
-
-  /**
-   * An empty batch skips the append, which would have detected a lost leadership. A newer leader
-   * may know the series that are new here, or lack the owner's samples that made ours duplicates.
-   */
-  private static void confirmLeadership(Write write)
-      throws ReplicaFailure, TimeoutException, InterruptedException {
-    long leftNanos = Math.max(0, write.deadlineNanos - System.nanoTime());
-    long _ = write.replica.awaitReadable(Duration.ofNanos(leftNanos));
-    if (!write.replica.isLeader()) {
-      throw new TimeoutException("this node does not lead any more");
-    }
-    if (!write.replica.takesWrites()) {
-      throw new TimeoutException("the leader is not ready yet");
-    }
+    return write(write);
   }
 }

@@ -1,15 +1,12 @@
 package io.rafttsdb.node.ingest;
 
-import io.rafttsdb.node.http.ServerSecurity.UserLabel;
-import io.rafttsdb.node.monitor.MetricSink;
-import io.rafttsdb.node.monitor.MetricSink.MetricSource;
+import io.rafttsdb.node.http.HttpRequest;
+import io.rafttsdb.node.ingest.WriteBudget.Exceeded;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
+import io.rafttsdb.wire.ProtoWriter.MessageTooLong;
 import java.util.List;
 import java.util.UUID;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Writes the messages that one request in another protocol is transcoded into, each with its own
@@ -17,8 +14,20 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TranscodedWrite implements MessageSink {
 
-  /** Memory for the message being built, the one being written, and what that is decoded into. */
-  static final long MESSAGES_BYTES = 4L * MESSAGE_BYTES;
+  /** Memory for the message being built, the one being written, and its copies for the shards. */
+  private static final long MESSAGES_BYTES_MAX = 8L * MESSAGE_BYTES;
+
+  private static final long MESSAGES_BYTES_MIN = 256 << 10;
+  private static final int MESSAGES_FACTOR = 32;
+
+  /**
+   * All messages together may have this many bytes per byte of the request, plus {@link
+   * #OUTPUT_BYTES_FREE}. These protocols name labels once for many series, so without a limit the
+   * work would be quadratic in the size of a request.
+   */
+  static final int OUTPUT_FACTOR_MAX = 100;
+
+  static final long OUTPUT_BYTES_FREE = 256L << 20;
 
   /** Produces the messages, and records what it drops in the refusals. */
   @FunctionalInterface
@@ -28,33 +37,65 @@ public final class TranscodedWrite implements MessageSink {
   }
 
   private final ShardWriter writer;
-  private final MessageBudget.Share share;
+  private final WriteBudget budget;
+  private final long messagesBytes;
   private final UUID clusterId;
-  private final @Nullable UserLabel user;
+  private final HttpRequest request;
+  private final long firstDeadlineNanos = WriteEndpoint.deadlineNanos();
   private WriteReply joined = WriteReply.done();
+  private long inputBytes;
+  private long outputBytes;
+  private boolean hasWritten;
+  private volatile boolean isSenderGone;
 
   TranscodedWrite(
-      ShardWriter writer, MessageBudget.Share share, UUID clusterId, @Nullable UserLabel user) {
+      ShardWriter writer,
+      WriteBudget budget,
+      long messagesBytes,
+      UUID clusterId,
+      HttpRequest request) {
     this.writer = writer;
-    this.share = share;
+    this.budget = budget;
+    this.messagesBytes = messagesBytes;
     this.clusterId = clusterId;
-    this.user = user;
+    this.request = request;
   }
 
-  WriteReply write(Transcoding transcoding)
-      throws BadRequest, MalformedMessage, InterruptedException {
+  /** What to reserve for the messages of a request of this length. */
+  static long messagesBytes(long decodedBytes) {
+    return Math.clamp(MESSAGES_FACTOR * decodedBytes, MESSAGES_BYTES_MIN, MESSAGES_BYTES_MAX);
+  }
+
+  WriteReply write(Transcoding transcoding) throws BadRequest, InterruptedException {
+    request.client().whenGone(() -> isSenderGone = true);
+    budget.extendDeadline(firstDeadlineNanos); // after the wait for memory
     Refusals refusals = new Refusals();
     try {
       transcoding.make(this, refusals);
     } catch (Stopped e) {
       // The joined reply has the reason.
+    } catch (Exceeded e) {
+      throw hasWritten ? e.withoutRestart() : e;
+    } catch (MalformedMessage e) {
+      throw BadRequest.of(e);
+    } catch (MessageTooLong e) {
+      throw BadRequest.of(e);
     }
     return WriteReply.joined(clusterId, List.of(WriteReply.of(refusals), joined));
   }
 
-  /** Shrinks the reserved memory to the request's size plus {@link #MESSAGES_BYTES}. */
-  public void keep(long bytes) {
-    share.keep(bytes + MESSAGES_BYTES);
+  public RequestBudget budget() {
+    return budget;
+  }
+
+  /** Counts decompressed bytes of the request, which limit how much it may expand to. */
+  public void countInput(long bytes) {
+    inputBytes += bytes;
+  }
+
+  /** Shrinks the reserved memory to what is charged now, and what the messages need. */
+  public void keepCharged() {
+    budget.keepUsedPlus(messagesBytes);
   }
 
   @Override
@@ -70,86 +111,39 @@ public final class TranscodedWrite implements MessageSink {
     };
   }
 
-  private WriteReply write(byte[] message) throws InterruptedException {
-    return writer.writeMessage(message, user, WriteEndpoint.deadlineNanos());
+  private WriteReply write(byte[] message) throws Stopped, InterruptedException {
+    outputBytes += message.length;
+    if (outputBytes > OUTPUT_BYTES_FREE + OUTPUT_FACTOR_MAX * inputBytes) {
+      throw stop(
+          WriteReply.refused(
+              413,
+              ("the request's series take more than " + OUTPUT_FACTOR_MAX + " times its size plus ")
+                  + (OUTPUT_BYTES_FREE >> 20)
+                  + " MiB, and only the first are stored: send fewer at a time, or shorter labels"));
+    }
+    // Some senders close their side at once, so that alone does not cancel a write.
+    if (isSenderGone && System.nanoTime() - firstDeadlineNanos >= 0) {
+      throw stop(
+          WriteReply.unavailable("the write timed out, and its sender has closed the connection"));
+    }
+    long deadlineNanos = WriteEndpoint.deadlineNanos();
+    budget.extendDeadline(deadlineNanos);
+    WriteReply reply = writer.writeMessage(message, request.userLabel(), budget, deadlineNanos);
+    hasWritten = true;
+    budget.release(message.length);
+    budget.extendDeadline(WriteEndpoint.deadlineNanos());
+    return reply;
+  }
+
+  private Stopped stop(WriteReply reason) {
+    joined = WriteReply.joined(clusterId, List.of(joined, reason));
+    return new Stopped();
   }
 
   private void add(WriteReply reply) throws Stopped {
     joined = WriteReply.joined(clusterId, List.of(joined, reply));
     if (reply.http().status() / 100 == 5) {
       throw new Stopped();
-    }
-  }
-
-  /**
-   * Bounds the memory of transcoded and split messages, from before they are built until they are
-   * stored. A request waits while the budget is exhausted. Thread-safe.
-   */
-  public static final class MessageBudget implements MetricSource {
-
-    private static final int UNIT_BYTES = 1 << 10;
-
-    /** A remote write request plus the message built from it. */
-    private static final int SHARE_BYTES = 2 * MessageSink.MESSAGE_BYTES_MAX;
-
-    /** The budget always has room for this many shares. */
-    private static final int SHARES_MIN = 2;
-
-    private final Semaphore units;
-    private final int allUnits;
-
-    /** The budget is an eighth of the heap. */
-    MessageBudget(long heapBytes) {
-      long free = Math.max((long) SHARES_MIN * SHARE_BYTES, heapBytes / 8) / UNIT_BYTES;
-      this.allUnits = (int) Math.min(Integer.MAX_VALUE, free);
-      this.units = new Semaphore(allUnits, true);
-    }
-
-    @Override
-    public void collect(MetricSink sink) {
-      sink.gauge(
-          "raft_tsdb_write_message_bytes",
-          "Memory set apart for messages made of other protocols or for several shards.",
-          (long) (allUnits - units.availablePermits()) * UNIT_BYTES);
-      sink.gauge(
-          "raft_tsdb_write_message_bytes_max",
-          "The most that they may take together.",
-          (long) allUnits * UNIT_BYTES);
-    }
-
-    /** One request's reservation. For one thread. */
-    public final class Share implements AutoCloseable {
-      private int held;
-
-      private Share(int units) {
-        held = units;
-      }
-
-      public void keep(long bytes) {
-        int needed = (int) Math.min(held, (bytes + UNIT_BYTES - 1) / UNIT_BYTES);
-        units.release(held - needed);
-        held = needed;
-      }
-
-      @Override
-      public void close() {
-        keep(0);
-      }
-    }
-
-    /** Reserves room for the largest remote write request. The deadline is by System.nanoTime. */
-    public Share take(long deadlineNanos) throws TimeoutException, InterruptedException {
-      return take(SHARE_BYTES, deadlineNanos);
-    }
-
-    /** Reserves this many bytes, or the whole budget if that is less. */
-    Share take(long bytes, long deadlineNanos) throws TimeoutException, InterruptedException {
-      int needed = (int) Math.min(allUnits, (bytes + UNIT_BYTES - 1) / UNIT_BYTES);
-      long nanos = deadlineNanos - System.nanoTime();
-      if (!units.tryAcquire(needed, nanos, TimeUnit.NANOSECONDS)) {
-        throw new TimeoutException("too many requests wait to be decoded");
-      }
-      return new Share(needed);
     }
   }
 }

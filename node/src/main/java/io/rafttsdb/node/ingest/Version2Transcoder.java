@@ -3,15 +3,17 @@ package io.rafttsdb.node.ingest;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.storage.model.Labels;
-import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.MetricMetadata.MetricType;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.wire.ProtoReader;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import io.rafttsdb.wire.SeriesMessage;
 import io.rafttsdb.wire.WriteMessage;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +30,14 @@ final class Version2Transcoder {
 
   private static final int KEPT_SYMBOLS_MAX = 1 << 16;
   private static final int NUMBERS_FIRST = 64;
+
+  /** Memory of a boxed number or a short text in a hash table. */
+  private static final int ENTRY_BYTES = 96;
+
+  /** Copies of a symbol while it is written as metadata: a string, and its bytes. */
+  private static final int TEXT_COPIES = 3;
+
+  private static final int SYMBOL_BITS = Integer.numberOfTrailingZeros(SYMBOLS_MAX);
 
   private static final byte[] METRIC_NAME = Labels.METRIC_NAME.getBytes(UTF_8);
 
@@ -50,8 +60,12 @@ final class Version2Transcoder {
   private final ProtoReader request = new ProtoReader();
   private final ProtoReader series = new ProtoReader();
   private final ProtoReader nested = new ProtoReader();
-  private final WriteMessage out = new WriteMessage(MessageSink.MESSAGE_BYTES_MAX);
+  private final WriteMessage out = new WriteMessage(MessageSink.MESSAGE_BYTES_MAX, this::grow);
+
+  // The current request.
   private byte[] in = new byte[0];
+  private RequestBudget budget = RequestBudget.UNLIMITED;
+  private BudgetMeter meter = BudgetMeter.unlimited();
 
   // Offsets of the symbols in the request.
   private int[] symbolStarts = new int[NUMBERS_FIRST];
@@ -61,8 +75,13 @@ final class Version2Transcoder {
   /** For each name symbol, the index of the help symbol last seen with it plus 1; 0 if not seen. */
   private int[] seenHelp = new int[NUMBERS_FIRST];
 
-  /** The families already written to the message. */
-  private final Set<MetricMetadata> families = new HashSet<>();
+  /** A metric family's name, with a number that identifies it together with its type. */
+  private record Family(int number, String name) {}
+
+  // Metadata is compared by numbers, since comparing long texts for each series would be quadratic.
+  private Map<Long, Family> familiesBySymbol = new HashMap<>(); // by type and name symbol
+  private Map<String, Family> familiesByName = new HashMap<>(); // by type and name
+  private Set<Long> writtenMetadata = new HashSet<>(); // by family, help and unit symbols
 
   // The current series or exemplar.
   private long[] refs = new long[NUMBERS_FIRST];
@@ -77,10 +96,14 @@ final class Version2Transcoder {
   }
 
   /** Returns the 1.0 message, and records what is dropped in the refusals. */
-  byte[] transcode(byte[] body, Refusals refusals) throws BadRequest {
+  byte[] transcode(byte[] body, Refusals refusals, RequestBudget requestBudget) throws BadRequest {
+    budget = requestBudget;
+    meter = new BudgetMeter(requestBudget);
     try {
       return buffer.read(
-          RequestBody.snappy(body), (plain, length) -> transcode(plain, length, refusals));
+          RequestBody.snappy(body),
+          requestBudget,
+          (plain, length) -> transcode(plain, length, refusals));
     } finally {
       clear();
     }
@@ -96,15 +119,25 @@ final class Version2Transcoder {
     request.reset(in, 0, length);
     while (request.findField(REQUEST_SERIES)) {
       int end = request.lengthDelimitedEnd();
+      meter.work(end - request.position() + 1L);
       series(request.position(), end, refusals);
       request.moveTo(end);
     }
     return out.build();
   }
 
+  private void grow(long bytes) {
+    BudgetMeter.growthOf(budget).accept(bytes);
+  }
+
   private void clear() {
     out.clear();
-    families.clear();
+    meter.releaseAll();
+    meter = BudgetMeter.unlimited();
+    budget = RequestBudget.UNLIMITED;
+    familiesBySymbol = new HashMap<>();
+    familiesByName = new HashMap<>();
+    writtenMetadata = new HashSet<>();
     symbols = 0;
     if (symbolStarts.length > KEPT_SYMBOLS_MAX) {
       symbolStarts = new int[NUMBERS_FIRST];
@@ -135,6 +168,7 @@ final class Version2Transcoder {
         throw BadRequest.tooMany("symbols", SYMBOLS_MAX);
       }
       if (symbols == symbolStarts.length) {
+        meter.charge(3L * Integer.BYTES * symbols);
         symbolStarts = Arrays.copyOf(symbolStarts, symbols * 2);
         symbolEnds = Arrays.copyOf(symbolEnds, symbols * 2);
         seenHelp = new int[symbols * 2];
@@ -153,12 +187,16 @@ final class Version2Transcoder {
       throw new MalformedMessage("expected the first symbol to be empty, found no symbols");
     }
     if (symbolStarts[0] != symbolEnds[0]) {
+      int shown = Math.min(symbolEnds[0] - symbolStarts[0], Refusals.LINE_MAX);
       throw new MalformedMessage(
-          "expected the first symbol to be empty, found \"" + symbol(0) + "\"");
+          "expected the first symbol to be empty, found \""
+              + new String(in, symbolStarts[0], shown, UTF_8)
+              + "\"");
     }
   }
 
   private String symbol(int place) {
+    meter.charge((long) TEXT_COPIES * (symbolEnds[place] - symbolStarts[place]));
     return new String(in, symbolStarts[place], symbolEnds[place] - symbolStarts[place], UTF_8);
   }
 
@@ -170,17 +208,14 @@ final class Version2Transcoder {
       refusals.addMore(Math.max(1, samples));
       return;
     }
-    out.beginSeries();
-    for (int i = 0; i < refCount; i += 2) {
-      int name = (int) refs[i];
-      int value = (int) refs[i + 1];
-      out.label(
-          in, symbolStarts[name], symbolEnds[name], in, symbolStarts[value], symbolEnds[value]);
-    }
-    if (samples + exemplars == 0 && !hasMetadata) {
+    // Labels may be far longer than their references, so they are only copied where they count
+    // against the size of the message, or for one of the few reported refusals.
+    if (samples + exemplars > 0) {
+      beginSeries();
+    } else if (!hasMetadata) {
       refusals.addOne(
           "expected at least one sample or histogram of a series, found none: series="
-              + labelsText());
+              + (refusals.isFull() ? "" : labelsText()));
       return;
     }
     int nameSymbol = nameSymbol();
@@ -204,7 +239,18 @@ final class Version2Transcoder {
     }
   }
 
+  private void beginSeries() {
+    out.beginSeries();
+    for (int i = 0; i < refCount; i += 2) {
+      int name = (int) refs[i];
+      int value = (int) refs[i + 1];
+      out.label(
+          in, symbolStarts[name], symbolEnds[name], in, symbolStarts[value], symbolEnds[value]);
+    }
+  }
+
   private String labelsText() throws MalformedMessage {
+    beginSeries();
     byte[] labels = out.writtenLabels();
     return RawLabels.text(labels, 0, labels.length);
   }
@@ -251,6 +297,7 @@ final class Version2Transcoder {
 
   private void ref(long ref) {
     if (refCount == refs.length) {
+      meter.charge(2L * Long.BYTES * refCount); // the old array too, while it is copied
       refs = Arrays.copyOf(refs, refCount * 2);
     }
     refs[refCount++] = ref & 0xffff_ffffL;
@@ -338,11 +385,24 @@ final class Version2Transcoder {
     }
     seenHelp[nameSymbol] = (int) help + 1;
     MetricType known = MetricType.orUnknown(type);
-    String name = familyName(known, symbol(nameSymbol));
-    MetricMetadata family = new MetricMetadata(name, known, symbol((int) help), symbol((int) unit));
-    if (families.add(family)) {
-      out.metadata(known.number(), name, family.help(), family.unit());
+    Family family = family(known, nameSymbol);
+    if (writtenMetadata.add(((long) family.number << SYMBOL_BITS | help) << SYMBOL_BITS | unit)) {
+      meter.charge(ENTRY_BYTES);
+      long mark = meter.used();
+      out.metadata(known.number(), family.name, symbol((int) help), symbol((int) unit));
+      meter.releaseTo(mark);
     }
+  }
+
+  private Family family(MetricType type, int nameSymbol) {
+    return familiesBySymbol.computeIfAbsent(
+        (long) type.number() << SYMBOL_BITS | nameSymbol,
+        _ -> {
+          meter.charge(3 * ENTRY_BYTES);
+          String name = familyName(type, symbol(nameSymbol));
+          Family next = new Family(familiesByName.size(), name);
+          return familiesByName.computeIfAbsent(type.number() + " " + name, _ -> next);
+        });
   }
 
   private static List<String> suffixes(MetricType type) {

@@ -7,7 +7,6 @@ import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.http.ServerSecurity.UserLabel;
-import io.rafttsdb.node.ingest.TranscodedWrite.MessageBudget;
 import io.rafttsdb.node.monitor.HeadGauge;
 import io.rafttsdb.node.monitor.HeapPlan;
 import io.rafttsdb.node.monitor.Instruments;
@@ -21,7 +20,6 @@ import java.util.Map;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -48,6 +46,14 @@ public final class WriteEndpoint {
    * a sender has moved on. The Java client waits for 15 s, Prometheus for 30 s.
    */
   static final Duration DEADLINE = Duration.ofSeconds(12);
+
+  /** Reserved per byte of a 2.0 request, whose labels are repeated in each series of 1.0. */
+  private static final int VERSION_2_FACTOR = 16;
+
+  private static final int VERSION_2_BYTES_MIN = 64 << 10;
+
+  /** The request and its message at their limits; more is charged as needed. */
+  private static final int VERSION_2_BYTES_MAX = 2 * MessageSink.MESSAGE_BYTES_MAX;
 
   private final ShardWriter writer;
 
@@ -87,7 +93,7 @@ public final class WriteEndpoint {
   }
 
   public MetricSource messageMemory() {
-    return writer.budget();
+    return writer.memory();
   }
 
   /** Writes a 1.0 request that this node produced. Returns the error, or "" if all is stored. */
@@ -157,24 +163,26 @@ public final class WriteEndpoint {
   }
 
   private WriteReply writeVersion2(byte[] body, @Nullable UserLabel user, long deadlineNanos)
-      throws BadRequest, InterruptedException {
-    try (MessageBudget.Share share = writer.budget().take(deadlineNanos)) {
-      Refusals refusals = new Refusals();
-      Version2Transcoder transcoder = ShardWriter.take(transcoders, deadlineNanos);
-      byte[] message;
-      try {
-        message = transcoder.transcode(body, refusals);
-      } finally {
-        transcoders.add(transcoder.recycled());
-      }
-      share.keep(message.length);
-      WriteReply reply = writer.writeMessage(message, user, deadlineNanos);
-      return refusals.isEmpty()
-          ? reply
-          : WriteReply.joined(writer.clusterId(), List.of(WriteReply.of(refusals), reply));
-    } catch (TimeoutException e) {
-      return WriteReply.unavailable(e);
-    }
+      throws InterruptedException {
+    long expectedBytes = (long) VERSION_2_FACTOR * RequestBody.snappy(body).decodedLength();
+    return writer.withBudget(
+        Math.clamp(expectedBytes, VERSION_2_BYTES_MIN, VERSION_2_BYTES_MAX),
+        deadlineNanos,
+        budget -> {
+          Refusals refusals = new Refusals();
+          Version2Transcoder transcoder = LogAppender.take(transcoders, deadlineNanos);
+          byte[] message;
+          try {
+            message = transcoder.transcode(body, refusals, budget);
+          } finally {
+            transcoders.add(transcoder.recycled());
+          }
+          budget.keepOnly(message.length);
+          WriteReply reply = writer.writeMessage(message, user, budget, deadlineNanos);
+          return refusals.isEmpty()
+              ? reply
+              : WriteReply.joined(writer.clusterId(), List.of(WriteReply.of(refusals), reply));
+        });
   }
 
   /** As in Prometheus, the default is snappy. */

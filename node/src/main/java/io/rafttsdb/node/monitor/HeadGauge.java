@@ -38,6 +38,14 @@ public final class HeadGauge {
   /** Minimum time between two cardinality counts. */
   private static final Duration CARDINALITY_PERIOD = Duration.ofMinutes(1);
 
+  /**
+   * New series are admitted until they would fill this much of the limit. It is above the level
+   * that closes the Head, so that a burst ends with a closed Head rather than just below.
+   */
+  private static final double ADMITTED_FRACTION = 0.9;
+
+  private static final long RESERVATION_STEP_BYTES = 16 << 10;
+
   private final Supplier<List<ShardReplica>> shards;
   private final long ownLimitBytes;
   private final LongSupplier nanoTime;
@@ -48,6 +56,8 @@ public final class HeadGauge {
   private volatile long limitBytes;
   private volatile HeadRoom room = HeadRoom.UNKNOWN;
   private volatile String filledBy = "";
+  private final Object reservations = new Object();
+  private long reservedBytes; // guarded by reservations
 
   private final class RateLimit {
     private final long pauseNanos;
@@ -132,14 +142,106 @@ public final class HeadGauge {
         : describe(now) + "; more heap for every node makes room at once";
   }
 
-  /** Why a new series is refused now; empty if it is accepted. */
-  public String seriesRefusal() {
-    HeadRoom now = room;
-    if (now.level().compareTo(Level.CLOSED) < 0 || series.tryAcquire()) {
-      return "";
+  /** As of the last measurement. */
+  public boolean wasFull() {
+    return room.level() == Level.FULL;
+  }
+
+  /** Memory reserved for new series that are on their way into the log. */
+  public long reservedBytes() {
+    synchronized (reservations) {
+      return reservedBytes;
     }
-    seriesRefused.increment();
-    return "no new series: " + describe(now);
+  }
+
+  public Reservation newReservation() {
+    return new Reservation();
+  }
+
+  /**
+   * Room in the Head for the new series of one log entry. It must be closed once the entry is
+   * applied or has failed. For one thread at a time.
+   */
+  public final class Reservation implements AutoCloseable {
+    private long held;
+    private long used;
+
+    /** Set once this entry alone has no more room. */
+    private String noRoom = "";
+
+    private Reservation() {}
+
+    /**
+     * Reserves room for a new series, and returns why it is refused; empty if it is accepted.
+     *
+     * @throws RoomReserved if that depends on other entries; the reservation is then closed
+     */
+    public String admit(long bytes) {
+      HeadRoom now = room;
+      boolean isClosed = now.level().compareTo(Level.CLOSED) >= 0;
+      if (isClosed ? series.tryAcquire() : noRoom.isEmpty() && reserve(bytes)) {
+        return "";
+      }
+      seriesRefused.increment();
+      return "no new series: " + (isClosed ? describe(now) : noRoom);
+    }
+
+    private boolean reserve(long bytes) {
+      if (used + bytes > held && !extend(used + bytes - held)) {
+        noRoom = describe(room) + "; the new series of this request fill the rest";
+        return false;
+      }
+      used += bytes;
+      return true;
+    }
+
+    private boolean extend(long missing) {
+      synchronized (reservations) {
+        // Measured under the lock, so that an entry is counted as reserved or as applied, or both.
+        HeadRoom now = room();
+        long free = (long) (now.limitBytes() * ADMITTED_FRACTION) - now.bytes();
+        if (held + missing > free) {
+          return false;
+        }
+        if (reservedBytes + missing > free) {
+          close(); // at once, or all requests of a burst might give way to each other
+          throw new RoomReserved();
+        }
+        long more = Math.min(missing + RESERVATION_STEP_BYTES, free - reservedBytes);
+        reservedBytes += more;
+        held += more;
+        return true;
+      }
+    }
+
+    /** Idempotent. */
+    @Override
+    public void close() {
+      if (held > 0) {
+        synchronized (reservations) {
+          reservedBytes -= held;
+          held = 0;
+          used = 0;
+        }
+      }
+    }
+  }
+
+  /**
+   * The remaining room is reserved for other entries. They may fail, or define the same series, so
+   * this is no reason to refuse samples for good. Has no stack trace.
+   */
+  public static final class RoomReserved extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    private RoomReserved() {
+      super(
+          "the new series of other requests may fill the Head (storage.head-bytes-max): try again"
+              + " later",
+          null,
+          false,
+          false);
+    }
   }
 
   private String describe(HeadRoom now) {

@@ -44,6 +44,13 @@ public record HeapPlan(long heapBytes, long headBytesMax) {
   /** Allowed in any heap: a write may decode to 16 MiB, and is smaller compressed. */
   private static final long BODY_BYTES_MIN = 20L << 20;
 
+  private static final int WRITE_MESSAGES_SHARE = 8;
+
+  /** Room for the largest OTLP request, unless that is more than a quarter of the heap. */
+  private static final long WRITE_MESSAGES_BYTES_MIN = 64L << 20;
+
+  private static final int WRITE_PARTS_SHARE = 16;
+
   /** The share of all pooled request buffers. */
   private static final int KEPT_BUFFERS_SHARE = 16;
 
@@ -87,6 +94,17 @@ public record HeapPlan(long heapBytes, long headBytesMax) {
   /** The limit of all bodies: an eighth of a small heap, and at least two of the largest. */
   public long bodyBytes(long most, long bodyBytesMax) {
     return Math.min(most, Math.max(2 * bodyBytesMax, heapBytes / BODIES_SHARE));
+  }
+
+  /** What writes may reserve for transcoding, relabeling and splitting. */
+  public long writeMessageBytes() {
+    long least = Math.min(WRITE_MESSAGES_BYTES_MIN, heapBytes / OTHERS_SHARE);
+    return Math.max(least, heapBytes / WRITE_MESSAGES_SHARE);
+  }
+
+  /** The limit of decoded samples on their way into the log. */
+  public long writePartBytes() {
+    return heapBytes / WRITE_PARTS_SHARE;
   }
 
   /** On a machine with many processors, buffers for each would fill the heap. */

@@ -181,6 +181,10 @@ public final class NodeMetrics {
           "raft_tsdb_head_closed",
           "Whether the Head is so large that a leader takes no new series.",
           head.room().level().compareTo(Level.CLOSED) >= 0 ? 1 : 0);
+      sink.gauge(
+          "raft_tsdb_head_reserved_bytes",
+          "Room in the Head that is reserved for new series on their way into the log.",
+          head.reservedBytes());
       sink.counter(
           "raft_tsdb_head_series_refused_total",
           "New series refused since the Head is too large.",

@@ -19,6 +19,8 @@ public enum EpochUnit {
   /** March 1973 in seconds. From then on, a number's magnitude identifies its unit. */
   private static final double SECONDS_MIN = 1e8;
 
+  private static final int DIGITS_MAX = 400;
+
   private static final double STEP = 1e3;
   private static final double DAYS_MIN = 20_000; // 1954
   private static final double DAYS_MAX = 80_000; // 2119
@@ -75,6 +77,17 @@ public enum EpochUnit {
       throw new ArithmeticException("the time is out of range");
     }
     return number;
+  }
+
+  /**
+   * Parses a decimal number for {@link #toMs}. Throws ArithmeticException if it is far too long for
+   * a time, since parsing is quadratic in the number of digits.
+   */
+  public static BigDecimal count(String text) {
+    if (text.length() > DIGITS_MAX) {
+      throw new ArithmeticException("a time with more than " + DIGITS_MAX + " digits");
+    }
+    return new BigDecimal(text);
   }
 
   /** The unit in which a number is a plausible present-day time; empty if there is none. */

@@ -29,7 +29,7 @@ class AttachmentDecodingTest {
       new MetricMetadata("up", MetricType.GAUGE, "Whether it is up.", "");
 
   private final Shard storage = new Shard();
-  private final RequestDecoder decoder = RequestDecoderTest.decoder(new SeriesCache(), () -> "");
+  private final RequestDecoder decoder = RequestDecoderTest.decoder(new SeriesCache());
   private Refusals refusals = new Refusals();
 
   @BeforeEach
@@ -48,7 +48,8 @@ class AttachmentDecodingTest {
             NOW,
             Naming.BY_REF,
             RequestDecoderTest.ONLY_SHARD,
-            refusals)
+            refusals,
+            RequestDecoder.Allowance.UNLIMITED)
         .batch();
   }
 

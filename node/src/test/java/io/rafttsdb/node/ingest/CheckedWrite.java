@@ -36,7 +36,7 @@ public final class CheckedWrite {
   }
 
   private final Shard shard = new Shard();
-  private final RequestDecoder decoder = RequestDecoderTest.decoder(new SeriesCache(), () -> "");
+  private final RequestDecoder decoder = RequestDecoderTest.decoder(new SeriesCache());
   private final Refusals refusals = new Refusals();
   private long index;
 
@@ -77,7 +77,15 @@ public final class CheckedWrite {
     List<SampleBatch> batches = new ArrayList<>();
     for (Place place = start; place != null; ) {
       RequestBody.Part part =
-          decoder.decode(body, place, shard, FuzzTarget.NOW_MS, Naming.BY_REF, home, refusals);
+          decoder.decode(
+              body,
+              place,
+              shard,
+              FuzzTarget.NOW_MS,
+              Naming.BY_REF,
+              home,
+              refusals,
+              RequestDecoder.Allowance.UNLIMITED);
       if (!part.batch().isEmpty()) {
         apply(part.batch());
         batches.add(part.batch());

@@ -1,11 +1,16 @@
 package io.rafttsdb.node.ingest;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.NodesInProcess;
+import io.rafttsdb.node.monitor.HeadGauge;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -48,6 +53,63 @@ final class FullHeadTest {
           .contains("\"2\"]");
       assertThat(write(nodes, known(now + 2)).statusCode()).isEqualTo(204);
     }
+  }
+
+  @Test
+  void aBurstOfNewSeriesStaysWithinTheLimitAndGivesItsReservationsBack() throws Exception {
+    try (NodesInProcess nodes =
+        new NodesInProcess(directory, 1, "storage.head-bytes-max = 16MiB")) {
+      nodes.startAll();
+      await()
+          .atMost(NodesInProcess.LIMIT)
+          .until(() -> nodes.get(0, "/-/ready").statusCode() == 200);
+      long now = System.currentTimeMillis();
+      RawRequest malformed = crowd(0, now).raw(new byte[] {0x0a, 0x7f});
+      assertThat(write(nodes, malformed).statusCode()).isEqualTo(400);
+
+      List<FutureTask<HttpResponse<String>>> burst = new ArrayList<>();
+      for (int number = 0; number < 4; number++) {
+        RawRequest request = new RawRequest();
+        for (int i = 0; i < 5_000; i++) { // more than the limit, even alone
+          request.field(RawRequest.SERIES, WriteCostTest.series(number + "-" + i, now, 160));
+        }
+        burst.add(new FutureTask<>(() -> write(nodes, request)));
+      }
+      burst.forEach(Thread::startVirtualThread);
+      for (FutureTask<HttpResponse<String>> answer : burst) {
+        assertThat(answer.get().body()).contains("storage.head-bytes-max");
+      }
+
+      await()
+          .atMost(NodesInProcess.LIMIT)
+          .until(() ->
+              metric(nodes, "head_reserved_bytes") + metric(nodes, "write_message_bytes") == 0);
+      assertThat(metric(nodes, "head_bytes") / (16 << 20)).isBetween(0.8, 0.99);
+      assertThat(metric(nodes, "head_closed")).isEqualTo(1);
+    }
+  }
+
+  @Test
+  void roomThatOthersHaveOnlyReservedRefusesNothingForGood() {
+    HeadGauge head = new HeadGauge(List::of, 1000, System::nanoTime);
+    try (HeadGauge.Reservation first = head.newReservation();
+        HeadGauge.Reservation second = head.newReservation()) {
+      assertThat(first.admit(600)).isEmpty();
+      assertThatThrownBy(() -> second.admit(600)).isInstanceOf(HeadGauge.RoomReserved.class);
+      assertThat(first.admit(600)).startsWith("no new series: ");
+    }
+    assertThat(head.reservedBytes()).isZero();
+  }
+
+  private static double metric(NodesInProcess nodes, String name) throws Exception {
+    return nodes
+        .get(0, "/metrics")
+        .body()
+        .lines()
+        .filter(line -> line.matches("raft_tsdb_" + name + "[ {].*"))
+        .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
+        .max()
+        .orElseThrow();
   }
 
   private static HttpResponse<String> write(NodesInProcess nodes, RawRequest request)

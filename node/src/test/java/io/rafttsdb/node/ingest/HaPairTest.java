@@ -58,7 +58,7 @@ final class HaPairTest {
   private int duplicates;
 
   private static RequestDecoder newDecoder() {
-    return RequestDecoderTest.decoder(new SeriesCache(), () -> "");
+    return RequestDecoderTest.decoder(new SeriesCache());
   }
 
   private void begin(IngestSettings ingest) {
@@ -114,7 +114,8 @@ final class HaPairTest {
             Long.MAX_VALUE,
             RequestDecoder.Naming.BY_REF,
             RequestDecoderTest.ONLY_SHARD,
-            refusals);
+            refusals,
+            RequestDecoder.Allowance.UNLIMITED);
     assertThat(refusals.count()).isZero();
     duplicates += (int) refusals.duplicates();
     return part.batch();
@@ -232,7 +233,7 @@ final class HaPairTest {
     begin(IngestSettings.DEFAULT);
     ReplicaFilter replicas = new ReplicaFilter(new ReplicaActivity(System::nanoTime));
     for (Delivery each : deliveries(new SplittableRandom(seed), 6_000)) {
-      decoder = new RequestDecoder(new SeriesCache(), replicas, () -> "");
+      decoder = new RequestDecoder(new SeriesCache(), replicas);
       write(each.replica == 0 ? "a" : "b", T0 + each.scrapedMs, each.scrapedMs / 1000.0);
     }
     assertThat(distances().longest).isLessThan(2);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.model.IngestSettings;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Settings;
 import java.util.concurrent.atomic.AtomicLong;
@@ -45,11 +46,12 @@ final class LabelRewriterTest {
     storage.configure(new Settings(Settings.BLOCK_RANGE_DEFAULT_MS, 0).with(IngestSettings.OFF));
     storage.publish(1);
     for (int time = 0; time < 2; time++) { // the second one by what was kept
-      LabelRewriter.Request changed = rewriter.rewrite(message.clone(), message.length);
+      LabelRewriter.Request changed =
+          rewriter.rewrite(message.clone(), message.length, RequestBudget.UNLIMITED);
 
       assertThat(changed.dropped()).isEqualTo(new WriteReply.Written(3, 0, 0));
       SampleBatch batch =
-          RequestDecoderTest.decoder(new SeriesCache(), () -> "")
+          RequestDecoderTest.decoder(new SeriesCache())
               .decode(
                   RequestBody.plain(changed.message()),
                   RequestBody.Place.START,
@@ -57,7 +59,8 @@ final class LabelRewriterTest {
                   Long.MAX_VALUE,
                   RequestDecoder.Naming.BY_REF,
                   RequestDecoderTest.ONLY_SHARD,
-                  new Refusals())
+                  new Refusals(),
+                  RequestDecoder.Allowance.UNLIMITED)
               .batch();
       assertThat(batch.definition(0)).hasToString("{__name__=\"up\", instance=\"a\"}");
       assertThat(batch.definition(1)).hasToString("{__name__=\"up\", instance=\"b\"}");

@@ -61,7 +61,7 @@ public final class MessageText {
 
   private static String labels(byte[] message, int start, int end) throws MalformedMessage {
     try {
-      return RawLabels.parse(message, start, end).toString();
+      return RawLabels.parse(message, start, end, BudgetMeter.unlimited()).toString();
     } catch (BadItem e) {
       return String.valueOf(e.getMessage());
     }

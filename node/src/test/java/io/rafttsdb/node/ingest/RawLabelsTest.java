@@ -60,7 +60,8 @@ final class RawLabelsTest {
     byte[] raw = RawRequest.labels(labels);
     byte[][] known = eachOf(labels);
 
-    assertThat(RawLabels.parse(raw, 0, raw.length)).isEqualTo(Labels.of(labels));
+    assertThat(RawLabels.parse(raw, 0, raw.length, BudgetMeter.unlimited()))
+        .isEqualTo(Labels.of(labels));
     assertThat(RawLabels.isSame(raw, 0, raw.length, known)).isTrue();
 
     byte[] changed = raw.clone();
@@ -85,7 +86,7 @@ final class RawLabelsTest {
       boolean same = RawLabels.isSame(bytes, 0, bytes.length, eachOf(labels));
       assertThat(same).isEqualTo(Arrays.equals(bytes, sound));
       try {
-        Labels parsed = RawLabels.parse(bytes, 0, bytes.length);
+        Labels parsed = RawLabels.parse(bytes, 0, bytes.length, BudgetMeter.unlimited());
         assertThat(Labels.fromCanonical(parsed.canonical())).isEqualTo(parsed);
       } catch (MalformedMessage | BadItem e) {
         assertThat(e).hasMessageMatching("(?s).+");
@@ -121,7 +122,7 @@ final class RawLabelsTest {
   @Test
   void unsortedLabelsAndEmptyValuesAreBroughtIntoForm() throws Exception {
     byte[] raw = RawRequest.labels("b", "2", "__name__", "m", "c", "", "a", "1");
-    assertThat(RawLabels.parse(raw, 0, raw.length))
+    assertThat(RawLabels.parse(raw, 0, raw.length, BudgetMeter.unlimited()))
         .isEqualTo(Labels.of("__name__", "m", "a", "1", "b", "2"));
   }
 
@@ -134,7 +135,7 @@ final class RawLabelsTest {
 
   private static void assertBad(String reason, String... labels) {
     byte[] raw = RawRequest.labels(labels);
-    assertThatThrownBy(() -> RawLabels.parse(raw, 0, raw.length))
+    assertThatThrownBy(() -> RawLabels.parse(raw, 0, raw.length, BudgetMeter.unlimited()))
         .isInstanceOf(BadItem.class)
         .hasMessage(reason);
   }
@@ -150,7 +151,7 @@ final class RawLabelsTest {
                     .field(2, new byte[] {(byte) 0xc3, '('})
                     .bytes())
             .bytes();
-    assertThatThrownBy(() -> RawLabels.parse(raw, 0, raw.length))
+    assertThatThrownBy(() -> RawLabels.parse(raw, 0, raw.length, BudgetMeter.unlimited()))
         .isInstanceOf(BadItem.class)
         .hasMessageContaining("UTF-8");
   }

@@ -6,6 +6,7 @@ import io.rafttsdb.fuzz.FuzzTarget;
 import io.rafttsdb.node.http.ServerSecurity.UserLabel;
 import io.rafttsdb.node.ingest.RequestBody.Place;
 import io.rafttsdb.node.ingest.RequestDecoder.Home;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleBatch;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,7 +41,8 @@ public final class RemoteWrite1Target implements FuzzTarget {
     var _ = write.store(body, Place.START.withBytesMax(ENTRY_BYTES), RequestDecoderTest.ONLY_SHARD);
 
     long routed = 0;
-    for (RequestSplitter.Part part : write.decoder().split(body, SHARDS, CheckedWrite.SETTINGS)) {
+    for (RequestSplitter.Part part :
+        write.decoder().split(body, SHARDS, CheckedWrite.SETTINGS, RequestBudget.UNLIMITED)) {
       CheckedWrite shard = new CheckedWrite();
       Home home = new Home(part.shard(), SHARDS);
       routed += samples(shard.store(RequestBody.plain(part.message()), Place.START, home), shard);
@@ -59,7 +61,9 @@ public final class RemoteWrite1Target implements FuzzTarget {
     List<SampleBatch> batches;
     try {
       LabelRewriter labels = new LabelRewriter("", USER, new AtomicLong());
-      RequestBody rewritten = RequestBody.plain(write.decoder().rewrite(body, labels).message());
+      RequestBody rewritten =
+          RequestBody.plain(
+              write.decoder().rewrite(body, labels, RequestBudget.UNLIMITED).message());
       batches = write.store(rewritten, Place.START, RequestDecoderTest.ONLY_SHARD);
     } catch (BadRequest e) {
       return;

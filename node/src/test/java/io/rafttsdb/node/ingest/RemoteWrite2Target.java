@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.fuzz.FuzzTarget;
 import io.rafttsdb.node.ingest.RequestBody.Place;
+import io.rafttsdb.storage.model.RequestBudget;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -20,8 +21,9 @@ public final class RemoteWrite2Target implements FuzzTarget {
     Version2Transcoder transcoder = new Version2Transcoder();
     Refusals refusals = new Refusals();
     try {
-      byte[] message = transcoder.transcode(body, refusals);
-      assertThat(transcoder.transcode(body, new Refusals())).isEqualTo(message);
+      byte[] message = transcoder.transcode(body, refusals, RequestBudget.UNLIMITED);
+      assertThat(transcoder.transcode(body, new Refusals(), RequestBudget.UNLIMITED))
+          .isEqualTo(message);
       // Samples and histograms are copied unread, so the decoder may still find them malformed.
       CheckedWrite write = new CheckedWrite();
       var _ = write.store(RequestBody.plain(message), Place.START, RequestDecoderTest.ONLY_SHARD);

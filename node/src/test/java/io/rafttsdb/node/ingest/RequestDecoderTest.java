@@ -11,6 +11,7 @@ import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.HistogramEncoding;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleBatch.RowExemplar;
 import io.rafttsdb.storage.model.Samples;
@@ -23,7 +24,6 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
 import java.util.SplittableRandom;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -41,7 +41,9 @@ final class RequestDecoderTest {
   private final Shard storage = new Shard();
   private final SeriesCache cache = new SeriesCache();
   private String seriesRefusal = "";
-  private final RequestDecoder decoder = decoder(cache, () -> seriesRefusal);
+  private final RequestDecoder decoder = decoder(cache);
+  private final RequestDecoder.Allowance allowance =
+      new RequestDecoder.Allowance(RequestBudget.UNLIMITED, _ -> seriesRefusal);
   private Refusals refusals = new Refusals();
   private long index;
 
@@ -51,9 +53,9 @@ final class RequestDecoderTest {
   static final SenderReader NOBODY =
       new SenderReader(null, new ReplicaFilter(new ReplicaActivity(System::nanoTime)));
 
-  static RequestDecoder decoder(SeriesCache cache, Supplier<String> seriesRefusal) {
+  static RequestDecoder decoder(SeriesCache cache) {
     ReplicaFilter replicas = new ReplicaFilter(new ReplicaActivity(System::nanoTime));
-    return new RequestDecoder(cache, replicas, seriesRefusal);
+    return new RequestDecoder(cache, replicas);
   }
 
   @BeforeEach
@@ -92,7 +94,8 @@ final class RequestDecoderTest {
             NOW,
             naming,
             ONLY_SHARD,
-            refusals)
+            refusals,
+            allowance)
         .batch();
   }
 
@@ -218,7 +221,8 @@ final class RequestDecoderTest {
                 NOW,
                 Naming.BY_REF,
                 ONLY_SHARD,
-                new Refusals())
+                new Refusals(),
+                allowance)
             .batch();
     assertThat(batch.ref(0)).isEqualTo(SampleBatch.NO_REF);
   }
@@ -254,7 +258,14 @@ final class RequestDecoderTest {
   private RequestBody.Part part(byte[] body, RequestBody.Place place) throws BadRequest {
     refusals = new Refusals();
     return decoder.decode(
-        RequestBody.snappy(body), place, storage, NOW, Naming.BY_REF, ONLY_SHARD, refusals);
+        RequestBody.snappy(body),
+        place,
+        storage,
+        NOW,
+        Naming.BY_REF,
+        ONLY_SHARD,
+        refusals,
+        allowance);
   }
 
   /** However short the parts are. */
@@ -349,8 +360,8 @@ final class RequestDecoderTest {
     assertThat(refusals.haveNewSeries()).isTrue();
     assertThat(refusals.text()).startsWith("no new series: full\nand 1 more\n");
     assertThat(decode(both, Naming.BY_LABELS).rowCount())
-        .as("after one was dropped between the look-up and the apply")
-        .isEqualTo(2);
+        .as("a retry by labels lets no new series into a full Head")
+        .isEqualTo(1);
   }
 
   @Test
@@ -630,8 +641,8 @@ final class RequestDecoderTest {
 
     byte[] unknownField = new RawRequest().field(15, new byte[5 << 20]).bytes();
     WeakReference<byte[]> large = new WeakReference<>(unknownField);
-    RequestDecoder pooled = decoder(cache, () -> "");
-    var _ = pooled.split(RequestBody.plain(unknownField), 2, null);
+    RequestDecoder pooled = decoder(cache);
+    var _ = pooled.split(RequestBody.plain(unknownField), 2, null, RequestBudget.UNLIMITED);
     unknownField = null;
     pooled = pooled.recycled();
     System.gc();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.node.ingest.RequestSplitter.Part;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.ShardRouting;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import io.rafttsdb.wire.Snappy;
@@ -31,7 +32,8 @@ class RequestSplitterTest {
   }
 
   private List<Part> split(byte[] message) throws MalformedMessage {
-    return splitter.split(message, message.length, SHARDS, RequestDecoderTest.NOBODY);
+    return splitter.split(
+        message, message.length, SHARDS, RequestDecoderTest.NOBODY, RequestBudget.UNLIMITED);
   }
 
   @Test

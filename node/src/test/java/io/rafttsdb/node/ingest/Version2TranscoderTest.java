@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.storage.model.NativeHistogram;
+import io.rafttsdb.storage.model.RequestBudget;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
@@ -15,7 +16,7 @@ final class Version2TranscoderTest {
   private final Refusals refusals = new Refusals();
 
   private byte[] transcode(RawRequest2 request) throws BadRequest {
-    return transcoder.transcode(request.body(), refusals);
+    return transcoder.transcode(request.body(), refusals, RequestBudget.UNLIMITED);
   }
 
   private static byte[] metadata(int type, String family, String help, String unit) {
@@ -195,7 +196,8 @@ final class Version2TranscoderTest {
             .field(RawRequest2.SAMPLE, sample)
             .bytes();
     RawRequest without = new RawRequest().field(RawRequest2.SERIES, series);
-    assertThatThrownBy(() -> transcoder.transcode(without.body(), refusals))
+    assertThatThrownBy(
+            () -> transcoder.transcode(without.body(), refusals, RequestBudget.UNLIMITED))
         .isInstanceOf(BadRequest.class)
         .hasMessage("expected the first symbol to be empty, found no symbols");
     RawRequest wrong =
@@ -203,14 +205,15 @@ final class Version2TranscoderTest {
             .field(RawRequest2.SYMBOL, "__name__".getBytes(UTF_8))
             .field(RawRequest2.SYMBOL, "up".getBytes(UTF_8))
             .field(RawRequest2.SERIES, series);
-    assertThatThrownBy(() -> transcoder.transcode(wrong.body(), refusals))
+    assertThatThrownBy(() -> transcoder.transcode(wrong.body(), refusals, RequestBudget.UNLIMITED))
         .isInstanceOf(BadRequest.class)
         .hasMessage("expected the first symbol to be empty, found \"__name__\"");
   }
 
   @Test
   void anEmptyRequestIsAnEmptyMessage() throws Exception {
-    assertThat(transcoder.transcode(new RawRequest().body(), refusals)).isEmpty();
+    assertThat(transcoder.transcode(new RawRequest().body(), refusals, RequestBudget.UNLIMITED))
+        .isEmpty();
   }
 
   /** A short request that would be gigabytes long in the other form. */
@@ -246,9 +249,16 @@ final class Version2TranscoderTest {
         damaged[random.nextInt(damaged.length)] = (byte) random.nextInt();
       }
       try {
-        byte[] message = transcoder.transcode(RawRequest.compress(damaged), new Refusals());
+        byte[] message =
+            transcoder.transcode(
+                RawRequest.compress(damaged), new Refusals(), RequestBudget.UNLIMITED);
         new RequestSplitter()
-            .split(message, message.length, 3, RequestDecoderTest.NOBODY); // a message at any rate
+            .split(
+                message,
+                message.length,
+                3,
+                RequestDecoderTest.NOBODY,
+                RequestBudget.UNLIMITED); // a message at any rate
       } catch (BadRequest e) {
         assertThat(e.status()).isEqualTo(400);
         bad++;

@@ -376,7 +376,7 @@ final class WriteEndpointTest {
 
   @Test
   void aSampleFarAheadOfTheClockIsRefused() throws Exception {
-    long limit = NOW + ShardWriter.FUTURE_MAX.toMillis();
+    long limit = NOW + LogAppender.FUTURE_MAX.toMillis();
     for (URI node : addresses) {
       assertThat(write(node, request("ahead", 1, limit + 1, 1)).body()).contains("out of bounds");
     }
@@ -536,7 +536,7 @@ final class WriteEndpointTest {
 
   @Test
   void aRequestIsDecidedBeforeTheClientGoesOn() {
-    assertThat(WriteEndpoint.DEADLINE.plus(ShardWriter.GRACE).plusSeconds(2))
+    assertThat(WriteEndpoint.DEADLINE.plus(LogAppender.GRACE).plusSeconds(2))
         .as("with time for the answer to arrive")
         .isLessThan(ClientOptions.ATTEMPT_TIMEOUT_DEFAULT);
   }

@@ -3,6 +3,7 @@ package io.rafttsdb.node.ingest;
 import io.rafttsdb.node.ingest.RequestDecoder.Home;
 import io.rafttsdb.node.ingest.RequestDecoder.Naming;
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Settings;
 import java.util.List;
@@ -25,7 +26,7 @@ public final class WritePath {
    */
   public record Decoded(SampleBatch batch, long duplicates) {}
 
-  private final RequestDecoder decoder = RequestDecoderTest.decoder(new SeriesCache(), () -> "");
+  private final RequestDecoder decoder = RequestDecoderTest.decoder(new SeriesCache());
   private LabelRewriter rewriter = new LabelRewriter("", null, new AtomicLong());
 
   public List<Part> split(byte[] message, Settings settings, int shards) throws BadRequest {
@@ -35,9 +36,9 @@ public final class WritePath {
       if (!rewriter.rules().equals(rules)) {
         rewriter = new LabelRewriter(rules, null, new AtomicLong());
       }
-      body = RequestBody.plain(decoder.rewrite(body, rewriter).message());
+      body = RequestBody.plain(decoder.rewrite(body, rewriter, RequestBudget.UNLIMITED).message());
     }
-    return decoder.split(body, shards, settings).stream()
+    return decoder.split(body, shards, settings, RequestBudget.UNLIMITED).stream()
         .map(part -> new Part(part.shard(), shards, part.message()))
         .toList();
   }
@@ -62,7 +63,8 @@ public final class WritePath {
             Long.MAX_VALUE,
             naming,
             new Home(part.shard, part.shards),
-            refusals);
+            refusals,
+            RequestDecoder.Allowance.UNLIMITED);
     if (refusals.count() > 0 || decoded.next() != null) {
       throw new AssertionError("expected a valid request for one entry: " + refusals.text());
     }

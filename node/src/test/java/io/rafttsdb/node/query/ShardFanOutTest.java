@@ -141,7 +141,9 @@ final class ShardFanOutTest {
       FutureTask<String> writing = new FutureTask<>(() -> endpoint.write(body));
       Thread _ = Thread.ofVirtual().start(writing);
       try {
-        await().atMost(LIMIT).until(() -> messageBytes(endpoint) == 1024); // the least of it
+        await("only the parts stay reserved")
+            .atMost(LIMIT)
+            .until(() -> messageBytes(endpoint), bytes -> bytes > 0 && bytes <= 1024);
       } finally {
         isTaken.countDown();
       }

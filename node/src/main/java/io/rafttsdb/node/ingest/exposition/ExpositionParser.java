@@ -1,11 +1,13 @@
 package io.rafttsdb.node.ingest.exposition;
 
 import io.rafttsdb.node.ingest.BadRequest;
+import io.rafttsdb.node.ingest.BudgetMeter;
 import io.rafttsdb.node.ingest.Refusals.BadItem;
 import io.rafttsdb.node.ingest.exposition.LineReader.FloatParts;
 import io.rafttsdb.node.text.EpochUnit;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.MetricMetadata.MetricType;
+import io.rafttsdb.storage.model.RequestBudget;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.Charset;
@@ -41,6 +43,10 @@ public final class ExpositionParser {
   private static final String HISTOGRAM_BOUND = "le";
   private static final String QUANTILE = "quantile";
 
+  /** Memory of a label without its text: a record, two strings, and its places in two lists. */
+  private static final int LABEL_BYTES = 128;
+
+  private final BudgetMeter meter;
   private final LineReader line;
   private final boolean isOpenMetrics;
   private final @Nullable EpochUnit statedUnit;
@@ -64,7 +70,14 @@ public final class ExpositionParser {
 
   /** For timestamps in a unit other than the format's. */
   public ExpositionParser(InputStream in, ExpositionFormat format, EpochUnit unit) {
-    this.line = new LineReader(in);
+    this(in, format, unit, RequestBudget.UNLIMITED);
+  }
+
+  /** Charges the current line to a budget, and checks its deadline. */
+  public ExpositionParser(
+      InputStream in, ExpositionFormat format, EpochUnit unit, RequestBudget budget) {
+    this.meter = new BudgetMeter(budget);
+    this.line = new LineReader(in, meter);
     this.isOpenMetrics = format == ExpositionFormat.OPEN_METRICS;
     this.statedUnit = unit == format.unit() ? null : unit;
   }
@@ -250,6 +263,7 @@ public final class ExpositionParser {
     boolean isNamed = hasName;
     line.skipBlanks();
     while (!line.skip('}')) {
+      meter.charge(LABEL_BYTES);
       boolean isQuoted = line.peek() == '"';
       String name = isQuoted ? line.quoted() : line.name(false);
       if (name.isEmpty()) {

@@ -17,6 +17,7 @@ import io.rafttsdb.node.ingest.exposition.ExpositionParser.Label;
 import io.rafttsdb.node.text.EpochUnit;
 import io.rafttsdb.node.text.TextInput;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.wire.WriteMessage;
 import java.io.EOFException;
 import java.io.FilterInputStream;
@@ -67,9 +68,14 @@ public final class ImportEndpoint {
       Charset charset = ExpositionFormat.charset(request.header("content-type"));
       TranscodedWrite.Transcoding transcoding =
           (messages, refusals) -> {
-            try (InputStream text = new BoundedText(encoding.open(request.body()));
+            try (InputStream text = new BoundedText(encoding.open(request.body()), messages);
                 InputStream in = TextInput.of(text, charset)) {
-              transcoder.transcode(new ExpositionParser(in, format), messages, refusals);
+              RequestBudget budget = messages.budget();
+              transcoder.transcode(
+                  new ExpositionParser(in, format, format.unit(), budget),
+                  messages,
+                  refusals,
+                  budget);
             } catch (TextInput.UnreadableText e) {
               refusals.addOne(String.valueOf(e.getMessage()));
             } catch (ZipException | EOFException e) {
@@ -78,7 +84,8 @@ public final class ImportEndpoint {
               throw new IllegalStateException("reading from memory", e);
             }
           };
-      return writer.write(request, 0, transcoding).http();
+      long decodedBytes = Math.max(encoding.decodedLength(request.body()), request.body().length);
+      return writer.write(request, decodedBytes, 0, transcoding).http();
     } catch (BadRequest e) {
       return WriteReply.of(e).http();
     }
@@ -134,10 +141,12 @@ public final class ImportEndpoint {
 
     static final long BYTES_MAX = 512L << 20;
 
+    private final TranscodedWrite messages;
     private long left = BYTES_MAX;
 
-    BoundedText(InputStream in) {
+    BoundedText(InputStream in, TranscodedWrite messages) {
       super(in);
+      this.messages = messages;
     }
 
     @Override
@@ -152,7 +161,9 @@ public final class ImportEndpoint {
     }
 
     private int counted(int result, int bytes) throws TextInput.UnreadableText {
-      left -= result < 0 ? 0 : bytes;
+      int read = result < 0 ? 0 : bytes;
+      messages.countInput(read);
+      left -= read;
       if (left < 0) {
         throw new TextInput.UnreadableText(
             "expected at most " + BYTES_MAX + " bytes of text, found more: send it in parts");
@@ -171,9 +182,10 @@ public final class ImportEndpoint {
    */
   record Transcoder(EpochUnit unit, long nowMs, long defaultMs, Map<String, String> extra) {
 
-    void transcode(ExpositionParser parser, MessageSink sink, Refusals refusals)
+    void transcode(
+        ExpositionParser parser, MessageSink sink, Refusals refusals, RequestBudget budget)
         throws IOException, MessageSink.Stopped, InterruptedException {
-      WriteMessage out = new WriteMessage(MessageSink.MESSAGE_BYTES_MAX);
+      WriteMessage out = MessageSink.newMessage(budget);
       for (ExpositionParser.Entry entry = parser.next(); entry != null; entry = parser.next()) {
         switch (entry) {
           case SAMPLE -> {

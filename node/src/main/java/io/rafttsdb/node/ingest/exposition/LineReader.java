@@ -2,13 +2,13 @@ package io.rafttsdb.node.ingest.exposition;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rafttsdb.node.ingest.BudgetMeter;
 import io.rafttsdb.node.ingest.Refusals.BadItem;
 import io.rafttsdb.node.text.EpochUnit;
 import io.rafttsdb.node.text.TextInput;
 import io.rafttsdb.promql.ast.NumberText;
 import java.io.IOException;
 import java.io.InputStream;
-import java.math.BigDecimal;
 import java.nio.charset.CharacterCodingException;
 import java.util.Arrays;
 import java.util.Locale;
@@ -21,7 +21,11 @@ final class LineReader {
 
   private static final int CHUNK_BYTES = 16 << 10;
 
+  /** Memory per byte of a line: its buffer, and its tokens as strings and bytes. */
+  private static final int LINE_COPIES = 6;
+
   private final InputStream in;
+  private final BudgetMeter meter;
   private final byte[] chunk = new byte[CHUNK_BYTES];
   private int chunkAt;
   private int chunkEnd;
@@ -32,11 +36,17 @@ final class LineReader {
   private boolean isTooLong;
   private boolean isEnded;
 
-  LineReader(InputStream in) {
+  /** The meter holds the current line. */
+  LineReader(InputStream in, BudgetMeter meter) {
+    this.meter = meter;
     this.in = in;
   }
 
   boolean next() throws IOException {
+    meter.releaseTo(0);
+    if (line.length > CHUNK_BYTES) {
+      line = new byte[CHUNK_BYTES];
+    }
     length = 0;
     at = 0;
     isTooLong = false;
@@ -63,6 +73,7 @@ final class LineReader {
     if (chunkAt == chunkEnd) {
       chunkAt = 0;
       chunkEnd = Math.max(0, in.read(chunk));
+      meter.work(chunkEnd);
     }
     return chunkAt < chunkEnd;
   }
@@ -70,6 +81,7 @@ final class LineReader {
   private void keep(int end) {
     int more = Math.min(end - chunkAt, LINE_BYTES_MAX - length);
     isTooLong |= more < end - chunkAt;
+    meter.charge((long) LINE_COPIES * more);
     if (length + more > line.length) {
       line = Arrays.copyOf(line, Math.max(length + more, 2 * line.length));
     }
@@ -275,7 +287,7 @@ final class LineReader {
     static long since1970(String text, EpochUnit unit) throws BadItem {
       try {
         if (Double.isFinite(value(text))) {
-          return unit.toMs(new BigDecimal(text));
+          return unit.toMs(EpochUnit.count(text));
         }
       } catch (ArithmeticException | NumberFormatException e) {
         // reported below

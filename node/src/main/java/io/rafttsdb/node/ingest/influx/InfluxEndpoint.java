@@ -16,6 +16,7 @@ import io.rafttsdb.node.ingest.influx.LineParser.Point.Field;
 import io.rafttsdb.node.ingest.influx.LineParser.Point.Tag;
 import io.rafttsdb.node.query.JsonOutput;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.wire.WriteMessage;
 import java.time.InstantSource;
 import java.util.Arrays;
@@ -79,15 +80,17 @@ public final class InfluxEndpoint {
     String database = request.parameter("db");
     BodyEncoding encoding = BodyEncoding.of(request);
     int bytesMax = (int) Math.min(encoding.decodedLength(request.body()), REQUEST_BYTES_MAX);
+    long nowMs = clock.millis();
     return writer.write(
         request,
         bytesMax,
+        bytesMax,
         (messages, refusals) -> {
-          byte[] text = encoding.decode(request.body(), bytesMax);
-          messages.keep(text.length);
-          LineParser lines = new LineParser(text, precision);
+          byte[] text = encoding.decode(request.body(), bytesMax, messages.budget());
+          messages.countInput(text.length);
+          LineParser lines = new LineParser(text, precision, messages.budget());
           PointWriter points =
-              new PointWriter(messages, database == null ? "" : database, clock.millis());
+              new PointWriter(messages, database == null ? "" : database, nowMs, messages.budget());
           for (Point point = lines.next(refusals); point != null; point = lines.next(refusals)) {
             points.write(point);
           }
@@ -168,7 +171,7 @@ public final class InfluxEndpoint {
     private static final Comparator<Tag> BY_NAME =
         (a, b) -> Arrays.compareUnsigned(a.name(), b.name());
 
-    private final WriteMessage out = new WriteMessage(MessageSink.MESSAGE_BYTES_MAX);
+    private final WriteMessage out;
     private final MessageSink sink;
     private final byte[] database;
     private final long nowMs;
@@ -177,7 +180,8 @@ public final class InfluxEndpoint {
      * @param database label {@code db} of series that have no tag of that name; empty: none
      * @param nowMs time of points without one
      */
-    PointWriter(MessageSink sink, String database, long nowMs) {
+    PointWriter(MessageSink sink, String database, long nowMs, RequestBudget budget) {
+      this.out = MessageSink.newMessage(budget);
       this.sink = sink;
       this.database = database.getBytes(UTF_8);
       this.nowMs = nowMs;

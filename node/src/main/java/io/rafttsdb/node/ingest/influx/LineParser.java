@@ -4,10 +4,12 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.ingest.BadRequest;
+import io.rafttsdb.node.ingest.BudgetMeter;
 import io.rafttsdb.node.ingest.Refusals;
 import io.rafttsdb.node.ingest.Refusals.BadItem;
 import io.rafttsdb.node.ingest.influx.LineParser.Point.Field;
 import io.rafttsdb.node.ingest.influx.LineParser.Point.Tag;
+import io.rafttsdb.storage.model.RequestBudget;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -31,16 +33,24 @@ final class LineParser {
   /** Characters of an invalid value that an error message quotes. */
   private static final int EXCERPT_MAX = 40;
 
+  /** Memory of a name or value without its text: an array or string, and its tag or field. */
+  private static final int WORD_BYTES = 64;
+
+  /** Copies of a text while its line is parsed and written. */
+  private static final int TEXT_COPIES = 2;
+
   /** Written by PowerShell and Windows editors. */
   private static final byte[] BYTE_ORDER_MARK = {(byte) 0xef, (byte) 0xbb, (byte) 0xbf};
 
   private final byte[] text;
   private final Precision precision;
+  private final BudgetMeter meter; // holds the current line
   private int at;
   private int line = 1;
 
   /** The text must not be modified during parsing. */
-  LineParser(byte[] text, Precision precision) {
+  LineParser(byte[] text, Precision precision, RequestBudget budget) {
+    this.meter = new BudgetMeter(budget);
     this.text = text;
     this.precision = precision;
     int mark = BYTE_ORDER_MARK.length;
@@ -52,6 +62,8 @@ final class LineParser {
   /** The next point, or null at the end. Malformed lines are skipped and added to the refusals. */
   @Nullable Point next(Refusals refusals) {
     while (at < text.length) {
+      meter.releaseTo(0);
+      meter.work(WORD_BYTES);
       skipBlanks();
       int begun = line;
       try {
@@ -76,7 +88,9 @@ final class LineParser {
       byte[] name = name("the name of a tag", true);
       expect('=', "after the name of the tag " + excerpt(name));
       byte[] value = word(false);
-      if (value.length > 0) {
+      if (at - start > KEY_BYTES_MAX) {
+        meter.releaseTo(0); // the rest is only read for its length
+      } else if (value.length > 0) {
         tags.add(new Tag(name, value));
       }
     }
@@ -93,7 +107,9 @@ final class LineParser {
     do {
       byte[] name = name("the name of a field", true);
       expect('=', "after the name of the field " + excerpt(name));
+      long mark = meter.used();
       Double value = value(name);
+      meter.releaseTo(mark);
       if (value != null) {
         fields.add(new Field(name, value));
       }
@@ -168,6 +184,7 @@ final class LineParser {
       if (text[i] == '"') {
         at = i + 1;
         line += lines;
+        charge(i - start);
         return new String(text, start, i - start, UTF_8);
       }
       lines += text[i] == '\n' ? 1 : 0;
@@ -182,6 +199,7 @@ final class LineParser {
     while (!isLineEnd() && text[at] != ',' && !isBlank()) {
       at++;
     }
+    charge(at - start);
     return new String(text, start, at - start, ISO_8859_1);
   }
 
@@ -207,12 +225,17 @@ final class LineParser {
         at++;
       }
     }
+    charge(at - start);
     byte[] word = new byte[at - start - escapes];
     for (int from = start, to = 0; to < word.length; from++, to++) {
       from += isEscape(from) ? 1 : 0;
       word[to] = text[from];
     }
     return word;
+  }
+
+  private void charge(int length) {
+    meter.charge(WORD_BYTES + (long) TEXT_COPIES * length);
   }
 
   private boolean isEscape(int i) {
@@ -256,7 +279,7 @@ final class LineParser {
   }
 
   private static String excerpt(byte[] name) {
-    return excerpt(new String(name, UTF_8));
+    return excerpt(new String(name, 0, Math.min(name.length, 4 * (EXCERPT_MAX + 1)), UTF_8));
   }
 
   private static String excerpt(String found) {

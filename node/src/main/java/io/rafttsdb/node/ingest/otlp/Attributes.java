@@ -1,5 +1,6 @@
 package io.rafttsdb.node.ingest.otlp;
 
+import io.rafttsdb.node.ingest.BudgetMeter;
 import io.rafttsdb.promql.ast.NumberText;
 import io.rafttsdb.wire.ProtoReader;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
@@ -8,8 +9,8 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -29,12 +30,36 @@ final class Attributes {
   private static final int KEY = 0x0a;
   private static final int VALUE = 0x12;
 
+  /** Memory of an attribute without its texts, including what turns it into a label. */
+  private static final int ATTRIBUTE_BYTES = 192;
+
+  /** Memory per byte of a text: as a string, translated or joined, and as bytes again. */
+  private static final int TEXT_COPIES = 6;
+
   record Attribute(String key, String text) {}
 
-  private final List<Attribute> all = new ArrayList<>();
+  private final BudgetMeter meter;
+  private List<Attribute> all = new ArrayList<>();
+
+  /** The owner releases what the attributes are charged. */
+  Attributes(BudgetMeter meter) {
+    this.meter = meter;
+  }
+
+  /** Charges the next length-delimited field as a text, without reading it. */
+  static void chargeText(ProtoReader cursor, BudgetMeter meter) throws MalformedMessage {
+    meter.charge((long) TEXT_COPIES * nextLength(cursor));
+  }
+
+  private static int nextLength(ProtoReader cursor) throws MalformedMessage {
+    int start = cursor.position();
+    int end = cursor.lengthDelimitedEnd();
+    cursor.moveTo(start);
+    return end - start;
+  }
 
   void clear() {
-    all.clear();
+    all = new ArrayList<>();
   }
 
   List<Attribute> all() {
@@ -42,6 +67,8 @@ final class Attributes {
   }
 
   void add(ProtoReader field) throws MalformedMessage {
+    meter.charge(ATTRIBUTE_BYTES);
+    chargeText(field, meter);
     ProtoReader cursor = field.message();
     String key = "";
     String text = "";
@@ -49,7 +76,7 @@ final class Attributes {
       int tag = cursor.tag();
       switch (tag) {
         case KEY -> key = cursor.text();
-        case VALUE -> text = AttributeText.of(cursor.message());
+        case VALUE -> text = AttributeText.of(cursor.message(), meter);
         default -> cursor.skip(tag);
       }
     }
@@ -147,13 +174,19 @@ final class Attributes {
     private static final int KEY = 0x0a;
     private static final int VALUE = 0x12;
 
+    /** Memory of an element of a list or map, and of its place in the JSON. */
+    private static final int ELEMENT_BYTES = 128;
+
+    /** Further memory per byte of a list or map: in JSON, a byte may take six characters. */
+    private static final int JSON_COPIES = 18;
+
     private static final double PLAIN_MIN = 1e-6;
     private static final double PLAIN_END = 1e21;
 
     private AttributeText() {}
 
-    static String of(ProtoReader message) throws MalformedMessage {
-      Object value = value(message, 0);
+    static String of(ProtoReader message, BudgetMeter meter) throws MalformedMessage {
+      Object value = value(message, 0, meter);
       return switch (value) {
         case null -> "";
         case Double number when !Double.isFinite(number) ->
@@ -168,7 +201,8 @@ final class Attributes {
     }
 
     /** Returns a String, Boolean, Long, Double, List, sorted Map or null. The last field wins. */
-    private static @Nullable Object value(ProtoReader message, int depth) throws MalformedMessage {
+    private static @Nullable Object value(ProtoReader message, int depth, BudgetMeter meter)
+        throws MalformedMessage {
       if (depth > DEPTH_MAX) {
         throw new MalformedMessage(
             "expected attributes nested at most " + DEPTH_MAX + " deep, found more");
@@ -176,33 +210,38 @@ final class Attributes {
       Object value = null;
       while (message.hasMore()) {
         int tag = message.tag();
+        if (depth == 0 && (tag == ARRAY || tag == MAP)) {
+          meter.charge((long) JSON_COPIES * nextLength(message));
+        }
         switch (tag) {
           case STRING -> value = message.text();
           case BOOL -> value = message.varint() != 0;
           case INT -> value = message.varint();
           case DOUBLE -> value = Double.longBitsToDouble(message.fixed64());
           case BYTES -> value = Base64.getEncoder().encodeToString(message.blob());
-          case ARRAY -> value = list(message.message(), depth + 1);
-          case MAP -> value = map(message.message(), depth + 1);
+          case ARRAY -> value = list(message.message(), depth + 1, meter);
+          case MAP -> value = map(message.message(), depth + 1, meter);
           default -> message.skip(tag);
         }
       }
       return value;
     }
 
-    private static List<@Nullable Object> list(ProtoReader message, int depth)
+    private static List<@Nullable Object> list(ProtoReader message, int depth, BudgetMeter meter)
         throws MalformedMessage {
       List<@Nullable Object> list = new ArrayList<>();
       while (message.findField(ENTRY)) {
-        list.add(value(message.message(), depth));
+        meter.charge(ELEMENT_BYTES);
+        list.add(value(message.message(), depth, meter));
       }
       return list;
     }
 
-    private static Map<String, @Nullable Object> map(ProtoReader message, int depth)
-        throws MalformedMessage {
+    private static Map<String, @Nullable Object> map(
+        ProtoReader message, int depth, BudgetMeter meter) throws MalformedMessage {
       Map<String, @Nullable Object> sorted = new TreeMap<>();
       while (message.findField(ENTRY)) {
+        meter.charge(ELEMENT_BYTES);
         ProtoReader entry = message.message();
         String key = "";
         Object value = null;
@@ -210,7 +249,7 @@ final class Attributes {
           int tag = entry.tag();
           switch (tag) {
             case KEY -> key = entry.text();
-            case VALUE -> value = value(entry.message(), depth);
+            case VALUE -> value = value(entry.message(), depth, meter);
             default -> entry.skip(tag);
           }
         }
@@ -290,7 +329,7 @@ final class Attributes {
     }
 
     private static String escaped(char c) {
-      return String.format(Locale.ROOT, "\\u%04x", (int) c);
+      return "\\u" + HexFormat.of().toHexDigits(c);
     }
   }
 }

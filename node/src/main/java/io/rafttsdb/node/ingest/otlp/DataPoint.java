@@ -1,5 +1,6 @@
 package io.rafttsdb.node.ingest.otlp;
 
+import io.rafttsdb.node.ingest.BudgetMeter;
 import io.rafttsdb.storage.model.Samples;
 import io.rafttsdb.wire.ProtoReader;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
@@ -58,14 +59,35 @@ final class DataPoint {
   private static final int BUCKETS_COUNT = 0x10;
   private static final int BUCKETS_COUNTS = 0x12;
 
+  /** Memory of an exemplar or a quantile, without attributes. */
+  private static final int ITEM_BYTES = 192;
+
   record Quantile(long quantileBits, long valueBits) {}
 
   static final class Numbers {
+    private static final int KEPT_MAX = 512;
+
+    /** Memory per number: here, and in the buckets that are made of it. */
+    private static final int NUMBER_BYTES = 3 * Long.BYTES;
+
+    private final BudgetMeter meter;
     private long[] values = new long[16];
     int count;
 
+    private Numbers(BudgetMeter meter) {
+      this.meter = meter;
+    }
+
+    private void clear() {
+      count = 0;
+      if (values.length > KEPT_MAX) {
+        values = new long[KEPT_MAX];
+      }
+    }
+
     void add(long value) {
       if (count == values.length) {
+        meter.charge((long) NUMBER_BYTES * count);
         values = Arrays.copyOf(values, count * 2);
       }
       values[count++] = value;
@@ -78,21 +100,26 @@ final class DataPoint {
 
   static final class Buckets {
     int offset;
-    final Numbers counts = new Numbers();
+    final Numbers counts;
+
+    private Buckets(BudgetMeter meter) {
+      this.counts = new Numbers(meter);
+    }
 
     private void clear() {
       offset = 0;
-      counts.count = 0;
+      counts.clear();
     }
   }
 
-  final Attributes attributes = new Attributes();
+  private final BudgetMeter meter;
+  final Attributes attributes;
   final List<Exemplar> exemplars = new ArrayList<>();
   final List<Quantile> quantiles = new ArrayList<>();
-  final Numbers bucketCounts = new Numbers();
-  final Numbers boundBits = new Numbers(); // upper bounds
-  final Buckets positive = new Buckets();
-  final Buckets negative = new Buckets();
+  final Numbers bucketCounts;
+  final Numbers boundBits; // upper bounds
+  final Buckets positive;
+  final Buckets negative;
   long timeNanos; // since the epoch, unsigned; 0 if absent
   long count; // unsigned
   boolean hasSum;
@@ -105,8 +132,20 @@ final class DataPoint {
   private long valueBits;
   private long sumBits;
 
+  /** The meter holds the current point, and nothing else. */
+  DataPoint(BudgetMeter meter) {
+    this.meter = meter;
+    this.attributes = new Attributes(meter);
+    this.bucketCounts = new Numbers(meter);
+    this.boundBits = new Numbers(meter);
+    this.positive = new Buckets(meter);
+    this.negative = new Buckets(meter);
+  }
+
   void read(Form form, ProtoReader field) throws MalformedMessage {
     clear();
+    meter.releaseTo(0);
+    meter.work(ITEM_BYTES);
     ProtoReader cursor = field.message();
     while (cursor.hasMore()) {
       int tag = cursor.tag();
@@ -115,7 +154,8 @@ final class DataPoint {
       } else if (tag == form.flags) {
         flags = cursor.varint();
       } else if (tag == form.exemplar) {
-        exemplars.add(Exemplar.read(cursor));
+        meter.charge(ITEM_BYTES);
+        exemplars.add(Exemplar.read(cursor, meter));
       } else if (tag == START) {
         startNanos = cursor.fixed64();
       } else if (tag == TIME) {
@@ -140,8 +180,8 @@ final class DataPoint {
     attributes.clear();
     exemplars.clear();
     quantiles.clear();
-    bucketCounts.count = 0;
-    boundBits.count = 0;
+    bucketCounts.clear();
+    boundBits.clear();
     positive.clear();
     negative.clear();
     startNanos = 0;
@@ -228,6 +268,7 @@ final class DataPoint {
         default -> cursor.skip(field);
       }
     }
+    meter.charge(ITEM_BYTES);
     quantiles.add(new Quantile(quantileBits, bits));
   }
 
@@ -281,9 +322,9 @@ final class DataPoint {
     private static final int INT = 0x31;
     private static final int ATTRIBUTE = 0x3a;
 
-    static Exemplar read(ProtoReader field) throws MalformedMessage {
+    static Exemplar read(ProtoReader field, BudgetMeter meter) throws MalformedMessage {
       ProtoReader cursor = field.message();
-      Attributes attributes = new Attributes();
+      Attributes attributes = new Attributes(meter);
       String trace = "";
       String span = "";
       long timeNanos = 0;
@@ -299,8 +340,8 @@ final class DataPoint {
             value = tag == INT ? (double) bits : Double.longBitsToDouble(bits);
             hasValue = true;
           }
-          case SPAN -> span = id(cursor);
-          case TRACE -> trace = id(cursor);
+          case SPAN -> span = id(cursor, meter);
+          case TRACE -> trace = id(cursor, meter);
           default -> cursor.skip(tag);
         }
       }
@@ -309,7 +350,8 @@ final class DataPoint {
     }
 
     /** The id in hexadecimal; empty if it is all zeros. */
-    private static String id(ProtoReader cursor) throws MalformedMessage {
+    private static String id(ProtoReader cursor, BudgetMeter meter) throws MalformedMessage {
+      Attributes.chargeText(cursor, meter);
       byte[] id = cursor.blob();
       boolean isEmpty = true;
       for (byte b : id) {

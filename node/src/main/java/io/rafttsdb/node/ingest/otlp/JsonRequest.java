@@ -7,7 +7,10 @@ import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import io.rafttsdb.node.ingest.BadRequest;
+import io.rafttsdb.node.ingest.BudgetMeter;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.wire.ProtoWriter;
+import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.math.BigDecimal;
@@ -40,21 +43,37 @@ final class JsonRequest {
   /** Characters of an invalid value that an error message quotes. */
   private static final int EXCERPT_MAX = 64;
 
+  /** Memory per byte of a token: the parser's characters, a string of them, and its bytes. */
+  private static final int TOKEN_COPIES = 6;
+
+  /**
+   * The parser keeps a limited number of field names, but of any length. Longer ones are charged.
+   */
+  private static final int NAME_CHARACTERS_FREE = 32;
+
   private static final Message REQUEST = request();
 
   private final JsonParser in;
   private final ProtoWriter out;
 
-  private JsonRequest(JsonParser in, ProtoWriter out) {
+  private final ChargingInput input;
+  private final BudgetMeter names;
+
+  private JsonRequest(JsonParser in, ProtoWriter out, ChargingInput input, BudgetMeter names) {
     this.in = in;
     this.out = out;
+    this.input = input;
+    this.names = names;
   }
 
-  /** {@code bytesMax} limits both the JSON and the resulting protobuf. */
-  static ProtoWriter read(InputStream json, int bytesMax) throws BadRequest, IOException {
-    ProtoWriter out = new ProtoWriter(bytesMax);
-    try (JsonParser parser = factory(bytesMax).createParser(json)) {
-      JsonRequest request = new JsonRequest(parser, out);
+  /** {@code bytesMax} limits both the JSON and the resulting protobuf, which stays charged. */
+  static ProtoWriter read(InputStream json, int bytesMax, RequestBudget budget)
+      throws BadRequest, IOException {
+    ProtoWriter out = new ProtoWriter(bytesMax, BudgetMeter.growthOf(budget));
+    ChargingInput input = new ChargingInput(json, new BudgetMeter(budget));
+    BudgetMeter names = new BudgetMeter(budget);
+    try (JsonParser parser = factory(bytesMax).createParser(input)) {
+      JsonRequest request = new JsonRequest(parser, out, input, names);
       try {
         parser.nextToken();
         request.expect(JsonToken.START_OBJECT, "an object");
@@ -73,6 +92,38 @@ final class JsonRequest {
               + e.getLocation().getColumnNr()
               + ": "
               + e.getOriginalMessage());
+    } finally {
+      input.meter.releaseAll();
+      names.releaseAll();
+    }
+  }
+
+  /** Charges a text while the parser reads it, since its length is not known before. */
+  private static final class ChargingInput extends FilterInputStream {
+    final BudgetMeter meter;
+    boolean isInText;
+
+    ChargingInput(InputStream json, BudgetMeter meter) {
+      super(json);
+      this.meter = meter;
+    }
+
+    @Override
+    public int read(byte[] bytes, int offset, int length) throws IOException {
+      int read = super.read(bytes, offset, length);
+      meter.work(Math.max(0, read));
+      meter.charge(isInText ? (long) TOKEN_COPIES * Math.max(0, read) : 0);
+      return read;
+    }
+  }
+
+  /** The current token's text, which stays charged until the next value. */
+  private String text() throws IOException {
+    input.isInText = true;
+    try {
+      return in.getText();
+    } finally {
+      input.isInText = false;
     }
   }
 
@@ -91,9 +142,11 @@ final class JsonRequest {
   private void message(Message message) throws BadRequest, IOException {
     while (in.nextToken() != JsonToken.END_OBJECT) {
       Field field = message.field(in.currentName());
-      JsonToken token = in.nextToken();
-      if (field == null || token == JsonToken.VALUE_NULL) {
-        in.skipChildren();
+      if (field == null) {
+        chargeName();
+      }
+      if (in.nextToken() == JsonToken.VALUE_NULL || field == null) {
+        skipValue();
       } else if (field.isRepeated()) {
         expect(JsonToken.START_ARRAY, "a list");
         while (in.nextToken() != JsonToken.END_ARRAY) {
@@ -105,7 +158,25 @@ final class JsonRequest {
     }
   }
 
+  private void chargeName() throws IOException {
+    int length = in.currentName().length();
+    names.charge(length > NAME_CHARACTERS_FREE ? 3L * length : 0);
+  }
+
+  private void skipValue() throws IOException {
+    int depth = in.currentToken().isStructStart() ? 1 : 0;
+    while (depth > 0) {
+      switch (in.nextToken()) {
+        case START_OBJECT, START_ARRAY -> depth++;
+        case END_OBJECT, END_ARRAY -> depth--;
+        case FIELD_NAME -> chargeName();
+        default -> {}
+      }
+    }
+  }
+
   private void value(Field field) throws BadRequest, IOException {
+    input.meter.releaseTo(0);
     switch (field.type()) {
       case Message message -> {
         expect(JsonToken.START_OBJECT, "an object");
@@ -122,7 +193,7 @@ final class JsonRequest {
       throw wrong("expected a single value");
     }
     switch (form) {
-      case TEXT -> out.field(field.tag(), in.getText());
+      case TEXT -> out.field(field.tag(), text());
       case BYTES -> bytes(field, Base64.getDecoder()::decode, "Base64");
       case ID -> bytes(field, HexFormat.of()::parseHex, "hexadecimal digits");
       case BOOL -> out.varint(field.tag(), bool() ? 1 : 0);
@@ -138,7 +209,7 @@ final class JsonRequest {
       throws BadRequest, IOException {
     byte[] bytes;
     try {
-      bytes = decoder.apply(in.getText());
+      bytes = decoder.apply(text());
     } catch (IllegalArgumentException e) {
       throw wrong("expected " + form);
     }
@@ -146,7 +217,7 @@ final class JsonRequest {
   }
 
   private boolean bool() throws BadRequest, IOException {
-    return switch (in.getText()) {
+    return switch (text()) {
       case "true" -> true;
       case "false" -> false;
       default -> throw wrong("expected true or false");
@@ -154,7 +225,7 @@ final class JsonRequest {
   }
 
   private long temporality() throws BadRequest, IOException {
-    return switch (in.getText()) {
+    return switch (text()) {
       case "AGGREGATION_TEMPORALITY_UNSPECIFIED" -> 0;
       case "AGGREGATION_TEMPORALITY_DELTA" -> 1;
       case "AGGREGATION_TEMPORALITY_CUMULATIVE" -> OtlpTranscoder.CUMULATIVE;
@@ -164,7 +235,7 @@ final class JsonRequest {
 
   private double decimal() throws BadRequest, IOException {
     try {
-      return Double.parseDouble(in.getText());
+      return Double.parseDouble(text());
     } catch (NumberFormatException e) {
       throw wrong("expected a number");
     }
@@ -172,7 +243,7 @@ final class JsonRequest {
 
   /** Parses a signed or unsigned 64-bit integer; an unsigned one keeps its bits. */
   private long whole() throws BadRequest, IOException {
-    String text = in.getText();
+    String text = text();
     try {
       return Long.parseLong(text);
     } catch (NumberFormatException e) {
@@ -199,14 +270,14 @@ final class JsonRequest {
     throw wrong("expected a whole number");
   }
 
-  private void expect(JsonToken token, String what) throws BadRequest, IOException {
-    if (in.currentToken() != token) {
+  private void expect(JsonToken expected, String what) throws BadRequest, IOException {
+    if (in.currentToken() != expected) {
       throw wrong("expected " + what);
     }
   }
 
   private BadRequest wrong(String expected) throws IOException {
-    String found = in.currentToken() == null ? "nothing" : in.getText();
+    String found = in.currentToken() == null ? "nothing" : text();
     String place = in.getParsingContext().pathAsPointer().toString();
     return BadRequest.malformed(
         expected

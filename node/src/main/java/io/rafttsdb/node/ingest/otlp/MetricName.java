@@ -51,6 +51,8 @@ final class MetricName {
 
   private static final String PER = "per_";
 
+  private static final int WORD_BYTES = 64;
+
   private MetricName() {}
 
   /** The translated name; empty if nothing of it remains. */
@@ -67,6 +69,15 @@ final class MetricName {
     boolean beginsWithDigit =
         !joined.isEmpty() && joined.charAt(0) >= '0' && joined.charAt(0) <= '9';
     return beginsWithDigit ? "_" + joined : joined;
+  }
+
+  /** The memory that the words of a name or unit take while it is translated. */
+  static long wordsBytes(String text) {
+    long words = 1;
+    for (int i = 0; i < text.length(); i++) {
+      words += isLetterOrDigit(text.charAt(i)) ? 0 : 1;
+    }
+    return WORD_BYTES * words;
   }
 
   static boolean isLetterOrDigit(int c) {

@@ -11,6 +11,7 @@ import io.rafttsdb.node.ingest.Refusals;
 import io.rafttsdb.node.ingest.ShardWriter;
 import io.rafttsdb.node.ingest.WriteReply;
 import io.rafttsdb.node.ingest.otlp.Attributes.AttributeText;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.wire.ProtoWriter;
 import java.io.EOFException;
 import java.io.IOException;
@@ -65,21 +66,25 @@ public final class OtlpEndpoint {
       long decoded = encoding.decodedLength(request.body());
       long made = format == OtlpReply.Format.JSON ? JSON_GROWTH_MAX * decoded : decoded;
       int bytesMax = (int) Math.min(made, REQUEST_BYTES_MAX);
+      long arrivalMs = clock.millis();
       return writer.write(
           request,
+          decoded,
           bytesMax,
           (messages, refusals) -> {
+            RequestBudget budget = messages.budget();
             OtlpTranscoder transcoder =
-                new OtlpTranscoder(messages, messages.added(), refusals, clock.millis());
+                new OtlpTranscoder(messages, messages.added(), refusals, arrivalMs, budget);
             switch (format) {
               case PROTOBUF -> {
-                byte[] message = encoding.decode(request.body(), bytesMax);
-                messages.keep(message.length);
+                byte[] message = encoding.decode(request.body(), bytesMax, budget);
+                messages.countInput(message.length);
                 transcoder.transcode(message, message.length);
               }
               case JSON -> {
-                ProtoWriter message = fromJson(request.body(), encoding, bytesMax);
-                messages.keep(message.bytes().length);
+                ProtoWriter message = fromJson(request.body(), encoding, bytesMax, budget);
+                messages.countInput(message.length());
+                messages.keepCharged();
                 transcoder.transcode(message.bytes(), message.length());
               }
             }
@@ -89,10 +94,10 @@ public final class OtlpEndpoint {
     }
   }
 
-  private static ProtoWriter fromJson(byte[] body, BodyEncoding encoding, int bytesMax)
-      throws BadRequest {
+  private static ProtoWriter fromJson(
+      byte[] body, BodyEncoding encoding, int bytesMax, RequestBudget budget) throws BadRequest {
     try (InputStream json = encoding.open(body)) {
-      return JsonRequest.read(json, bytesMax);
+      return JsonRequest.read(json, bytesMax, budget);
     } catch (ZipException | EOFException e) {
       throw BadRequest.malformed("expected a body compressed by gzip: " + e.getMessage());
     } catch (IOException e) {

@@ -1,11 +1,14 @@
 package io.rafttsdb.node.ingest.otlp;
 
+import io.rafttsdb.node.ingest.BudgetMeter;
 import io.rafttsdb.node.ingest.MessageSink;
 import io.rafttsdb.node.ingest.Refusals;
 import io.rafttsdb.node.ingest.otlp.MetricName.Kind;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.wire.ProtoReader;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -53,13 +56,19 @@ final class OtlpTranscoder {
   /** How far ahead of this node's clock samples are accepted. */
   private static final Duration FUTURE_MAX = Duration.ofMinutes(10);
 
+  /** The work of a resource or metric, even an empty one, in bytes. */
+  private static final int ITEM_WORK = 64;
+
   private final long arrivalNanos;
   private final Refusals refusals;
   private final SeriesWriter series;
   private final SeriesWriter added;
-  private final TargetInfoSeries targetInfo = new TargetInfoSeries();
-  private final DataPoint point = new DataPoint();
-  private final Attributes resource = new Attributes();
+  private final TargetInfoSeries targetInfo;
+  private final DataPoint point;
+  private final Attributes resource;
+
+  /** Holds the current resource and metric. */
+  private final BudgetMeter meter;
 
   /** The labels that every point inherits from the current resource. */
   private final Map<String, String> identity = new HashMap<>();
@@ -70,11 +79,20 @@ final class OtlpTranscoder {
   /**
    * The sender's series go to {@code sink}, and the derived {@code target_info} to {@code added}.
    */
-  OtlpTranscoder(MessageSink sink, MessageSink added, Refusals refusals, long arrivalMs) {
+  OtlpTranscoder(
+      MessageSink sink,
+      MessageSink added,
+      Refusals refusals,
+      long arrivalMs,
+      RequestBudget budget) {
     this.arrivalNanos = arrivalMs * NANOS_PER_MS;
     this.refusals = refusals;
-    this.series = new SeriesWriter(sink, refusals);
-    this.added = new SeriesWriter(added, refusals);
+    this.series = new SeriesWriter(sink, refusals, budget);
+    this.added = new SeriesWriter(added, refusals, budget);
+    this.targetInfo = new TargetInfoSeries(this.added, new BudgetMeter(budget));
+    this.point = new DataPoint(new BudgetMeter(budget));
+    this.meter = new BudgetMeter(budget);
+    this.resource = new Attributes(meter);
   }
 
   /** If the request is malformed, messages before the error may already have been emitted. */
@@ -83,9 +101,16 @@ final class OtlpTranscoder {
     ProtoReader cursor = new ProtoReader(request, 0, length);
     while (cursor.findField(RESOURCE_METRICS)) {
       resourceMetrics(cursor.message());
+      if (targetInfo.isFull()) {
+        flush();
+      }
     }
+    flush();
+  }
+
+  private void flush() throws MessageSink.Stopped, InterruptedException {
     series.end();
-    targetInfo.writeTo(added);
+    targetInfo.write();
     added.end();
   }
 
@@ -93,6 +118,8 @@ final class OtlpTranscoder {
   private void resourceMetrics(ProtoReader cursor)
       throws MalformedMessage, MessageSink.Stopped, InterruptedException {
     resource.clear();
+    meter.releaseTo(0);
+    meter.work(ITEM_WORK);
     earliestNanos = Long.MAX_VALUE;
     latestNanos = 0;
     int start = cursor.position();
@@ -108,7 +135,10 @@ final class OtlpTranscoder {
     while (cursor.findField(SCOPE_METRICS)) {
       ProtoReader scope = cursor.message();
       while (scope.findField(METRIC)) {
+        long mark = meter.used();
+        meter.work(ITEM_WORK);
         metric(scope.message());
+        meter.releaseTo(mark);
       }
     }
     if (earliestNanos <= latestNanos) {
@@ -126,9 +156,9 @@ final class OtlpTranscoder {
     while (cursor.hasMore()) {
       int tag = cursor.tag();
       switch (tag) {
-        case NAME -> name = cursor.text();
-        case DESCRIPTION -> description = cursor.text();
-        case UNIT -> unit = cursor.text();
+        case NAME -> name = text(cursor);
+        case DESCRIPTION -> description = text(cursor);
+        case UNIT -> unit = text(cursor);
         case GAUGE, SUM, HISTOGRAM, EXPONENTIAL_HISTOGRAM, SUMMARY -> {
           dataTag = tag;
           data.enter(cursor);
@@ -137,16 +167,23 @@ final class OtlpTranscoder {
       }
     }
     if (dataTag == 0) {
-      refusals.addOne("expected a metric with data, found none in \"" + name + "\"");
+      refusals.addOne(
+          "expected a metric with data, found none in \"" + Refusals.excerpt(name) + "\"");
       return;
     }
     Aggregation aggregation = Aggregation.peek(dataTag, data);
+    meter.charge(MetricName.wordsBytes(name) + MetricName.wordsBytes(unit));
     String translated = MetricName.of(name, unit, aggregation.kind);
-    String refused = refusal(name, aggregation, translated);
+    String refused = refusal(Refusals.excerpt(name), aggregation, translated);
     if (refused.isEmpty()) {
       series.metadata(aggregation.kind.type(), translated, description, unit);
     }
     points(aggregation.kind, translated, refused, data);
+  }
+
+  private String text(ProtoReader cursor) throws MalformedMessage {
+    Attributes.chargeText(cursor, meter);
+    return cursor.text();
   }
 
   private record Aggregation(Kind kind, long temporality) {
@@ -187,7 +224,7 @@ final class OtlpTranscoder {
       if (!refused.isEmpty()) {
         refusals.addOne(refused);
       } else if (Long.compareUnsigned(point.timeNanos, TIME_NANOS_MIN) < 0) {
-        String found = point.timeNanos + " in \"" + name + "\"";
+        String found = point.timeNanos + " in \"" + Refusals.excerpt(name) + "\"";
         refusals.addOne("expected a time in nanoseconds since 1970, found " + found);
       } else {
         series.point(kind, name, labels(), point);
@@ -239,6 +276,12 @@ final class OtlpTranscoder {
      */
     static final int SAMPLES_MAX = 1_000;
 
+    /** With more than this in memory, the series are written before the request has ended. */
+    private static final int HELD_BYTES_MAX = 2 << 20;
+
+    /** Memory of a resource and one range of times, without its labels. */
+    private static final int RESOURCE_BYTES = 256;
+
     private record Times(long earliestNanos, long latestNanos) {
 
       /** Samples before the last one. */
@@ -252,7 +295,22 @@ final class OtlpTranscoder {
       }
     }
 
-    private final Map<Map<String, String>, List<Times>> resources = new LinkedHashMap<>();
+    private final SeriesWriter series;
+    private final BudgetMeter meter;
+
+    /** By their encoded labels. */
+    private final Map<ByteBuffer, List<Times>> resources = new LinkedHashMap<>();
+
+    private long left = SAMPLES_MAX;
+
+    TargetInfoSeries(SeriesWriter series, BudgetMeter meter) {
+      this.series = series;
+      this.meter = meter;
+    }
+
+    boolean isFull() {
+      return meter.used() > HELD_BYTES_MAX;
+    }
 
     void add(Attributes resource, long earliestNanos, long latestNanos) {
       boolean hasMore =
@@ -263,18 +321,20 @@ final class OtlpTranscoder {
           labels.containsKey(Attributes.JOB) || labels.containsKey(Attributes.INSTANCE);
       if (hasMore && isIdentified) {
         labels.put(Labels.METRIC_NAME, "target_info");
+        byte[] encoded = series.written(labels); // covered by the resource's charge until here
+        meter.charge((long) RESOURCE_BYTES + encoded.length);
         resources
-            .computeIfAbsent(labels, _ -> new ArrayList<>())
+            .computeIfAbsent(ByteBuffer.wrap(encoded), _ -> new ArrayList<>())
             .add(new Times(earliestNanos, latestNanos));
       }
     }
 
-    /** Writes all series, each in time order and without repeated timestamps. */
-    void writeTo(SeriesWriter series) throws MessageSink.Stopped, InterruptedException {
-      long left = SAMPLES_MAX;
+    /** Writes and forgets all series, each in time order and without repeated timestamps. */
+    @SuppressWarnings("ByteBufferBackingArray") // each wraps a whole array
+    void write() throws MessageSink.Stopped, InterruptedException {
       long timesLeft = resources.values().stream().mapToLong(List::size).sum();
-      for (Map.Entry<Map<String, String>, List<Times>> resource : resources.entrySet()) {
-        byte[] labels = series.written(resource.getKey());
+      for (Map.Entry<ByteBuffer, List<Times>> resource : resources.entrySet()) {
+        byte[] labels = resource.getKey().array();
         List<Times> sorted = resource.getValue();
         sorted.sort(Comparator.comparingLong(Times::earliestNanos));
         long newestMs = -1;
@@ -293,6 +353,8 @@ final class OtlpTranscoder {
           }
         }
       }
+      resources.clear();
+      meter.releaseTo(0);
     }
   }
 }

@@ -1,11 +1,13 @@
 package io.rafttsdb.node.ingest.otlp;
 
+import io.rafttsdb.node.ingest.BudgetMeter;
 import io.rafttsdb.node.ingest.MessageSink;
 import io.rafttsdb.node.ingest.Refusals;
 import io.rafttsdb.node.ingest.otlp.DataPoint.Exemplar;
 import io.rafttsdb.promql.ast.NumberText;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.MetricMetadata.MetricType;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.Samples;
 import io.rafttsdb.wire.HistogramMessage;
 import io.rafttsdb.wire.ProtoWriter;
@@ -38,15 +40,19 @@ final class SeriesWriter {
 
   private final MessageSink sink;
   private final Refusals refusals;
-  private final WriteMessage out = new WriteMessage(MessageSink.MESSAGE_BYTES_MAX);
-  private final ProtoWriter histogram = new ProtoWriter(HISTOGRAM_BYTES_MAX);
+  private final WriteMessage out;
+  private final ProtoWriter histogram;
 
-  SeriesWriter(MessageSink sink, Refusals refusals) {
+  SeriesWriter(MessageSink sink, Refusals refusals, RequestBudget budget) {
+    this.out = MessageSink.newMessage(budget);
+    this.histogram = new ProtoWriter(HISTOGRAM_BYTES_MAX, BudgetMeter.growthOf(budget));
     this.sink = sink;
     this.refusals = refusals;
   }
 
-  void metadata(MetricType type, String family, String help, String unit) {
+  void metadata(MetricType type, String family, String help, String unit)
+      throws MessageSink.Stopped, InterruptedException {
+    sink.takeFull(out); // metrics need not have points
     out.metadata(type.number(), family, help, unit);
   }
 
@@ -68,7 +74,8 @@ final class SeriesWriter {
   private void number(
       MetricName.Kind kind, String name, Map<String, String> labels, DataPoint point) {
     if (!point.hasValue()) {
-      refusals.addOne("expected a point with a value, found one without in \"" + name + "\"");
+      refusals.addOne(
+          "expected a point with a value, found one without in \"" + Refusals.excerpt(name) + "\"");
       return;
     }
     labels.put(Labels.METRIC_NAME, name);
@@ -199,7 +206,7 @@ final class SeriesWriter {
               + " and an offset of "
               + offset
               + " in \""
-              + name
+              + Refusals.excerpt(name)
               + "\"");
       return;
     }

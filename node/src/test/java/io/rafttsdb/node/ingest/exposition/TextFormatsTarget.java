@@ -4,6 +4,7 @@ import io.rafttsdb.fuzz.FuzzTarget;
 import io.rafttsdb.node.ingest.CheckedWrite;
 import io.rafttsdb.node.ingest.exposition.ExpositionParser.ExpositionFormat;
 import io.rafttsdb.node.text.TextInput;
+import io.rafttsdb.storage.model.RequestBudget;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.util.List;
@@ -23,7 +24,8 @@ public final class TextFormatsTarget implements FuzzTarget {
     return CheckedWrite.transcode((messages, refusals) -> {
       try (InputStream text = TextInput.of(new ByteArrayInputStream(input), null)) {
         new ImportEndpoint.Transcoder(format.unit(), NOW_MS, NOW_MS, extra)
-            .transcode(new ExpositionParser(text, format), messages, refusals);
+            .transcode(
+                new ExpositionParser(text, format), messages, refusals, RequestBudget.UNLIMITED);
       } catch (TextInput.UnreadableText e) {
         refusals.addOne(String.valueOf(e.getMessage()));
       }

@@ -5,6 +5,7 @@ import io.rafttsdb.node.ingest.CheckedWrite;
 import io.rafttsdb.node.ingest.influx.InfluxEndpoint.PointWriter;
 import io.rafttsdb.node.ingest.influx.LineParser.Point;
 import io.rafttsdb.node.ingest.influx.LineParser.Precision;
+import io.rafttsdb.storage.model.RequestBudget;
 import java.util.List;
 
 /** InfluxDB's line protocol, into {@link CheckedWrite}. */
@@ -20,8 +21,8 @@ public final class LineProtocolTarget implements FuzzTarget {
 
   private static boolean run(byte[] input, Precision precision, String database) throws Exception {
     return CheckedWrite.transcode((messages, refusals) -> {
-      LineParser lines = new LineParser(input, precision);
-      PointWriter points = new PointWriter(messages, database, NOW_MS);
+      LineParser lines = new LineParser(input, precision, RequestBudget.UNLIMITED);
+      PointWriter points = new PointWriter(messages, database, NOW_MS, RequestBudget.UNLIMITED);
       for (Point point = lines.next(refusals); point != null; point = lines.next(refusals)) {
         points.write(point);
       }

@@ -2,10 +2,13 @@ package io.rafttsdb.node.ingest.influx;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.node.ingest.CountingBudget;
 import io.rafttsdb.node.ingest.MessageText;
 import io.rafttsdb.node.ingest.Refusals;
 import io.rafttsdb.node.ingest.influx.LineParser.Point;
+import io.rafttsdb.storage.model.RequestBudget;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -29,8 +32,10 @@ final class LineProtocolTest {
       throws Exception {
     List<String> samples = new ArrayList<>();
     InfluxEndpoint.PointWriter writer =
-        new InfluxEndpoint.PointWriter(message -> samples.addAll(read(message)), database, NOW);
-    LineParser lines = new LineParser(text, LineParser.Precision.of(precision));
+        new InfluxEndpoint.PointWriter(
+            message -> samples.addAll(read(message)), database, NOW, RequestBudget.UNLIMITED);
+    LineParser lines =
+        new LineParser(text, LineParser.Precision.of(precision), RequestBudget.UNLIMITED);
     for (Point point = lines.next(refusals); point != null; point = lines.next(refusals)) {
       writer.write(point);
     }
@@ -180,5 +185,23 @@ final class LineProtocolTest {
       }
       assertThat(samples(damaged, "s", "db").size()).isLessThanOrEqualTo(damaged.length);
     }
+  }
+
+  @Test
+  void fieldsAreChargedAndTheDeadlineIsChecked() throws Exception {
+    byte[] fields = ("m " + "a=1,".repeat(100_000) + "a=1").getBytes(UTF_8);
+    byte[] tags = ("m" + ",a=b".repeat(100_000) + " a=1").getBytes(UTF_8);
+    LineParser.Precision precision = LineParser.Precision.SECONDS;
+    Refusals refusals = new Refusals();
+
+    assertThatThrownBy(
+            () -> new LineParser(fields, precision, new CountingBudget(4 << 20)).next(refusals))
+        .hasMessage("memory");
+    assertThatThrownBy(
+            () -> new LineParser(fields, precision, CountingBudget.timedOut()).next(refusals))
+        .hasMessage("time");
+    assertThat(new LineParser(tags, precision, new CountingBudget(4 << 20)).next(refusals))
+        .isNull();
+    assertThat(refusals.text()).contains("at most 65535 bytes, found 400001");
   }
 }

@@ -20,6 +20,7 @@ import io.rafttsdb.node.ingest.MessageSink;
 import io.rafttsdb.node.ingest.MessageText;
 import io.rafttsdb.node.ingest.RawRequest;
 import io.rafttsdb.node.ingest.Refusals;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import io.rafttsdb.wire.ProtoWriter;
 import java.io.ByteArrayInputStream;
@@ -129,13 +130,14 @@ final class JsonRequestTest {
           }
         };
     Refusals refusals = new Refusals();
-    new OtlpTranscoder(sink, sink, refusals, T).transcode(request, length);
+    new OtlpTranscoder(sink, sink, refusals, T, RequestBudget.UNLIMITED).transcode(request, length);
     assertThat(refusals.isEmpty()).isTrue();
     return lines;
   }
 
   private static ProtoWriter read(String json) throws Exception {
-    return JsonRequest.read(new ByteArrayInputStream(json.getBytes(UTF_8)), BYTES_MAX);
+    return JsonRequest.read(
+        new ByteArrayInputStream(json.getBytes(UTF_8)), BYTES_MAX, RequestBudget.UNLIMITED);
   }
 
   private static List<String> lines(String json) throws Exception {
@@ -209,8 +211,10 @@ final class JsonRequestTest {
         damaged[random.nextInt(damaged.length)] = good[random.nextInt(good.length)];
       }
       try {
-        ProtoWriter made = JsonRequest.read(new ByteArrayInputStream(damaged), BYTES_MAX);
-        new OtlpTranscoder(MessageText::check, MessageText::check, new Refusals(), T)
+        ProtoWriter made =
+            JsonRequest.read(new ByteArrayInputStream(damaged), BYTES_MAX, RequestBudget.UNLIMITED);
+        new OtlpTranscoder(
+                MessageText::check, MessageText::check, new Refusals(), T, RequestBudget.UNLIMITED)
             .transcode(made.bytes(), made.length());
       } catch (BadRequest e) {
         assertThat(e.status()).isEqualTo(400);

@@ -3,6 +3,7 @@ package io.rafttsdb.node.ingest.otlp;
 import io.rafttsdb.fuzz.FuzzTarget;
 import io.rafttsdb.node.ingest.BadRequest;
 import io.rafttsdb.node.ingest.CheckedWrite;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.wire.ProtoWriter;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -31,13 +32,14 @@ public final class OtlpJsonTarget implements FuzzTarget {
   public boolean run(byte[] input) throws Exception {
     return CheckedWrite.transcode((messages, refusals) -> {
       ProtoWriter request = toProtobuf(input);
-      new OtlpTranscoder(messages, messages, refusals, NOW_MS)
+      new OtlpTranscoder(messages, messages, refusals, NOW_MS, RequestBudget.UNLIMITED)
           .transcode(request.bytes(), request.length());
     });
   }
 
   static ProtoWriter toProtobuf(byte[] json) throws BadRequest, IOException {
-    return JsonRequest.read(new ByteArrayInputStream(json), OtlpEndpoint.REQUEST_BYTES_MAX);
+    return JsonRequest.read(
+        new ByteArrayInputStream(json), OtlpEndpoint.REQUEST_BYTES_MAX, RequestBudget.UNLIMITED);
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.rafttsdb.node.ingest.otlp;
 
 import io.rafttsdb.fuzz.FuzzTarget;
 import io.rafttsdb.node.ingest.CheckedWrite;
+import io.rafttsdb.storage.model.RequestBudget;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -11,7 +12,8 @@ public final class OtlpProtobufTarget implements FuzzTarget {
   @Override
   public boolean run(byte[] input) throws Exception {
     return CheckedWrite.transcode((messages, refusals) ->
-        new OtlpTranscoder(messages, messages, refusals, NOW_MS).transcode(input, input.length));
+        new OtlpTranscoder(messages, messages, refusals, NOW_MS, RequestBudget.UNLIMITED)
+            .transcode(input, input.length));
   }
 
   @Override

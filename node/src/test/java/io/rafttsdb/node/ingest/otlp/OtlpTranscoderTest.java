@@ -18,6 +18,7 @@ import io.rafttsdb.node.ingest.MessageText;
 import io.rafttsdb.node.ingest.RawRequest;
 import io.rafttsdb.node.ingest.Refusals;
 import io.rafttsdb.node.ingest.otlp.OtlpTranscoder.TargetInfoSeries;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import java.util.ArrayList;
 import java.util.List;
@@ -44,7 +45,8 @@ final class OtlpTranscoderTest {
             throw new AssertionError(e);
           }
         };
-    new OtlpTranscoder(sink, sink, refusals, ARRIVAL).transcode(request, request.length);
+    new OtlpTranscoder(sink, sink, refusals, ARRIVAL, RequestBudget.UNLIMITED)
+        .transcode(request, request.length);
     return lines;
   }
 
@@ -453,7 +455,8 @@ final class OtlpTranscoderTest {
     List<Integer> sizes = new ArrayList<>();
     byte[] request = OtlpRequest.of(resource(), gauge("g", "", points));
     MessageSink sink = message -> sizes.add(message.length);
-    new OtlpTranscoder(sink, sink, refusals, ARRIVAL).transcode(request, request.length);
+    new OtlpTranscoder(sink, sink, refusals, ARRIVAL, RequestBudget.UNLIMITED)
+        .transcode(request, request.length);
     assertThat(sizes).hasSizeGreaterThan(1).allMatch(size -> size < (1 << 20) + 1000);
   }
 
@@ -479,7 +482,12 @@ final class OtlpTranscoderTest {
         damaged[random.nextInt(damaged.length)] = (byte) random.nextInt();
       }
       try {
-        new OtlpTranscoder(MessageText::check, MessageText::check, new Refusals(), ARRIVAL)
+        new OtlpTranscoder(
+                MessageText::check,
+                MessageText::check,
+                new Refusals(),
+                ARRIVAL,
+                RequestBudget.UNLIMITED)
             .transcode(damaged, damaged.length);
       } catch (MalformedMessage e) {
         assertThat(e.getMessage()).isNotEmpty();

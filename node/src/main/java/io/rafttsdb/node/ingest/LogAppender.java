@@ -1,0 +1,283 @@
+package io.rafttsdb.node.ingest;
+
+import io.rafttsdb.node.cluster.Pause;
+import io.rafttsdb.node.cluster.ReplicaSlot;
+import io.rafttsdb.node.ingest.RequestBody.Place;
+import io.rafttsdb.node.ingest.RequestDecoder.Allowance;
+import io.rafttsdb.node.ingest.RequestDecoder.Home;
+import io.rafttsdb.node.ingest.RequestDecoder.Naming;
+import io.rafttsdb.node.ingest.WriteReply.Written;
+import io.rafttsdb.node.monitor.HeadGauge;
+import io.rafttsdb.node.monitor.HeadGauge.HeadRoom.Level;
+import io.rafttsdb.node.monitor.HeadGauge.Reservation;
+import io.rafttsdb.node.monitor.HeadGauge.RoomReserved;
+import io.rafttsdb.raft.ReplicaFailure;
+import io.rafttsdb.raft.ReplicaFailure.TooLarge;
+import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.storage.model.AppendResult;
+import io.rafttsdb.storage.model.SampleBatch;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decodes a request on its shard's leader and appends it to the log. Each part holds its memory,
+ * and room in the Head for its new series, from decoding until its entry is applied or has failed.
+ * Thread-safe.
+ */
+final class LogAppender {
+
+  /** How far ahead of this node's clock a sample may be, as in Prometheus. */
+  static final Duration FUTURE_MAX = Duration.ofMinutes(10);
+
+  /** Extra wait after the deadline for an entry that is in the log, since its outcome is near. */
+  static final Duration GRACE = Duration.ofMillis(500);
+
+  /** The wait for other entries that have reserved the rest of the Head. */
+  private static final Duration RESERVED_PAUSE = Duration.ofMillis(100);
+
+  /** Reserved per byte of a message before it is decoded; more is charged as needed. */
+  private static final int DECODING_FACTOR = 2;
+
+  private static final AppendResult NOTHING_APPENDED = new AppendResult.Judged(0, 0, 0, List.of());
+
+  private final ReplicaSlot slot;
+  private final InstantSource clock;
+  private final HeadGauge head;
+  private final WriteMemory memory;
+  private final BlockingQueue<RequestDecoder> decoders;
+
+  LogAppender(
+      ReplicaSlot slot,
+      InstantSource clock,
+      HeadGauge head,
+      WriteMemory memory,
+      BlockingQueue<RequestDecoder> decoders) {
+    this.slot = slot;
+    this.clock = clock;
+    this.head = head;
+    this.memory = memory;
+    this.decoders = decoders;
+  }
+
+  /**
+   * A request to store.
+   *
+   * @param beganWhileFull whether it is one of the few that a full Head admits
+   */
+  private record Write(
+      ShardReplica replica, RequestBody body, long deadlineNanos, boolean beganWhileFull) {}
+
+  /** One attempt to append a part. Its refusals count only if the append succeeds. */
+  private record Attempt(
+      RequestBody.Part part, Refusals refusals, WriteBudget budget, Reservation series) {
+
+    void release() {
+      series.close();
+      budget.close();
+    }
+  }
+
+  /**
+   * Stores all samples that are not refused, in one log entry or, if they don't fit, in several.
+   * These are appended one at a time: if one were lost and the next stored, the retry would be out
+   * of order for series that are in both. Each part is decoded just before its append, so a request
+   * holds at most one entry's memory, and no decoder while it waits for the log. After an exception
+   * the sender retries the whole request, which is idempotent.
+   */
+  WriteReply store(ShardReplica replica, RequestBody body, long deadlineNanos)
+      throws BadRequest, ReplicaFailure, TimeoutException, InterruptedException {
+    if (replica.storage().settings() == null) { // decoding needs the replica label
+      throw new TimeoutException("the cluster has no settings yet");
+    }
+    Write write = new Write(replica, body, deadlineNanos, head.wasFull());
+    Refusals refusals = new Refusals();
+    Written written = Written.NOTHING;
+    Place place = Place.START;
+    Naming naming = Naming.BY_REF;
+    boolean isChecked = false;
+    while (true) {
+      Attempt attempt = decode(write, place, naming);
+      Place next = attempt.part.next();
+      if (!isChecked) {
+        isChecked = true;
+        if (next != null) {
+          attempt.release(); // a request that holds memory must not wait for more
+          checkSyntax(write, next);
+          continue;
+        }
+      }
+      try {
+        switch (append(attempt, write)) {
+          case AppendResult.Judged judged -> {
+            SampleBatch batch = attempt.part.batch();
+            attempt.refusals.addAll(judged, batch, replica.storage());
+            refusals.addAll(attempt.refusals);
+            written = written.plus(Written.of(judged, batch));
+            if (next == null) {
+              return WriteReply.stored(refusals, written.plus(refusals.leftOut()));
+            }
+            place = next;
+            naming = Naming.BY_REF;
+          }
+          case AppendResult.UnknownRef(long ref) -> {
+            if (naming == Naming.BY_LABELS) {
+              throw new IllegalStateException("a batch without refs has the unknown ref " + ref);
+            }
+            // A series was removed between lookup and apply. Recreate it from its labels.
+            naming = Naming.BY_LABELS;
+          }
+          case AppendResult.WrongLabels _ ->
+              throw new TimeoutException("this node's series changed during the request; retry it");
+          case AppendResult.NoSettings _ ->
+              throw new TimeoutException("the cluster has no settings yet");
+        }
+      } catch (TooLarge e) {
+        place = halved(place, attempt.part, e);
+      }
+    }
+  }
+
+  /** Half as much, after a part turned out larger in the log than estimated. */
+  private static Place halved(Place place, RequestBody.Part part, TooLarge failure)
+      throws TooLarge {
+    int bytesMax = Math.min(place.bytesMax(), part.bytes()) / 2;
+    if (bytesMax == 0) {
+      throw failure; // a single item, which RequestDecoder accepts only if it fits
+    }
+    return place.withBytesMax(bytesMax);
+  }
+
+  /** Decodes the rest of a request, so that a malformed one is refused before any is stored. */
+  private void checkSyntax(Write write, Place first)
+      throws BadRequest, TimeoutException, InterruptedException {
+    for (@Nullable Place rest = first; rest != null; ) {
+      Place place = rest;
+      try (WriteBudget budget = memory.forPart(write.deadlineNanos)) {
+        Allowance allowance = new Allowance(budget, _ -> "");
+        rest =
+            budget
+                .run(
+                    expectedBytes(write),
+                    () -> decode(write, place, Naming.BY_REF, new Refusals(), allowance))
+                .next();
+      }
+    }
+  }
+
+  private static long expectedBytes(Write write) {
+    return 2L * BudgetMeter.STEP_BYTES + (long) DECODING_FACTOR * write.body.decodedLength();
+  }
+
+  /** The caller must release the result. */
+  private Attempt decode(Write write, Place place, Naming naming)
+      throws BadRequest, TimeoutException, InterruptedException {
+    while (true) {
+      WriteBudget budget = memory.forPart(write.deadlineNanos);
+      try {
+        return budget.run(expectedBytes(write), () -> attempt(write, place, naming, budget));
+      } catch (RoomReserved e) {
+        budget.close();
+        if (write.deadlineNanos - System.nanoTime() <= RESERVED_PAUSE.toNanos()) {
+          throw new TimeoutException(e.getMessage());
+        }
+        Pause.of(RESERVED_PAUSE);
+      } catch (BadRequest | TimeoutException | InterruptedException | RuntimeException | Error e) {
+        budget.close();
+        throw e;
+      }
+    }
+  }
+
+  private Attempt attempt(Write write, Place place, Naming naming, WriteBudget budget)
+      throws BadRequest, TimeoutException, InterruptedException {
+    // Existing series grow too. The Head may have filled up while this part waited for its turn.
+    if (!write.beganWhileFull && head.room().level() == Level.FULL) {
+      String refusal = head.refusal();
+      if (!refusal.isEmpty()) {
+        throw new TimeoutException(refusal);
+      }
+    }
+    Refusals refusals = new Refusals();
+    Reservation series = head.newReservation();
+    try {
+      RequestBody.Part part =
+          decode(write, place, naming, refusals, new Allowance(budget, series::admit));
+      budget.keepUsedPlus(0);
+      return new Attempt(part, refusals, budget, series);
+    } catch (BadRequest | TimeoutException | InterruptedException | RuntimeException | Error e) {
+      series.close();
+      throw e;
+    }
+  }
+
+  private RequestBody.Part decode(
+      Write write, Place place, Naming naming, Refusals refusals, Allowance allowance)
+      throws BadRequest, TimeoutException, InterruptedException {
+    RequestDecoder decoder = take(decoders, write.deadlineNanos);
+    try {
+      long maxMs = clock.millis() + FUTURE_MAX.toMillis();
+      Home home = new Home(write.replica.shard(), slot.shards().size());
+      return decoder.decode(
+          write.body, place, write.replica.storage(), maxMs, naming, home, refusals, allowance);
+    } finally {
+      decoders.add(decoder.recycled());
+    }
+  }
+
+  static <T> T take(BlockingQueue<T> free, long deadlineNanos)
+      throws TimeoutException, InterruptedException {
+    T taken = free.poll(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+    if (taken == null) {
+      throw new TimeoutException("too many requests wait to be decoded");
+    }
+    return taken;
+  }
+
+  /** Releases the attempt when its entry has an outcome, which may be after this has timed out. */
+  private static AppendResult append(Attempt attempt, Write write)
+      throws ReplicaFailure, TimeoutException, InterruptedException {
+    SampleBatch batch = attempt.part.batch();
+    if (batch.isEmpty()) {
+      attempt.release();
+      if (attempt.refusals.haveNewSeries() || attempt.refusals.duplicates() > 0) {
+        confirmLeadership(write.replica, write.deadlineNanos);
+      }
+      return NOTHING_APPENDED;
+    }
+    CompletableFuture<AppendResult> result = null;
+    try {
+      result = write.replica.append(batch, write.deadlineNanos);
+      return ReplicaFailure.await(result, GRACE.plusNanos(write.deadlineNanos - System.nanoTime()));
+    } catch (TimeoutException e) {
+      throw new TimeoutException("no majority confirmed the samples in time; they may be stored");
+    } finally {
+      if (result == null) {
+        attempt.release();
+      } else {
+        var _ = result.whenComplete((_, _) -> attempt.release());
+      }
+    }
+  }
+
+  /**
+   * An empty batch skips the append, which would have detected a lost leadership. A newer leader
+   * may know the series that are new here, or lack the owner's samples that made ours duplicates.
+   */
+  private static void confirmLeadership(ShardReplica replica, long deadlineNanos)
+      throws ReplicaFailure, TimeoutException, InterruptedException {
+    long leftNanos = Math.max(0, deadlineNanos - System.nanoTime());
+    long _ = replica.awaitReadable(Duration.ofNanos(leftNanos));
+    if (!replica.isLeader()) {
+      throw new TimeoutException("this node does not lead any more");
+    }
+    if (!replica.takesWrites()) {
+      throw new TimeoutException("the leader is not ready yet");
+    }
+  }
+}
