@@ -10,7 +10,7 @@ import java.util.Map;
  * @param cluster the name of the group; only used for reporting
  * @param name the value of the replica label; equal names mean the same sender
  */
-public record Replica(String cluster, String name) {
+public record Replica(String cluster, String name) implements Comparable<Replica> {
 
   /** Limit on the UTF-8 bytes of the cluster and of the name. */
   public static final int TEXT_BYTES_MAX = 256;
@@ -18,6 +18,13 @@ public record Replica(String cluster, String name) {
   public Replica {
     Texts.checkEncodable(cluster, "the name of an HA cluster");
     Texts.checkEncodable(name, "the name of an HA replica");
+  }
+
+  /** Keeps hash tables fast even if many names have the same hash. */
+  @Override
+  public int compareTo(Replica other) {
+    int order = name.compareTo(other.name);
+    return order != 0 ? order : cluster.compareTo(other.cluster);
   }
 
   /** Whether both are the same sender. */

@@ -368,12 +368,14 @@ public final class SampleBatch {
       }
       @Nullable NativeHistogram[] column = histograms;
       if (column != null) {
-        @Nullable NativeHistogram[] sorted = Arrays.copyOf(column, timestampsMs.length);
-        for (int i = 0; i < order.length; i++) {
-          int from = start + order[i];
-          sorted[start + i] = from < column.length ? column[from] : null;
+        if (column.length < samples) {
+          column = Arrays.copyOf(column, timestampsMs.length);
+          histograms = column;
         }
-        histograms = sorted;
+        @Nullable NativeHistogram[] row = Arrays.copyOfRange(column, start, samples);
+        for (int i = 0; i < order.length; i++) {
+          column[start + i] = row[order[i]];
+        }
       }
       int first = exemplars.size();
       while (first > 0 && exemplars.get(first - 1).row == rows - 1) {
