@@ -25,6 +25,15 @@ final class CsvReader {
 
   static final int RECORD_BYTES_MAX = 1 << 20;
 
+  /**
+   * After an unclosed quote the following lines are read again. With such a quote in every line
+   * that would be quadratic, so it is limited to this many bytes plus {@link #REREAD_FACTOR} times
+   * the input so far.
+   */
+  private static final long REREAD_BYTES_FREE = 16L << 20;
+
+  private static final int REREAD_FACTOR = 16;
+
   private static final int END = -1;
 
   private final InputStream in;
@@ -39,6 +48,8 @@ final class CsvReader {
   private long line = 1;
 
   private long lines;
+
+  private long rereadBytesLeft = REREAD_BYTES_FREE;
 
   private final ByteArrayOutputStream quoted = new ByteArrayOutputStream();
 
@@ -81,15 +92,27 @@ final class CsvReader {
       } while (at(at++) == separator);
       at = lineEnd(at - 1);
     } catch (WrongRecord e) {
+      countReread(at);
       skipFirstLine();
       throw e;
     }
     if (lines > 1 && isOpenQuote(at)) {
+      countReread(at);
       skipFirstLine();
       throw openQuote();
     }
     start += at;
     return cells;
+  }
+
+  private void countReread(int bytes) throws UnreadableText {
+    rereadBytesLeft -= bytes;
+    if (rereadBytesLeft < 0) {
+      throw new UnreadableText(
+          "line "
+              + line
+              + ": too many quotes are not closed. Check the separator, and that a quote within a cell is doubled");
+    }
   }
 
   /** Whether the first two lines of a record would be records if quotes meant nothing. */
@@ -208,6 +231,7 @@ final class CsvReader {
     int read = in.read(buffer, end, buffer.length - end);
     isOver = read < 0;
     end += Math.max(0, read);
+    rereadBytesLeft += (long) REREAD_FACTOR * Math.max(0, read);
     return !isOver;
   }
 
