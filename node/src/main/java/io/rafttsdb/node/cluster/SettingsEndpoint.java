@@ -151,7 +151,7 @@ public record SettingsEndpoint(
 
   private void changeRules(Map<String, String> texts)
       throws StoreUnavailable, InterruptedException {
-    RuleSettings _ = RuleSettings.DEFAULT.with(texts); // checks the values
+    RuleSettings.check(texts);
     if (texts.containsKey(RuleSettings.LOOKBACK) && clusterVersion() < ClusterVersions.RECOVERY) {
       throw new StoreUnavailable(
           (RuleSettings.LOOKBACK + " needs cluster version " + ClusterVersions.RECOVERY)

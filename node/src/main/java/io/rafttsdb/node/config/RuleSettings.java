@@ -84,6 +84,19 @@ public record RuleSettings(
     alertmanagers = List.copyOf(alertmanagers);
   }
 
+  /** Throws IllegalArgumentException unless a user may set these values. */
+  public static void check(Map<String, String> texts) {
+    var _ =
+        SettingsText.value(
+            texts,
+            ALERT_RELABEL_CONFIGS,
+            yaml -> {
+              RelabelRules.check(yaml);
+              return yaml;
+            });
+    RuleSettings _ = DEFAULT.with(texts);
+  }
+
   /** A copy with the named settings replaced by values parsed from text. */
   public RuleSettings with(Map<String, String> texts) {
     return new RuleSettings(

@@ -109,7 +109,7 @@ public final class SettingsText {
   }
 
   private static String rules(String yaml) {
-    RelabelRules _ = RelabelRules.parse(yaml);
+    RelabelRules.check(yaml);
     return yaml;
   }
 

@@ -62,8 +62,8 @@ final class LabelRewriter {
   record Request(byte[] message, Written dropped, Refusals refusals) {}
 
   /** The user's label is set after the rules, so that no rule can change it. */
-  LabelRewriter(String text, @Nullable UserLabel user, AtomicLong allBytes) {
-    this.rules = RelabelRules.parse(text);
+  LabelRewriter(RelabelRules rules, @Nullable UserLabel user, AtomicLong allBytes) {
+    this.rules = rules;
     this.user = user;
     this.allBytes = allBytes;
   }
@@ -107,7 +107,7 @@ final class LabelRewriter {
       int labelsEnd = RawLabels.end(fields, message, labels, end);
       fields.reset(message, labelsEnd, end);
       try {
-        byte[] changed = changed(message, labels, labelsEnd, meter);
+        byte[] changed = changed(message, labels, labelsEnd, meter, budget);
         if (changed != null) {
           out.varint(WriteMessage.SERIES, (long) changed.length + end - labelsEnd);
           out.raw(changed, 0, changed.length);
@@ -116,7 +116,7 @@ final class LabelRewriter {
           Written items = count(fields);
           dropped = dropped.plus(new Written(items.samples(), items.histograms(), 0));
         }
-      } catch (BadItem e) {
+      } catch (BadItem | RelabelRules.LabelsTooLong e) {
         Written items = count(fields);
         if (items.samples() + items.histograms() > 0 && !refusals.isFull()) {
           refusals.addBadSeries(
@@ -151,7 +151,8 @@ final class LabelRewriter {
     return new Written(floats, histograms, exemplars);
   }
 
-  private byte @Nullable [] changed(byte[] message, int start, int end, BudgetMeter meter)
+  private byte @Nullable [] changed(
+      byte[] message, int start, int end, BudgetMeter meter, RequestBudget budget)
       throws MalformedMessage, BadItem {
     long hash = RawLabels.hash(message, start, end);
     Rewritten known = kept.get(hash);
@@ -159,7 +160,7 @@ final class LabelRewriter {
       return known.to;
     }
     byte[] from = Arrays.copyOfRange(message, start, end);
-    Labels labels = rules.apply(RawLabels.parse(message, start, end, meter));
+    Labels labels = rules.applyToSeries(RawLabels.parse(message, start, end, meter), budget);
     if (labels != null && user != null) {
       labels = labels.toBuilder().set(user.name(), user.value()).build();
     }

@@ -15,6 +15,7 @@ import io.rafttsdb.node.monitor.HeadGauge;
 import io.rafttsdb.node.monitor.HeapPlan;
 import io.rafttsdb.node.monitor.Instruments;
 import io.rafttsdb.node.query.ReadToken;
+import io.rafttsdb.node.relabel.RelabelRules;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ReplicaFailure.NotLeader;
@@ -85,6 +86,9 @@ public final class ShardWriter {
   private static final int REWRITERS_MAX = 1_000;
 
   private final AtomicLong rewrittenBytes = new AtomicLong();
+
+  /** The rules last used, which all rewriters share. */
+  private volatile RelabelRules parsedRules = RelabelRules.NONE;
 
   /** Keyed by the user's enforced label, if any. */
   private final ConcurrentMap<Optional<UserLabel>, LabelRewriter> rewriters =
@@ -382,7 +386,12 @@ public final class ShardWriter {
       rewriters.values().forEach(LabelRewriter::forget);
       rewriters.clear();
     }
-    LabelRewriter present = new LabelRewriter(rules, user, rewrittenBytes);
+    RelabelRules parsed = parsedRules;
+    if (!parsed.text().equals(rules)) {
+      parsed = RelabelRules.parse(rules);
+      parsedRules = parsed;
+    }
+    LabelRewriter present = new LabelRewriter(parsed, user, rewrittenBytes);
     LabelRewriter before = rewriters.put(Optional.ofNullable(user), present);
     if (before != null) {
       before.forget();

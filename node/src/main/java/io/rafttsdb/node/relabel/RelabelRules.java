@@ -4,20 +4,22 @@ import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.RegexCompiler;
 import io.rafttsdb.storage.model.RegexLimits;
 import io.rafttsdb.storage.model.RegexSyntax;
-import io.rafttsdb.storage.model.RegexTemplate;
+import io.rafttsdb.storage.model.RequestBudget;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.stream.Collectors;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
@@ -31,6 +33,14 @@ public final class RelabelRules {
   public static final int TEXT_MAX = 1 << 16;
 
   public static final int RULES_MAX = 1000;
+
+  /** Limit on what rules may make of a series' labels; more than a series can be stored with. */
+  private static final int SERIES_CHARACTERS_MAX = 4 << 20;
+
+  /** An alert's labels may grow to this many times their size, plus {@link #ALERT_CHARACTERS}. */
+  private static final int ALERT_GROWTH_MAX = 4;
+
+  private static final int ALERT_CHARACTERS = 4 << 10;
 
   private static final String REGEX_DEFAULT = "(.*)";
   private static final String REPLACEMENT_DEFAULT = "$1";
@@ -83,11 +93,45 @@ public final class RelabelRules {
   }
 
   /**
-   * Reads a list of {@code relabel_config}, in YAML.
+   * Checks rules that a user wants to set. They must pass limits that stored rules need not, since
+   * those may be older than the limits.
+   *
+   * @throws IllegalArgumentException which says what is wrong
+   */
+  public static void check(String yaml) {
+    RegexCompiler regexes = new RegexCompiler(RequestBudget.UNLIMITED);
+    RelabelRules _ =
+        parse(
+            yaml,
+            text -> {
+              YamlSize.check(text);
+              return load(text);
+            },
+            regexes::anchored);
+  }
+
+  /**
+   * Reads a list of {@code relabel_config}, in YAML, that is stored or has passed {@link #check}.
    *
    * @throws IllegalArgumentException which says which rule is wrong, and how
    */
   public static RelabelRules parse(String yaml) {
+    Map<String, Pattern> patterns = new HashMap<>(); // an alias may repeat a long one
+    return parse(
+        yaml, RelabelRules::load, regex -> patterns.computeIfAbsent(regex, RelabelRules::compile));
+  }
+
+  private static Object load(String yaml) {
+    return new Yaml(new SafeConstructor(new LoaderOptions())).load(yaml);
+  }
+
+  private static Pattern compile(String regex) {
+    RegexLimits.check(regex);
+    return RegexSyntax.compileAnchored(regex);
+  }
+
+  private static RelabelRules parse(
+      String yaml, Function<String, Object> loader, Function<String, Pattern> compiler) {
     if (yaml.isBlank()) {
       return NONE;
     }
@@ -97,7 +141,7 @@ public final class RelabelRules {
     }
     Object read;
     try {
-      read = new Yaml(new SafeConstructor(new LoaderOptions())).load(yaml);
+      read = loader.apply(yaml);
     } catch (YAMLException e) {
       throw new IllegalArgumentException("expected rules in YAML: " + e.getMessage(), e);
     }
@@ -108,7 +152,7 @@ public final class RelabelRules {
     List<Rule> rules = new ArrayList<>();
     for (Object each : list) {
       try {
-        rules.add(rule(each));
+        rules.add(rule(each, compiler));
       } catch (IllegalArgumentException e) {
         throw new IllegalArgumentException("rule " + (rules.size() + 1) + ": " + e.getMessage(), e);
       }
@@ -116,13 +160,14 @@ public final class RelabelRules {
     return new RelabelRules(yaml, rules);
   }
 
-  private static Rule rule(Object read) {
+  private static Rule rule(Object read, Function<String, Pattern> compiler) {
     if (!(read instanceof Map<?, ?> fields)) {
-      throw new IllegalArgumentException("expected names and values, got " + read);
+      throw new IllegalArgumentException("expected names and values, got " + shown(read));
     }
     for (Object name : fields.keySet()) {
       if (!(name instanceof String text) || !FIELDS.contains(text)) {
-        throw new IllegalArgumentException("no field " + name + ", expected some of " + FIELDS);
+        throw new IllegalArgumentException(
+            "no field " + shown(name) + ", expected some of " + FIELDS);
       }
     }
     Action action = action(text(fields, "action", "replace"));
@@ -139,7 +184,7 @@ public final class RelabelRules {
         action,
         sources(fields.get("source_labels")),
         text(fields, "separator", ";"),
-        pattern(text(fields, "regex", REGEX_DEFAULT)),
+        pattern(text(fields, "regex", REGEX_DEFAULT), compiler),
         modulus,
         target,
         text(fields, "replacement", REPLACEMENT_DEFAULT));
@@ -178,23 +223,35 @@ public final class RelabelRules {
       return List.of();
     }
     if (!(read instanceof List<?> list)) {
-      throw new IllegalArgumentException("expected source_labels as a list, got " + read);
+      throw new IllegalArgumentException("expected source_labels as a list, got " + shown(read));
     }
-    return list.stream().map(String::valueOf).toList();
+    // A collection among them has always been accepted, as the name of a label that nobody has.
+    return list.stream().map(name -> isCollection(name) ? "" : String.valueOf(name)).toList();
+  }
+
+  private static boolean isCollection(@Nullable Object read) {
+    return read instanceof Collection<?> || read instanceof Map<?, ?>;
+  }
+
+  /** A collection is never printed, since its aliases would be expanded. */
+  private static String shown(@Nullable Object read) {
+    if (!isCollection(read)) {
+      return String.valueOf(read);
+    }
+    return read instanceof List<?> ? "a list" : "a mapping";
   }
 
   private static String text(Map<?, ?> fields, String name, String otherwise) {
     Object value = fields.get(name);
     if (value instanceof List<?> || value instanceof Map<?, ?>) {
-      throw new IllegalArgumentException("expected one text as " + name + ", got " + value);
+      throw new IllegalArgumentException("expected one text as " + name + ", got " + shown(value));
     }
     return !fields.containsKey(name) ? otherwise : value == null ? "" : value.toString();
   }
 
-  private static Pattern pattern(String regex) {
+  private static Pattern pattern(String regex, Function<String, Pattern> compiler) {
     try {
-      RegexLimits.check(regex);
-      return RegexSyntax.compileAnchored(regex);
+      return compiler.apply(regex);
     } catch (PatternSyntaxException e) {
       throw new IllegalArgumentException(
           "regex " + regex + " can't be read: " + e.getDescription(), e);
@@ -210,19 +267,53 @@ public final class RelabelRules {
     return rules.isEmpty();
   }
 
-  /** The relabeled labels; null if the series is dropped or has no labels left. */
+  /**
+   * An alert's relabeled labels; null if it is dropped or has no labels left. If they would grow
+   * beyond their limit they stay as they are, so that the alert is still sent.
+   */
   public @Nullable Labels apply(Labels labels) {
-    Map<String, String> changed = new TreeMap<>();
-    labels.forEach(changed::put);
-    for (Rule rule : rules) {
-      if (!rule.apply(changed)) {
-        return null;
-      }
+    try {
+      long charactersMax = (long) ALERT_GROWTH_MAX * labels.canonical().length + ALERT_CHARACTERS;
+      return apply(labels, charactersMax, RequestBudget.UNLIMITED);
+    } catch (LabelsTooLong e) {
+      return labels;
     }
-    Labels.Builder built = new Labels.Builder();
-    changed.forEach(built::set);
-    Labels left = built.build();
-    return left.isEmpty() ? null : left;
+  }
+
+  /**
+   * A series' relabeled labels; null if it is dropped or has no labels left.
+   *
+   * @throws LabelsTooLong if they grow too large to be stored
+   */
+  public @Nullable Labels applyToSeries(Labels labels, RequestBudget budget) {
+    return apply(labels, Math.max(SERIES_CHARACTERS_MAX, labels.canonical().length), budget);
+  }
+
+  private @Nullable Labels apply(Labels labels, long charactersMax, RequestBudget budget) {
+    try (ChangingLabels changed = new ChangingLabels(charactersMax, budget)) {
+      labels.forEach(changed::set);
+      for (Rule rule : rules) {
+        budget.checkDeadline();
+        if (!rule.apply(changed)) {
+          return null;
+        }
+      }
+      Labels left = changed.build();
+      return left.isEmpty() ? null : left;
+    }
+  }
+
+  /** The message is for the sender. Has no stack trace. */
+  public static final class LabelsTooLong extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    LabelsTooLong(long charactersMax) {
+      super(
+          "the relabeling rules make labels of more than " + charactersMax + " characters",
+          null,
+          false,
+          false);
+    }
   }
 
   /**
@@ -248,60 +339,46 @@ public final class RelabelRules {
      *
      * @return false where the series is dropped
      */
-    boolean apply(Map<String, String> labels) {
-      String value =
-          sources.stream()
-              .map(name -> labels.getOrDefault(name, ""))
-              .collect(Collectors.joining(separator));
+    boolean apply(ChangingLabels labels) {
+      String value = labels.joined(sources, separator);
       switch (action) {
         case REPLACE -> replace(value, labels);
         case KEEP -> {
-          return pattern.matcher(value).matches();
+          return labels.matcher(pattern, value).matches();
         }
         case DROP -> {
-          return !pattern.matcher(value).matches();
+          return !labels.matcher(pattern, value).matches();
         }
         case KEEPEQUAL -> {
-          return labels.getOrDefault(target, "").equals(value);
+          return labels.get(target).equals(value);
         }
         case DROPEQUAL -> {
-          return !labels.getOrDefault(target, "").equals(value);
+          return !labels.get(target).equals(value);
         }
-        case HASHMOD -> set(labels, target, Long.toUnsignedString(remainder(value)));
+        case HASHMOD -> labels.set(target, Long.toUnsignedString(remainder(value)));
         case LABELMAP -> map(labels);
-        case LABELDROP -> labels.keySet().removeIf(name -> pattern.matcher(name).matches());
-        case LABELKEEP -> labels.keySet().removeIf(name -> !pattern.matcher(name).matches());
-        case LOWERCASE -> set(labels, target, value.toLowerCase(Locale.ROOT));
-        case UPPERCASE -> set(labels, target, value.toUpperCase(Locale.ROOT));
+        case LABELDROP -> labels.removeIf(name -> labels.matcher(pattern, name).matches());
+        case LABELKEEP -> labels.removeIf(name -> !labels.matcher(pattern, name).matches());
+        case LOWERCASE -> labels.set(target, value.toLowerCase(Locale.ROOT));
+        case UPPERCASE -> labels.set(target, value.toUpperCase(Locale.ROOT));
       }
       return true;
     }
 
-    private void replace(String value, Map<String, String> labels) {
-      Matcher match = pattern.matcher(value);
+    private void replace(String value, ChangingLabels labels) {
+      Matcher match = labels.matcher(pattern, value);
       if (match.matches()) {
-        String name = new RegexTemplate(target).expand(match, pattern);
-        set(labels, name, new RegexTemplate(replacement).expand(match, pattern));
+        String name = labels.expand(target, match, pattern);
+        labels.set(name, labels.expand(replacement, match, pattern));
       }
     }
 
-    private void map(Map<String, String> labels) {
-      for (Map.Entry<String, String> label : new TreeMap<>(labels).entrySet()) {
-        Matcher match = pattern.matcher(label.getKey());
+    private void map(ChangingLabels labels) {
+      for (Map.Entry<String, String> label : labels.copy().entrySet()) {
+        Matcher match = labels.matcher(pattern, label.getKey());
         if (match.matches()) {
-          set(labels, new RegexTemplate(replacement).expand(match, pattern), label.getValue());
+          labels.set(labels.expand(replacement, match, pattern), label.getValue());
         }
-      }
-    }
-
-    private static void set(Map<String, String> labels, String name, String value) {
-      if (name.isEmpty()) {
-        return;
-      }
-      if (value.isEmpty()) {
-        labels.remove(name);
-      } else {
-        labels.put(name, value);
       }
     }
 

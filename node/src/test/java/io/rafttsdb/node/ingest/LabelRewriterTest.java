@@ -2,6 +2,7 @@ package io.rafttsdb.node.ingest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.node.relabel.RelabelRules;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.model.IngestSettings;
 import io.rafttsdb.storage.model.RequestBudget;
@@ -41,7 +42,7 @@ final class LabelRewriterTest {
             .field(RawRequest.METADATA, RawRequest.metadata(1, "up", "Whether it is up.", ""))
             .field(RawRequest.SERIES, series("up", "b", 1))
             .bytes();
-    LabelRewriter rewriter = new LabelRewriter(RULES, null, new AtomicLong());
+    LabelRewriter rewriter = new LabelRewriter(RelabelRules.parse(RULES), null, new AtomicLong());
     Shard storage = new Shard();
     storage.configure(new Settings(Settings.BLOCK_RANGE_DEFAULT_MS, 0).with(IngestSettings.OFF));
     storage.publish(1);

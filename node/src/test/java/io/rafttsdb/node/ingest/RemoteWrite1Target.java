@@ -6,6 +6,7 @@ import io.rafttsdb.fuzz.FuzzTarget;
 import io.rafttsdb.node.http.ServerSecurity.UserLabel;
 import io.rafttsdb.node.ingest.RequestBody.Place;
 import io.rafttsdb.node.ingest.RequestDecoder.Home;
+import io.rafttsdb.node.relabel.RelabelRules;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleBatch;
 import java.util.ArrayList;
@@ -60,7 +61,7 @@ public final class RemoteWrite1Target implements FuzzTarget {
     CheckedWrite write = new CheckedWrite();
     List<SampleBatch> batches;
     try {
-      LabelRewriter labels = new LabelRewriter("", USER, new AtomicLong());
+      LabelRewriter labels = new LabelRewriter(RelabelRules.NONE, USER, new AtomicLong());
       RequestBody rewritten =
           RequestBody.plain(
               write.decoder().rewrite(body, labels, RequestBudget.UNLIMITED).message());

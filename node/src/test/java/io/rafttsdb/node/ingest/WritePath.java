@@ -2,6 +2,7 @@ package io.rafttsdb.node.ingest;
 
 import io.rafttsdb.node.ingest.RequestDecoder.Home;
 import io.rafttsdb.node.ingest.RequestDecoder.Naming;
+import io.rafttsdb.node.relabel.RelabelRules;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleBatch;
@@ -27,14 +28,14 @@ public final class WritePath {
   public record Decoded(SampleBatch batch, long duplicates) {}
 
   private final RequestDecoder decoder = RequestDecoderTest.decoder(new SeriesCache());
-  private LabelRewriter rewriter = new LabelRewriter("", null, new AtomicLong());
+  private LabelRewriter rewriter = new LabelRewriter(RelabelRules.NONE, null, new AtomicLong());
 
   public List<Part> split(byte[] message, Settings settings, int shards) throws BadRequest {
     RequestBody body = RequestBody.plain(message);
     String rules = settings.ingest().relabelConfigs();
     if (!rules.isBlank()) {
       if (!rewriter.rules().equals(rules)) {
-        rewriter = new LabelRewriter(rules, null, new AtomicLong());
+        rewriter = new LabelRewriter(RelabelRules.parse(rules), null, new AtomicLong());
       }
       body = RequestBody.plain(decoder.rewrite(body, rewriter, RequestBudget.UNLIMITED).message());
     }

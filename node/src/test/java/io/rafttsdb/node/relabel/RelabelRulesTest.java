@@ -3,7 +3,10 @@ package io.rafttsdb.node.relabel;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.node.ingest.CountingBudget;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.RequestBudget;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -99,11 +102,63 @@ final class RelabelRulesTest {
           - {regex: '(', action: keep} => rule 1: regex ( can't be read: missing closing )
           - {regex: a, separator: b, action: labeldrop} => labeldrop takes
           - {regex: a{1001}, action: keep} => rules in YAML
+          - {regex: [a, b], action: keep} => expected one text as regex, got a list
+          - [a, b] => expected names and values, got a list
           action: keep => expected a list
           """)
   void whatIsWrongIsSaid(String rules, String message) {
-    assertThatThrownBy(() -> RelabelRules.parse(rules.replace("\\n", "\n")))
+    assertThatThrownBy(() -> RelabelRules.check(rules.replace("\\n", "\n")))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining(message);
+  }
+
+  @Test
+  void nestedAliasesAreRefusedWhenSetAndNeverExpandedWhenStored() {
+    StringBuilder nested = new StringBuilder("&a0 [x,x,x,x,x,x,x,x,x,x]");
+    for (int i = 1; i <= 16; i++) {
+      nested.append(", &a%d [*a%d,*a%<d,*a%<d]".formatted(i, i - 1));
+    }
+    String rules = "- {source_labels: [" + nested + "], regex: ';*', action: keep}";
+
+    for (String wrong : List.of(rules, "- {? [" + nested + "] : 1}", "- &self [*self]")) {
+      assertThatThrownBy(() -> RelabelRules.check(wrong))
+          .hasMessageContaining("aliases of the rules expand");
+    }
+    assertThat(relabelled(SERIES, rules)).isEqualTo(SERIES);
+    RelabelRules.check(
+        "- &rule {source_labels: [a], action: keep}\n- *rule\n- {<<: *rule, regex: b}");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "- {source_labels: [a], target_label: a, replacement: $1$1}",
+        "- {source_labels: [a, a], target_label: a}",
+        "- {action: labelmap, replacement: pNUMBER_$1}"
+      })
+  void rulesThatDoubleTheLabelsReachALimit(String rule) {
+    StringBuilder text = new StringBuilder();
+    for (int i = 0; i < 40; i++) {
+      text.append(rule.replace("NUMBER", i + "")).append('\n');
+    }
+    RelabelRules rules = RelabelRules.parse(text.toString());
+    Labels labels = Labels.of("a", "b");
+
+    assertThat(rules.apply(labels)).as("an alert is still sent").isEqualTo(labels);
+    assertThatThrownBy(() -> rules.applyToSeries(labels, new CountingBudget(1 << 18)))
+        .hasMessage("memory");
+    assertThatThrownBy(() -> rules.applyToSeries(labels, CountingBudget.timedOut()))
+        .hasMessage("time");
+  }
+
+  @Test
+  void aSeriesWhoseLabelsGrowTooLongIsRefused() {
+    RelabelRules rules =
+        RelabelRules.parse("- {source_labels: [" + "a,".repeat(999) + "a], target_label: b}");
+
+    assertThatThrownBy(
+            () -> rules.applyToSeries(Labels.of("a", "x".repeat(5000)), RequestBudget.UNLIMITED))
+        .isInstanceOf(RelabelRules.LabelsTooLong.class);
   }
 }
