@@ -85,9 +85,8 @@ public final class ClockGauge {
   }
 
   private boolean hasJumped(Judged last) {
-    return last.verdict.kind() == ClockVerdict.Kind.FIT
-        && Math.abs(wallLessSteadyMs() - last.wallLessSteadyMs)
-            > ClockVerdict.OFFSET_MAX.toMillis();
+    return Math.abs(wallLessSteadyMs() - last.wallLessSteadyMs)
+        > ClockVerdict.OFFSET_MAX.toMillis();
   }
 
   /**

@@ -98,6 +98,8 @@ final class ClockVerdictTest {
         new ClockGauge(() -> java.time.Instant.ofEpochMilli(wall.get()), steadyNanos::get);
     assertThat(gauge.isTrusted()).isFalse(); // never compared
     assertThat(gauge.refusal()).isEmpty();
+    wall.addAndGet(3_600_000); // as by NTP just after a boot; the agreed time is still the old one
+    assertThat(gauge.refusal()).contains("was set by 3600000 ms");
 
     gauge.judged(new ClockVerdict(Kind.FIT, 5), gauge.wallLessSteadyMs());
     wall.addAndGet(500_000);
