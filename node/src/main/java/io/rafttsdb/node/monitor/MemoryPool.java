@@ -78,6 +78,18 @@ public final class MemoryPool {
    * which shrinks meanwhile as the Heads grow. Throws {@link MemoryRefused} on timeout.
    */
   public Share take(long wantedBytes, Duration wait) throws InterruptedException {
+    return take(wantedBytes, SMALL_BYTES, wait);
+  }
+
+  /**
+   * A share that counts as small up to the whole part that large shares leave. It is for rules,
+   * whose alerts must not wait for dashboards.
+   */
+  public Share takeUrgent(long wantedBytes, Duration wait) throws InterruptedException {
+    return take(wantedBytes, Math.max(SMALL_BYTES, bytesMax.getAsLong() / OTHERS_SHARE), wait);
+  }
+
+  private Share take(long wantedBytes, long smallBytes, Duration wait) throws InterruptedException {
     long nanos = wait.toNanos();
     lock.lockInterruptibly();
     Long ticket = ++lastTicket;
@@ -85,9 +97,9 @@ public final class MemoryPool {
       waiters.add(ticket);
       while (true) {
         long bytes = Math.min(wantedBytes, oneBytesMax());
-        if (fits(0, bytes) && (bytes <= SMALL_BYTES || ticket.equals(waiters.peek()))) {
-          resize(0, bytes);
-          return new Share(bytes);
+        if (fits(0, bytes, smallBytes) && (bytes <= smallBytes || ticket.equals(waiters.peek()))) {
+          resize(0, bytes, smallBytes);
+          return new Share(bytes, smallBytes);
         }
         if (nanos <= 0) {
           throw taken(bytes);
@@ -108,19 +120,20 @@ public final class MemoryPool {
   }
 
   /** Whether a share may grow from one size to another now. */
-  private boolean fits(long fromBytes, long toBytes) {
+  private boolean fits(long fromBytes, long toBytes, long smallBytes) {
     return taken - fromBytes + toBytes <= bytesMax.getAsLong()
-        && (toBytes <= SMALL_BYTES || takenByLarge - ifLarge(fromBytes) + toBytes <= oneBytesMax());
+        && (toBytes <= smallBytes
+            || takenByLarge - ifLarge(fromBytes, smallBytes) + toBytes <= oneBytesMax());
   }
 
-  private void resize(long fromBytes, long toBytes) {
+  private void resize(long fromBytes, long toBytes, long smallBytes) {
     taken += toBytes - fromBytes;
-    takenByLarge += ifLarge(toBytes) - ifLarge(fromBytes);
+    takenByLarge += ifLarge(toBytes, smallBytes) - ifLarge(fromBytes, smallBytes);
     peak = Math.max(peak, taken);
   }
 
-  private static long ifLarge(long bytes) {
-    return bytes > SMALL_BYTES ? bytes : 0;
+  private static long ifLarge(long bytes, long smallBytes) {
+    return bytes > smallBytes ? bytes : 0;
   }
 
   private void checkSize(long bytes) {
@@ -155,8 +168,10 @@ public final class MemoryPool {
   public final class Share implements AutoCloseable {
     private final AtomicLong used = new AtomicLong();
     private final AtomicLong bytes = new AtomicLong(); // at least used; written under the lock
+    private final long smallBytes;
 
-    private Share(long bytes) {
+    private Share(long bytes, long smallBytes) {
+      this.smallBytes = smallBytes;
       this.bytes.set(bytes);
     }
 
@@ -181,12 +196,12 @@ public final class MemoryPool {
           return; // another thread of the request has extended it
         }
         long rounded = held + Math.ceilDiv(needed - held, STEP_BYTES) * STEP_BYTES;
-        long size = fits(held, rounded) ? rounded : needed;
-        if (!fits(held, size)) {
+        long size = fits(held, rounded, smallBytes) ? rounded : needed;
+        if (!fits(held, size, smallBytes)) {
           checkSize(size);
           throw taken(size);
         }
-        resize(held, size);
+        resize(held, size, smallBytes);
         bytes.set(size);
       } finally {
         lock.unlock();
@@ -211,7 +226,7 @@ public final class MemoryPool {
       lock.lock();
       try {
         long size = Math.clamp(used.get(), 0, bytes.get());
-        resize(bytes.getAndSet(size), size);
+        resize(bytes.getAndSet(size), size, smallBytes);
         freed.signalAll();
       } finally {
         lock.unlock();

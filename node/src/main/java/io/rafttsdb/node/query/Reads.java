@@ -51,6 +51,9 @@ class Reads {
   /** Memory of any reply until it is sent: buffers and the compressor. */
   private static final long REPLY_BYTES = 512 << 10;
 
+  /** Enough to parse an everyday query, so that a read's share does not grow before it waits. */
+  private static final long PARSING_BYTES = 64 << 10;
+
   /** Longest wait for memory, per attempt. */
   private static final Duration MEMORY_WAIT_MAX = Duration.ofSeconds(10);
 
@@ -306,7 +309,7 @@ class Reads {
   }
 
   private HttpReply withBudget(Deadline deadline, Task task) throws ApiError, InterruptedException {
-    long bytes = REPLY_BYTES;
+    long bytes = REPLY_BYTES + PARSING_BYTES;
     for (int runs = 1; ; runs++) {
       PooledBudget budget =
           new PooledBudget(pool.take(bytes, deadline.leftUpTo(MEMORY_WAIT_MAX)), deadline);

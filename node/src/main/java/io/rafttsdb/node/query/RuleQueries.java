@@ -87,7 +87,7 @@ public final class RuleQueries {
               // At most half, so that the rules can still run, and resolve those alerts.
               long bytes =
                   Math.min(stateBytes.getAsLong(), reads.memory().numbers().bytesMax() / 2);
-              try (PooledBudget budget = budget(QUERY_BYTES + bytes, timeout)) {
+              try (PooledBudget budget = groupBudget(QUERY_BYTES + bytes, timeout)) {
                 budget.charge(Math.min(bytes, budget.memory().bytes()));
                 return work.with(new View(storage, budget));
               }
@@ -121,12 +121,19 @@ public final class RuleQueries {
 
   /** A budget for a change of rules. It waits until so much memory is free. */
   public PooledBudget budget(long expectedBytes) throws ApiError, InterruptedException {
-    return budget(expectedBytes, limits.timeout());
+    try {
+      return new PooledBudget(
+          reads.memory().take(expectedBytes, MEMORY_WAIT), Deadline.after(limits.timeout()));
+    } catch (MemoryRefused e) {
+      throw ApiError.of(e);
+    }
   }
 
-  private PooledBudget budget(long bytes, Duration timeout) throws ApiError, InterruptedException {
+  private PooledBudget groupBudget(long bytes, Duration timeout)
+      throws ApiError, InterruptedException {
     try {
-      return new PooledBudget(reads.memory().take(bytes, MEMORY_WAIT), Deadline.after(timeout));
+      return new PooledBudget(
+          reads.memory().takeUrgent(bytes, MEMORY_WAIT), Deadline.after(timeout));
     } catch (MemoryRefused e) {
       throw ApiError.of(e);
     }

@@ -36,6 +36,22 @@ final class MemoryPoolTest {
   }
 
   @Test
+  void anUrgentShareMayUseAllThatLargeOnesLeave() throws Exception {
+    try (MemoryPool.Share _ = pool.take(Long.MAX_VALUE, LONG)) {
+      try (MemoryPool.Share ordinary = pool.take(MIB, Duration.ZERO)) {
+        assertThat(refusalOf(() -> ordinary.add(6 * MIB)).kind()).isEqualTo(Kind.TAKEN);
+      }
+      try (MemoryPool.Share urgent = pool.takeUrgent(6 * MIB, Duration.ZERO)) {
+        urgent.add(12 * MIB);
+        assertThat(refusalOf(() -> urgent.add(MIB)).kind()).isEqualTo(Kind.TAKEN);
+      }
+    }
+    try (MemoryPool.Share again = pool.take(Long.MAX_VALUE, Duration.ZERO)) {
+      assertThat(pool.numbers().takenBytes()).isEqualTo(again.bytes());
+    }
+  }
+
+  @Test
   void whatWasWaitedForStaysSetApart() throws Exception {
     try (MemoryPool.Share share = pool.take(60 * MIB, LONG);
         MemoryPool.Share other = pool.take(MIB, LONG)) {
