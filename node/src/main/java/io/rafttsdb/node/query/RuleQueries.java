@@ -180,6 +180,16 @@ public final class RuleQueries {
       ofRule = Deadline.after(limits.timeout());
     }
 
+    /**
+     * Moves the rule's deadline to half of the time that it and its group have left, for a step
+     * that the rule can do without. The result restores the deadline.
+     */
+    public Runnable halveTimeLeft() {
+      Deadline whole = ofRule;
+      ofRule = Deadline.after(whole.leftUpTo(group.deadline().left()).dividedBy(2));
+      return () -> ofRule = whole;
+    }
+
     /** Returns the memory that a rule needed only while it ran to the other reads. */
     public void endRule() {
       ofRule = group.deadline();
