@@ -1,6 +1,7 @@
 package io.rafttsdb.node.rules;
 
 import io.rafttsdb.node.config.RuleSettings;
+import io.rafttsdb.node.monitor.Deadline.RequestTimedOut;
 import io.rafttsdb.node.monitor.ScopedBudget;
 import io.rafttsdb.node.rules.Rule.RuleFailure;
 import io.rafttsdb.node.template.Template;
@@ -11,6 +12,7 @@ import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.Transaction.KeyValue;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,7 +20,9 @@ import java.util.NavigableMap;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Advances the alerts of one rule from one slot to the next, as Prometheus does. For one use, on
@@ -38,6 +42,7 @@ final class AlertingRule {
    * @param since gives the activation time of a new alert, by its labels
    * @param lengthMax limit on the stored length of the rule's alerts
    * @param budget stays charged with the alerts that are returned
+   * @param halveTimeLeft shortens the budget's deadline until its result is run
    */
   record Context(
       RuleSettings settings,
@@ -45,10 +50,33 @@ final class AlertingRule {
       TemplateQueries queries,
       ToLongFunction<SortedMap<String, String>> since,
       long lengthMax,
-      RequestBudget budget) {}
+      RequestBudget budget,
+      Supplier<Runnable> halveTimeLeft) {}
 
   /** A label or annotation of the rule, with its template parsed. */
-  private record Field(String name, Function<AlertValues, String> text) {}
+  private record Field(String name, Cost cost, Function<AlertValues, String> text) {}
+
+  /** Cheap annotations are expanded first, so that a slow query does not spoil them too. */
+  private enum Cost {
+    CONSTANT,
+    TEMPLATE,
+    QUERY;
+
+    static Cost of(String text) {
+      int action = text.indexOf("{{");
+      if (action < 0) {
+        return CONSTANT;
+      }
+      return text.indexOf("query", action) < 0 ? TEMPLATE : QUERY;
+    }
+  }
+
+  /** A result with its alert's labels, and the annotations expanded so far. */
+  private record Draft(
+      Element element,
+      SortedMap<String, String> labels,
+      SortedMap<String, String> annotations,
+      long sinceMs) {}
 
   private final RuleGroup group;
   private final Rule rule;
@@ -120,53 +148,97 @@ final class AlertingRule {
       List<Field> labels = fields(group.labels(), templates);
       labels.addAll(fields(rule.labels(), templates));
       List<Field> annotations = fields(rule.annotations(), templates);
+      List<Field> constants = only(Cost.CONSTANT, annotations);
+      Map<SortedMap<String, String>, Draft> drafts = new LinkedHashMap<>();
       for (Element each : found) {
         context.budget.checkDeadline();
         context.queries.nextAlert();
-        Alert alert = pending(each, labels, annotations);
-        length += alert.storedLength();
+        Draft draft = draft(each, labels, constants, annotations.size());
+        length += alert(draft).storedLength();
         checkLength(length);
-        if (pending.put(alert.labels(), alert) != null) {
+        if (drafts.put(draft.labels, draft) != null) {
           throw new RuleFailure(
               "vector contains metrics with the same labelset after applying alert labels");
         }
       }
+      Runnable restoreDeadline = context.halveTimeLeft.get();
+      try {
+        annotate(drafts.values(), only(Cost.TEMPLATE, annotations));
+        annotate(drafts.values(), only(Cost.QUERY, annotations));
+      } finally {
+        restoreDeadline.run();
+      }
+      drafts.forEach((key, draft) -> pending.put(key, alert(draft)));
     }
     return pending;
   }
 
-  private Alert pending(Element element, List<Field> labelFields, List<Field> annotationFields)
+  private static List<Field> only(Cost cost, List<Field> fields) {
+    return fields.stream().filter(each -> each.cost == cost).toList();
+  }
+
+  private Draft draft(
+      Element element, List<Field> labelFields, List<Field> constants, int annotationCount)
       throws RuleFailure {
-    long pairs = (long) element.labels().count() + labelFields.size() + annotationFields.size();
+    long pairs = (long) element.labels().count() + labelFields.size() + annotationCount;
     long characters = (long) id.length() + element.labels().canonical().length;
     context.budget.charge(
         ALERT_BYTES + RuleGroup.PAIR_BYTES * pairs + CHARACTER_BYTES * characters);
-    NavigableMap<String, String> labels = Alert.texts(element.labels());
-    AlertValues values =
-        new AlertValues(
-            labels,
-            context.settings.externalLabels(),
-            context.settings.externalUrl(),
-            element.histogram() == null ? element.value() : element.histogram().toString(),
-            context.slotMs,
-            context.queries,
-            context.budget);
+    AlertValues values = values(element);
+    NavigableMap<String, String> labels = new TreeMap<>(values.labels());
     labels.remove(Labels.METRIC_NAME);
-    expand(labelFields, values, labels);
+    expand(labelFields, field -> field.text.apply(values), labels);
     labels.values().removeIf(String::isEmpty);
     labels.put(Alert.NAME, rule.name());
-    NavigableMap<String, String> annotations = new TreeMap<>();
-    expand(annotationFields, values, annotations);
-    return Alert.pending(
-        id, labels, annotations, element.value(), context.since.applyAsLong(labels));
+    SortedMap<String, String> annotations = new TreeMap<>();
+    expand(constants, field -> field.text.apply(values), annotations);
+    return new Draft(element, labels, annotations, context.since.applyAsLong(labels));
+  }
+
+  private AlertValues values(Element element) {
+    return new AlertValues(
+        Alert.texts(element.labels()),
+        context.settings.externalLabels(),
+        context.settings.externalUrl(),
+        element.histogram() == null ? element.value() : element.histogram().toString(),
+        context.slotMs,
+        context.queries,
+        context.budget);
+  }
+
+  private Alert alert(Draft draft) {
+    return Alert.pending(id, draft.labels, draft.annotations, draft.element.value(), draft.sinceMs);
+  }
+
+  private void annotate(Collection<Draft> drafts, List<Field> fields) throws RuleFailure {
+    if (fields.isEmpty()) {
+      return;
+    }
+    for (Draft draft : drafts) {
+      context.queries.nextAlert();
+      AlertValues values = values(draft.element);
+      long lengthBefore = alert(draft).storedLength();
+      expand(fields, field -> annotation(field, values), draft.annotations);
+      length += alert(draft).storedLength() - lengthBefore;
+      checkLength(length);
+    }
+  }
+
+  /** Once the annotations' time is up, each of them fails at once, and the alerts still fire. */
+  private static String annotation(Field field, AlertValues values) {
+    try {
+      return field.text.apply(values);
+    } catch (RequestTimedOut e) {
+      return shown("timed out (--query.timeout)");
+    }
   }
 
   /** Checks the length after each field, since a single alert may have thousands of long ones. */
-  private void expand(List<Field> fields, AlertValues values, Map<String, String> into)
+  private void expand(List<Field> fields, Function<Field, String> textOf, Map<String, String> into)
       throws RuleFailure {
     long characters = 0;
     for (Field field : fields) {
-      String text = field.text.apply(values);
+      String text = textOf.apply(field);
       characters += text.length();
       checkLength(length + characters);
       context.budget.charge((long) CHARACTER_BYTES * (field.name.length() + text.length()));
@@ -179,7 +251,7 @@ final class AlertingRule {
     texts.forEach((name, text) -> {
       budget.checkDeadline();
       budget.charge(RuleGroup.PAIR_BYTES + Template.parsedBytes(text));
-      fields.add(new Field(name, expander(text)));
+      fields.add(new Field(name, Cost.of(text), expander(text)));
     });
     return fields;
   }
@@ -194,16 +266,16 @@ final class AlertingRule {
         try {
           return template.expand(values);
         } catch (TemplateError e) {
-          return shown(e);
+          return shown(e.getMessage());
         }
       };
     } catch (TemplateError e) {
-      return _ -> shown(e);
+      return _ -> shown(e.getMessage());
     }
   }
 
   /** An alert with a wrong text is better than none. */
-  private static String shown(TemplateError error) {
-    return "<error expanding template: " + error.getMessage() + ">";
+  private static String shown(@Nullable String error) {
+    return "<error expanding template: " + error + ">";
   }
 }

@@ -266,7 +266,9 @@ final class GroupEvaluation {
                 : since.getOrDefault(Alert.builder(labels).build(), slot.slotMs);
     List<Alert> next;
     try (TemplateQueries queries = new TemplateQueries(this::value, storage.budget())) {
-      Context context = new Context(settings, slot.slotMs, queries, sinceMs, lengthMax, budget);
+      Context context =
+          new Context(
+              settings, slot.slotMs, queries, sinceMs, lengthMax, budget, storage::halveTimeLeft);
       next = new AlertingRule(group, rule, id, context).next(before, elements);
     }
     Recorded.Draft draft = recorded.new Draft(budget);

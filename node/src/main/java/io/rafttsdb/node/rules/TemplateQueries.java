@@ -105,7 +105,7 @@ final class TemplateQueries implements Queries, AutoCloseable {
       bySamples.put(result.samples, result);
     } catch (ApiError | RuleFailure | MemoryRefused e) {
       result.memory.close();
-      budget.checkDeadline(); // a timeout fails the whole rule
+      budget.checkDeadline(); // a timeout is not an error of this query alone
       result.error = new EvaluationError(String.valueOf(e.getMessage()));
     }
     result.memory.charge(OBJECT_BYTES + 2L * expr.length());

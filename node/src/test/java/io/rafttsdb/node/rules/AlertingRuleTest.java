@@ -62,7 +62,13 @@ final class AlertingRuleTest {
         group.rules().getFirst(),
         group.ruleIds().getFirst(),
         new Context(
-            RuleSettings.DEFAULT, slotMs, queries, _ -> slotMs, StoredAlerts.LENGTH_MAX, budget));
+            RuleSettings.DEFAULT,
+            slotMs,
+            queries,
+            _ -> slotMs,
+            StoredAlerts.LENGTH_MAX,
+            budget,
+            () -> () -> {}));
   }
 
   private static RuleGroup annotated(int limit, String template) {
@@ -139,6 +145,45 @@ final class AlertingRuleTest {
     assertThat(asked).containsExactly("m", "bad");
     assertThat(alerts.getFirst().annotations()).containsEntry("a", "0");
     assertThat(alerts.getLast().annotations().get("a")).contains("query: it failed");
+  }
+
+  @Test
+  void alertsFireEvenIfTheirAnnotationsTimeOut() throws Exception {
+    AtomicInteger asked = new AtomicInteger();
+    RequestBudget budget =
+        new RequestBudget() {
+          @Override
+          public void charge(long bytes) {}
+
+          @Override
+          public void release(long bytes) {}
+
+          @Override
+          public void checkDeadline() {
+            if (asked.get() > 2) {
+              Deadline.after(Duration.ZERO).check();
+            }
+          }
+        };
+    TemplateQueries.Source source =
+        (_, memory) -> {
+          asked.incrementAndGet();
+          memory.checkDeadline();
+          return List.of();
+        };
+    Map<String, String> annotations =
+        Map.of("a", "{{ query $labels.i | len }}", "b", "{{ $labels.i }}", "c", "text");
+    Rule slow = new Rule(true, "A", "m", 0, 0, new TreeMap<>(), new TreeMap<>(annotations));
+    RuleGroup group = new RuleGroup("g", 0, -1, 0, new TreeMap<>(), List.of(slow));
+
+    List<Alert> alerts =
+        rule(group, 1, source, budget).next(List.of(), results(10, new AtomicInteger()));
+
+    assertThat(asked).hasValue(3);
+    assertThat(alerts).hasSize(10).allMatch(each -> each.state() == Alert.State.FIRING);
+    assertThat(alerts.get(1).annotations()).isEqualTo(Map.of("a", "0", "b", "1", "c", "text"));
+    assertThat(alerts.getLast().annotations()).containsEntry("b", "9").containsEntry("c", "text");
+    assertThat(alerts.getLast().annotations().get("a")).contains("timed out");
   }
 
   @Test

@@ -18,16 +18,21 @@ final class RuleTimeoutTest {
         - name: g
           interval: 1s
           rules:
-            - alert: Slow
+            - alert: SlowAnnotation
               expr: vector(1)
               annotations:
-                a: '{{ range 100 }}{{ match "%sx" (printf "%%60000d" 1) }}{{ end }}'
+                a: '{{ range 100 }}{{ match "%1$sx" (printf "%%60000d" 1) }}{{ end }}'
+            - alert: SlowLabel
+              expr: vector(1)
+              labels:
+                a: '{{ range 100 }}{{ match "%1$sx" (printf "%%60000d" 1) }}{{ end }}'
             - {alert: Later, expr: vector(1)}
       """
           .formatted(".{1000}".repeat(30));
 
   @Test
-  void aRuleWithASlowTemplateTimesOutAndTheNextOneRuns(@TempDir Path directory) throws Exception {
+  void aSlowLabelFailsOnlyItsRuleAndASlowAnnotationFailsNone(@TempDir Path directory)
+      throws Exception {
     Path file = Files.writeString(directory.resolve("slow.yml"), RULES);
     String more = "query.timeout = 1s\nrule_files = [\"" + file + "\"]";
     try (NodesInProcess nodes = new NodesInProcess(directory, 1, more)) {
@@ -39,6 +44,8 @@ final class RuleTimeoutTest {
               assertThat(nodes.get(0, "/api/v1/rules").body())
                   .contains(
                       "the rule timed out after 1s (--query.timeout)",
+                      "error expanding template: timed out",
+                      "\"state\":\"firing\",\"name\":\"SlowAnnotation\"",
                       "\"state\":\"firing\",\"name\":\"Later\""));
     }
   }
