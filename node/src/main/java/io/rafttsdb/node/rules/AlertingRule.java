@@ -40,7 +40,7 @@ final class AlertingRule {
    * What the rule is evaluated with.
    *
    * @param since gives the activation time of a new alert, by its labels
-   * @param lengthMax limit on the stored length of the rule's alerts
+   * @param lengthMax limit on the stored length of the rule's active alerts
    * @param budget stays charged with the alerts that are returned
    * @param halveTimeLeft shortens the budget's deadline until its result is run
    */
@@ -83,7 +83,7 @@ final class AlertingRule {
   private final String id;
   private final Context context;
 
-  /** The stored length of the alerts built so far. */
+  /** The stored length of the active alerts built so far. */
   private long length;
 
   /** {@code id} is the rule's in {@link RuleGroup#ruleIds}. */
@@ -110,8 +110,10 @@ final class AlertingRule {
           same == null
               ? each.ends(context.slotMs, rule.keepFiringForMs())
               : each.holds(same, context.slotMs, rule.forMs());
+      if (same == null && now != null && now.isActive()) {
+        now = keptIfItFits(now);
+      }
       if (now != null && (now.isActive() || !present.containsKey(now.labels()))) {
-        length += same == null ? now.storedLength() : 0;
         next.add(now);
       }
     }
@@ -119,8 +121,16 @@ final class AlertingRule {
       next.add(each.holds(each, context.slotMs, rule.forMs()));
     }
     checkLimit(next.stream().filter(Alert::isActive).count());
-    checkLength(length);
     return next;
+  }
+
+  /** Failing instead would keep the alert firing for ever, since a failed rule stores no times. */
+  private @Nullable Alert keptIfItFits(Alert keptFiring) {
+    if (length + keptFiring.storedLength() > context.lengthMax) {
+      return keptFiring.ends(context.slotMs, 0);
+    }
+    length += keptFiring.storedLength();
+    return keptFiring;
   }
 
   private void checkLimit(long active) throws RuleFailure {

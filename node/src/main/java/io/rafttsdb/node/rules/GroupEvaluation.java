@@ -72,10 +72,11 @@ final class GroupEvaluation {
   private final List<Alert> alerts = new ArrayList<>();
 
   /**
-   * The stored length of the group's alerts: the new ones of the rules evaluated so far, and the
-   * previous ones of the others. So a rule with a flood of alerts leaves room for the later rules.
+   * The stored length of the group's active alerts: the new ones of the rules evaluated so far, and
+   * the previous ones of the others. So a rule with a flood of alerts leaves room for the later
+   * rules.
    */
-  private long alertsLength;
+  private long activeLength;
 
   /** Metrics of recording rules that failed; their series get no stale markers. */
   private final Set<String> failed = new HashSet<>();
@@ -119,13 +120,14 @@ final class GroupEvaluation {
     for (int place = 0; place < ids.size(); place++) {
       boolean isAlert = group.rules().get(place).isAlert();
       had.add(isAlert ? byRule.getOrDefault(ids.get(place), List.of()) : List.of());
-      alertsLength += length(had.getLast());
+      activeLength += activeLength(had.getLast());
     }
     List<RuleStatus> statuses = new ArrayList<>();
     for (int place = 0; place < ids.size(); place++) {
       Rule rule = group.rules().get(place);
       statuses.add(evaluate(rule, ids.get(place), had.get(place), earlier == null));
     }
+    StoredAlerts.dropResolvedToFit(alerts);
     Set<String> metrics = new HashSet<>(own);
     metrics.removeAll(failed);
     markStale(earlier, before, metrics, statuses);
@@ -139,7 +141,7 @@ final class GroupEvaluation {
       Set<String> metrics,
       List<RuleStatus> statuses)
       throws ApiError {
-    long stateBytes = EntrySize.KEYS_BYTES + alertsLength;
+    long stateBytes = EntrySize.KEYS_BYTES + alerts.stream().mapToLong(Alert::storedLength).sum();
     for (int place = 0; place < statuses.size(); place++) {
       stateBytes += STATUS_BYTES + group.rules().get(place).name().length();
       stateBytes += statuses.get(place).error().length();
@@ -256,9 +258,9 @@ final class GroupEvaluation {
       Map<Labels, Long> since,
       RequestBudget budget)
       throws RuleFailure {
-    long beforeLength = length(before);
+    long beforeLength = activeLength(before);
     // A rule whose alerts don't grow always has room, whatever an earlier release has stored.
-    long lengthMax = beforeLength + Math.max(0, StoredAlerts.LENGTH_MAX - alertsLength);
+    long lengthMax = beforeLength + Math.max(0, StoredAlerts.LENGTH_MAX - activeLength);
     ToLongFunction<SortedMap<String, String>> sinceMs =
         labels ->
             since.isEmpty()
@@ -280,12 +282,12 @@ final class GroupEvaluation {
     }
     draft.record();
     alerts.addAll(next);
-    alertsLength += length(next) - beforeLength;
+    activeLength += activeLength(next) - beforeLength;
     return (int) next.stream().filter(Alert::isActive).count();
   }
 
-  private static long length(List<Alert> alerts) {
-    return alerts.stream().mapToLong(Alert::storedLength).sum();
+  private static long activeLength(List<Alert> alerts) {
+    return alerts.stream().filter(Alert::isActive).mapToLong(Alert::storedLength).sum();
   }
 
   /**

@@ -6,7 +6,11 @@ import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.model.Transaction.KeyValue;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
@@ -38,6 +42,25 @@ record StoredAlerts(String json) {
             alerts.stream()
                 .map(each -> each.json().toLine())
                 .collect(Collectors.joining(",", BEFORE, AFTER)));
+  }
+
+  /** Removes resolved alerts, the oldest first, until the rest fit or none is resolved. */
+  static void dropResolvedToFit(List<Alert> alerts) {
+    long excess = alerts.stream().mapToLong(Alert::storedLength).sum() - LENGTH_MAX;
+    if (excess <= 0) {
+      return;
+    }
+    List<Alert> resolved =
+        alerts.stream()
+            .filter(each -> !each.isActive())
+            .sorted(Comparator.comparingLong(Alert::resolvedMs))
+            .toList();
+    Set<Alert> dropped = Collections.newSetFromMap(new IdentityHashMap<>());
+    for (int i = 0; i < resolved.size() && excess > 0; i++) {
+      dropped.add(resolved.get(i));
+      excess -= resolved.get(i).storedLength();
+    }
+    alerts.removeIf(dropped::contains);
   }
 
   /** The memory for {@link #parse}; what it leaves as garbage is enough to store them again. */

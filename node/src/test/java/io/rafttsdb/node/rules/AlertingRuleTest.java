@@ -186,6 +186,36 @@ final class AlertingRuleTest {
     assertThat(alerts.getLast().annotations().get("a")).contains("timed out");
   }
 
+  @ParameterizedTest
+  @CsvSource({"0", "5"})
+  void alertsWhoseConditionHasEndedMakeRoomForNewOnes(int keepMinutes) throws Exception {
+    TreeMap<String, String> annotations = new TreeMap<>(Map.of("a", "x".repeat(1000)));
+    Rule rule = new Rule(true, "A", "m", 0, keepMinutes * MINUTE_MS, new TreeMap<>(), annotations);
+    RuleGroup group = new RuleGroup("g", 0, -1, 0, new TreeMap<>(), List.of(rule));
+    List<Element> found = results(3000, new AtomicInteger());
+    List<Alert> alerts = List.of();
+
+    for (int minute = 1; minute <= 3; minute++) {
+      List<Element> current = found.subList(1000 * (minute - 1), 1000 * minute);
+      alerts =
+          rule(group, minute, (_, _) -> List.of(), RequestBudget.UNLIMITED).next(alerts, current);
+    }
+
+    assertThat(alerts)
+        .filteredOn(each -> each.activeMs() == 3 * MINUTE_MS)
+        .hasSize(1000)
+        .allMatch(each -> each.state() == Alert.State.FIRING);
+
+    List<Alert> stored = new ArrayList<>(alerts);
+    StoredAlerts.dropResolvedToFit(stored);
+
+    assertThat(stored.stream().mapToLong(Alert::storedLength).sum())
+        .isBetween(StoredAlerts.LENGTH_MAX - 1500L, (long) StoredAlerts.LENGTH_MAX);
+    assertThat(stored.stream().filter(Alert::isActive).count())
+        .isEqualTo(alerts.stream().filter(Alert::isActive).count());
+    assertThat(stored).noneMatch(each -> each.resolvedMs() == 2 * MINUTE_MS);
+  }
+
   @Test
   void queriesThatDifferForEachAlertAreNotAllKept() throws Exception {
     RequestBudget budget = budget(2 * TemplateQueries.KEPT_BYTES_MAX, Duration.ofDays(1));
