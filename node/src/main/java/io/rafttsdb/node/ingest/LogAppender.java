@@ -234,7 +234,10 @@ final class LogAppender {
       throws TimeoutException, InterruptedException {
     T taken = free.poll(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
     if (taken == null) {
-      throw new TimeoutException("too many requests wait to be decoded");
+      throw new TimeoutException(
+          ("too many requests wait to be decoded, and a write may take at most "
+                  + WriteEndpoint.DEADLINE.toSeconds())
+              + " s: try again later");
     }
     return taken;
   }

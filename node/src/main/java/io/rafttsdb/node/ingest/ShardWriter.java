@@ -196,11 +196,12 @@ public final class ShardWriter {
       TranscodedWrite.Transcoding transcoding)
       throws InterruptedException {
     long messagesBytes = TranscodedWrite.messagesBytes(decodedBytes);
+    long deadlineNanos = WriteEndpoint.deadlineNanos();
     return withBudget(
         heldBytes + messagesBytes,
-        WriteEndpoint.deadlineNanos(),
+        deadlineNanos,
         budget ->
-            new TranscodedWrite(this, budget, messagesBytes, clusterId(), request)
+            new TranscodedWrite(this, budget, messagesBytes, clusterId(), request, deadlineNanos)
                 .write(transcoding));
   }
 

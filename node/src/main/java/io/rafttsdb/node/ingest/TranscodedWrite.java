@@ -41,7 +41,10 @@ public final class TranscodedWrite implements MessageSink {
   private final long messagesBytes;
   private final UUID clusterId;
   private final HttpRequest request;
-  private final long firstDeadlineNanos = WriteEndpoint.deadlineNanos();
+
+  /** The same for each attempt at a request, so that starting over gains no time. */
+  private final long firstDeadlineNanos;
+
   private WriteReply joined = WriteReply.done();
   private long inputBytes;
   private long outputBytes;
@@ -53,12 +56,14 @@ public final class TranscodedWrite implements MessageSink {
       WriteBudget budget,
       long messagesBytes,
       UUID clusterId,
-      HttpRequest request) {
+      HttpRequest request,
+      long firstDeadlineNanos) {
     this.writer = writer;
     this.budget = budget;
     this.messagesBytes = messagesBytes;
     this.clusterId = clusterId;
     this.request = request;
+    this.firstDeadlineNanos = firstDeadlineNanos;
   }
 
   /** What to reserve for the messages of a request of this length. */
@@ -68,13 +73,13 @@ public final class TranscodedWrite implements MessageSink {
 
   WriteReply write(Transcoding transcoding) throws BadRequest, InterruptedException {
     request.client().whenGone(() -> isSenderGone = true);
-    budget.extendDeadline(firstDeadlineNanos); // after the wait for memory
     Refusals refusals = new Refusals();
     try {
       transcoding.make(this, refusals);
     } catch (Stopped e) {
       // The joined reply has the reason.
     } catch (Exceeded e) {
+      budget.extendDeadline(firstDeadlineNanos); // a message may have moved it
       throw hasWritten ? e.withoutRestart() : e;
     } catch (MalformedMessage e) {
       throw BadRequest.of(e);
