@@ -6,6 +6,7 @@ import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.BlockLimits;
+import io.rafttsdb.storage.model.HeadStats;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.ForeignBlock;
@@ -63,7 +64,11 @@ public final class BlockImport implements AutoCloseable {
 
   /** Whether a shard is sure to have its part of a block, judging by the names of its blocks. */
   static boolean isKnown(Ulid part, ShardDirectory shard) {
-    return new ImportNames(part, shard.state.manifest()).areAllThere(shard.missing.list());
+    // The Head is read first, so that samples that are cut off meanwhile are in the manifest.
+    long cutUpToMs = shard.state.published().cutUpToMs();
+    HeadStats head = shard.state.published().stats();
+    return new ImportNames(part, shard.state.manifest())
+        .areAllServed(shard.missing.list(), Math.max(cutUpToMs, head.minMs()), head.maxMs());
   }
 
   public long endMs() {

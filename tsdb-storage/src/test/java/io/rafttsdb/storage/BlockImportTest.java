@@ -326,6 +326,41 @@ final class BlockImportTest {
   }
 
   @Test
+  void anInOrderSampleOfTheHeadIsComparedInsteadOfTheBlockThatItHides() throws Exception {
+    retain(Settings.UNLIMITED, Settings.UNLIMITED);
+    Foreign hidden = foreign(Map.of(new Place("s0", 1), 9L));
+    Foreign served = foreign(Map.of(new Place("s0", 1), 1L));
+    importBlock(hidden.directory);
+    append(tsdb, served.samples);
+    assertThat(stored()).isEqualTo(served.samples);
+
+    assertThat(isKnown(hidden.directory)).isFalse();
+    assertThat(importBlock(hidden.directory)).isEqualTo(new Staged(List.of(), true, false, 1));
+    assertThat(importBlock(served.directory)).isEqualTo(new Staged(List.of(), true, false, 0));
+  }
+
+  @Test
+  void aBlockIsNotKnownOnceACutWasPutBeforeIt() throws Exception {
+    Foreign hidden = foreign(Map.of(new Place("a", BlockShard.BASE_MS), 7L));
+    importBlock(hidden.directory);
+    assertThat(isKnown(hidden.directory)).isTrue();
+    shard.cutOff(0);
+    assertThat(importBlock(hidden.directory)).isEqualTo(new Staged(List.of(), true, false, 1));
+  }
+
+  @Test
+  void aBlockHidesAnOutOfOrderSampleOfTheHeadInTheComparisonToo() throws Exception {
+    retain(Settings.UNLIMITED, Settings.UNLIMITED);
+    Map<Place, Long> served = Map.of(new Place("s0", 1), 9L);
+    importBlock(foreign(served).directory);
+    append(tsdb, samples(1, 5, 6, 1));
+    append(tsdb, Map.of(new Place("s0", 1), 1L));
+    assertThat(stored()).containsAllEntriesOf(served);
+    assertThat(importBlock(foreign(served).directory))
+        .isEqualTo(new Staged(List.of(), true, false, 0));
+  }
+
+  @Test
   void aBlockWithTombstonesDoesNotStandForTheSameWithout() throws Exception {
     Foreign block = foreign(samples(2, 0, 10, 1));
     importBlock(block.directory);

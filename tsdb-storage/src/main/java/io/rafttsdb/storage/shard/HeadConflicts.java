@@ -15,10 +15,12 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiPredicate;
 
 /**
  * Finds the times at which the Head has other values than an import. An imported block outranks the
- * Head's out-of-order samples, so it would replace them although they were acknowledged.
+ * Head's out-of-order samples, so it would replace them although they were acknowledged. The
+ * in-order samples outrank all blocks, so at their times the Head alone decides what is served.
  *
  * <p>It looks up one series at a time, so its memory does not depend on the size of the Head. It
  * need not see samples that are cut off meanwhile: their part enters the manifest before the
@@ -40,34 +42,51 @@ public final class HeadConflicts {
         endMs > head.cutUpToMs() || head.outOfOrderRanges().stream().anyMatch(ms -> ms < endMs);
   }
 
-  /** Intervals that contain the conflicting samples of an imported series, and no other of them. */
-  Intervals of(ChunkSeries imported) {
+  /**
+   * Intervals that contain these samples of an imported series, and no other of them.
+   *
+   * @param differing those for which the Head has another value
+   * @param inOrder those for which it has an in-order sample, whatever its value
+   */
+  record Overlap(Intervals differing, Intervals inOrder) {
+    static final Overlap NONE = new Overlap(Intervals.NONE, Intervals.NONE);
+  }
+
+  Overlap of(ChunkSeries imported) {
     if (!mayOverlap) {
-      return Intervals.NONE;
+      return Overlap.NONE;
     }
     try (SelectedHeadSeries selected = head.selectOne(imported.labels(), minMs, maxMs)) {
       List<HeadSeriesView> found = selected.series().getFirst();
-      return found.isEmpty()
-          ? Intervals.NONE
-          : differences(
-              SeriesMerge.cursor(List.of(imported), minMs, maxMs), found.getFirst().samples());
+      return found.isEmpty() ? Overlap.NONE : overlap(imported, found.getFirst());
     } catch (UnreadableChunks | QueryOvertaken | EngineClosed e) {
       throw new UncheckedIOException(
           new IOException("can't compare it with the Head: " + e.getMessage(), e));
     }
   }
 
-  private static Intervals differences(SampleCursor wanted, SampleCursor inHead) {
+  private Overlap overlap(ChunkSeries imported, HeadSeriesView inHead) {
+    HeadSeriesView.HeadPart first = inHead.parts().getFirst();
+    return new Overlap(
+        where(imported, inHead.samples(), (a, b) -> !MissingSamples.haveSameValue(a, b)),
+        first.outOfOrder() == null
+            ? where(imported, first.chunks().samples(), (_, _) -> true)
+            : Intervals.NONE);
+  }
+
+  /** The runs of imported samples for which the Head has one that passes the test. */
+  private Intervals where(
+      ChunkSeries imported, SampleCursor inHead, BiPredicate<SampleCursor, SampleCursor> test) {
+    SampleCursor wanted = SeriesMerge.cursor(List.of(imported), minMs, maxMs);
     List<Interval> found = new ArrayList<>();
     boolean isInRun = false;
     while (wanted.next() && inHead.seek(wanted.timestampMs())) {
       long timestampMs = wanted.timestampMs();
-      boolean differs =
-          inHead.timestampMs() == timestampMs && !MissingSamples.haveSameValue(wanted, inHead);
-      if (differs) {
+      boolean passes = inHead.timestampMs() == timestampMs && test.test(wanted, inHead);
+      if (passes) {
         found.add(new Interval(isInRun ? found.removeLast().minMs() : timestampMs, timestampMs));
       }
-      isInRun = differs;
+      isInRun = passes;
     }
     return Intervals.of(found);
   }

@@ -6,6 +6,7 @@ import io.rafttsdb.storage.model.Ulid;
 import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 
 /**
@@ -31,21 +32,41 @@ public record ImportNames(Ulid part, Manifest manifest) {
     return part.derived(bytes.array()).low();
   }
 
-  /** Whether every piece is a block or was merged into one, and none of those blocks is missing. */
-  public boolean areAllThere(Collection<Ulid> missingBlocks) {
+  /**
+   * Whether every piece is a block or was merged into one, and none of those blocks is missing or
+   * may be hidden by samples that were written in order since.
+   *
+   * @param headMinMs with {@code headMaxMs}, the range of the Head's in-order samples, inclusive
+   */
+  public boolean areAllServed(Collection<Ulid> missingBlocks, long headMinMs, long headMaxMs) {
     Set<Long> there = new HashSet<>();
-    Set<Long> unreadable = new HashSet<>();
-    for (ManifestPart block : manifest.parts()) {
-      Set<Long> hashes = missingBlocks.contains(block.ulid()) ? unreadable : there;
-      block.sources().forEach(source -> hashes.add(source.low()));
-    }
-    there.removeAll(unreadable);
+    manifest.parts().forEach(block -> block.sources().forEach(source -> there.add(source.low())));
+    Set<Long> pieces = new HashSet<>();
     int piece = 0;
-    while (!there.contains(hash(piece, true))) {
-      if (!there.contains(hash(piece++, false))) {
+    for (; !there.contains(hash(piece, true)); piece++) {
+      if (!there.contains(hash(piece, false))) {
+        return false;
+      }
+      pieces.add(hash(piece, false));
+    }
+    pieces.add(hash(piece, true));
+    List<ManifestPart> parts = manifest.parts();
+    for (int rank = 0; rank < parts.size(); rank++) {
+      ManifestPart block = parts.get(rank);
+      if (block.sources().stream().anyMatch(source -> pieces.contains(source.low()))
+          && (missingBlocks.contains(block.ulid())
+              || Math.max(block.minMs(), headMinMs) <= Math.min(block.endMs() - 1, headMaxMs)
+              || parts.subList(0, rank).stream().anyMatch(before -> mayHide(before, block)))) {
         return false;
       }
     }
     return true;
+  }
+
+  /** Only an in-order cut is put before older parts; the import has compared the others. */
+  private static boolean mayHide(ManifestPart before, ManifestPart block) {
+    return before.origin() != ManifestPart.Origin.IMPORT
+        && before.origin() != ManifestPart.Origin.OUT_OF_ORDER
+        && before.overlaps(block.minMs(), block.endMs());
   }
 }

@@ -3,13 +3,13 @@ package io.rafttsdb.storage.shard;
 import io.rafttsdb.storage.block.BlockMeta;
 import io.rafttsdb.storage.block.BlockReader;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
-import io.rafttsdb.storage.block.Intervals;
 import io.rafttsdb.storage.block.merge.SeriesMerge;
 import io.rafttsdb.storage.block.merge.SeriesMerge.SortedMerge;
 import io.rafttsdb.storage.chunk.Chunk.CorruptChunk;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.Samples.SampleKind;
+import io.rafttsdb.storage.shard.HeadConflicts.Overlap;
 import io.rafttsdb.storage.shard.part.OccupiedRanges;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -81,30 +81,35 @@ public final class MissingSamples implements BlockReader {
       }
       ChunkSeries series = all.next();
       List<ChunkSeries> there = stored.advanceTo(series.labels());
-      Intervals taken = head.of(series);
-      boolean isNew = there.isEmpty() && taken.isEmpty();
-      if (isNew ? ranges.add(series) : compare(series, there, taken)) {
+      Overlap inHead = head.of(series);
+      boolean isNew = there.isEmpty() && inHead.differing().isEmpty();
+      if (isNew ? ranges.add(series) : compare(series, there, inHead)) {
         incomplete.set(position);
         chunks += series.chunks().size();
       }
     }
   }
 
-  /** Returns whether a sample is missing. */
-  private boolean compare(ChunkSeries series, List<ChunkSeries> there, Intervals taken) {
+  /**
+   * Returns whether a sample is missing. Compares with the value that is served: the Head's
+   * in-order one, else the blocks', else the Head's out-of-order one.
+   */
+  private boolean compare(ChunkSeries series, List<ChunkSeries> there, Overlap inHead) {
     SampleCursor wanted = SeriesMerge.cursor(List.of(series), meta.minMs(), meta.endMs() - 1);
     SampleCursor stored = SeriesMerge.cursor(there, meta.minMs(), meta.endMs() - 1);
     boolean isAnyMissing = false;
     while (wanted.next()) {
       long timestampMs = wanted.timestampMs();
       if (!stored.seek(timestampMs) || stored.timestampMs() != timestampMs) {
-        if (taken.contains(timestampMs)) {
+        if (inHead.differing().contains(timestampMs)) {
           conflicts++;
         } else {
           ranges.add(timestampMs);
           isAnyMissing = true;
         }
-      } else if (haveSameValue(wanted, stored)) {
+      } else if (inHead.inOrder().contains(timestampMs)
+          ? !inHead.differing().contains(timestampMs)
+          : haveSameValue(wanted, stored)) {
         equal++;
       } else {
         conflicts++;
@@ -152,7 +157,8 @@ public final class MissingSamples implements BlockReader {
     return BlockReader.stream(source.series())
         .filter(_ -> incomplete.get(position.getAndIncrement()))
         .map(each ->
-            new ChunkSeries(each.labels(), each.chunks(), each.deleted().with(head.of(each))))
+            new ChunkSeries(
+                each.labels(), each.chunks(), each.deleted().with(head.of(each).differing())))
         .iterator();
   }
 
