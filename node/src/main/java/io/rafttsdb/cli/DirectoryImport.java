@@ -6,6 +6,7 @@ import io.rafttsdb.node.backup.BackupDescription;
 import io.rafttsdb.node.backup.ThanosMeta;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.BackupDirectory;
+import io.rafttsdb.storage.BlockImport;
 import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
 import io.rafttsdb.storage.model.BlockLabels;
 import io.rafttsdb.storage.model.Ulid;
@@ -47,10 +48,11 @@ record DirectoryImport(
     static Found of(Path path, Map<String, String> extraLabels) throws IOException {
       JsonObject meta = JsonObject.parse(Files.readAllBytes(path.resolve(META)));
       ThanosMeta thanos = ThanosMeta.read(path);
+      BlockImport.Range range = ImportLosses.rangeOf(path);
       return new Found(
           path,
-          Instant.ofEpochMilli(meta.number("minTime")),
-          Instant.ofEpochMilli(meta.number("maxTime")),
+          Instant.ofEpochMilli(range.minMs()),
+          Instant.ofEpochMilli(range.endMs()),
           isOutOfOrder(meta),
           thanos,
           BlockLabels.of(thanos.labels(), extraLabels));
@@ -64,6 +66,10 @@ record DirectoryImport(
 
     String name() {
       return String.valueOf(path.getFileName());
+    }
+
+    Span span() throws IOException {
+      return new Span(start.toEpochMilli(), end.toEpochMilli(), BlockUploader.sizeOf(path));
     }
 
     boolean overlaps(Found other) {
@@ -110,7 +116,7 @@ record DirectoryImport(
     List<Span> spans = new ArrayList<>();
     for (Found found : kept) {
       if (!found.thanos().isDownsampled()) {
-        spans.add(ImportLosses.spanOf(found.path()));
+        spans.add(found.span());
       }
     }
     long bytes = spans.stream().mapToLong(Span::sizeBytes).sum();
@@ -245,7 +251,7 @@ record DirectoryImport(
       return new Outcome("not sent", 0);
     }
     try {
-      return losses.sendCounting(sender, found.path(), found.labels());
+      return losses.sendCounting(sender, found.path(), found.span(), found.labels());
     } catch (NoSuchFileException e) {
       throw new IOException(
           ("found block " + found.path() + " at first, and then no more: a Prometheus runs on this")

@@ -7,6 +7,8 @@ import io.rafttsdb.cli.DropBlockCommand.LostBlock;
 import io.rafttsdb.cli.RetentionCheck.Loss;
 import io.rafttsdb.cli.RetentionCheck.Span;
 import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.storage.BlockImport;
+import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.model.BlockLabels;
 import io.rafttsdb.storage.model.Settings;
 import java.io.IOException;
@@ -51,8 +53,19 @@ final class ImportLosses {
   }
 
   static Span spanOf(Path block) throws IOException {
-    JsonObject meta = JsonObject.parse(Files.readAllBytes(block.resolve("meta.json")));
-    return new Span(meta.number("minTime"), meta.number("maxTime"), BlockUploader.sizeOf(block));
+    BlockImport.Range range = rangeOf(block);
+    return new Span(range.minMs(), range.endMs(), BlockUploader.sizeOf(block));
+  }
+
+  /** The range of a block's samples, which may be wider than its meta.json says. */
+  static BlockImport.Range rangeOf(Path block) throws IOException {
+    try {
+      return Shard.importRange(block);
+    } catch (IOException e) {
+      // The block is refused later, with the reason, by the backup's verification or the node.
+      JsonObject meta = JsonObject.parse(Files.readAllBytes(block.resolve("meta.json")));
+      return new BlockImport.Range(meta.number("minTime"), meta.number("maxTime"));
+    }
   }
 
   /** The start of the retention period; older samples would be dropped right after the import. */
@@ -116,14 +129,14 @@ final class ImportLosses {
   /** Imports a block, and returns the outcome as one word. */
   String send(BlockUploader sender, Path block, BlockLabels labels)
       throws IOException, InterruptedException {
-    return sendCounting(sender, block, labels).result();
+    return sendCounting(sender, block, spanOf(block), labels).result();
   }
 
-  Outcome sendCounting(BlockUploader sender, Path block, BlockLabels labels)
+  Outcome sendCounting(BlockUploader sender, Path block, Span span, BlockLabels labels)
       throws IOException, InterruptedException {
     Outcome outcome =
         acceptsLoss ? sender.sendAnyway(block, labels) : sender.sendIfItFits(block, labels);
-    imported.add(spanOf(block));
+    imported.add(span);
     conflicts += outcome.conflicts();
     return outcome;
   }

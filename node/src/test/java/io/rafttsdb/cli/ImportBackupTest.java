@@ -179,6 +179,34 @@ final class ImportBackupTest {
     assertThat(cluster.values("held")).containsExactly("4", "1", "2", "5");
   }
 
+  /** Imports under a retention that begins at about this hour; something is always too old. */
+  private String importKeepingFrom(int hour, Object path) {
+    long hours = (System.currentTimeMillis() - timeMs("" + hour)) / ImportCluster.HOUR_MS;
+    cluster.ran("settings", "retention_time=" + hours + "h");
+    return cluster.failed("import", path.toString());
+  }
+
+  private Path withRangeInMeta(Path block, int fromHour, int endHour) throws IOException {
+    Files.delete(block.resolveSibling("raft-tsdb.json"));
+    Path meta = block.resolve("meta.json");
+    Files.writeString(
+        meta,
+        Files.readString(meta)
+            .replaceFirst("\"minTime\": \\d+", "\"minTime\": " + timeMs("" + fromHour))
+            .replaceFirst("\"maxTime\": \\d+", "\"maxTime\": " + timeMs("" + endHour)));
+    return block;
+  }
+
+  @Test
+  void theRetentionIsCheckedAgainstTheRealRangeOfABlock() throws Exception {
+    Path early = withRangeInMeta(new Backup().add("early -31 1", "early -2 2"), -3, -1);
+    assertThat(importKeepingFrom(-4, early)).contains("would drop samples");
+
+    Path late = withRangeInMeta(new Backup().add("late -31 1", "late -2 2"), -31, -30);
+    assertThat(importKeepingFrom(-4, late)).contains("1 imported");
+    assertThat(cluster.values("late")).contains("2");
+  }
+
   @Test
   void anOutrankedBlockIsImportedAloneOnRequest() throws Exception {
     Backup backup = new Backup();

@@ -62,6 +62,9 @@ public final class BlockImport implements AutoCloseable {
     }
   }
 
+  /** The samples in [minMs, endMs). */
+  public record Range(long minMs, long endMs) {}
+
   /** Whether a shard is sure to have its part of a block, judging by the names of its blocks. */
   static boolean isKnown(Ulid part, ShardDirectory shard) {
     // The Head is read first, so that samples that are cut off meanwhile are in the manifest.

@@ -164,6 +164,13 @@ public final class Shard implements Closeable {
     return new BlockImport(ForeignBlock.open(block, labels, shards.size()), directories);
   }
 
+  /** The range that an import of this block covers, whatever its meta.json says. */
+  public static BlockImport.Range importRange(Path block) throws IOException {
+    try (ForeignBlock foreign = ForeignBlock.open(block, BlockLabels.NONE, 1)) {
+      return new BlockImport.Range(foreign.meta().minMs(), foreign.endMs());
+    }
+  }
+
   /** Identifies the samples of a block that is to be imported with these labels. */
   public static Ulid importId(Path block, BlockLabels labels) throws IOException {
     return ForeignBlock.idOf(block, labels);
