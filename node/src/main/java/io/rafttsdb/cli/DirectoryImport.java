@@ -157,7 +157,7 @@ record DirectoryImport(
 
   private @Nullable ImportedBackup backupOf(Path directory) {
     try {
-      return ImportedBackup.of(directory, isBlock(directory)).orElse(null);
+      return ImportedBackup.of(directory, isBlock(directory), losses.keptFrom()).orElse(null);
     } catch (IOException e) {
       losses.unverified(
           ("the blocks can't be compared with " + BackupDirectory.DESCRIPTION + ": ")

@@ -7,6 +7,7 @@ import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -17,15 +18,18 @@ final class ImportedBackup {
 
   private final Path directory;
   private final BackupDescription description;
+  private final Instant keptFrom;
   private final Set<BackupBlock> taken = new HashSet<>();
 
-  private ImportedBackup(Path directory, BackupDescription description) {
+  private ImportedBackup(Path directory, BackupDescription description, Instant keptFrom) {
     this.directory = directory;
     this.description = description;
+    this.keptFrom = keptFrom;
   }
 
   /** The backup that a directory is or, if that is a block, the one that names it. */
-  static Optional<ImportedBackup> of(Path path, boolean isBlock) throws IOException {
+  static Optional<ImportedBackup> of(Path path, boolean isBlock, Instant keptFrom)
+      throws IOException {
     Path directory = isBlock ? path.toRealPath().resolveSibling("") : path;
     if (!Files.exists(directory.resolve(BackupDirectory.DESCRIPTION))) {
       return Optional.empty();
@@ -33,7 +37,7 @@ final class ImportedBackup {
     BackupDescription description = BackupDescription.read(directory);
     return isBlock && !description.names(path)
         ? Optional.empty()
-        : Optional.of(new ImportedBackup(directory, description));
+        : Optional.of(new ImportedBackup(directory, description, keptFrom));
   }
 
   BackupDescription description() {
@@ -63,7 +67,7 @@ final class ImportedBackup {
   Optional<Ulid> awaitedWinner(Path block) throws IOException {
     BackupBlock loser = described(block);
     List<BackupBlock> absent =
-        description.winnersOver(loser).stream().filter(each -> !taken.contains(each)).toList();
+        winnersOver(loser).stream().filter(each -> !taken.contains(each)).toList();
     for (BackupBlock winner : absent) {
       if (winner.damageIn(directory).isPresent()) {
         return Optional.of(winner.ulid());
@@ -77,8 +81,16 @@ final class ImportedBackup {
   /** The conflicts that the backup itself explains; none unless all winners were imported. */
   long outrankedSamples(Path block) throws IOException {
     BackupBlock loser = described(block);
-    return taken.containsAll(description.winnersOver(loser))
-        ? description.outrankedSamples(loser, directory)
+    List<BackupBlock> winners = winnersOver(loser);
+    return taken.containsAll(winners) && description.isRanked(loser)
+        ? loser.samplesOutrankedBy(winners, directory)
         : 0;
+  }
+
+  /** Without those that are older than the retention: they are never imported. */
+  private List<BackupBlock> winnersOver(BackupBlock loser) {
+    return description.winnersOver(loser).stream()
+        .filter(winner -> Instant.ofEpochMilli(winner.endMs()).isAfter(keptFrom))
+        .toList();
   }
 }

@@ -208,6 +208,16 @@ final class ImportBackupTest {
   }
 
   @Test
+  void aWinnerThatIsOlderThanTheRetentionHoldsNothingBack() throws Exception {
+    Backup backup = new Backup();
+    backup.add("expired -30 1");
+    backup.add("expired -30 2", "expired -10 3");
+
+    assertThat(importKeepingFrom(-20, backup)).contains("1 block: 1 imported", "1 block left out");
+    assertThat(cluster.values("expired")).contains("3");
+  }
+
+  @Test
   void anOutrankedBlockIsImportedAloneOnRequest() throws Exception {
     Backup backup = new Backup();
     backup.add("alone 1 1");

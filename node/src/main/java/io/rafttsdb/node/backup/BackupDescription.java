@@ -131,8 +131,12 @@ public record BackupDescription(
    * of the winner. So compare the counts block by block, never their sums.
    */
   public long outrankedSamples(BackupBlock block, Path backup) throws IOException {
-    boolean isRanked = shards.stream().anyMatch(shard -> shard.precedence().contains(block.ulid()));
-    return isRanked ? block.samplesOutrankedBy(winnersOver(block), backup) : 0;
+    return isRanked(block) ? block.samplesOutrankedBy(winnersOver(block), backup) : 0;
+  }
+
+  /** Whether the backup records the rank of this block. */
+  public boolean isRanked(BackupBlock block) {
+    return shards.stream().anyMatch(shard -> shard.precedence().contains(block.ulid()));
   }
 
   /** Whether this is the directory of one of the backup's blocks, judging by its name. */
