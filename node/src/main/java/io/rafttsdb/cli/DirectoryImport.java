@@ -213,11 +213,17 @@ record DirectoryImport(
       if (backup != null) {
         progress.step("verifying " + found.name());
         backup.verify(found.path());
-        awaited = losses.acceptsLoss() ? awaited : backup.awaitedWinner(found.path());
+        awaited =
+            losses.acceptsLoss()
+                ? awaited
+                : backup.awaitedWinner(found.path(), sender, found.labels());
       }
       if (awaited.isPresent()) {
         result = HELD_BACK;
-        why = ": block " + awaited.get() + " wins where they overlap, and was not imported";
+        why =
+            ": block "
+                + awaited.get()
+                + " wins where they overlap, and is not known to be imported";
       } else {
         result = send(sender, found, backup);
       }

@@ -3,11 +3,13 @@ package io.rafttsdb.cli;
 import io.rafttsdb.node.backup.BackupDescription;
 import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
+import io.rafttsdb.storage.model.BlockLabels;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -61,18 +63,28 @@ final class ImportedBackup {
   }
 
   /**
-   * A block that wins over this one, may have other values, and was not imported. An import never
-   * overwrites, so the winner's values could not be put in afterwards.
+   * A block that wins over this one, may have other values, and is not known to be in the cluster.
+   * An import never overwrites, so the winner's values could not be put in afterwards.
    */
-  Optional<Ulid> awaitedWinner(Path block) throws IOException {
+  Optional<Ulid> awaitedWinner(Path block, BlockUploader sender, BlockLabels labels)
+      throws IOException, InterruptedException {
     BackupBlock loser = described(block);
-    List<BackupBlock> absent =
-        winnersOver(loser).stream().filter(each -> !taken.contains(each)).toList();
+    List<BackupBlock> absent = new ArrayList<>(winnersOver(loser));
+    absent.removeAll(taken);
     for (BackupBlock winner : absent) {
       if (winner.damageIn(directory).isPresent()) {
         return Optional.of(winner.ulid());
       }
     }
+    if (loser.samplesOutrankedBy(absent, directory) == 0) {
+      return Optional.empty();
+    }
+    for (BackupBlock winner : absent) {
+      if (sender.isKnown(directory.resolve(winner.ulid().toString()), labels)) {
+        taken.add(winner); // by an earlier command
+      }
+    }
+    absent.removeAll(taken);
     return loser.samplesOutrankedBy(absent, directory) == 0
         ? Optional.empty()
         : Optional.of(absent.getFirst().ulid());

@@ -218,6 +218,18 @@ final class ImportBackupTest {
   }
 
   @Test
+  void theBlocksOfABackupCanBeImportedOneByOne() throws Exception {
+    Backup backup = new Backup();
+    Path winner = backup.add("single 101 1");
+    Path loser = backup.add("single 101 2", "single 102 3");
+
+    cluster.ran("import", winner.toString());
+    assertThat(cluster.ran("import", loser.toString()))
+        .contains("1 sample left out where blocks of the backup overlap");
+    assertThat(cluster.values("single")).containsExactly("1", "3");
+  }
+
+  @Test
   void anOutrankedBlockIsImportedAloneOnRequest() throws Exception {
     Backup backup = new Backup();
     backup.add("alone 1 1");
