@@ -376,9 +376,10 @@ final class WriteEndpointTest {
 
   @Test
   void aSampleFarAheadOfTheClockIsRefused() throws Exception {
-    long limit = NOW + LogAppender.FUTURE_MAX.toMillis();
+    // The agreed time runs on between comparisons, although this test's clock stands still.
+    long aheadMs = NOW + LogAppender.FUTURE_MAX.plusMinutes(1).toMillis();
     for (URI node : addresses) {
-      assertThat(write(node, request("ahead", 1, limit + 1, 1)).body()).contains("out of bounds");
+      assertThat(write(node, request("ahead", 1, aheadMs, 1)).body()).contains("out of bounds");
     }
     assertThat(read(addresses.getFirst(), "ahead")).isEmpty();
   }
