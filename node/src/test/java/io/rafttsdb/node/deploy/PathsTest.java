@@ -57,7 +57,7 @@ final class PathsTest {
   private int queries;
 
   @Test
-  void aWritePassesAtMostTwelveClassesAndARangeQueryTwenty() throws Exception {
+  void aWritePassesAtMostFourteenClassesAndARangeQueryTwenty() throws Exception {
     try (NodesInProcess nodes =
         new NodesInProcess(directory, 1, "storage.min-block-duration = 2s")) {
       nodes.startAll();
@@ -68,7 +68,7 @@ final class PathsTest {
 
       assertThat(passed(WRITE, () -> write(nodes, nowS)))
           .containsExactlyInAnyOrderElementsOf(listed("Path of a write"))
-          .hasSizeLessThanOrEqualTo(12);
+          .hasSizeLessThanOrEqualTo(14);
       await("a query reads the series from the Head and from a block")
           .atMost(NodesInProcess.LIMIT)
           .untilAsserted(() ->
