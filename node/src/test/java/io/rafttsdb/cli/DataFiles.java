@@ -1,5 +1,6 @@
 package io.rafttsdb.cli;
 
+import io.rafttsdb.node.activity.ActivityTracker;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -92,11 +93,14 @@ final class DataFiles {
     }
   }
 
-  /** A hash of each file by its path. Locks have no content, and are made again where missing. */
+  /**
+   * A hash of each file by its path. Locks have no content, and are made again where missing. The
+   * list of running requests is no data either: every start moves it to the log.
+   */
   static Map<Path, Integer> contents(Path root) throws IOException {
     Map<Path, Integer> contents = new TreeMap<>();
     for (Path file : files(root)) {
-      if (!file.toString().endsWith("lock")) {
+      if (!file.toString().endsWith("lock") && !file.endsWith(ActivityTracker.FILE_NAME)) {
         contents.put(root.relativize(file), Arrays.hashCode(Files.readAllBytes(file)));
       }
     }
