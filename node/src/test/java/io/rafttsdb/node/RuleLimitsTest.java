@@ -106,6 +106,20 @@ final class RuleLimitsTest {
   }
 
   @Test
+  void aFloodThatGrowsToTheLimitLeavesRoomForOtherRules() throws Exception {
+    load(
+        "g",
+        "{alert: Calm, expr: late_trouble, annotations: {a: " + "x".repeat(20_000) + "}}",
+        ("{alert: Rising, expr: 'count_values by (i) (\"t\", (" + MANY + ") * time())',")
+            + (" keep_firing_for: 1h, annotations: {a: " + "x".repeat(15_000) + "}}"));
+    awaitQuery("count(ALERTS{alertname='Rising'}) > bool 120", "\"1\"");
+
+    var _ = nodes.write(0, "late_trouble", System.currentTimeMillis(), 1, NodesInProcess.LIMIT);
+
+    awaitSent("Calm");
+  }
+
+  @Test
   void alertsAreStoredWithoutSamplesThatDoNotFitBesideThem() throws Exception {
     load(
         "g",

@@ -48,6 +48,12 @@ final class GroupEvaluation {
   private static final long RESTORED_BYTES = 128;
 
   /**
+   * A rule leaves one part in this many of the room for alerts to the other rules. A flood that has
+   * grown to the limit keeps its alerts, and would otherwise silence the whole group.
+   */
+  private static final int OTHER_RULES_SHARE = 16;
+
+  /**
    * A slot to evaluate.
    *
    * @param slotMs the time that drives alert states
@@ -68,6 +74,7 @@ final class GroupEvaluation {
   private final RuleSettings settings;
   private final RuleGroup group;
   private final Slot slot;
+  private final boolean hasSeveralAlertingRules;
   private final Recorded recorded;
   private final List<Alert> alerts = new ArrayList<>();
 
@@ -91,6 +98,7 @@ final class GroupEvaluation {
     this.settings = settings;
     this.group = group;
     this.slot = slot;
+    this.hasSeveralAlertingRules = group.rules().stream().filter(Rule::isAlert).count() > 1;
     this.recorded = new Recorded(slot.sampleMs, slot.shards);
   }
 
@@ -259,8 +267,10 @@ final class GroupEvaluation {
       RequestBudget budget)
       throws RuleFailure {
     long beforeLength = activeLength(before);
+    long room = StoredAlerts.LENGTH_MAX - (activeLength - beforeLength);
+    long forOthers = hasSeveralAlertingRules ? room / OTHER_RULES_SHARE : 0;
     // A rule whose alerts don't grow always has room, whatever an earlier release has stored.
-    long lengthMax = beforeLength + Math.max(0, StoredAlerts.LENGTH_MAX - activeLength);
+    long lengthMax = Math.max(beforeLength, room - forOthers);
     ToLongFunction<SortedMap<String, String>> sinceMs =
         labels ->
             since.isEmpty()
