@@ -2,6 +2,7 @@ package io.rafttsdb.node.rules;
 
 import io.rafttsdb.node.config.RuleSettings;
 import io.rafttsdb.node.monitor.Deadline.RequestTimedOut;
+import io.rafttsdb.node.monitor.MemoryPool.MemoryRefused;
 import io.rafttsdb.node.monitor.ScopedBudget;
 import io.rafttsdb.node.rules.Rule.RuleFailure;
 import io.rafttsdb.node.template.Template;
@@ -234,12 +235,14 @@ final class AlertingRule {
     }
   }
 
-  /** Once the annotations' time is up, each of them fails at once, and the alerts still fire. */
+  /** An annotation that lacks time or memory shows that as its text, and the alerts still fire. */
   private static String annotation(Field field, AlertValues values) {
     try {
       return field.text.apply(values);
     } catch (RequestTimedOut e) {
       return shown("timed out (--query.timeout)");
+    } catch (MemoryRefused e) {
+      return shown(e.getMessage());
     }
   }
 

@@ -186,6 +186,20 @@ final class AlertingRuleTest {
     assertThat(alerts.getLast().annotations().get("a")).contains("timed out");
   }
 
+  @Test
+  void alertsFireEvenIfTheirAnnotationsNeedTooMuchMemory() throws Exception {
+    RuleGroup group = annotated(0, "{{ range 1000 }}{{ $a := printf `%60000d` 1 }}{{ end }}");
+    RequestBudget budget = budget(8 << 20, Duration.ofDays(1));
+
+    List<Alert> alerts =
+        rule(group, 1, (_, _) -> List.of(), budget)
+            .next(List.of(), results(3, new AtomicInteger()));
+
+    assertThat(alerts).hasSize(3).allMatch(each -> each.state() == Alert.State.FIRING);
+    assertThat(alerts.getLast().annotations().get("a"))
+        .contains("error expanding template", "-Xmx");
+  }
+
   @ParameterizedTest
   @CsvSource({"0", "5"})
   void alertsWhoseConditionHasEndedMakeRoomForNewOnes(int keepMinutes) throws Exception {
