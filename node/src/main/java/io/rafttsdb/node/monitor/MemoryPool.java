@@ -78,18 +78,20 @@ public final class MemoryPool {
    * which shrinks meanwhile as the Heads grow. Throws {@link MemoryRefused} on timeout.
    */
   public Share take(long wantedBytes, Duration wait) throws InterruptedException {
-    return take(wantedBytes, SMALL_BYTES, wait);
+    return take(wantedBytes, SMALL_BYTES, false, wait);
   }
 
   /**
-   * A share that counts as small up to the whole part that large shares leave. It is for rules,
-   * whose alerts must not wait for dashboards.
+   * A share that skips the queue, and counts as small up to the whole part that large shares leave.
+   * It is for rules, whose alerts must not wait for dashboards.
    */
   public Share takeUrgent(long wantedBytes, Duration wait) throws InterruptedException {
-    return take(wantedBytes, Math.max(SMALL_BYTES, bytesMax.getAsLong() / OTHERS_SHARE), wait);
+    long smallBytes = Math.max(SMALL_BYTES, bytesMax.getAsLong() / OTHERS_SHARE);
+    return take(wantedBytes, smallBytes, true, wait);
   }
 
-  private Share take(long wantedBytes, long smallBytes, Duration wait) throws InterruptedException {
+  private Share take(long wantedBytes, long smallBytes, boolean isUrgent, Duration wait)
+      throws InterruptedException {
     long nanos = wait.toNanos();
     lock.lockInterruptibly();
     Long ticket = ++lastTicket;
@@ -97,7 +99,8 @@ public final class MemoryPool {
       waiters.add(ticket);
       while (true) {
         long bytes = Math.min(wantedBytes, oneBytesMax());
-        if (fits(0, bytes, smallBytes) && (bytes <= smallBytes || ticket.equals(waiters.peek()))) {
+        boolean hasTurn = isUrgent || bytes <= smallBytes || ticket.equals(waiters.peek());
+        if (hasTurn && fits(0, bytes, smallBytes)) {
           resize(0, bytes, smallBytes);
           return new Share(bytes, smallBytes);
         }

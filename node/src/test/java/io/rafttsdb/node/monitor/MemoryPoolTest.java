@@ -142,6 +142,19 @@ final class MemoryPoolTest {
     assertThat(pool.numbers().takenBytes()).isZero();
   }
 
+  @Test
+  void anUrgentShareOfAnySizeSkipsTheQueue() throws Exception {
+    MemoryPool.Share first = pool.take(30 * MIB, LONG);
+    CompletableFuture<Void> large =
+        CompletableFuture.runAsync(() -> takeAndClose(80 * MIB), Thread::startVirtualThread);
+    await().until(() -> pool.waiting() == 1);
+
+    pool.takeUrgent(20 * MIB, Duration.ZERO).close();
+
+    first.close();
+    assertThat(large).succeedsWithin(LONG);
+  }
+
   private void takeAndClose(long bytes) {
     try {
       pool.take(bytes, LONG).close();
