@@ -37,6 +37,7 @@ import io.rafttsdb.node.http.HttpServer.HttpLimits;
 import io.rafttsdb.node.http.PeerFilter;
 import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.ingest.TransactionAppender;
 import io.rafttsdb.node.ingest.WriteEndpoint;
 import io.rafttsdb.node.ingest.exposition.ImportEndpoint;
 import io.rafttsdb.node.ingest.influx.InfluxEndpoint;
@@ -171,7 +172,7 @@ public final class Node implements AutoCloseable {
     this.write =
         new WriteEndpoint(
             slot, clockGauge.agreedClock(), head, this::refusal, transport, activity, instruments);
-    this.store = new ClusterStore(slot, transport);
+    this.store = new ClusterStore(slot, transport, new TransactionAppender(head));
     this.settings =
         new SettingsEndpoint(slot, new LeaderProxy(transport), store, config.settings());
     this.replicas = new ReplicaEndpoint(slot, activity, peers, settings, clock);

@@ -24,13 +24,14 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeoutException;
 
 /**
  * The cluster's key-value store, replicated in the first shard's log. Any node can read and change
  * it. Thread-safe.
  */
-public record ClusterStore(ReplicaSlot slot, PeerTransport peers) {
+public record ClusterStore(ReplicaSlot slot, PeerTransport peers, Proposer proposer) {
 
   private static final String PATH = "/api/v1/cluster/transaction";
   private static final Duration LIMIT = Duration.ofSeconds(10);
@@ -47,6 +48,15 @@ public record ClusterStore(ReplicaSlot slot, PeerTransport peers) {
 
   private static final String TOO_LARGE =
       "a log entry may have at most " + ShardReplica.COMMAND_BYTES_MAX + " bytes";
+
+  /** Appends a transaction to the log on the leader, without samples that it has no room for. */
+  @FunctionalInterface
+  public interface Proposer {
+    Proposal propose(ShardReplica leader, Transaction transaction);
+  }
+
+  /** {@code refusedSamples} were left out of the entry. */
+  public record Proposal(Future<Outcome> outcome, int refusedSamples) {}
 
   public void register(Router.Builder router) {
     router.post(PATH, this::answer);
@@ -164,14 +174,14 @@ public record ClusterStore(ReplicaSlot slot, PeerTransport peers) {
     };
   }
 
-  private static Answer take(ShardReplica home, Transaction transaction)
-      throws InterruptedException {
+  private Answer take(ShardReplica home, Transaction transaction) throws InterruptedException {
+    Proposal proposal = proposer.propose(home, transaction);
     try {
-      return switch (ReplicaFailure.await(home.commit(transaction), LIMIT)) {
-        case Outcome.Taken(long _, AppendResult samples) ->
-            new Answer(
-                TAKEN,
-                samples instanceof AppendResult.Judged judged ? "" + judged.refusedCount() : "0");
+      return switch (ReplicaFailure.await(proposal.outcome, LIMIT)) {
+        case Outcome.Taken(long _, AppendResult samples) -> {
+          long refused = samples instanceof AppendResult.Judged judged ? judged.refusedCount() : 0;
+          yield new Answer(TAKEN, Long.toString(proposal.refusedSamples + refused));
+        }
         case Outcome.Overtaken(String key) -> new Answer(OVERTAKEN, key);
         case Outcome.Refused(String reason) -> new Answer(REFUSED, reason);
       };

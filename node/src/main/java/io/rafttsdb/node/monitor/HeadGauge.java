@@ -44,6 +44,12 @@ public final class HeadGauge {
    */
   private static final double ADMITTED_FRACTION = 0.9;
 
+  /**
+   * The same for the series that rules record. They get room that writes can't take, since alerts
+   * may depend on them, but they must not make the Head full.
+   */
+  private static final double RECORDED_FRACTION = 0.95;
+
   private static final long RESERVATION_STEP_BYTES = 16 << 10;
 
   private final Supplier<List<ShardReplica>> shards;
@@ -184,6 +190,21 @@ public final class HeadGauge {
       }
       seriesRefused.increment();
       return "no new series: " + (isClosed ? describe(now) : noRoom);
+    }
+
+    /** Reserves room for a new series of a rule, which can't wait for other entries' outcome. */
+    public boolean admitRecorded(long bytes) {
+      synchronized (reservations) {
+        HeadRoom now = room();
+        if (now.bytes() + reservedBytes + bytes > now.limitBytes() * RECORDED_FRACTION) {
+          seriesRefused.increment();
+          return false;
+        }
+        reservedBytes += bytes;
+        held += bytes;
+        used += bytes;
+        return true;
+      }
     }
 
     private boolean reserve(long bytes) {

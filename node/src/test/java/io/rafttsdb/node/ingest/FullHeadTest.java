@@ -1,5 +1,6 @@
 package io.rafttsdb.node.ingest;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -11,6 +12,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.FutureTask;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -90,6 +93,53 @@ final class FullHeadTest {
   }
 
   @Test
+  void rulesDoNotFillTheHeadAndGoOnWithKnownSeriesAndAlerts() throws Exception {
+    String many =
+        IntStream.range(0, 30)
+            .mapToObj(i -> "label_replace(vector(time()), \"i\", \"" + i + "\", \"\", \"\")")
+            .collect(Collectors.joining(" or "));
+    String group =
+        """
+        name: g
+        interval: 100ms
+        query_offset: 0s
+        rules:
+          - {record: known, expr: time()}
+          - record: churn
+            expr: 'label_join(count_values by (i) ("t", %s), "wide", "%s", "i", "t")'
+          - {alert: Late, expr: trouble > 0}
+        """
+            .formatted(many, "x".repeat(40_000));
+    try (NodesInProcess nodes =
+        new NodesInProcess(directory, 1, "storage.head-bytes-max = 16MiB\nshards = 2")) {
+      nodes.startAll();
+      var _ = nodes.write(0, "trouble", System.currentTimeMillis(), 0, NodesInProcess.LIMIT);
+      await()
+          .atMost(NodesInProcess.LIMIT)
+          .until(() -> nodes.post(0, "/rules/ns", group.getBytes(UTF_8)).statusCode() == 202);
+
+      await()
+          .atMost(NodesInProcess.LIMIT)
+          .until(() ->
+              metric(nodes, "head_series_refused_total") > 200
+                  || metric(nodes, "head_bytes") > 16 << 20);
+
+      assertThat(metric(nodes, "head_bytes") / (16 << 20)).isBetween(0.9, 0.99);
+      long now = System.currentTimeMillis();
+      var _ = nodes.write(0, "trouble", now, 1, NodesInProcess.LIMIT);
+      await()
+          .atMost(NodesInProcess.LIMIT)
+          .untilAsserted(() -> {
+            assertThat(nodes.get(0, "/api/v1/alerts").body()).contains("Late", "firing");
+            assertThat(nodes.get(0, "/api/v1/query?query=known%3E" + now + "/1000").body())
+                .contains("\"known\"");
+          });
+      nodes.delete(0, "/rules/ns");
+      await().atMost(NodesInProcess.LIMIT).until(() -> metric(nodes, "head_reserved_bytes") == 0);
+    }
+  }
+
+  @Test
   void roomThatOthersHaveOnlyReservedRefusesNothingForGood() {
     HeadGauge head = new HeadGauge(List::of, 1000, System::nanoTime);
     try (HeadGauge.Reservation first = head.newReservation();
@@ -108,7 +158,7 @@ final class FullHeadTest {
         .lines()
         .filter(line -> line.matches("raft_tsdb_" + name + "[ {].*"))
         .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
-        .max()
+        .reduce(Double::sum)
         .orElseThrow();
   }
 

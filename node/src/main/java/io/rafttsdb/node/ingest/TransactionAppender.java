@@ -1,0 +1,73 @@
+package io.rafttsdb.node.ingest;
+
+import io.rafttsdb.node.cluster.ClusterStore.Proposal;
+import io.rafttsdb.node.cluster.ClusterStore.Proposer;
+import io.rafttsdb.node.monitor.HeadGauge;
+import io.rafttsdb.node.monitor.HeadGauge.Reservation;
+import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.NativeHistogram;
+import io.rafttsdb.storage.model.SampleBatch;
+import io.rafttsdb.storage.model.Transaction;
+import io.rafttsdb.storage.model.Transaction.Outcome;
+import java.util.BitSet;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Appends transactions on their shard's leader. The new series that rules record hold room in the
+ * Head until their entry is applied or has failed. Those without room are left out, so that the
+ * alerts and the other samples are still stored. Thread-safe.
+ */
+public record TransactionAppender(HeadGauge head) implements Proposer {
+
+  @Override
+  public Proposal propose(ShardReplica leader, Transaction transaction) {
+    SampleBatch samples = transaction.samples();
+    if (samples == null) {
+      return new Proposal(leader.commit(transaction), 0);
+    }
+    Reservation room = head.newReservation();
+    try {
+      SampleBatch kept = admitted(samples, leader.storage(), room);
+      CompletableFuture<Outcome> outcome =
+          leader.commit(
+              new Transaction(
+                  transaction.conditions(), transaction.changes(), kept.isEmpty() ? null : kept));
+      var _ = outcome.whenComplete((_, _) -> room.close());
+      return new Proposal(outcome, samples.sampleCount() - kept.sampleCount());
+    } catch (RuntimeException e) {
+      room.close();
+      throw e;
+    }
+  }
+
+  private static SampleBatch admitted(SampleBatch samples, Shard storage, Reservation room) {
+    BitSet rows = new BitSet();
+    for (int row = 0; row < samples.rowCount(); row++) {
+      Labels labels = samples.definition(row);
+      int start = samples.sampleStart(row);
+      NativeHistogram first = start < samples.sampleEnd(row) ? samples.histogram(start) : null;
+      boolean isKnown = storage.refOf(labels) != SampleBatch.NO_REF;
+      rows.set(row, isKnown || room.admitRecorded(PartCost.headBytes(labels, first)));
+    }
+    return rows.cardinality() == samples.rowCount() ? samples : only(rows, samples);
+  }
+
+  /** Rules record nothing but floats and histograms. */
+  private static SampleBatch only(BitSet rows, SampleBatch samples) {
+    SampleBatch.Builder kept = new SampleBatch.Builder();
+    for (int row = rows.nextSetBit(0); row >= 0; row = rows.nextSetBit(row + 1)) {
+      kept.series(samples.definition(row));
+      for (int i = samples.sampleStart(row); i < samples.sampleEnd(row); i++) {
+        NativeHistogram histogram = samples.histogram(i);
+        if (histogram == null) {
+          kept.sample(samples.timestampMs(i), samples.valueBits(i));
+        } else {
+          kept.histogram(samples.timestampMs(i), histogram);
+        }
+      }
+    }
+    return kept.build();
+  }
+}
