@@ -121,7 +121,7 @@ public final class NodesInProcess implements AutoCloseable {
   }
 
   /** A node's replica, once it has one. */
-  Optional<ShardReplica> replica(int node) {
+  public Optional<ShardReplica> replica(int node) {
     Node running = nodes[node];
     return running == null ? Optional.empty() : running.replica();
   }

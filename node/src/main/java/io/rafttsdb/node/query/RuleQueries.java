@@ -8,6 +8,7 @@ import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.PromQl.SeriesSource;
 import io.rafttsdb.promql.QueryLimits;
 import io.rafttsdb.promql.ast.DurationText;
+import io.rafttsdb.promql.value.QueryException.QueryLimitExceeded;
 import io.rafttsdb.promql.value.QueryResult;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
@@ -199,6 +200,13 @@ public final class RuleQueries {
     /** What a failure of a query or of the budget means for a rule. */
     public ApiError error(RuntimeException failure) {
       ApiError error = ApiError.of(failure);
+      if (failure instanceof QueryLimitExceeded
+          && String.valueOf(failure.getMessage()).contains("too many samples")) {
+        return new ApiError(
+            error.type(),
+            (error.getMessage() + ": --query.max-samples is " + limits.samplesMax())
+                + "; raise it, or select fewer series or a shorter range");
+      }
       if (error.type() != ApiError.Type.TIMEOUT) {
         return error;
       }

@@ -6,6 +6,8 @@ import io.rafttsdb.node.cluster.ClusterStore;
 import io.rafttsdb.node.cluster.ClusterStore.StoreUnavailable;
 import io.rafttsdb.node.cluster.SettingsEndpoint;
 import io.rafttsdb.node.config.RuleSettings;
+import io.rafttsdb.node.monitor.MetricSink;
+import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.monitor.ScopedBudget;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.Transaction;
@@ -30,7 +32,7 @@ import java.util.function.Function;
  * The cluster's rule groups and their settings, kept in the replicated key-value store. A namespace
  * (a rule file, in Prometheus) is one value: its groups in order, as YAML. Thread-safe.
  */
-final class RuleStore {
+final class RuleStore implements MetricSource {
 
   static final String RULES = "rules/";
   static final String SLOTS = "rule-slots/";
@@ -215,12 +217,24 @@ final class RuleStore {
 
   /** Rules can always be deleted or shortened, even if the heap has become smaller. */
   private void checkGrowth(long moreBytes) {
-    long bytes = store.applied(RULES).stream().mapToLong(each -> parsed.of(each).memoryBytes).sum();
-    if (moreBytes > 0 && bytes + moreBytes > memoryBytesMax) {
+    if (moreBytes > 0 && memoryBytes() + moreBytes > memoryBytesMax) {
       throw new IllegalArgumentException(
           ("all rules together would exceed the limit of " + (memoryBytesMax >> 20))
               + " MiB of this node's heap: delete some rules, or give the nodes more heap (-Xmx)");
     }
+  }
+
+  private long memoryBytes() {
+    return store.applied(RULES).stream().mapToLong(each -> parsed.of(each).memoryBytes).sum();
+  }
+
+  @Override
+  public void collect(MetricSink sink) {
+    sink.gauge("raft_tsdb_rules_bytes", "Memory that the parsed rules take.", memoryBytes());
+    sink.gauge(
+        "raft_tsdb_rules_bytes_max",
+        "Memory that the parsed rules may take before this node refuses to add more.",
+        memoryBytesMax);
   }
 
   /** The text of a namespace; throws a RuleError if its groups together exceed a reader's limit. */

@@ -22,6 +22,7 @@ public final class Rules implements MetricSource, AutoCloseable {
   /** The parsed rules of the whole cluster may take one part in this many of the heap. */
   private static final int RULES_HEAP_SHARE = 8;
 
+  private final RuleStore rules;
   private final Notifier notifier;
   private final GroupEvaluator evaluator;
   private final RuleScheduler scheduler;
@@ -50,7 +51,7 @@ public final class Rules implements MetricSource, AutoCloseable {
       String ownUrl,
       AlertmanagerAccess access,
       ActivityTracker tracker) {
-    RuleStore rules = new RuleStore(store, Runtime.getRuntime().maxMemory() / RULES_HEAP_SHARE);
+    this.rules = new RuleStore(store, Runtime.getRuntime().maxMemory() / RULES_HEAP_SHARE);
     SlotStore state = new SlotStore(store);
     this.notifier = new Notifier(clock, ownUrl, access);
     this.evaluator = new GroupEvaluator(rules, state, queries, clock, notifier, tracker);
@@ -71,6 +72,7 @@ public final class Rules implements MetricSource, AutoCloseable {
 
   @Override
   public void collect(MetricSink sink) {
+    rules.collect(sink);
     evaluator.collect(sink);
   }
 
