@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,8 +71,11 @@ public final class BlockImport implements AutoCloseable {
     // The Head is read first, so that samples that are cut off meanwhile are in the manifest.
     long cutUpToMs = shard.state.published().cutUpToMs();
     HeadStats head = shard.state.published().stats();
-    return new ImportNames(part, shard.state.manifest())
-        .areAllServed(shard.missing.list(), Math.max(cutUpToMs, head.minMs()), head.maxMs());
+    Manifest manifest = shard.state.manifest();
+    long headMinMs = Math.max(cutUpToMs, head.minMs());
+    return Stream.of(false, true)
+        .map(isReplaceable -> new ImportNames(part, manifest, isReplaceable))
+        .anyMatch(names -> names.areAllServed(shard.missing.list(), headMinMs, head.maxMs()));
   }
 
   public long endMs() {
@@ -96,9 +100,11 @@ public final class BlockImport implements AutoCloseable {
       return new Staged(List.of(), true, isRepaired, 0);
     }
     BlockLimits limits = BlockLimits.of(settings(directory), shards.size());
-    // Read before the comparison, so that a delete from now on invalidates the names.
-    ImportNames recognizable = new ImportNames(foreign.idIn(shard), directory.state.manifest());
     BlockMeta meta = foreign.meta();
+    // Read before the comparison, so that a delete or a write from now on invalidates the names.
+    boolean isReplaceable = canWritesReach(directory, meta.endMs());
+    ImportNames recognizable =
+        new ImportNames(foreign.idIn(shard), directory.state.manifest(), isReplaceable);
     HeadConflicts head = new HeadConflicts(directory.state.published(), meta.minMs(), meta.endMs());
     MissingSamples missing = findMissing(shard, head, limits.blockRangeMs());
     // Samples that were left out stay only as long as the blocks that have them, and a block that
@@ -109,6 +115,14 @@ public final class BlockImport implements AutoCloseable {
     new BlockSplitter(limits, missing.ranges())
         .write(meta.minMs(), meta.endMs(), expectedBytes, pieces);
     return new Staged(pieces.written, missing.overlapsStored(), isRepaired, missing.conflicts());
+  }
+
+  /** Whether the Head has, or may still get, samples before this time. */
+  private static boolean canWritesReach(ShardDirectory directory, long endMs) {
+    long cutUpToMs = directory.state.published().cutUpToMs();
+    return endMs > cutUpToMs
+        || cutUpToMs - endMs < settings(directory).outOfOrderWindowMs()
+        || directory.state.published().outOfOrderRanges().stream().anyMatch(ms -> ms < endMs);
   }
 
   private static Settings settings(ShardDirectory directory) {

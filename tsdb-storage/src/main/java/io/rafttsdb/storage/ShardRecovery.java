@@ -212,9 +212,23 @@ public final class ShardRecovery implements Closeable {
         adopted.add(block.ulid());
       }
     }
+    adopted.forEach(this::skipLostDeleteNumbers);
     damaged.forEach(ulid -> lossOfUnnamed(ulid, all).ifPresent(lost::add));
     publish();
     return new Outcome(lost, adopted);
+  }
+
+  /**
+   * An imported block is named after the number of the last delete, whose entry may be lost. If a
+   * new delete got that number again, an import would take the deleted samples for present. So the
+   * numbers go on from the block's time of creation in milliseconds, which none has reached.
+   */
+  private void skipLostDeleteNumbers(Ulid adopted) {
+    Manifest manifest = loaded.state.head().manifest();
+    long lastDelete = Math.max(manifest.lastDelete(), adopted.high() >>> Short.SIZE);
+    Manifest skipped =
+        new Manifest(manifest.parts(), manifest.compactions(), manifest.deletes(), lastDelete);
+    loaded.state.head().rearranged(skipped);
   }
 
   /** Older snapshots are left out: their other blocks have been merged or dropped. */

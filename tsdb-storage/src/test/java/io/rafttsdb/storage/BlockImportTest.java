@@ -10,6 +10,8 @@ import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Accepted;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.BlockLabels;
 import io.rafttsdb.storage.model.BlockLimits;
+import io.rafttsdb.storage.model.CutResult;
+import io.rafttsdb.storage.model.ImmutableHeadRange;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.RateLimiter;
@@ -346,6 +348,86 @@ final class BlockImportTest {
     assertThat(isKnown(hidden.directory)).isTrue();
     shard.cutOff(0);
     assertThat(importBlock(hidden.directory)).isEqualTo(new Staged(List.of(), true, false, 1));
+  }
+
+  @Test
+  void aBlockIsNotKnownOnceItWasMergedWithACutThatReplacedAValue() throws Exception {
+    Place place = new Place("a", BlockShard.BASE_MS);
+    Foreign hidden = foreign(Map.of(place, 7L));
+    importBlock(hidden.directory);
+    shard.block(0);
+    compact(blocks());
+    assertThat(stored()).containsEntry(place, 0L);
+
+    assertThat(isKnown(hidden.directory)).isFalse();
+    assertThat(importBlock(hidden.directory)).isEqualTo(new Staged(List.of(), true, false, 1));
+  }
+
+  /** Writes a late sample into the first block range, and makes a block of it. */
+  private void writeLateAndCut(Place place, long bits) throws Exception {
+    append(tsdb, Map.of(place, bits));
+    Ulid late = name();
+    long fromMs = BlockShard.BASE_MS;
+    ImmutableHeadRange range =
+        new ImmutableHeadRange(
+            late, ImmutableHeadRange.Kind.OUT_OF_ORDER, fromMs, fromMs + RANGE_MS);
+    assertThat(tsdb.cutOutOfOrder(List.of(range))).isInstanceOf(CutResult.Done.class);
+    publish();
+    shard.built(late, shard.build(late));
+    shard.forget(late);
+  }
+
+  @Test
+  void aLateSampleAfterAnImportReplacesNoValueAndTheBlockStaysKnown() throws Exception {
+    shard.block(0);
+    Place place = new Place("s0", BlockShard.BASE_MS);
+    Foreign block = foreign(Map.of(place, 7L));
+    importBlock(block.directory);
+
+    retain(Settings.UNLIMITED, Settings.UNLIMITED);
+    writeLateAndCut(place, 1);
+    compact(blocks());
+
+    assertThat(stored()).containsEntry(place, 7L);
+    assertThat(isKnown(block.directory)).isTrue();
+  }
+
+  @Test
+  void aBlockIsNotKnownIfALateSampleWasCutDuringItsImport() throws Exception {
+    retain(Settings.UNLIMITED, Settings.UNLIMITED);
+    shard.block(0);
+    Place place = new Place("s0", BlockShard.BASE_MS);
+    Path block = foreign(Map.of(place, 7L)).directory;
+    try (BlockImport begun = Shard.beginImport(block, BlockLabels.NONE, List.of(tsdb))) {
+      BackupBlock piece = begun.stage(0, this::name).pieces().getFirst();
+      writeLateAndCut(place, 1);
+      shard.apply(t -> t.importBlock(piece.ulid(), piece.minMs(), piece.endMs(), piece.facts()));
+    }
+    assertThat(stored()).containsEntry(place, 1L);
+
+    assertThat(importBlock(block)).isEqualTo(new Staged(List.of(), true, false, 1));
+    compact(blocks());
+    assertThat(importBlock(block)).isEqualTo(new Staged(List.of(), true, false, 1));
+  }
+
+  @Test
+  void aBlockIsNotKnownAfterARepairAndTheRepeatOfALostDelete() throws Exception {
+    Foreign block = foreign(samples(2, 0, 10, 1));
+    delete("s0", 0, 10);
+    importBlock(block.directory);
+    shard.close();
+    StoppedShard stopped = Shard.inspect(shard.directory, BlockShard.CLUSTER, _ -> false);
+    try (ShardRecovery recovery =
+        stopped.recoverInto(root.resolve("repaired"), stopped.origins(), _ -> {})) {
+      assertThat(recovery.keepAllBlocks().adopted()).hasSize(1);
+      recovery.writeSnapshot(BlockShard.CLUSTER, 1, List.of("node1"));
+    }
+    shard = BlockShard.open(root.resolve("repaired"));
+    tsdb = shard.tsdb();
+
+    delete("s0", 0, 10);
+    importBlock(block.directory);
+    assertThat(stored()).isEqualTo(block.samples);
   }
 
   @Test

@@ -18,8 +18,11 @@ import java.util.Set;
  * After any delete no earlier name matches, and the import compares the samples instead.
  *
  * @param part identifies the samples that a block has for one shard
+ * @param isReplaceable whether writes could still reach its range when the import began. In-order
+ *     ones win over it, and so do late ones that are cut during the import. After a merge, the
+ *     manifest no longer shows which sources were theirs
  */
-public record ImportNames(Ulid part, Manifest manifest) {
+public record ImportNames(Ulid part, Manifest manifest, boolean isReplaceable) {
 
   /** The name of a piece, counted from 0, if the pieces together have all samples of the part. */
   public Ulid of(Ulid fresh, int piece, boolean isLast) {
@@ -28,13 +31,14 @@ public record ImportNames(Ulid part, Manifest manifest) {
 
   private long hash(int piece, boolean isLast) {
     ByteBuffer bytes = ByteBuffer.allocate(Long.BYTES + Integer.BYTES + 1);
-    bytes.putLong(manifest.lastDelete()).putInt(piece).put((byte) (isLast ? 1 : 0));
+    int flags = (isLast ? 1 : 0) | (isReplaceable ? 2 : 0);
+    bytes.putLong(manifest.lastDelete()).putInt(piece).put((byte) flags);
     return part.derived(bytes.array()).low();
   }
 
   /**
    * Whether every piece is a block or was merged into one, and none of those blocks is missing or
-   * may be hidden by samples that were written in order since.
+   * may be hidden by, or merged with, samples that the import has not compared.
    *
    * @param headMinMs with {@code headMaxMs}, the range of the Head's in-order samples, inclusive
    */
@@ -55,6 +59,7 @@ public record ImportNames(Ulid part, Manifest manifest) {
       ManifestPart block = parts.get(rank);
       if (block.sources().stream().anyMatch(source -> pieces.contains(source.low()))
           && (missingBlocks.contains(block.ulid())
+              || (isReplaceable && hasOtherSources(block, pieces))
               || Math.max(block.minMs(), headMinMs) <= Math.min(block.endMs() - 1, headMaxMs)
               || parts.subList(0, rank).stream().anyMatch(before -> mayHide(before, block)))) {
         return false;
@@ -63,10 +68,14 @@ public record ImportNames(Ulid part, Manifest manifest) {
     return true;
   }
 
-  /** Only an in-order cut is put before older parts; the import has compared the others. */
-  private static boolean mayHide(ManifestPart before, ManifestPart block) {
+  private static boolean hasOtherSources(ManifestPart block, Set<Long> pieces) {
+    return block.sources().stream().anyMatch(source -> !pieces.contains(source.low()));
+  }
+
+  /** Only an in-order cut is put before older parts; a late one may have overtaken the import. */
+  private boolean mayHide(ManifestPart before, ManifestPart block) {
     return before.origin() != ManifestPart.Origin.IMPORT
-        && before.origin() != ManifestPart.Origin.OUT_OF_ORDER
+        && (isReplaceable || before.origin() != ManifestPart.Origin.OUT_OF_ORDER)
         && before.overlaps(block.minMs(), block.endMs());
   }
 }
