@@ -91,12 +91,23 @@ record DirectoryImport(
         && Files.exists(directory.resolve(META));
   }
 
+  /** Directories that are named like blocks but lack meta.json, as after an interrupted copy. */
+  private static List<Path> incomplete(Path directory) throws IOException {
+    try (Stream<Path> listed = Files.list(directory)) {
+      return listed
+          .filter(each -> Ulid.isUlid(String.valueOf(each.getFileName())) && !isBlock(each))
+          .sorted()
+          .toList();
+    }
+  }
+
   /** Imports what it can; returns false if anything was left out. */
   boolean run(Path directory) throws IOException, InterruptedException {
     ImportedBackup backup = backupOf(directory);
     List<Path> blocks = new ArrayList<>(blocks(directory));
     List<Path> strays = backup == null ? List.of() : strays(directory, backup.description());
     blocks.removeAll(strays);
+    List<Path> incomplete = backup == null ? incomplete(directory) : List.of();
     List<String> unreadable = new ArrayList<>();
     List<Found> all = read(blocks, unreadable);
     List<String> order = new ArrayList<>();
@@ -130,6 +141,12 @@ record DirectoryImport(
         progress.say(skipped(stray));
         totals.add(SKIPPED);
       }
+      for (Path block : incomplete) {
+        progress.say(
+            ("block " + block.getFileName() + ": skipped: it has no " + META + ". Copy it again,")
+                + (" or pass " + ImportLosses.ACCEPT_LOSS + " to do without it"));
+        totals.add(SKIPPED);
+      }
       if (backup == null) {
         warnOfOverlaps(progress, kept);
       }
@@ -151,7 +168,7 @@ record DirectoryImport(
       }
       return losses.conclude(progress)
           && totals.count(REFUSED) + totals.count(HELD_BACK) == 0
-          && (strays.isEmpty() || losses.acceptsLoss());
+          && (totals.count(SKIPPED) == 0 || losses.acceptsLoss());
     }
   }
 

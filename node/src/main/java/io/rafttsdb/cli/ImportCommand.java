@@ -145,7 +145,7 @@ final class ImportCommand implements Callable<Integer> {
       description = {
         "Import even if the retention by size would then drop blocks, or a backup's block"
             + " would come without one that wins over it. Exit with 0 even if samples are too old,"
-            + " the cluster has other values for them, or blocks are skipped."
+            + " the cluster or the text has other values for them, or blocks are skipped."
       })
   private boolean acceptLoss;
 

@@ -33,6 +33,7 @@ final class ImportLosses {
   private boolean isBackfill;
   private final List<Span> imported = new ArrayList<>();
   private boolean isAnyTooOld;
+  private boolean isAnyRepeated;
   private boolean isUnverified;
   private long conflicts;
   private long outranked;
@@ -82,6 +83,14 @@ final class ImportLosses {
     progress.say(
         (what + " left out, from before " + keptFrom() + ": the cluster keeps nothing that old.")
             + (" See " + RaftTsdb.calledAs() + " settings retention_time=..."));
+  }
+
+  /** Reports samples that were not sent because their text has several values for one time. */
+  void repeatedInText(long samples, Progress progress) {
+    isAnyRepeated = true;
+    progress.say(
+        Humanize.samples(samples)
+            + " left out: the text has another value of the same series and time before");
   }
 
   /** Reports that the description of a backup can't be read. */
@@ -175,7 +184,8 @@ final class ImportLosses {
           ("To keep what was imported of that range and give up the rest: " + RaftTsdb.calledAs())
               + (" drop-block " + block.ulid() + " " + ACCEPT_LOSS));
     }
-    boolean isComplete = (conflicts == 0 || isBackfill) && !isAnyTooOld && !isUnverified;
+    boolean hasOtherValues = conflicts > 0 || isAnyRepeated;
+    boolean isComplete = (!hasOtherValues || isBackfill) && !isAnyTooOld && !isUnverified;
     return lost.isEmpty() && (acceptsLoss || isComplete);
   }
 

@@ -144,9 +144,7 @@ record TextImport(ClusterOptions cluster, ImportLosses losses, Instant newest, P
     progress.say(Humanize.samples(samples) + " in " + totals);
     long repeated = built.stream().mapToLong(BuiltBlock::repeated).sum();
     if (repeated > 0) {
-      progress.say(
-          Humanize.samples(repeated)
-              + " left out: the text has another value of the same series and time before");
+      losses.repeatedInText(repeated, progress);
     }
   }
 

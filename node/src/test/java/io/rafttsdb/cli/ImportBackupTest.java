@@ -268,6 +268,31 @@ final class ImportBackupTest {
   }
 
   @Test
+  void aBlockWithoutMetaJsonIsSkippedInAnyDirectory() throws Exception {
+    Backup copy = new Backup();
+    copy.add("copied 0 1");
+    Path incomplete = copy.add("copied 5 2");
+    Files.delete(copy.path.resolve("raft-tsdb.json"));
+    Files.delete(incomplete.resolve("meta.json"));
+
+    assertThat(cluster.failed("import", copy.toString()))
+        .contains(incomplete.getFileName() + ": skipped: it has no meta.json", "1 imported");
+    cluster.ran("import", copy.toString(), "--accept-loss");
+    assertThat(cluster.values("copied")).containsExactly("1");
+  }
+
+  @Test
+  void aTextWithTwoValuesForOneTimeIsNotImportedInFull() throws Exception {
+    String time = " " + timeMs("0");
+    cluster.ran("import", cluster.file(List.of("same 1" + time, "same 1" + time)));
+
+    String text = cluster.file(List.of("twice 1" + time, "twice 2" + time));
+    assertThat(cluster.failed("import", text)).contains("1 sample left out: the text has another");
+    cluster.ran("import", text, "--accept-loss");
+    assertThat(cluster.values("twice")).containsExactly("1");
+  }
+
+  @Test
   void theNodeImportsABackupInItsOrder() throws Exception {
     Backup backup = new Backup();
     backup.add(new Ulid(3, 2), "ordered 0 1");
