@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 
 /**
  * Checks a delete against the {@link DeleteLimits} before the leader proposes it. While a member
@@ -18,11 +19,17 @@ import java.util.function.Function;
  */
 final class DeleteAdmission {
 
+  /** The share of the heap for the regular expressions of all shards' pending deletes. */
+  private static final int REGEX_SHARE = 16;
+
   private final Shard storage;
+  private final LongSupplier heapBytes;
   private final List<LogCommand.Delete> inFlight = new CopyOnWriteArrayList<>();
 
-  DeleteAdmission(Shard storage) {
+  /** {@code heapBytes} is the heap divided by the shards, since each compiles its own copy. */
+  DeleteAdmission(Shard storage, LongSupplier heapBytes) {
     this.storage = storage;
+    this.heapBytes = heapBytes;
   }
 
   synchronized CompletableFuture<CommandResult> propose(
@@ -37,7 +44,12 @@ final class DeleteAdmission {
       }
     }
     if (DeleteLimits.admit(
-            expected, delete.matchers(), delete.minMs(), delete.maxMs(), storage.clusterVersion())
+            expected,
+            delete.matchers(),
+            delete.minMs(),
+            delete.maxMs(),
+            storage.clusterVersion(),
+            heapBytes.getAsLong() / REGEX_SHARE)
         instanceof ManifestChange.Refused(String reason)) {
       return CompletableFuture.completedFuture(new CommandResult.Refused(reason));
     }

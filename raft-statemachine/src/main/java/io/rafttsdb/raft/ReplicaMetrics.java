@@ -135,6 +135,10 @@ public final class ReplicaMetrics {
         "pending_deletes_bytes",
         "Size of the deletes that no compaction has carried out yet.",
         () -> DeleteLimits.pendingBytes(shard.manifest()));
+    gauge(
+        "pending_deletes_regex_bytes",
+        "Estimated memory of the compiled regular expressions of pending deletes.",
+        () -> DeleteLimits.pendingRegexBytes(shard.manifest()));
     counter("blocks_built_total", "Blocks built here.", () -> work.stats().built());
     counter("blocks_built_bytes_total", "Bytes of them.", () -> work.stats().builtBytes());
     counter("blocks_fetched_total", "Blocks got from another node.", () -> work.stats().fetched());

@@ -117,7 +117,8 @@ public final class ShardReplica implements AutoCloseable {
     this.maintenance = new ReplicaMaintenance(prepared, raft, barrier, settings);
     this.stallDetector = new StallDetector(raft::progress, membership::handOver);
     this.peerWatch = new PeerWatch(raft, membership);
-    this.deletes = new DeleteAdmission(storage);
+    this.deletes =
+        new DeleteAdmission(storage, () -> Runtime.getRuntime().maxMemory() / node.shards().size());
     this.leaderDuties = new LeaderDuties(storage, raft, prepared.names, System::nanoTime);
     this.check = new ConsistencyCheck(prepared, raft, membership);
     this.decisions =

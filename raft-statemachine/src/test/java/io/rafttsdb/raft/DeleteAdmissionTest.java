@@ -20,7 +20,7 @@ class DeleteAdmissionTest {
     Shard shard = new Shard();
     shard.importBlock(new Ulid(0, 1), 0, 1, new BlockFacts(new Digest(0, 0, 0, 0), 1, 1, 1, 1));
     shard.publish(1);
-    DeleteAdmission deletes = new DeleteAdmission(shard);
+    DeleteAdmission deletes = new DeleteAdmission(shard, () -> 1 << 30);
     Matcher large = new Matcher(Matcher.Type.EQUAL, "a", "x".repeat(3 << 20));
     LogCommand.Delete delete = new LogCommand.Delete(List.of(large), 0, 1);
     CompletableFuture<CommandResult> answer = new CompletableFuture<>();

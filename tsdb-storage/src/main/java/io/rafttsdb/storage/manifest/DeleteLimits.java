@@ -43,9 +43,23 @@ public final class DeleteLimits {
         : new Accepted(withoutOldParents(changed));
   }
 
-  /** The same, but with the limits that the leader checks before it proposes a delete. */
+  /**
+   * The same, but with the limits that the leader checks before it proposes a delete.
+   *
+   * @param regexBytesMax limit on the compiled regular expressions of the pending deletes; twice as
+   *     much with the carried-out ones. It depends on the heap, so apply can't check it
+   */
   public static ManifestChange admit(
-      Manifest manifest, List<Matcher> matchers, long minMs, long maxMs, int clusterVersion) {
+      Manifest manifest,
+      List<Matcher> matchers,
+      long minMs,
+      long maxMs,
+      int clusterVersion,
+      long regexBytesMax) {
+    long regexBytes = regexBytesOf(matchers);
+    if (regexBytes > regexBytesMax) { // every replica compiles them, even if it stores nothing
+      return tooManyRegexes("this delete", regexBytes, regexBytesMax, "delete in several parts");
+    }
     ManifestChange change = manifest.delete(matchers, minMs, maxMs);
     if (!isStored(change, manifest)) {
       return change;
@@ -59,7 +73,43 @@ public final class DeleteLimits {
           "this delete would make snapshots too large for nodes of earlier releases; upgrade all"
               + " nodes, or use shorter selectors or a shorter time range");
     }
-    return change;
+    return regexBytes == 0 ? change : withRegexesUpTo(changed, regexBytesMax);
+  }
+
+  private static ManifestChange withRegexesUpTo(Manifest changed, long bytesMax) {
+    long pending = pendingRegexBytes(changed);
+    if (pending > bytesMax) {
+      return tooManyRegexes(
+          "the pending deletes", pending, bytesMax, "call clean_tombstones, then retry");
+    }
+    long stored = regexBytes(changed.storedDeletes());
+    if (stored > 2 * bytesMax) {
+      return tooManyRegexes(
+          "the deletes that blocks remember until their next compaction",
+          stored,
+          2 * bytesMax,
+          "select with = and != only");
+    }
+    return new Accepted(changed);
+  }
+
+  private static Refused tooManyRegexes(String whose, long bytes, long bytesMax, String advice) {
+    return new Refused(
+        ("the regular expressions of " + whose + " would take " + bytes + " bytes of memory,")
+            + (" and the limit is " + bytesMax + "; " + advice)
+            + ", or give every node more heap (-Xmx)");
+  }
+
+  public static long pendingRegexBytes(Manifest manifest) {
+    return regexBytes(manifest.deletes());
+  }
+
+  private static long regexBytes(Collection<BlockDelete> deletes) {
+    return deletes.stream().mapToLong(each -> regexBytesOf(each.matchers())).sum();
+  }
+
+  private static long regexBytesOf(List<Matcher> matchers) {
+    return matchers.stream().mapToLong(Matcher::regexBytes).sum();
   }
 
   /** A delete that touches only the Head is not stored. */

@@ -53,6 +53,7 @@ public final class Matcher {
   private final @Nullable Pattern pattern; // for any other regex
   private final boolean takesShortcuts;
   private final int textBytes;
+  private volatile long regexBytes = -1; // estimated on first use
 
   /** Compiles without limits; for an expression from a request, use {@link RegexCompiler}. */
   public Matcher(Type type, String name, String value) {
@@ -138,6 +139,23 @@ public final class Matcher {
   /** The size of name and value in UTF-8. */
   public int textBytes() {
     return textBytes;
+  }
+
+  /** An estimate of the memory of its compiled regular expression; 0 if it has none. */
+  public long regexBytes() {
+    if (regexBytes < 0) {
+      regexBytes = estimateRegexBytes();
+    }
+    return regexBytes;
+  }
+
+  private long estimateRegexBytes() {
+    if (literals != null) {
+      return literals.stream()
+          .mapToLong(each -> BudgetScope.ENTRY_BYTES + BudgetScope.bytesOf(each))
+          .sum();
+    }
+    return pattern == null && alternatives == null ? 0 : RegexLimits.storedBytes(value);
   }
 
   public Type type() {

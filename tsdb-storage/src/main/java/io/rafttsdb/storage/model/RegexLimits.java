@@ -161,6 +161,15 @@ public final class RegexLimits {
     return bytes;
   }
 
+  /** Like {@link #matcherBytes} for an expression that may be older than the limits. */
+  static long storedBytes(String expression) {
+    try {
+      return matcherBytes(expression, RegexAlternatives.split(expression));
+    } catch (IllegalArgumentException e) {
+      return STEP_BYTES * Math.max(LENGTH_MAX, expression.length());
+    }
+  }
+
   /** Whether it is literal except for dots, like an unescaped address, and so cheap to match. */
   private static boolean hasOnlyDots(String alternative) {
     return alternative.chars().noneMatch(c -> "\\+*?()|[]{}^$".indexOf(c) >= 0);

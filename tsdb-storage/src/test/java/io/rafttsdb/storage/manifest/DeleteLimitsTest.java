@@ -1,5 +1,6 @@
 package io.rafttsdb.storage.manifest;
 
+import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
@@ -10,6 +11,7 @@ import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class DeleteLimitsTest {
@@ -23,6 +25,12 @@ class DeleteLimitsTest {
       List.of(new Matcher(Matcher.Type.EQUAL, "a", "é".repeat(((1 << 20) - 38) / 2)));
 
   private static final List<Matcher> SMALL = List.of(new Matcher(Matcher.Type.EQUAL, "a", "b"));
+
+  private static final long REGEX_MAX = 1 << 20;
+
+  /** Twenty characters that take about 0.4 MiB once they are compiled. */
+  private static final List<Matcher> REPEATS =
+      List.of(Matcher.stored(Matcher.Type.REGEX, "a", "a{999}b{999}c{999}.*"));
 
   private Manifest manifest = Manifest.EMPTY;
   private int names;
@@ -65,7 +73,8 @@ class DeleteLimitsTest {
         .isEqualTo(ManifestCodec.encode(manifest, OLD).length - before);
 
     assertThat(refusal(DeleteLimits.apply(manifest, SMALL, 0, 0, NEW))).contains("clean_tombst");
-    assertThat(refusal(DeleteLimits.admit(manifest, SMALL, 0, 0, OLD))).contains("clean_tombst");
+    assertThat(refusal(DeleteLimits.admit(manifest, SMALL, 0, 0, OLD, REGEX_MAX)))
+        .contains("clean_tombst");
     assertThat(refusal(DeleteLimits.apply(manifest, SMALL, 0, 0, OLD)))
         .as("as nodes of earlier releases apply it")
         .isEqualTo("accepted");
@@ -79,14 +88,16 @@ class DeleteLimitsTest {
   @Test
   void beforeTheUpgradeNoDeleteIsProposedWhoseCopiesAnEarlierReleaseCouldNotRead() {
     enterBlocks(23);
-    accept(DeleteLimits.admit(manifest, LARGE, 0, 99, OLD));
-    accept(DeleteLimits.admit(manifest, LARGE, 0, 99, OLD));
-    assertThat(refusal(DeleteLimits.admit(manifest, SMALL, 0, 99, OLD))).contains("upgrade all");
+    accept(DeleteLimits.admit(manifest, LARGE, 0, 99, OLD, REGEX_MAX));
+    accept(DeleteLimits.admit(manifest, LARGE, 0, 99, OLD, REGEX_MAX));
+    assertThat(refusal(DeleteLimits.admit(manifest, SMALL, 0, 99, OLD, REGEX_MAX)))
+        .contains("upgrade all");
 
     clean();
 
-    assertThat(refusal(DeleteLimits.admit(manifest, LARGE, 0, 99, OLD))).contains("upgrade all");
-    accept(DeleteLimits.admit(manifest, LARGE, 0, 99, NEW));
+    assertThat(refusal(DeleteLimits.admit(manifest, LARGE, 0, 99, OLD, REGEX_MAX)))
+        .contains("upgrade all");
+    accept(DeleteLimits.admit(manifest, LARGE, 0, 99, NEW, REGEX_MAX));
   }
 
   @Test
@@ -101,5 +112,44 @@ class DeleteLimitsTest {
     assertThat(manifest.parts().subList(0, 8)).allMatch(part -> part.parents().isEmpty());
     assertThat(manifest.parts().subList(8, 40)).noneMatch(part -> part.parents().isEmpty());
     assertThat(ManifestCodec.decode(ManifestCodec.encode(manifest, NEW)).equals(manifest)).isTrue();
+  }
+
+  private ManifestChange admit(List<Matcher> matchers, int block) {
+    return DeleteLimits.admit(manifest, matchers, block, block, NEW, REGEX_MAX);
+  }
+
+  @Test
+  void compiledRegularExpressionsAreLimitedBeforeADeleteIsProposed() {
+    enterBlocks(3);
+    for (int block = 0; block < 2; block++) {
+      accept(admit(REPEATS, block));
+      accept(admit(REPEATS, block));
+      assertThat(refusal(admit(REPEATS, block))).contains("memory", "clean_tombstones");
+      accept(admit(SMALL, block));
+      clean();
+    }
+    accept(admit(REPEATS, 2));
+
+    assertThat(refusal(admit(REPEATS, 2))).contains("blocks remember", "-Xmx");
+    accept(admit(SMALL, 2));
+    accept(DeleteLimits.apply(manifest, REPEATS, 2, 2, NEW));
+  }
+
+  @Test
+  void aDeleteThatTouchesNoBlockIsStillCompiledByEveryReplica() {
+    String numbers = IntStream.range(0, 20_000).mapToObj(i -> "" + i).collect(joining("|"));
+    for (String regex : List.of(numbers, numbers + "|a.b", "a{999}".repeat(10))) {
+      assertThat(refusal(admit(List.of(Matcher.stored(Matcher.Type.NOT_REGEX, "a", regex)), 0)))
+          .contains("delete in several parts");
+    }
+  }
+
+  @Test
+  void aStoredExpressionBeyondTheLimitsOfQueriesIsCountedToo() {
+    enterBlocks(1);
+    Matcher old = Matcher.stored(Matcher.Type.REGEX, "a", "a{999}".repeat(70));
+    accept(DeleteLimits.apply(manifest, List.of(old), 0, 0, OLD));
+
+    assertThat(refusal(admit(REPEATS, 0))).contains("clean_tombstones");
   }
 }
