@@ -3,6 +3,7 @@ package io.rafttsdb.node.ha;
 import io.rafttsdb.storage.model.Replica;
 import io.rafttsdb.storage.model.Replica.ReplicaVerdict.Takeover;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -63,8 +64,24 @@ public final class ReplicaActivity {
     of(replica).lastNanos = nanos.getAsLong();
   }
 
-  void duplicate(Replica replica) {
-    of(replica).duplicates.increment();
+  /**
+   * The duplicates of one attempt at a write. They count only if it succeeds, since a request may
+   * be decoded several times. For one thread.
+   */
+  public static final class Duplicates {
+    private final Map<Heard, long[]> counts = new HashMap<>();
+
+    public void count() {
+      counts.forEach((heard, count) -> heard.duplicates.add(count[0]));
+    }
+  }
+
+  /** The replica must have been {@link #heard}. */
+  void duplicate(Replica replica, Duplicates to) {
+    Heard heard = replicas.get(replica);
+    if (heard != null) {
+      to.counts.computeIfAbsent(heard, _ -> new long[1])[0]++;
+    }
   }
 
   /** A new map, sorted by cluster, then name. It tells nothing of ownership. */

@@ -68,7 +68,8 @@ public final class ReplicaFilter {
       Replica replica,
       long timestampMs,
       long valueBits,
-      @Nullable NativeHistogram histogram) {
+      @Nullable NativeHistogram histogram,
+      ReplicaActivity.Duplicates duplicates) {
     boolean isStale = histogram == null ? valueBits == Samples.STALE : histogram.isStale();
     boolean isZero = histogram == null && valueBits == DOWN;
     return switch (storage.judge(ref, replica, timestampMs)) {
@@ -93,7 +94,7 @@ public final class ReplicaFilter {
         if (disprovesGuess(storage, ref, timestampMs)) {
           yield Step.TAKE_OVER;
         }
-        activity.duplicate(replica);
+        activity.duplicate(replica, duplicates);
         if ((isStale || (isZero && isUp(storage, ref))) && timestampMs > storage.newestMsOf(ref)) {
           yield Step.APPEND; // apply stores it if its replica is the owner by then
         }

@@ -107,6 +107,7 @@ final class LogAppender {
       if (!isChecked) {
         isChecked = true;
         if (next != null) {
+          attempt.series.giveBackAdmission();
           attempt.release(); // a request that holds memory must not wait for more
           checkSyntax(write, next);
           continue;
@@ -117,6 +118,8 @@ final class LogAppender {
           case AppendResult.Judged judged -> {
             SampleBatch batch = attempt.part.batch();
             attempt.refusals.addAll(judged, batch, replica.storage());
+            attempt.refusals.byReplica().count();
+            attempt.series.countRefused();
             refusals.addAll(attempt.refusals);
             written = written.plus(Written.of(judged, batch));
             if (next == null) {
@@ -131,6 +134,7 @@ final class LogAppender {
             }
             // A series was removed between lookup and apply. Recreate it from its labels.
             naming = Naming.BY_LABELS;
+            attempt.series.giveBackAdmission();
           }
           case AppendResult.WrongLabels _ ->
               throw new TimeoutException("this node's series changed during the request; retry it");
@@ -138,6 +142,7 @@ final class LogAppender {
               throw new TimeoutException("the cluster has no settings yet");
         }
       } catch (TooLarge e) {
+        attempt.series.giveBackAdmission();
         place = halved(place, attempt.part, e);
       }
     }
@@ -211,6 +216,7 @@ final class LogAppender {
       budget.keepUsedPlus(0);
       return new Attempt(part, refusals, budget, series);
     } catch (BadRequest | TimeoutException | InterruptedException | RuntimeException | Error e) {
+      series.giveBackAdmission();
       series.close();
       throw e;
     }

@@ -2,6 +2,7 @@ package io.rafttsdb.node.ingest;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rafttsdb.node.ha.ReplicaActivity.Duplicates;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.ingest.WriteReply.Written;
 import io.rafttsdb.node.monitor.Instruments;
@@ -47,6 +48,7 @@ public final class Refusals {
   private long duplicateFloats;
   private long duplicateHistograms;
   private long judgedDuplicates;
+  private final Duplicates byReplica = new Duplicates();
 
   public void add(String series, long timestampMs, String reason) {
     addOne(reason + ": series=" + series + " timestamp=" + timestampMs);
@@ -100,6 +102,11 @@ public final class Refusals {
   /** Duplicates that never entered a batch. */
   Written leftOut() {
     return new Written(duplicateFloats, duplicateHistograms, 0);
+  }
+
+  /** The duplicates found while decoding one part, for this node's metrics. */
+  Duplicates byReplica() {
+    return byReplica;
   }
 
   ExemplarsAndMetadata attachments() {

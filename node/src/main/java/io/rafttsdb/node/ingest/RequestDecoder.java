@@ -501,7 +501,8 @@ final class RequestDecoder {
       return false;
     }
     Replica replica = sender.replica();
-    return switch (replicas.judge(terms.storage, known, replica, timestampMs, valueBits, value)) {
+    return switch (replicas.judge(
+        terms.storage, known, replica, timestampMs, valueBits, value, terms.refusals.byReplica())) {
       case APPEND -> false;
       case DROP -> true;
       case TAKE_OVER -> {

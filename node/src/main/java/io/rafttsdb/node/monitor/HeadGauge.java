@@ -79,6 +79,11 @@ public final class HeadGauge {
       long next = nextNanos.get();
       return now - next >= 0 && nextNanos.compareAndSet(next, now + pauseNanos);
     }
+
+    /** Undoes a successful {@link #tryAcquire}. */
+    void giveBack() {
+      nextNanos.set(nanoTime.getAsLong());
+    }
   }
 
   /** {@code limitBytes} applies to the Heads of all shards together. */
@@ -171,6 +176,8 @@ public final class HeadGauge {
   public final class Reservation implements AutoCloseable {
     private long held;
     private long used;
+    private long refused;
+    private boolean hasAdmittedWhileClosed;
 
     /** Set once this entry alone has no more room. */
     private String noRoom = "";
@@ -186,9 +193,10 @@ public final class HeadGauge {
       HeadRoom now = room;
       boolean isClosed = now.level().compareTo(Level.CLOSED) >= 0;
       if (isClosed ? series.tryAcquire() : noRoom.isEmpty() && reserve(bytes)) {
+        hasAdmittedWhileClosed |= isClosed;
         return "";
       }
-      seriesRefused.increment();
+      refused++;
       return "no new series: " + (isClosed ? describe(now) : noRoom);
     }
 
@@ -232,6 +240,19 @@ public final class HeadGauge {
         reservedBytes += more;
         held += more;
         return true;
+      }
+    }
+
+    /** Counts the refused series, once the entry has been applied. */
+    public void countRefused() {
+      seriesRefused.add(refused);
+    }
+
+    /** For an entry that stored nothing: another may have the one series a closed Head admits. */
+    public void giveBackAdmission() {
+      if (hasAdmittedWhileClosed) {
+        hasAdmittedWhileClosed = false;
+        series.giveBack();
       }
     }
 

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.concurrent.FutureTask;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -184,5 +185,55 @@ final class FullHeadTest {
         .raw(RawRequest.labels("__name__", metric, "id", id))
         .field(RawRequest.SAMPLE, RawRequest.sample(timestampMs, 1))
         .bytes();
+  }
+
+  /** Such a request is decoded twice: first for its syntax, then for the log. */
+  @Test
+  void aRequestOfSeveralEntriesIsAdmittedAndCountedOnce() throws Exception {
+    try (NodesInProcess nodes =
+        new NodesInProcess(directory, 1, "storage.head-bytes-max = 16MiB")) {
+      nodes.startAll();
+      await()
+          .atMost(NodesInProcess.LIMIT)
+          .until(() -> nodes.get(0, "/-/ready").statusCode() == 200);
+      long now = System.currentTimeMillis();
+      assertThat(write(nodes, ofReplica("a", now)).statusCode()).isEqualTo(204);
+      RawRequest filling = new RawRequest();
+      for (int i = 0; i < 5_000; i++) { // more than the limit
+        filling.field(RawRequest.SERIES, WriteCostTest.series("" + i, now, 160));
+      }
+      assertThat(write(nodes, filling).statusCode()).isEqualTo(400);
+      await().atMost(NodesInProcess.LIMIT).until(() -> metric(nodes, "head_closed") == 1);
+      double refused = metric(nodes, "head_series_refused_total");
+
+      RawRequest backlog = new RawRequest().raw(RawRequest.labels("__name__", "backlog"));
+      int samples = 530_000;
+      for (int i = 0; i < samples; i++) {
+        backlog.field(RawRequest.SAMPLE, RawRequest.sample(now - samples + i, 1));
+      }
+      RawRequest request =
+          ofReplica("b", now + 1)
+              .field(RawRequest.SERIES, series("backlog", "", now - samples - 1))
+              .field(RawRequest.SERIES, series("second", "", now))
+              .field(RawRequest.SERIES, backlog.bytes());
+
+      assertThat(write(nodes, request).body()).startsWith("no new series: ");
+      SoftAssertions softly = new SoftAssertions();
+      softly
+          .assertThat(nodes.get(0, "/api/v1/query?query=count_over_time(backlog[20m])").body())
+          .as("the one new series that a closed Head admits")
+          .contains("\"" + (samples + 1) + "\"]");
+      softly.assertThat(metric(nodes, "head_series_refused_total")).isEqualTo(refused + 1);
+      softly.assertThat(metric(nodes, "ha_deduplicated_samples_total")).isEqualTo(1);
+      softly.assertAll();
+    }
+  }
+
+  private static RawRequest ofReplica(String replica, long timestampMs) {
+    RawRequest series =
+        new RawRequest()
+            .raw(RawRequest.labels("__name__", "paired", "__replica__", replica, "cluster", "c"))
+            .field(RawRequest.SAMPLE, RawRequest.sample(timestampMs, 1));
+    return new RawRequest().field(RawRequest.SERIES, series.bytes());
   }
 }
