@@ -45,7 +45,7 @@ final class CsvTarget implements FuzzTarget {
     return isAccepted;
   }
 
-  /** A label named "date" or "value" would need the option --columns to be imported. */
+  /** Titles lose the white space around them, so only the values of labels are kept. */
   private static ReadSample withPlainTitles(ReadSample sample) {
     StringBuilder values = new StringBuilder();
     sample.series().without(Labels.METRIC_NAME).forEach((_, value) -> values.append(value));

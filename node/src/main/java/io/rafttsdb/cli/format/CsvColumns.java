@@ -107,6 +107,9 @@ record CsvColumns(
   /** Infers the roles from the titles and the first records, or throws with the option to give. */
   static CsvColumns of(
       List<String> titles, List<List<String>> records, CsvSamples.Options options) {
+    if (isExport(titles, records, options)) {
+      return ofExport(titles);
+    }
     refuseTwice(titles);
     boolean isInfluxDb = titles.contains(INFLUXDB_MEASUREMENT) && titles.contains(INFLUXDB_FIELD);
     List<Integer> open = new ArrayList<>();
@@ -156,6 +159,35 @@ record CsvColumns(
       names.sort(Comparator.comparing(i -> titles.get(i).equals(INFLUXDB_FIELD)));
     }
     return new CsvColumns(List.copyOf(titles), times, names, labels, values);
+  }
+
+  /**
+   * Whether the table looks as {@code export} writes it: distinct labels with the metric's name
+   * among them, a time as a number, and a value. A label may then have any name, even "date".
+   */
+  private static boolean isExport(
+      List<String> titles, List<List<String>> records, CsvSamples.Options options) {
+    int time = titles.size() - CsvSamples.TAIL.size();
+    if (time < 1 || records.isEmpty() || !options.columns().isEmpty()) {
+      return false;
+    }
+    Set<String> labels = new HashSet<>(titles.subList(0, time));
+    String format = options.timeFormat();
+    return titles.subList(time, titles.size()).equals(CsvSamples.TAIL)
+        && labels.size() == time
+        && labels.contains(Labels.METRIC_NAME)
+        && !labels.contains("")
+        && (format == null || EpochUnit.of(format).isPresent())
+        && CsvTimes.isNumber(records.getFirst().get(time));
+  }
+
+  private static CsvColumns ofExport(List<String> titles) {
+    int time = titles.size() - CsvSamples.TAIL.size();
+    int name = titles.indexOf(Labels.METRIC_NAME);
+    Map<Integer, String> labels = new TreeMap<>();
+    IntStream.range(0, time).filter(i -> i != name).forEach(i -> labels.put(i, titles.get(i)));
+    return new CsvColumns(
+        List.copyOf(titles), List.of(time), List.of(name), labels, Map.of(time + 1, Labels.EMPTY));
   }
 
   private static void refuseTwice(List<String> titles) {

@@ -7,13 +7,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.cli.format.SampleOutput.CsvLine;
 import io.rafttsdb.cli.format.SampleReader.ReadingReport;
+import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Samples;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.StringWriter;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -313,5 +316,48 @@ final class CsvSamplesTest {
       byte[] text = ("x".repeat(CsvReader.RECORD_BYTES_MAX + more) + "\r").getBytes(UTF_8);
       assertThat(CsvReader.first(text, ',', 3).size()).as("%d bytes more", more).isOne();
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "date",
+        "time",
+        "value",
+        "Timestamp",
+        "wert",
+        "date,time,value",
+        "_time,_value",
+        "_field,_measurement,table",
+        "__NAME__",
+        "shift"
+      })
+  void anExportIsReadAsTheSameSeriesWhateverItsLabelsAreCalled(String names) throws IOException {
+    for (String value : List.of("2026-01-31", "12:30", "7")) {
+      Map<String, String> labels = new TreeMap<>(NAMED);
+      List.of(names.split(",", -1)).forEach(name -> labels.put(name, value));
+      StringWriter text = new StringWriter();
+      SampleOutput csv = new SampleOutput.Csv(text, List.copyOf(labels.keySet()), false);
+      csv.series(labels);
+      csv.sample(1796889600500L, Double.doubleToLongBits(19.5));
+      Labels.Builder series = new Labels.Builder();
+      labels.forEach(series::set);
+
+      assertThat(read(text.toString(), Map.of(), CsvSamples.Options.NONE))
+          .containsExactly(series.build() + " 1796889600500 19.5");
+      assertThat(report.wrong()).isEmpty();
+    }
+  }
+
+  @Test
+  void aDateBesideATimeOfDayIsNoLabel() throws IOException {
+    assertThat(read("__name__,room,date,time,value\nt,kitchen,2026-12-10,08:00,19.5\n"))
+        .containsExactly(KITCHEN);
+    assertThat(
+            read(
+                "__name__,room,date,time,value\nt,kitchen,20261210,0800,19.5\n",
+                NAMED,
+                timeFormat("yyyyMMdd HHmm", "UTC")))
+        .containsExactly(KITCHEN);
   }
 }
