@@ -15,11 +15,13 @@ import java.io.InputStream;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 @FunctionalInterface
@@ -221,11 +223,10 @@ public interface SampleReader {
 
     /** A duplicate label name; null if there is none. */
     private static @Nullable String twice(List<Label> labels) {
-      for (int i = 1; i < labels.size(); i++) { // quadratic, but labels are few
-        for (int j = 0; j < i; j++) {
-          if (labels.get(i).name().equals(labels.get(j).name())) {
-            return labels.get(i).name();
-          }
+      Set<String> names = HashSet.newHashSet(labels.size());
+      for (Label label : labels) {
+        if (!names.add(label.name())) {
+          return label.name();
         }
       }
       return null;

@@ -66,4 +66,15 @@ final class ExpositionSamplesTest {
     assertThat(report.wrong().getFirst()).startsWith("line 2: expected a");
     assertThat(report.assumedUnit()).isNull();
   }
+
+  @Test
+  void aRepeatedNameIsFoundAmongVeryManyLabels() throws IOException {
+    StringBuilder line = new StringBuilder("up{");
+    for (int i = 0; i < 90_000; i++) {
+      line.append('l').append(i).append("=\"\",");
+    }
+    read(line + "l7=\"\"} 1\n", null);
+    assertThat(report.wrong())
+        .containsExactly("line 1: expected each label once, found two named \"l7\"");
+  }
 }
