@@ -104,6 +104,7 @@ final class FuzzRun {
         "--target_class=" + JazzerEntry.class.getName(),
         "--instrumentation_includes=io.rafttsdb.**",
         "--instrumentation_excludes=io.rafttsdb.fuzz.**",
+        "--custom_hook_includes=io.rafttsdb.**", // else every library is instrumented too
         "--keep_going=" + FINDINGS_MAX,
         "-max_total_time=" + duration.toSeconds(),
         "-timeout=" + perInput.toSeconds(),
