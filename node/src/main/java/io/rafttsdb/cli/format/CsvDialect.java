@@ -83,7 +83,7 @@ record CsvDialect(
       List<String> cells = records.get(i);
       boolean isFound =
           count == 0
-              ? CsvColumns.areTitles(cells)
+              ? CsvColumns.areTitles(titles(cells))
                   || (i + 1 < records.size() && isDated(cells, records.get(i + 1)))
               : withoutEnd(cells).size() == count
                   || (cells.size() == count && hasTime(cells, options));
@@ -94,8 +94,10 @@ record CsvDialect(
     return -1;
   }
 
-  private static boolean isDated(List<String> titles, List<String> next) {
-    return titles.size() == next.size() && titles.size() > 1 && dated(titles, next).size() == 1;
+  private static boolean isDated(List<String> cells, List<String> next) {
+    return cells.size() == next.size()
+        && cells.size() > 1
+        && dated(titles(cells), next).size() == 1;
   }
 
   private static List<Integer> dated(List<String> titles, List<String> next) {

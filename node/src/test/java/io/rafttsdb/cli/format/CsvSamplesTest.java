@@ -93,6 +93,12 @@ final class CsvSamplesTest {
         .hasMessageContaining("two named \"host\"");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"time,\n", "time,\n1,2\n", " ,value\n2026-12-10,1\n"})
+  void emptyTitlesDoNotCountAsTitles(String text) {
+    assertThatThrownBy(() -> read(text)).hasMessageContaining("Say what the columns are");
+  }
+
   /** The same table as people and their programs save it. */
   @ParameterizedTest
   @ValueSource(

@@ -10,6 +10,7 @@ import io.rafttsdb.node.ingest.BadRequest;
 import io.rafttsdb.node.ingest.BudgetMeter;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.wire.ProtoWriter;
+import java.io.CharConversionException;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -92,6 +93,8 @@ final class JsonRequest {
               + e.getLocation().getColumnNr()
               + ": "
               + e.getOriginalMessage());
+    } catch (CharConversionException e) {
+      throw BadRequest.malformed("expected OTLP in JSON, found bytes that are not UTF-8 text");
     } finally {
       input.meter.releaseAll();
       names.releaseAll();

@@ -191,6 +191,14 @@ final class JsonRequestTest {
     assertThat(refused("{\"resourceMetrics\": [{")).hasMessageContaining("end-of-input");
   }
 
+  /** The parser takes leading zero bytes for a sign of UTF-32. */
+  @Test
+  void bytesThatAreNoTextAreRefused() {
+    for (String body : List.of("\0\0\0\0text", "\0\1\0\0", "{\0\0\0\0")) {
+      assertThat(refused(body)).hasMessageStartingWith("expected OTLP in JSON");
+    }
+  }
+
   @Test
   void whatIsTooLongOrTooDeepIsRefused() {
     assertThat(refused("{\"a\": \"" + "x".repeat(BYTES_MAX + 20_000) + "\"}").status())
