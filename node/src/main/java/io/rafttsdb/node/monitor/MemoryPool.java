@@ -25,6 +25,9 @@ public final class MemoryPool {
   /** Shares up to this size are small: they skip the queue, and may use the whole pool. */
   private static final long SMALL_BYTES = 4 << 20;
 
+  /** In a small pool the size is less, so that one or two can't take all that large ones leave. */
+  private static final int SMALL_SHARE = 24;
+
   private static final long STEP_BYTES = 1 << 20;
 
   /** Large shares leave one part in this many of the pool to small ones. */
@@ -78,7 +81,8 @@ public final class MemoryPool {
    * which shrinks meanwhile as the Heads grow. Throws {@link MemoryRefused} on timeout.
    */
   public Share take(long wantedBytes, Duration wait) throws InterruptedException {
-    return take(wantedBytes, SMALL_BYTES, false, wait);
+    long smallBytes = Math.clamp(bytesMax.getAsLong() / SMALL_SHARE, STEP_BYTES, SMALL_BYTES);
+    return take(wantedBytes, smallBytes, false, wait);
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.rafttsdb.node.monitor;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.awaitility.Awaitility.await;
 
@@ -99,6 +100,17 @@ final class MemoryPoolTest {
       }
     }
     pool.take(Long.MAX_VALUE, Duration.ZERO).close(); // nothing still counts as large
+  }
+
+  @Test
+  void inASmallPoolAFewSharesOfSomeMebibytesLeaveRoomToo() throws Exception {
+    max.set(16 * MIB);
+    try (MemoryPool.Share _ = pool.take(4 * MIB, LONG);
+        MemoryPool.Share _ = pool.take(4 * MIB, LONG);
+        MemoryPool.Share _ = pool.take(4 * MIB, LONG)) {
+      assertThatThrownBy(() -> pool.take(4 * MIB, Duration.ZERO)).isInstanceOf(MemoryRefused.class);
+      pool.take(MIB, Duration.ZERO).close();
+    }
   }
 
   @Test
