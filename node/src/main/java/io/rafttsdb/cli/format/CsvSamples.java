@@ -61,13 +61,13 @@ public record CsvSamples(Map<String, String> extra, Options options) implements 
       record++;
       try {
         cells = reader.next();
-        if (cells == null || record <= dialect.passed() || isNone(cells)) {
+        if (cells == null || record <= dialect.passed() || isNone(cells, dialect)) {
           continue;
         }
         List<String> titles = CsvDialect.titles(cells);
         if (titles.equals(dialect.columns().titles())) {
           columns = dialect.columns(); // concatenated files
-        } else if (CsvColumns.areInfluxDbTitles(titles)) {
+        } else if (CsvColumns.areInfluxDbTitles(titles) && !isSample(cells, dialect)) {
           columns = newTable(titles);
         } else {
           take(cells, dialect, columns, sink, wrong);
@@ -78,8 +78,9 @@ public record CsvSamples(Map<String, String> extra, Options options) implements 
     }
   }
 
-  private static boolean isNone(List<String> cells) {
-    return CsvReader.isEmpty(cells) || ANNOTATIONS.contains(cells.getFirst());
+  private static boolean isNone(List<String> cells, CsvDialect dialect) {
+    return CsvReader.isEmpty(cells)
+        || (ANNOTATIONS.contains(cells.getFirst()) && !isSample(cells, dialect));
   }
 
   private CsvColumns newTable(List<String> titles) throws IOException {

@@ -99,6 +99,12 @@ final class CsvSamplesTest {
     assertThatThrownBy(() -> read(text)).hasMessageContaining("Say what the columns are");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"#group,b", "_time,_value"})
+  void labelValuesMayLookLikeInfluxDbsAnnotations(String values) throws IOException {
+    assertThat(read("a,b,time,value\nx,y,1796889600,1\n" + values + ",1796889600,2\n")).hasSize(2);
+  }
+
   /** The same table as people and their programs save it. */
   @ParameterizedTest
   @ValueSource(
