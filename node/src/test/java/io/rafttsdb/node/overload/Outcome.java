@@ -23,6 +23,7 @@ record Outcome(Kind kind, String text) {
   private static final Pattern NAMES_A_LIMIT =
       Pattern.compile(
           "(at most|more than|longer than|limit of|may have|of the) \\d"
+              + "|the \\d+ MiB of memory that this node has"
               + "|storage\\.head-bytes-max|query\\.(timeout|max-samples|max-concurrency)"
               + "|would load too many samples into memory");
 

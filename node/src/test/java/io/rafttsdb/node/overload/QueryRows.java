@@ -55,17 +55,16 @@ final class QueryRows {
   }
 
   private void functionsOfRanges() {
-    overLongRange(
+    overRanges(
         "NAME(RANGE)",
         "rate increase delta irate idelta changes resets deriv count_over_time present_over_time"
             + " first_over_time last_over_time sum_over_time avg_over_time min_over_time"
             + " max_over_time mad_over_time stddev_over_time stdvar_over_time ts_of_first_over_time"
             + " ts_of_last_over_time ts_of_min_over_time ts_of_max_over_time");
-    overLongRange("NAME(RANGE)", "absent_over_time");
-    overLongRange("NAME(RANGE, 60)", "predict_linear");
-    overLongRange("NAME(RANGE, 0.5, 0.5)", "double_exponential_smoothing");
-    overLongRange("NAME(0.5, RANGE)", "quantile_over_time");
-    rows.add(overSteps("a range function over many series", _ -> "rate(m[5m])"));
+    overRanges("NAME(RANGE) or m", "absent_over_time");
+    overRanges("NAME(RANGE, 60)", "predict_linear");
+    overRanges("NAME(RANGE, 0.5, 0.5)", "double_exponential_smoothing");
+    overRanges("NAME(0.5, RANGE)", "quantile_over_time");
     rows.add(overSteps("a range function over many subqueries", _ -> "max_over_time(m[1m:10ms])"));
     rows.add(instant("a subquery as the result", limits -> "vector(1)[" + longRange(limits) + "]"));
   }
@@ -215,8 +214,13 @@ final class QueryRows {
     }
   }
 
-  private void overLongRange(String template, String names) {
+  /** The long subquery is refused before the function runs, hence the row of many series. */
+  private void overRanges(String template, String names) {
     instant("function", template.replace("RANGE", "vector(time())[LONG]") + " or small", names);
+    for (String name : names.split(" ", -1)) {
+      String query = template.replace("NAME", name).replace("RANGE", "m[5m]");
+      rows.add(overSteps(name + " over many series", _ -> query).inFamily("many series"));
+    }
   }
 
   private static Row overSteps(String name, Function<Limits, String> query) {

@@ -83,15 +83,21 @@ final class WriteRows {
         path, type, Collections.nCopies(Limits.tenTimes(limitBytes, part.length), part));
   }
 
+  /** The series is invalid, and to say so is as good an answer as a limit. */
+  private static Row.Attempt emptyLabels(Limits limits) {
+    RawRequest series = floatAt(limits.timeMs(), 1).raw(filled(MESSAGE_BYTES_MAX, 0x0a, 0));
+    Request request = remoteWrite(field(1, series.bytes()));
+    return node -> {
+      NodeProcess.Reply reply = node.send(request);
+      return reply.status() == 400 && reply.text().startsWith("empty label name")
+          ? Outcome.answered(reply.text())
+          : Outcome.of(reply);
+    };
+  }
+
   /** Requests within the size limit of their format that are many times as large once decoded. */
   private void amplified() {
-    add(
-        "remote write 1.0: empty labels",
-        limits ->
-            remoteWrite(
-                field(
-                    1,
-                    floatAt(limits.timeMs(), 1).raw(filled(MESSAGE_BYTES_MAX, 0x0a, 0)).bytes())));
+    add("remote write 1.0: empty labels", WriteRows::emptyLabels);
     add("remote write 1.0: empty series", _ -> remoteWrite(filled(MESSAGE_BYTES_MAX, 0x0a, 0)));
     add("remote write 2.0: empty symbols", _ -> version2(filled(MESSAGE_BYTES_MAX, 0x22, 0)));
     add("remote write 2.0: a long symbol in many series", WriteRows::longSymbolInLabels);
