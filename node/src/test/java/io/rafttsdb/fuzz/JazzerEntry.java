@@ -1,6 +1,8 @@
 package io.rafttsdb.fuzz;
 
-/** The class that Jazzer runs. It finds the methods by their names, so no API of Jazzer is needed. */
+/**
+ * The class that Jazzer runs. It finds the methods by their names, so no API of Jazzer is needed.
+ */
 public final class JazzerEntry {
 
   static final String TARGET_PROPERTY = "rafttsdb.fuzz.target";

@@ -68,8 +68,10 @@ final class PromQlTarget implements FuzzTarget {
     }
   }
 
+  /** A duration of zero is printed without its sign. */
   private static String tree(Expr expr) {
-    return SPAN.matcher(expr.toString()).replaceAll("");
+    String tree = SPAN.matcher(expr.toString()).replaceAll("");
+    return tree.replace("value=-0.0, duration=true", "value=0.0, duration=true");
   }
 
   private static Shard shard() {
