@@ -2,7 +2,7 @@ package io.rafttsdb.jepsen;
 
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-/** Tests that take long and show what another one shows too: {@code .ci/run} runs them. */
+/** Tests that take long: {@code .ci/run} runs some of them, and {@code .ci/nightly} all. */
 final class LongerSuite {
 
   private static final String PROPERTY = "rafttsdb.longer";

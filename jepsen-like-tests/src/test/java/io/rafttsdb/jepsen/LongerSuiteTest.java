@@ -28,8 +28,9 @@ class LongerSuiteTest {
             .results()
             .flatMap(selection -> Stream.of(selection.group(1).split(",", -1)))
             .map(test -> test.replaceAll("#.*", "").replaceAll(".*\\.", ""))
+            .filter(test -> !test.contains("*"))
             .collect(Collectors.toCollection(TreeSet::new));
-    assertThat(named).hasSizeGreaterThan(30);
+    assertThat(named).hasSizeGreaterThan(15);
     assertThat(tests()).containsAll(named);
   }
 
