@@ -50,6 +50,7 @@ public final class Matcher {
   private final String value;
   private final @Nullable Set<String> literals; // all matches, if the regex is literal
   private final @Nullable RegexAlternatives alternatives; // for a regex of many alternatives
+  private final boolean isWildcard; // for a regex that WildcardRegex matches as a whole
   private final @Nullable Pattern pattern; // for any other regex
   private final boolean takesShortcuts;
   private final int textBytes;
@@ -73,6 +74,7 @@ public final class Matcher {
     this.literals = compiled.literals;
     this.takesShortcuts = compiled.takesShortcuts;
     this.alternatives = compiled.alternatives;
+    this.isWildcard = compiled.isWildcard;
     this.pattern = compiled.pattern;
   }
 
@@ -85,6 +87,8 @@ public final class Matcher {
     this.literals = isRegex ? LiteralRegex.values(value) : null;
     boolean isCompiled = isRegex && literals == null;
     this.takesShortcuts = !isCompiled || rules == Rules.STORED || RegexSubset.contains(value);
+    this.isWildcard =
+        isCompiled && rules == Rules.QUERY && takesShortcuts && WildcardRegex.isWildcard(value);
     try {
       this.alternatives =
           !isCompiled
@@ -93,7 +97,7 @@ public final class Matcher {
                   ? RegexAlternatives.of(value, request)
                   : RegexAlternatives.ofAnySyntax(value, request);
       this.pattern =
-          isCompiled && alternatives == null
+          isCompiled && alternatives == null && !isWildcard
               ? RegexAlternatives.compile(takesShortcuts ? value : RegexSyntax.translate(value))
               : null;
     } catch (PatternSyntaxException e) {
@@ -131,9 +135,12 @@ public final class Matcher {
 
   /** What all values that a regular expression matches begin with; may be empty. */
   public String prefix() {
-    return takesShortcuts && (pattern != null || alternatives != null)
-        ? LiteralRegex.prefix(value)
-        : "";
+    return takesShortcuts && isSearched() ? LiteralRegex.prefix(value) : "";
+  }
+
+  /** Whether a match scans the value, rather than comparing it with literals. */
+  private boolean isSearched() {
+    return isWildcard || pattern != null || alternatives != null;
   }
 
   /** The size of name and value in UTF-8. */
@@ -155,7 +162,7 @@ public final class Matcher {
           .mapToLong(each -> BudgetScope.ENTRY_BYTES + BudgetScope.bytesOf(each))
           .sum();
     }
-    return pattern == null && alternatives == null ? 0 : RegexLimits.storedBytes(value);
+    return isSearched() ? RegexLimits.storedBytes(value) : 0; // replicas compile wildcards too
   }
 
   public Type type() {
@@ -181,7 +188,7 @@ public final class Matcher {
 
   /** Like {@link #matches(String)}, but checks the request's deadline during a long match. */
   public boolean matches(String labelValue, RequestBudget request) {
-    if (!RegexInput.isLong(labelValue) || (pattern == null && alternatives == null)) {
+    if (!RegexInput.isLong(labelValue) || !isSearched()) {
       return matches(labelValue);
     }
     return matchesExpression(RegexInput.of(labelValue, request::checkDeadline))
@@ -193,6 +200,9 @@ public final class Matcher {
   }
 
   private boolean matchesExpression(CharSequence labelValue) {
+    if (isWildcard) {
+      return WildcardRegex.matches(value, labelValue);
+    }
     if (pattern != null) {
       return pattern.matcher(labelValue).matches();
     }

@@ -43,7 +43,9 @@ public final class RegexCompiler {
     List<String> alternatives = RegexAlternatives.split(expression);
     charge(RegexLimits.matcherBytes(expression, alternatives));
     if (alternatives.size() == 1) {
-      checkUnanchored(expression);
+      if (!WildcardRegex.isWildcard(expression)) {
+        checkUnanchored(expression);
+      }
       return new Matcher(type, name, expression);
     }
     long buildingBytes = RegexAlternatives.buildingBytes(expression, alternatives.size());

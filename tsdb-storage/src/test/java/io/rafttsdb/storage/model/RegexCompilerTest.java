@@ -51,6 +51,14 @@ class RegexCompilerTest {
         .collect(Collectors.joining("|"));
   }
 
+  /** The leader judges a delete by the first, and every replica holds the second. */
+  @Test
+  void aWildcardCountsAsCompiledForADelete() {
+    assertThat(new Matcher(Matcher.Type.REGEX, "a", "b.*c").regexBytes())
+        .isEqualTo(Matcher.stored(Matcher.Type.REGEX, "a", "b.*c").regexBytes())
+        .isPositive();
+  }
+
   @Test
   void expressionsThatAreTooLargeTogetherAreRefused() {
     assertThatThrownBy(
