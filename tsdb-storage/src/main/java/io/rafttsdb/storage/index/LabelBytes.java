@@ -9,6 +9,9 @@ import java.util.Arrays;
  */
 public final class LabelBytes {
 
+  /** Up to this length a plain loop is faster than the JDK's vectorized comparison. */
+  private static final int SHORT_BYTES = 48;
+
   private LabelBytes() {}
 
   public static Labels join(byte[][] each) {
@@ -41,6 +44,21 @@ public final class LabelBytes {
   }
 
   private static int compareLabel(byte[] one, byte[] other) {
+    int common = Math.min(one.length, other.length);
+    if (one[0] != other[0] || Math.max(one.length, other.length) > SHORT_BYTES) {
+      return compareStrings(one, other);
+    }
+    // The names are equally long, and each length takes one byte.
+    int valueLength = 1 + one[0];
+    for (int i = 1; i < common; i++) {
+      if (one[i] != other[i] && i != valueLength) {
+        return Byte.compareUnsigned(one[i], other[i]);
+      }
+    }
+    return Integer.compare(one.length, other.length);
+  }
+
+  private static int compareStrings(byte[] one, byte[] other) {
     int start = 0;
     int otherStart = 0;
     int order = 0;

@@ -31,6 +31,8 @@ public final class Labels implements Comparable<Labels> {
 
   public static final Labels EMPTY = new Labels(new byte[0]);
 
+  private static final int FEW_NAMES = 8;
+
   private final byte[] bytes;
   private int hash; // 0: not computed yet; racing threads compute the same value
 
@@ -201,9 +203,12 @@ public final class Labels implements Comparable<Labels> {
   private Labels filter(Set<String> names, boolean keep) {
     byte[] kept = new byte[bytes.length];
     int length = 0;
+    long initials = initials(names);
     for (int offset = 0; offset < bytes.length; ) {
       int end = endOfLabel(offset);
-      if (names.contains(stringAt(offset)) == keep) {
+      byte initial = bytes[startOfString(bytes, offset)];
+      boolean isCandidate = initial < 0 || (initials & 1L << (initial % Long.SIZE)) != 0;
+      if ((isCandidate && names.contains(stringAt(offset))) == keep) {
         System.arraycopy(bytes, offset, kept, length, end - offset);
         length += end - offset;
       }
@@ -213,6 +218,18 @@ public final class Labels implements Comparable<Labels> {
       return this;
     }
     return length == 0 ? EMPTY : new Labels(Arrays.copyOf(kept, length));
+  }
+
+  /** A bit for the first character of each name, so that most other names need not be decoded. */
+  private static long initials(Set<String> names) {
+    if (names.size() > FEW_NAMES) {
+      return -1;
+    }
+    long initials = 0;
+    for (String name : names) {
+      initials |= name.isEmpty() ? 0 : 1L << (name.charAt(0) % Long.SIZE);
+    }
+    return initials;
   }
 
   public Builder toBuilder() {

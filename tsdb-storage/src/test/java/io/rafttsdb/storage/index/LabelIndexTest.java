@@ -159,8 +159,10 @@ class LabelIndexTest {
               ? index.add(i, sets.getLast())
               : new LabelIndex().share(sets.getLast()));
     }
-    sets.add(Labels.of("n", "v".repeat(300)));
-    bytes.add(new LabelIndex().share(sets.getLast()));
+    for (String value : List.of("v".repeat(300), "v", "vv", "w", "é", "vé")) {
+      sets.add(Labels.of("n", value));
+      bytes.add(new LabelIndex().share(sets.getLast()));
+    }
     for (int i = 0; i < sets.size(); i++) {
       for (int j = 0; j < sets.size(); j++) {
         assertThat(Integer.signum(LabelBytes.compare(bytes.get(i), bytes.get(j))))
