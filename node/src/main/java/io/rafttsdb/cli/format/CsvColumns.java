@@ -173,12 +173,17 @@ record CsvColumns(
     }
     Set<String> labels = new HashSet<>(titles.subList(0, time));
     String format = options.timeFormat();
+    String first = records.getFirst().get(time);
+    // Beside a column "date", a small number such as 0800 is a time of day.
+    boolean isWholeTime =
+        format != null || isTime(first) || labels.stream().noneMatch(each -> isOf(TIME, each));
     return titles.subList(time, titles.size()).equals(CsvSamples.TAIL)
         && labels.size() == time
         && labels.contains(Labels.METRIC_NAME)
         && !labels.contains("")
         && (format == null || EpochUnit.of(format).isPresent())
-        && CsvTimes.isNumber(records.getFirst().get(time));
+        && CsvTimes.isNumber(first)
+        && isWholeTime;
   }
 
   private static CsvColumns ofExport(List<String> titles) {

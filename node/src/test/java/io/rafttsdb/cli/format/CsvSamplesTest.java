@@ -372,4 +372,12 @@ final class CsvSamplesTest {
                 timeFormat("yyyyMMdd HHmm", "UTC")))
         .containsExactly(KITCHEN);
   }
+
+  @Test
+  void aSmallNumberBesideADateIsNoTimeIn1970() throws IOException {
+    assertThat(read("__name__,date,time,value\nt,20261210,0800,1\n")).isEmpty();
+    assertThat(report.wrong()).hasSize(1);
+    assertThatThrownBy(() -> read("__name__,timestamp,time,value\nt,1796889600,12,1\n"))
+        .hasMessageContaining("Say what the columns are");
+  }
 }
