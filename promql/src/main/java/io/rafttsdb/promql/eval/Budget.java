@@ -22,8 +22,8 @@ public final class Budget {
   /** So high that ordinary labels count for nothing. */
   private static final int LABEL_BYTES_PER_WORK = 256;
 
-  /** Memory is reserved in units of this size, which makes reservations rare and cheap. */
-  private static final long MEMORY_STEP_BYTES = 1 << 20;
+  /** Memory is reserved in units of this size: rarely, yet a small query stays small. */
+  private static final long MEMORY_STEP_BYTES = 128 << 10;
 
   private final long samplesMax;
   private final long deadlineNanos;
