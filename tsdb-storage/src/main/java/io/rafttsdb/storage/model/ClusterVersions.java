@@ -47,8 +47,14 @@ public final class ClusterVersions {
    */
   public static final int RECOVERY = 7;
 
+  /**
+   * The state of a rule group may hold compressed alerts and evaluations that are still to be made,
+   * and stored YAML may use all that Prometheus's reader accepts.
+   */
+  public static final int ALERTING = 8;
+
   /** The highest version that this release knows. Version 1 changed nothing. */
-  public static final int KNOWN = RECOVERY;
+  public static final int KNOWN = ALERTING;
 
   private ClusterVersions() {}
 }
