@@ -54,6 +54,7 @@ import io.rafttsdb.node.monitor.HostMetrics.HostDevices;
 import io.rafttsdb.node.monitor.Instruments;
 import io.rafttsdb.node.monitor.Instruments.HttpMetrics;
 import io.rafttsdb.node.monitor.NodeMetrics;
+import io.rafttsdb.node.monitor.NodeMetrics.DiskSize;
 import io.rafttsdb.node.monitor.NodeMetrics.ResourceMetrics;
 import io.rafttsdb.node.monitor.ProcessMetrics;
 import io.rafttsdb.node.monitor.ProcessMetrics.JvmMetrics;
@@ -261,8 +262,9 @@ public final class Node implements AutoCloseable {
             backupSchedule,
             new JvmMetrics(),
             new ProcessMetrics(PROC),
-            new HostMetrics(PROC),
-            new HostDevices(PROC, directory.path())));
+            new DiskSize(directory.path()),
+            config.hostMetrics() ? new HostMetrics(PROC) : sink -> {},
+            config.hostMetrics() ? new HostDevices(PROC, directory.path()) : sink -> {}));
   }
 
   private HttpServer listen() throws IOException {
@@ -409,6 +411,7 @@ public final class Node implements AutoCloseable {
           new SelfMonitor(
               metrics,
               self.httpAddress(),
+              monitor::ledVoters,
               clock,
               () -> slot.notReadyReason().isEmpty(),
               request -> write.write(request.body()),

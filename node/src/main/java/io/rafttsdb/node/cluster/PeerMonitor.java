@@ -8,6 +8,7 @@ import io.rafttsdb.node.monitor.DiskGauge.DiskState;
 import io.rafttsdb.node.monitor.HeadGauge;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
+import io.rafttsdb.node.monitor.SelfMonitor.PeerState;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaStatus;
 import io.rafttsdb.raft.ShardReplica;
@@ -55,6 +56,8 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().name("peers").daemon().factory());
 
+  private volatile Map<String, PeerState> peerStates = Map.of();
+
   // owned by the thread
   private long handedOverNanos = System.nanoTime() - HAND_OVER_PAUSE.toNanos();
 
@@ -97,6 +100,7 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
       } else {
         disk.clearPlan();
         health.update(Set.of(), Set.of()); // no peer is polled
+        peerStates = Map.of();
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -114,6 +118,7 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
         .states(shards.getFirst().clusterId(), others)
         .forEach((member, state) -> answers.put(member.name(), state));
     health.update(others.stream().map(Member::name).collect(Collectors.toSet()), answers.keySet());
+    peerStates = states(others, answers);
     head.update(answers.values().stream().mapToLong(NodeState::headLimitBytes));
     for (ShardReplica shard : shards) {
       ReplicaStatus status = shard.status();
@@ -139,6 +144,25 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
     List<Member> candidates = others.stream().filter(o -> wanted.contains(o.name())).toList();
     List<Member> best = candidates.stream().filter(o -> alsoWanted.contains(o.name())).toList();
     handOver(isClockOff ? "the clock is off" : "low disk", led, best.isEmpty() ? candidates : best);
+  }
+
+  /** A voter that has missed only a poll or two keeps its state. */
+  private Map<String, PeerState> states(List<Member> others, Map<String, NodeState> answers) {
+    Set<String> answering = health.answering();
+    Map<String, PeerState> states = new HashMap<>();
+    for (Member other : others) {
+      NodeState answer = answers.get(other.name());
+      PeerState state;
+      if (answer != null) {
+        state = answer.isReady() ? PeerState.READY : PeerState.NOT_READY;
+      } else if (answering.contains(other.name())) {
+        state = peerStates.getOrDefault(other.httpAddress(), PeerState.READY);
+      } else {
+        state = PeerState.SILENT;
+      }
+      states.put(other.httpAddress(), state);
+    }
+    return Map.copyOf(states);
   }
 
   /** The other voters with enough disk space and a good clock, with their leader priorities. */
@@ -167,6 +191,12 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
   /** Names of the other voters that have answered recently. Any thread. */
   public Set<String> answering() {
     return health.answering();
+  }
+
+  /** The other voters by HTTP address; null unless this node leads the first shard. Any thread. */
+  public @Nullable Map<String, PeerState> ledVoters() {
+    List<ShardReplica> shards = slot.shards();
+    return !shards.isEmpty() && shards.getFirst().isLeader() ? peerStates : null;
   }
 
   @Override

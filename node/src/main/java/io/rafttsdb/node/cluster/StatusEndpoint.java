@@ -155,6 +155,7 @@ public record StatusEndpoint(
   record NodeState(
       String incarnation,
       String role,
+      boolean isReady,
       long appliedIndex,
       boolean hasRoom,
       long headLimitBytes,
@@ -176,6 +177,7 @@ public record StatusEndpoint(
       return new NodeState(
           fields.getOrDefault("incarnation", ""),
           fields.getOrDefault("role", ""),
+          fields.getOrDefault("ready", "true").equals("true"),
           Long.parseLong(fields.getOrDefault("appliedIndex", "-1")),
           fields.getOrDefault("disk", "room").equals("room"),
           Long.parseLong(fields.getOrDefault("headBytesMax", "0")),

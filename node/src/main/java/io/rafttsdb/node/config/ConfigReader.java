@@ -142,6 +142,7 @@ public final class ConfigReader {
           bool("self-monitoring.enabled")
               ? value("self-monitoring.interval", PrometheusDuration::parse)
               : null,
+          bool("host-metrics"),
           queries(),
           value("query.slow-log-threshold", PrometheusDuration::parse),
           config.hasPath("query.cache-bytes-max")

@@ -43,6 +43,7 @@ public final class ConfigText {
     values.put("admin-api", config.adminApi());
     values.put("leader-priority", config.leaderPriority());
     values.put("leader-lease", config.leaderLease());
+    values.put("host-metrics", config.hostMetrics());
     values.put(
         "enable-feature",
         config.features().stream().map(Feature::word).sorted().collect(Collectors.joining(",")));

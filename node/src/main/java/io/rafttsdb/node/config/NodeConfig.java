@@ -48,6 +48,7 @@ public record NodeConfig(
     boolean leaderLease,
     int leaderPriority,
     @Nullable Duration selfMonitoringInterval,
+    boolean hostMetrics,
     QueryPolicy queries,
     Duration slowQueryThreshold,
     long queryCacheBytesMax,

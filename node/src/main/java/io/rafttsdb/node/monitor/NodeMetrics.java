@@ -14,6 +14,9 @@ import io.rafttsdb.node.monitor.MetricSink.MetricFamily;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.promql.ast.NumberText;
 import io.rafttsdb.promql.ast.Quoting;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -92,6 +95,20 @@ public final class NodeMetrics {
       return whole && (value != 0 || 1 / value > 0)
           ? Long.toString((long) value)
           : Double.toString(value);
+    }
+  }
+
+  /** Exports the size of the file system that holds the directory. */
+  public record DiskSize(Path directory) implements MetricSource {
+
+    @Override
+    public void collect(MetricSink sink) {
+      try {
+        long bytes = Files.getFileStore(directory).getTotalSpace();
+        sink.gauge("raft_tsdb_disk_size_bytes", "Size of the file system with the data.", bytes);
+      } catch (IOException e) {
+        return; // the directory is going away, or its file system is not there
+      }
     }
   }
 

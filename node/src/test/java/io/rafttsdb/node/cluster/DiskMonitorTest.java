@@ -59,7 +59,8 @@ final class DiskMonitorTest {
     Map<String, NodeState> states = new HashMap<>();
     for (String name : names) {
       states.put(
-          name, new NodeState("of" + name, "follower", 5, hasRoom, 0, 0, 0, 0, Duration.ZERO));
+          name,
+          new NodeState("of" + name, "follower", true, 5, hasRoom, 0, 0, 0, 0, Duration.ZERO));
     }
     return states;
   }

@@ -65,6 +65,9 @@ final class DocsTest {
             .collect(Collectors.toCollection(TreeSet::new));
 
     assertThat(metrics).contains("raft_tsdb_raft_fsync_p99_seconds", "raft_tsdb_head_series");
+    assertThat(metrics)
+        .as("host metrics, unless turned off")
+        .contains("node_filesystem_size_bytes");
     assertThat(unexplained).isEmpty();
   }
 
