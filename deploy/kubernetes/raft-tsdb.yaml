@@ -16,6 +16,8 @@ data:
         { name = raft-tsdb-2, http = "raft-tsdb-2.raft-tsdb-nodes:9090", raft = "raft-tsdb-2.raft-tsdb-nodes:10090" }
       ]
       storage.path = /var/lib/raft-tsdb/data
+      # The nodes' own node_* metrics would double those of a node_exporter.
+      host-metrics = false
     }
 ---
 # The nodes' own names. They must find each other before any of them is ready.

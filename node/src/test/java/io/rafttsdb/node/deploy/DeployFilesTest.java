@@ -277,6 +277,49 @@ final class DeployFilesTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "docker/node.conf",
+        "package/node.conf",
+        "systemd/node.conf",
+        "kubernetes/raft-tsdb.yaml"
+      })
+  void aNewInstallationHasNoHostMetrics(String file) {
+    assertThat(text(file)).contains("  host-metrics = false\n");
+  }
+
+  @Test
+  void anUpgradeOfThePackageKeepsTheConfigurationAndSoTheHostMetrics() throws Exception {
+    Path root = directory.resolve("root");
+    Path packaged = Files.createDirectories(root.resolve("opt/raft-tsdb")).resolve("node.conf");
+    Path conf = Files.createDirectories(root.resolve("etc/raft-tsdb")).resolve("node.conf");
+    Files.writeString(packaged, text("package/node.conf"));
+
+    runPackageScript(root, "postinst", "configure", "");
+    assertThat(ConfigReader.read(conf, Map.of()).hostMetrics()).isFalse();
+
+    Files.writeString(conf, text("package/node.conf").replace("host-metrics = false", ""));
+    runPackageScript(root, "postinst", "configure", "0.1.0");
+    assertThat(ConfigReader.read(conf, Map.of()).hostMetrics()).isTrue();
+    assertThat(text("package/build")).as("dpkg would replace it").doesNotContain("conffiles");
+
+    runPackageScript(root, "postrm", "remove", "");
+    assertThat(conf).exists();
+    runPackageScript(root, "postrm", "purge", "");
+    assertThat(conf).doesNotExist();
+  }
+
+  /** The commands for users and services do nothing here, so only {@code root} changes. */
+  private static void runPackageScript(Path root, String script, String action, String version)
+      throws Exception {
+    String stubs = "getent() { :; }; useradd() { :; }; systemctl() { :; }\n";
+    ProcessBuilder shell =
+        new ProcessBuilder("sh", "-c", stubs + text("package/" + script), script, action, version);
+    shell.environment().put("DPKG_ROOT", root.toString());
+    assertThat(shell.redirectOutput(ProcessBuilder.Redirect.DISCARD).start().waitFor()).isZero();
+  }
+
   @Test
   void theUnitRunsTheProgramAndKnowsItsExitCodes() {
     List<String> command = List.of(unit("ExecStart").split(" ", -1));
