@@ -19,7 +19,7 @@ alerting:
         - targets: ["alertmanager.example.org:9093"]
 
 scrape_configs:
-  # The nodes write these metrics into the cluster themselves; the alerts need them here, where they work without it.
+  # The nodes write these metrics into the cluster themselves; here the alerts also work while it is down.
   - job_name: raft-tsdb
     static_configs:
       - targets: ["alpha.example.org:9090", "beta.example.org:9090", "gamma.example.org:9090"]

@@ -23,7 +23,6 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -66,9 +65,10 @@ final class WatchFilesTest {
     assertThat(engine.parse(query)).isNotNull();
 
     List<String> metrics = METRIC.matcher(query).results().map(match -> match.group()).toList();
-    if (!query.startsWith("up{")) {
+    if (!query.contains("up{")) {
       assertThat(metrics).isNotEmpty();
     }
+    assertThat(metrics).as("host-metrics may be off").noneMatch(name -> name.startsWith("node_"));
     assertThat(metrics)
         .allMatch(metric ->
             DocsTest.isExplained(metric)
@@ -153,14 +153,9 @@ final class WatchFilesTest {
 
   @Test
   void promtoolAcceptsTheFiles() throws Exception {
-    Optional<Path> promtool = promtool();
-    if (promtool.isEmpty()) {
-      System.out.println("skipped: no promtool in PROMETHEUS_HOME or on the PATH");
-      abort();
-    }
     Process check =
         new ProcessBuilder(
-                promtool.orElseThrow().toString(),
+                promtoolOrSkip().toString(),
                 "check",
                 "config",
                 TOP.resolve("deploy").resolve(PROMETHEUS).toString(),
@@ -173,7 +168,7 @@ final class WatchFilesTest {
     assertThat(output).contains(alerts().count() + " rules found");
   }
 
-  private static Optional<Path> promtool() {
+  static Path promtoolOrSkip() {
     Map<String, String> environment = System.getenv();
     List<Path> places = new ArrayList<>();
     String home = environment.get("PROMETHEUS_HOME");
@@ -187,7 +182,11 @@ final class WatchFilesTest {
     return places.stream()
         .map(place -> place.resolve("promtool"))
         .filter(Files::isExecutable)
-        .findFirst();
+        .findFirst()
+        .orElseGet(() -> {
+          System.out.println("skipped: no promtool in PROMETHEUS_HOME or on the PATH");
+          return abort();
+        });
   }
 
   private static Stream<?> alerts() {

@@ -1,0 +1,71 @@
+# Histories for BundledAlertsTest. Each key is the one alert that its series fire, or "quiet: ..." if they fire none.
+# Values are 30 s apart, as for promtool: 4+2x3 is 4 6 8 10, 7x2 is 7 7 7, _x2 two gaps. Series get job="raft-tsdb", and instance="a"
+# unless they name one. Without a series up, node a is up throughout.
+RaftTsdbNodeDown: { up: 1 1 0x4 }
+RaftTsdbMetricsMissing: { up: 1 1 _x8 1 }
+RaftTsdbNodeNotReady: { raft_tsdb_ready: 1 0x12 }
+RaftTsdbNoLeader: { 'raft_tsdb_raft_leader{shard="0"}': 1 0x4 }
+RaftTsdbElections: { 'raft_tsdb_raft_term{shard="0"}': 1+1x7, 'raft_tsdb_raft_voters{shard="0"}': 3x7 }
+RaftTsdbFollowerLags:
+  raft_tsdb_raft_commit_index{shard="0",instance="b"}: 20000+100x12
+  raft_tsdb_raft_applied_index{shard="0"}: 5x12
+RaftTsdbWritesTurnedAway: { 'raft_tsdb_write_requests_total{status="503"}': 1+6x14 }
+RaftTsdbSamplesRefused: { 'raft_tsdb_samples_refused_total{shard="0"}': 0+1x34 }
+RaftTsdbCertificateEnds: { raft_tsdb_certificate_expiry_timestamp_seconds: 86400x2 }
+RaftTsdbHeadFillsUp: { 'raft_tsdb_head_bytes{shard="0"}': 40x12, 'raft_tsdb_head_bytes{shard="1"}': 40x12, raft_tsdb_head_bytes_max: 100x12 }
+RaftTsdbConnectionsRefused: { raft_tsdb_http_connections_refused_total: 0+1x14 }
+RaftTsdbDiskSlow: { 'raft_tsdb_raft_fsync_p99_seconds{shard="0"}': 0.2x22 }
+RaftTsdbDiskFillsUp: { raft_tsdb_disk_free_bytes: 10x12, raft_tsdb_disk_size_bytes: 100x12 }
+RaftTsdbDiskLow: { raft_tsdb_disk_low: 0 1x4 }
+RaftTsdbDiskRefusesWrites: { raft_tsdb_disk_writes_refused: 0 1x4 }
+RaftTsdbRetentionWaits: { 'raft_tsdb_retention_waits_for_split{shard="0"}': 1x242 }
+RaftTsdbCpuStarved: { raft_tsdb_cpu_wait_ratio: 0.5x12 }
+RaftTsdbClockOff: { raft_tsdb_clock_fit: 1 0x4 }
+RaftTsdbClockDrifts: { raft_tsdb_clock_offset_seconds: -6x12 }
+RaftTsdbSnapshotsFail: { 'raft_tsdb_snapshots_failed_total{shard="0"}': 0 1 1 }
+RaftTsdbSnapshotsUncovered: { 'raft_tsdb_snapshots_uncovered_total{shard="0"}': 0+1x34 }
+RaftTsdbBackupOld: { raft_tsdb_backup_newest_timestamp_seconds: "0x66", raft_tsdb_backup_interval_seconds: 30x66 }
+RaftTsdbAlertsUntold:
+  prometheus_notifications_errors_total{alertmanager="m"}: 0+1x14
+  prometheus_notifications_sent_total{alertmanager="m"}: 7x14
+RaftTsdbRulesFail: { prometheus_rule_evaluation_failures_total: 0+1x24 }
+"RaftTsdbRulesFail: a group that is evaluated rarely": { 'raft_tsdb_rule_groups{health="err"}': 1x22 }
+RaftTsdbRulesLate: { prometheus_rule_group_iterations_missed_total: 0 1 1 }
+RaftTsdbRuleGroupsLate: { 'raft_tsdb_rule_groups{health="late"}': 0 1x12 }
+RaftTsdbRuleCommitsFail: { raft_tsdb_rule_commits_failed_total: 0+1x24 }
+RaftTsdbRuleResultsRefused: { raft_tsdb_rule_results_refused_total: 0 1 1 }
+RaftTsdbAlertsOmitted: { raft_tsdb_rule_alerts_omitted: 0 500 500 }
+RaftTsdbStateDiverged: { 'raft_tsdb_state_checks_diverged_total{shard="0"}': 0 1 1 }
+RaftTsdbStateSplit: { 'raft_tsdb_state_split{shard="0"}': 0 1 1 }
+RaftTsdbReplayDiffers: { 'raft_tsdb_state_replay_differs{shard="0"}': 1 1 }
+RaftTsdbStateUnchecked:
+  raft_tsdb_state_checks_agreed_total{shard="0"}: 1x264
+  raft_tsdb_samples_stored_total{shard="0"}: 0+9x264
+  raft_tsdb_ready: 1x264
+RaftTsdbUndecodableEntry: { 'raft_tsdb_raft_entries_malformed_total{shard="0"}': 0 1 1 }
+
+"RaftTsdbNodeDown: and nothing else for the last values of the dead node":
+  up: 1 1 0x14
+  raft_tsdb_ready: 1 1 0x14
+  raft_tsdb_cpu_wait_ratio: 0.9 0.9
+  raft_tsdb_rule_groups{health="late"}: 1 1
+  raft_tsdb_raft_applied_index{shard="0"}: 5 5
+  raft_tsdb_raft_commit_index{shard="0",instance="b"}: 20000+100x16
+
+"quiet: a rolling restart in which every node loses the leadership and gets it back":
+  up: 1 1 0 1x27
+  raft_tsdb_ready: 1 1 0 0 1x26
+  raft_tsdb_raft_leader{shard="0"}: 1 1 0 0 1x26
+  raft_tsdb_raft_term{shard="0"}: 1 1 2+1x5 7x22
+  raft_tsdb_raft_voters{shard="0"}: 3x30
+  raft_tsdb_write_requests_total{status="503"}: 0 0 4 4 8 8 11x24
+  raft_tsdb_rule_commits_failed_total: 0 0 1 1 2 2 3x24
+  prometheus_rule_evaluation_failures_total: 0 0 1 1 2 2 3x24
+  raft_tsdb_rule_groups{health="late"}: 0 0 1 0 1 0 1 0x23
+
+"quiet: a short burst of connections": { raft_tsdb_http_connections_refused_total: 0 5 9 12x14 }
+
+"quiet: a new node that has not seen its second check":
+  raft_tsdb_state_checks_agreed_total{shard="0"}: 1x30
+  raft_tsdb_samples_stored_total{shard="0"}: 0+9x30
+  raft_tsdb_ready: 1x30
