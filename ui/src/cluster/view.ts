@@ -6,7 +6,7 @@ import { type Block, drawBlocks } from "./blocks";
 import { drawPairs, pairs } from "./pairs";
 import { type Cluster, leaders, type Member, type Status } from "./state";
 
-const MEASURED = ["node_filesystem_avail_bytes", "node_filesystem_size_bytes"];
+const MEASURED = ["raft_tsdb_disk_free_bytes", "raft_tsdb_disk_size_bytes"];
 
 type Measures = Record<string, number>;
 
@@ -146,7 +146,7 @@ function card(
     facts.push(["Head", share, ` ${many(status.series ?? 0, "series", "series")}, ${bytes(status.headBytes)}`]);
   }
   if (status?.headFilledBy) facts.push(["Filled by", status.headFilledBy]);
-  const { node_filesystem_avail_bytes: free, node_filesystem_size_bytes: size } = measures;
+  const { raft_tsdb_disk_free_bytes: free, raft_tsdb_disk_size_bytes: size } = measures;
   if (!isSilent && size > 0)
     facts.push(["Disk", meter(1 - free / size, `${bytes(size - free)} of ${bytes(size)} taken`), ` ${bytes(free)} free`]);
   if (status?.disk && status.disk !== "room") facts.push(["Disk", bad(status.disk)]);

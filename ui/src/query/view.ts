@@ -11,9 +11,10 @@ const EXAMPLES: [string, string][] = [
   ["Memory of the nodes", "sum by (instance) (jvm_memory_used_bytes)"],
   ["Samples stored a second", "sum by (instance) (rate(raft_tsdb_samples_stored_total[1m]))"],
   ["Processors in use", "rate(process_cpu_seconds_total[1m])"],
-  ["HTTP requests a second", "topk(10, sum by (path, status) (rate(raft_tsdb_http_requests_total[1m])))"],
+  ["HTTP requests a second", "topk(10, sum by (handler, code) (rate(raft_tsdb_http_requests_total[1m])))"],
   ["Free disk space", "raft_tsdb_disk_free_bytes"],
-  ["Is everything up?", "up"],
+  // Without a majority nobody can write a 0, so a node whose samples have stopped counts as down too.
+  ["Is everything up?", '0 * (up{job="raft-tsdb"} unless last_over_time(up{job="raft-tsdb"}[1m])) or up'],
 ];
 
 const HELP = "In a graph: drag to zoom in, double click to zoom out, drag the time axis to move. The key / leads to the query.";

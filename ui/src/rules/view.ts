@@ -32,6 +32,10 @@ interface Group {
   file: string;
   interval: number;
   lastEvaluation: string;
+  /** Nodes of earlier releases leave it out. */
+  health?: "unknown" | "ok" | "late" | "err";
+  /** Why it is late or fails. */
+  lastError?: string;
   rules: Rule[];
 }
 
@@ -72,6 +76,7 @@ export class RulesView {
     alerts.sort((a, b) => a.state.localeCompare(b.state) || Date.parse(b.activeAt) - Date.parse(a.activeAt));
     put(
       this.element,
+      ...groups.filter(({ lastError }) => lastError).map((group) => trouble(group, `${group.file} / ${group.name}`)),
       h("h2", {}, "Alerts"),
       alerts.length === 0
         ? h("p", { class: "quiet" }, "None is active.")
@@ -80,11 +85,13 @@ export class RulesView {
     );
   }
 
-  private group({ file, name, interval, lastEvaluation, rules }: Group): HTMLElement[] {
+  private group(group: Group): HTMLElement[] {
+    const { file, name, interval, lastEvaluation, lastError, rules } = group;
     const isNew = Date.parse(lastEvaluation) < 0;
     const told = `${many(rules.length, "rule")} every ${duration(interval)}, ${isNew ? "not evaluated yet" : `evaluated ${ago(lastEvaluation)} ago`}`;
     return [
       h("h2", {}, `${file} / ${name} `, h("span", { class: "quiet" }, told)),
+      ...(lastError ? [trouble(group, "This group")] : []),
       scrolled(
         ["State", "Rule", "Expression"],
         rules.map((rule) => this.rule(rule)),
@@ -93,7 +100,7 @@ export class RulesView {
   }
 
   private rule({ type, name, query, health, lastError, lastSeriesFetched, state, duration: held }: Rule): HTMLElement {
-    const word = health === "ok" ? (state ?? "ok") : health === "unknown" ? "not evaluated yet" : (lastError ?? health);
+    const word = health === "ok" ? (state ?? "ok") : health === "unknown" ? "not evaluated yet" : "fails";
     const open = (event: MouseEvent) => {
       event.preventDefault();
       this.ask(query);
@@ -101,12 +108,13 @@ export class RulesView {
     return h(
       "tr",
       {},
-      h("td", { class: `${MOODS[health === "ok" ? (state ?? "") : health] ?? ""} ${lastError ? "" : "word"}` }, word),
+      h("td", { class: `${MOODS[health === "ok" ? (state ?? "") : health] ?? ""} word` }, word),
       h(
         "td",
         {},
         h("span", { class: "word" }, name),
         type === "alerting" && h("span", { class: "quiet" }, held ? ` alert after ${duration(held)}` : " alert"),
+        lastError !== undefined && h("div", { class: "bad" }, lastError),
         lastSeriesFetched === 0 && h("div", { class: "warn" }, "its selectors find no series"),
       ),
       h(
@@ -118,8 +126,14 @@ export class RulesView {
   }
 }
 
+function trouble({ health, lastError }: Group, subject: string): HTMLElement {
+  const isLate = health === "late";
+  return h("p", { class: isLate ? "warn" : "bad" }, h("b", {}, `${subject} ${isLate ? "is late" : "fails"}: `), lastError);
+}
+
 function alertRow({ labels, annotations, state, activeAt, value }: Alert): HTMLElement {
   const { alertname, ...others } = labels;
+  const { summary, ...details } = annotations;
   return h(
     "tr",
     {},
@@ -130,7 +144,8 @@ function alertRow({ labels, annotations, state, activeAt, value }: Alert): HTMLE
       h("b", {}, alertname),
       " ",
       Object.keys(others).length > 0 && seriesElement(others),
-      ...Object.values(annotations).map((text) => h("div", { class: "quiet" }, text)),
+      summary !== undefined && h("div", {}, summary),
+      ...Object.values(details).map((text) => h("div", { class: "quiet" }, text)),
     ),
     h("td", { title: time(Date.parse(activeAt) / 1000) }, ago(activeAt)),
     h("td", {}, String(Number(value))),

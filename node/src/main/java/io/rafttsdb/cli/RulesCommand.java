@@ -191,7 +191,7 @@ final class RulesCommand implements Runnable {
                 Integer.toString(rules.size()),
                 interval(group),
                 evaluated(Instant.parse(group.text("lastEvaluation"))),
-                health(rules)));
+                health(group)));
       }
       table.print(out);
       return ExitCode.OK;
@@ -206,6 +206,23 @@ final class RulesCommand implements Runnable {
       return last.isBefore(Instant.EPOCH)
           ? "never"
           : Humanize.duration(Duration.between(last, now())) + " ago";
+    }
+
+    /** The group's own trouble comes first. Nodes of earlier releases report only the rules'. */
+    static String health(JsonObject group) throws IOException {
+      List<JsonObject> rules = group.list("rules", rule -> rule);
+      if (!group.has("lastError")) {
+        return health(rules);
+      }
+      String reason = group.text("lastError");
+      List<JsonObject> others = new ArrayList<>();
+      for (JsonObject rule : rules) {
+        if (rule.has("lastError") && !reason.contains(rule.text("lastError"))) {
+          others.add(rule);
+        }
+      }
+      String own = group.text("health") + ": " + reason;
+      return others.isEmpty() ? own : own + "; " + health(others);
     }
 
     /** Shows only the first error; {@code --json} has the others. */

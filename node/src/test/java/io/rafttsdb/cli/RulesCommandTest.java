@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.cli.Program.Run;
 import io.rafttsdb.node.NodesInProcess;
+import io.rafttsdb.node.text.JsonObject;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -98,6 +99,25 @@ final class RulesCommandTest {
         .startsWith(file + ":1:50: group \"a\", rule \"b\": expected another name or other labels")
         .contains("(only a warning)", "1 group, 2 rules");
     assertThat(run.exitCode()).isEqualTo(ExitCode.OK);
+  }
+
+  @Test
+  void theListTellsWhyAGroupIsLateOrFails() throws Exception {
+    String overdue = "{'name':'a','health':'err','lastError':'overdue by 2m'}";
+    String broken = "{'name':'b','health':'err','lastError':'many-to-many matching'}";
+
+    assertThat(health("'health':'ok'", "{'name':'a','health':'ok'}")).isEqualTo("ok");
+    assertThat(health("'health':'late','lastError':'overdue by 2m'", overdue))
+        .isEqualTo("late: overdue by 2m");
+    assertThat(health("'health':'err','lastError':'overdue by 2m'", overdue + "," + broken))
+        .isEqualTo("err: overdue by 2m; 1 failing, b: many-to-many matching");
+    assertThat(health("'name':'of an earlier release'", broken))
+        .isEqualTo("1 failing, b: many-to-many matching");
+  }
+
+  private static String health(String fields, String rules) throws Exception {
+    String json = ("{" + fields + ",'rules':[" + rules + "]}").replace('\'', '"');
+    return RulesCommand.ListRules.health(JsonObject.parse(json.getBytes(StandardCharsets.UTF_8)));
   }
 
   @Test
