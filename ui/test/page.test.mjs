@@ -539,3 +539,21 @@ test("rules and their alerts are there, and an expression opens as a query", asy
   await page.waitForURL(/g0.expr=vector/);
   assert.equal((await fetch(`${node}/config/v1/rules/page`, { method: "DELETE" })).status, 202);
 });
+
+test("a group that is late or fails says why, above the alerts and at its rules", async () => {
+  const group = (name, health, lastError) => ({
+    name,
+    file: "page",
+    interval: 60,
+    lastEvaluation: new Date().toISOString(),
+    health,
+    lastError,
+    rules: [{ type: "recording", name: "r", query: "1", health: "ok" }],
+  });
+  const groups = [group("fine", "ok"), group("slow", "late", "2m behind"), group("full", "err", "<b>refused</b>")];
+  await page.route("**/api/v1/rules*", (route) => route.fulfill({ json: { status: "success", data: { groups } } }));
+  await open("/#rules");
+  await page.getByText("page / slow is late: 2m behind").waitFor();
+  await page.getByText("page / full fails: <b>refused</b>").waitFor();
+  assert.equal(await page.getByText("This group").count(), 2);
+});
