@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
 import io.rafttsdb.node.config.NodeConfig.AlertmanagerAccess;
-import io.rafttsdb.node.rules.Alertmanager.AlertmanagerClient;
 import io.rafttsdb.node.security.NodeSecurity;
 import io.rafttsdb.node.security.TestAuthority;
 import java.io.IOException;
@@ -22,6 +21,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 final class AlertmanagerClientTest {
+
+  private static final byte[] NONE = {'[', ']'};
+
+  @Test
+  void aCertificateCoversItsNameAndAWildcardOneLabel() {
+    assertThat(AlertmanagerClient.covers("Alert_Manager", "alert_manager")).isTrue();
+    assertThat(AlertmanagerClient.covers("*.shop.test", "alert_manager.shop.test")).isTrue();
+    assertThat(AlertmanagerClient.covers("*.test", "alert_manager.shop.test")).isFalse();
+    assertThat(AlertmanagerClient.covers("*", "alert_manager")).isFalse();
+    assertThat(AlertmanagerClient.covers("other_manager", "alert_manager")).isFalse();
+  }
 
   @Test
   void changedFilesCountWithoutARestart(@TempDir Path right, @TempDir Path foreign)
@@ -45,20 +55,21 @@ final class AlertmanagerClientTest {
         });
     server.start();
     URI address = URI.create("https://127.0.0.1:" + server.getAddress().getPort() + "/");
-    try (AlertmanagerClient client =
-        new AlertmanagerClient(address, new AlertmanagerAccess(null, secret, authorities))) {
-      assertThatThrownBy(() -> client.post("[]")).isInstanceOf(SSLException.class);
+    AlertmanagerClient client =
+        new AlertmanagerClient(address, new AlertmanagerAccess(null, secret, authorities));
+    try {
+      assertThatThrownBy(() -> client.post(NONE)).isInstanceOf(SSLException.class);
 
       Files.copy(authority.certificate(), authorities, StandardCopyOption.REPLACE_EXISTING);
-      assertThat(client.post("[]")).isEqualTo(200);
+      assertThat(client.post(NONE).status()).isEqualTo(200);
       assertThat(shown).hasValue("Bearer first");
 
       Files.writeString(secret, "second");
-      assertThat(client.post("[]")).isEqualTo(200);
+      assertThat(client.post(NONE).status()).isEqualTo(200);
       assertThat(shown).hasValue("Bearer second");
 
       Files.writeString(secret, "two\nlines");
-      assertThatThrownBy(() -> client.post("[]"))
+      assertThatThrownBy(() -> client.post(NONE))
           .isInstanceOf(IOException.class)
           .hasMessageContaining("expected one line with a password or token in " + secret);
     } finally {
