@@ -19,7 +19,7 @@ import java.util.regex.Pattern;
 /**
  * A virtual network: each node has its own network namespace, the clients use that of this process,
  * and a bridge connects them. Frames are dropped according to nftables sets of directed links, each
- * updated atomically.
+ * updated atomically. A second bridge, which no fault touches, leads to the Alertmanager.
  *
  * <p>This process must run in its own network and mount namespace, as {@code jepsen-like-tests/run}
  * arranges, so that everything created here disappears with it.
@@ -29,6 +29,12 @@ public final class Network {
   private static final String BRIDGE = "bridge";
   private static final String SUBNET = "10.77.0.";
   private static final int CLIENTS_HOST = 100;
+  private static final String ALERTS_BRIDGE = "alerts";
+  private static final String ALERTS_SUBNET = "10.78.0.";
+
+  /** The address of this process on the second bridge. */
+  static final String ALERTMANAGER = ALERTS_SUBNET + CLIENTS_HOST;
+
   private static final String TABLE =
       """
       table bridge faults {
@@ -77,6 +83,10 @@ public final class Network {
     run("ip addr add " + SUBNET + CLIENTS_HOST + "/24 dev clients1");
     run("ip link set clients1 up");
     ports.put(Link.CLIENTS, "clients0");
+    // Without an address of its own, a bridge takes another one whenever it gets a port.
+    run("ip link add " + ALERTS_BRIDGE + " address 02:00:00:00:00:01 type bridge forward_delay 0");
+    run("ip addr add " + ALERTMANAGER + "/24 dev " + ALERTS_BRIDGE);
+    run("ip link set " + ALERTS_BRIDGE + " up");
     Shell.run(TABLE, List.of("nft", "-f", "-"));
   }
 
@@ -91,12 +101,18 @@ public final class Network {
   private void add(String node, int number) {
     String port = "port" + number;
     run("ip netns add " + node);
-    run("ip link add " + port + " type veth peer name eth0 netns " + node);
-    run("ip link set " + port + " master " + BRIDGE + " up");
-    run("ip -n " + node + " addr add " + SUBNET + number + "/24 dev eth0");
-    run("ip -n " + node + " link set eth0 up");
+    connect(node, "eth0", SUBNET + number, BRIDGE, port);
+    connect(node, "eth1", ALERTS_SUBNET + number, ALERTS_BRIDGE, ALERTS_BRIDGE + number);
     run("ip -n " + node + " link set lo up");
     ports.put(node, port);
+  }
+
+  private static void connect(
+      String node, String device, String address, String bridge, String port) {
+    run("ip link add " + port + " type veth peer name " + device + " netns " + node);
+    run("ip link set " + port + " master " + bridge + " up");
+    run("ip -n " + node + " addr add " + address + "/24 dev " + device);
+    run("ip -n " + node + " link set " + device + " up");
   }
 
   /**

@@ -50,6 +50,11 @@ public final class Site implements Ground, AutoCloseable {
         "no " + means + " here: " + machine.lacks(means).orElse("not asked for"));
   }
 
+  /** An address of this process that every node reaches under every fault. */
+  public String alertmanagerHost() {
+    return network == null ? "127.0.0.1" : Network.ALERTMANAGER;
+  }
+
   @Override
   public Member member(int number) {
     String name = "node" + number;

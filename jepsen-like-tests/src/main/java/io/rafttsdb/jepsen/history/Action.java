@@ -102,6 +102,16 @@ public sealed interface Action {
   /** A sample, and the key of the series that it was found in. */
   record TaggedSample(int key, long timeMs, double value) {}
 
+  /** The sample that makes a condition of the {@link AlertRule}s hold from now on. */
+  record WriteCondition(int key) implements Action {}
+
+  /**
+   * An alert as it arrived at the Alertmanager.
+   *
+   * @param validMs until it expires, by the Alertmanager's clock; not positive if it is resolved
+   */
+  record Notified(AlertRule rule, int key, long validMs) implements Action {}
+
   /** A change of one of the cluster's settings. */
   record ChangeSetting(String name, String value) implements Action {}
 

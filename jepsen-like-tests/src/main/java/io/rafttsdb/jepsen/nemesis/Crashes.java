@@ -15,7 +15,13 @@ final class Crashes {
   static final Fault STARVATION =
       new Fault("leader-without-cpu", Group.LOAD, Means.LIMITS, 1, Crashes::starveLeader);
 
+  static final Fault LONG_OUTAGE =
+      new Fault("long-outage", Group.CRASH, Means.PROCESSES, 1, Crashes::longOutage);
+
   private static final int CPU_LEFT_PERCENT = 5;
+
+  /** Leaves every rule group more than a minute behind, which no failover does. */
+  private static final long LONG_OUTAGE_MS = 75_000;
 
   /** Chooses the affected nodes. */
   @FunctionalInterface
@@ -66,6 +72,12 @@ final class Crashes {
           nodes.forEach(node -> node.signal("STOP"));
           return () -> nodes.forEach(node -> node.signal("CONT"));
         });
+  }
+
+  private static Remedy longOutage(Scene scene, RandomGenerator random) {
+    scene.cluster().killAll();
+    Scene.pause(LONG_OUTAGE_MS);
+    return () -> scene.shuffled(random).forEach(NodeProcess::start);
   }
 
   /** Restarts one node at a time, as in an upgrade: each is ready before the next one stops. */

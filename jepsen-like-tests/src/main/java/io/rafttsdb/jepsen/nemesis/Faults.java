@@ -14,7 +14,8 @@ public final class Faults {
               Damages.all(),
               Clocks.all(),
               List.of(Crashes.STARVATION),
-              Members.all())
+              Members.all(),
+              List.of(Crashes.LONG_OUTAGE))
           .flatMap(List::stream)
           .toList();
 
@@ -22,6 +23,11 @@ public final class Faults {
 
   public static List<Fault> all() {
     return ALL;
+  }
+
+  /** Those that a quick session has time for. */
+  public static List<Fault> brief() {
+    return ALL.stream().filter(fault -> !fault.equals(Crashes.LONG_OUTAGE)).toList();
   }
 
   public static Fault named(String name) {

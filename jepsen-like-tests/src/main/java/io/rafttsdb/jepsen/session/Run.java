@@ -5,6 +5,7 @@ import io.rafttsdb.jepsen.Ground;
 import io.rafttsdb.jepsen.Ground.Member;
 import io.rafttsdb.jepsen.NodeProcess;
 import io.rafttsdb.jepsen.ServerProcess;
+import io.rafttsdb.jepsen.checker.AlertChecks;
 import io.rafttsdb.jepsen.checker.BatchChecks;
 import io.rafttsdb.jepsen.checker.Checker;
 import io.rafttsdb.jepsen.checker.Checker.Verdict;
@@ -61,6 +62,8 @@ record Run(String name, long seed, int nodes, int shards, Path directory, Site s
           KeyChecks::deletesLast,
           TaggedChecks::samplesAreInTheirSeries,
           TaggedChecks::acknowledgedSamplesAreKept,
+          AlertChecks::newAlertsArrive,
+          AlertChecks::firingAlertsStay,
           NodeChecks::nodesAgree,
           NodeChecks::noReplicaDiverges,
           NodeChecks::withinLimits);
@@ -88,7 +91,9 @@ record Run(String name, long seed, int nodes, int shards, Path directory, Site s
     try (Stage stage = Stage.start(this, settings());
         Workloads load = stage.load(new SplittableRandom(seed).nextLong())) {
       load.addFeatures();
+      load.addAlerts(site.alertmanagerHost());
       List<Round> rounds = rounds(schedule, stage, time);
+      load.awaitFirstAlerts();
       load.stop();
       if (rounds.stream().allMatch(Round::isPassed)) {
         rounds.add(end(stage, load));

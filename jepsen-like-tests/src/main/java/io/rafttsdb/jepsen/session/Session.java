@@ -165,8 +165,7 @@ final class Session implements Callable<Integer> {
                 .map(Schedule.Planned::fault)
                 .distinct()
                 .toList();
-    List<Fault> wanted =
-        names.isEmpty() ? Faults.all() : names.stream().map(Faults::named).toList();
+    List<Fault> wanted = wanted(names);
     Map<String, List<String>> byReason = new TreeMap<>();
     for (Fault fault : wanted) {
       machine
@@ -185,6 +184,14 @@ final class Session implements Callable<Integer> {
       return false;
     }
     return true;
+  }
+
+  /** The faults with these names; without names, those of the mode. */
+  private List<Fault> wanted(List<String> names) {
+    if (names.isEmpty()) {
+      return mode == Mode.QUICK ? Faults.brief() : Faults.all();
+    }
+    return names.stream().map(Faults::named).toList();
   }
 
   /** What happens in a run. */
@@ -231,8 +238,7 @@ final class Session implements Callable<Integer> {
 
   private List<Fault> possible(Machine machine, int size) {
     List<Fault> possible = new ArrayList<>();
-    for (Fault fault :
-        faults.isEmpty() ? Faults.all() : faults.stream().map(Faults::named).toList()) {
+    for (Fault fault : wanted(faults)) {
       Optional<String> lacking = machine.lacks(fault.means());
       if (lacking.isPresent()) {
         skipped.put(fault.name(), lacking.get());

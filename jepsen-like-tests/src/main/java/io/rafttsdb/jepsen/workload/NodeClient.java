@@ -78,12 +78,7 @@ record NodeClient(String name, NodeProcess process, HttpClient http, RaftTsdbCli
   /** Sends the compressed body of a remote write request. */
   Written write(byte[] body, Duration deadline) throws InterruptedException {
     try {
-      Answer answer =
-          send(
-              request("/api/v1/write", deadline)
-                  .header("Content-Type", RemoteWriteRequest.CONTENT_TYPE)
-                  .header("Content-Encoding", RemoteWriteRequest.CONTENT_ENCODING)
-                  .POST(BodyPublishers.ofByteArray(body)));
+      Answer answer = postSamples(body, deadline);
       String note = answer.status() + " " + answer.body().strip();
       return switch (answer.status()) {
         case 204 -> new Written(Outcome.OK, "", answer.token());
@@ -95,6 +90,15 @@ record NodeClient(String name, NodeProcess process, HttpClient http, RaftTsdbCli
     } catch (IOException e) {
       return new Written(Outcome.INFO, e.toString(), "");
     }
+  }
+
+  /** The same, for a caller that does not record the outcome. */
+  Answer postSamples(byte[] body, Duration deadline) throws IOException, InterruptedException {
+    return send(
+        request("/api/v1/write", deadline)
+            .header("Content-Type", RemoteWriteRequest.CONTENT_TYPE)
+            .header("Content-Encoding", RemoteWriteRequest.CONTENT_ENCODING)
+            .POST(BodyPublishers.ofByteArray(body)));
   }
 
   /** The token may be empty. */

@@ -89,11 +89,12 @@ final class SettingsClient implements Worker {
   }
 
   @FunctionalInterface
-  private interface Request {
+  interface Request {
     NodeClient.Answer send() throws IOException, InterruptedException;
   }
 
-  private static void await(String what, Request request, String expected) {
+  /** Repeats a request until it succeeds with an answer that contains {@code expected}. */
+  static void await(String what, Request request, String expected) {
     Awaitility.await(what)
         .atMost(SET_UP_MAX)
         .pollDelay(Duration.ZERO)

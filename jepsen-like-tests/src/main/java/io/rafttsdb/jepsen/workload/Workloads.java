@@ -7,6 +7,7 @@ import io.rafttsdb.jepsen.history.TaggedSeries.Kind;
 import io.rafttsdb.jepsen.workload.BatchSeries.BatchReader;
 import io.rafttsdb.jepsen.workload.BatchSeries.BatchWriter;
 import io.rafttsdb.jepsen.workload.RegisterClient.Registers;
+import java.io.IOException;
 import java.net.http.HttpClient;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -24,6 +25,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** All clients of a run. */
 public final class Workloads implements AutoCloseable {
@@ -52,6 +54,8 @@ public final class Workloads implements AutoCloseable {
   private static final Duration TAGGED_PAUSE = Duration.ofMillis(150);
   private static final Duration LIMITED_PAUSE = Duration.ofMillis(700);
   private static final Duration IMPORT_PAUSE = Duration.ofSeconds(6);
+  private static final Duration ALERT_PAUSE = Duration.ofMillis(500);
+  private static final Duration FIRST_ALERTS_MAX = Duration.ofMinutes(1);
 
   /** Long, since a change of the limits resets their counts and could hide a wrong one. */
   private static final Duration SETTINGS_PAUSE = Duration.ofSeconds(25);
@@ -75,6 +79,7 @@ public final class Workloads implements AutoCloseable {
   private final BackupClient backups;
   private final Observations observations;
   private List<Kind> tagged = List.of();
+  private @Nullable AlertClient alerts;
 
   /**
    * Starts the clients that need no particular settings.
@@ -136,6 +141,20 @@ public final class Workloads implements AutoCloseable {
     start(settings, SETTINGS_PAUSE);
   }
 
+  /** Starts alerting rules, and an Alertmanager that the nodes reach at {@code host}. */
+  public void addAlerts(String host) throws IOException {
+    alerts = new AlertClient(client("alerts"), host);
+    alerts.setUp();
+    start(alerts, ALERT_PAUSE);
+  }
+
+  /** Prolongs a run that was too short for any alert, and would leave nothing to check. */
+  public void awaitFirstAlerts() throws InterruptedException {
+    if (alerts != null) {
+      alerts.awaitFirstAlerts(FIRST_ALERTS_MAX);
+    }
+  }
+
   private Client client(String name) {
     return new Client(name, nodes, recorder, clock, random.split());
   }
@@ -194,6 +213,9 @@ public final class Workloads implements AutoCloseable {
     threads.shutdownNow();
     nodes.forEach(NodeClient::close);
     library.close();
+    if (alerts != null) {
+      alerts.close();
+    }
     http.shutdownNow();
   }
 }
