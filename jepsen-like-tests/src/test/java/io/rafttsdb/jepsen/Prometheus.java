@@ -1,5 +1,6 @@
 package io.rafttsdb.jepsen;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.rafttsdb.client.ClientOptions;
@@ -14,6 +15,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -315,6 +317,29 @@ final class Prometheus implements AutoCloseable {
       all.add("--enable-feature=exemplar-storage");
     }
     return startIdle(workshop, program, workshop.directory().resolve("prometheus"), all);
+  }
+
+  /** Starts it empty, to take remote write and to send the alerts of a rule file. */
+  static Prometheus startAlerting(Workshop workshop, Path program, Path rules, URI alertmanager)
+      throws IOException {
+    return startIdle(
+        workshop,
+        program,
+        dataOf(workshop),
+        """
+        rule_files: [ "%s" ]
+        alerting: { alertmanagers: [ { static_configs: [ { targets: [ "%s" ] } ] } ] }
+        """
+            .formatted(rules, alertmanager.getAuthority()),
+        List.of("--web.enable-remote-write-receiver", "--web.enable-lifecycle"));
+  }
+
+  /** Returns once one that sends alerts has read its rules again. */
+  void reload() throws IOException, InterruptedException {
+    HttpRequest request =
+        HttpRequest.newBuilder(http.resolve("/-/reload")).POST(BodyPublishers.noBody()).build();
+    HttpResponse<String> answer = client.send(request, BodyHandlers.ofString());
+    assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
   }
 
   /**
