@@ -90,6 +90,11 @@ public record ClusterStore(ReplicaSlot slot, PeerTransport peers, Proposer propo
     return slot.replica().map(home -> home.storage().keyValues(prefix)).orElse(List.of());
   }
 
+  /** As applied on this node; 0 while it has no replica. */
+  public int clusterVersion() {
+    return slot.replica().map(replica -> replica.storage().clusterVersion()).orElse(0);
+  }
+
   public int shards() {
     return slot.shards().size();
   }

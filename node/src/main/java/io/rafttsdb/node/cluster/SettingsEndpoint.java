@@ -87,10 +87,6 @@ public record SettingsEndpoint(
     return List.copyOf(names);
   }
 
-  private int clusterVersion() {
-    return slot.replica().map(replica -> replica.storage().clusterVersion()).orElse(0);
-  }
-
   /** The change itself has been made, so a failure here does not fail the request. */
   private void markExplicit(SettingsChange change) throws InterruptedException {
     List<Transaction.Change> marks =
@@ -98,7 +94,7 @@ public record SettingsEndpoint(
             .filter(name -> store.applied(EXPLICIT + name).isEmpty())
             .map(name -> new Transaction.Change(EXPLICIT + name, "yes"))
             .toList();
-    if (clusterVersion() < ClusterVersions.RECOVERY || marks.isEmpty()) {
+    if (store.clusterVersion() < ClusterVersions.RECOVERY || marks.isEmpty()) {
       return;
     }
     try {
@@ -124,6 +120,9 @@ public record SettingsEndpoint(
     try {
       SettingsChange change =
           others.isEmpty() && !ofRules.isEmpty() ? SettingsChange.NONE : SettingsText.parse(others);
+      RuleSettings.check(ofRules);
+      requireReadableByAll(ofRules);
+      requireReadableByAll(change.ingest());
       if (!ofRules.isEmpty()) {
         changeRules(ofRules);
       }
@@ -144,15 +143,32 @@ public record SettingsEndpoint(
 
   /** Parses the rule settings from the key-values under {@link #RULES}. */
   public static RuleSettings ruleSettings(List<KeyValue> values) {
+    return ruleSettings(values, ClusterVersions.KNOWN);
+  }
+
+  /** The same, as all members of a cluster of this version read them. */
+  public static RuleSettings ruleSettings(List<KeyValue> values, int clusterVersion) {
     Map<String, String> texts = new TreeMap<>();
     values.forEach(each -> texts.put(each.key().substring(RULES.length()), each.value()));
-    return RuleSettings.DEFAULT.with(texts);
+    return RuleSettings.DEFAULT.with(texts, clusterVersion);
+  }
+
+  private void requireReadableByAll(Map<String, String> texts) throws StoreUnavailable {
+    String unknown =
+        store.clusterVersion() < ClusterVersions.ALERTING
+            ? RuleSettings.unknownToEarlierReleases(texts)
+            : "";
+    if (!unknown.isEmpty()) {
+      throw new StoreUnavailable(
+          (unknown + " needs cluster version " + ClusterVersions.ALERTING)
+              + ": upgrade the members that run an older release");
+    }
   }
 
   private void changeRules(Map<String, String> texts)
       throws StoreUnavailable, InterruptedException {
-    RuleSettings.check(texts);
-    if (texts.containsKey(RuleSettings.LOOKBACK) && clusterVersion() < ClusterVersions.RECOVERY) {
+    if (texts.containsKey(RuleSettings.LOOKBACK)
+        && store.clusterVersion() < ClusterVersions.RECOVERY) {
       throw new StoreUnavailable(
           (RuleSettings.LOOKBACK + " needs cluster version " + ClusterVersions.RECOVERY)
               + ": upgrade the members that run an older release");

@@ -1,6 +1,8 @@
 package io.rafttsdb.node.config;
 
 import io.rafttsdb.node.relabel.RelabelRules;
+import io.rafttsdb.storage.model.ClusterVersions;
+import io.rafttsdb.storage.model.IngestSettings;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Collections;
@@ -97,8 +99,34 @@ public record RuleSettings(
     RuleSettings _ = DEFAULT.with(texts);
   }
 
+  /**
+   * Why members before {@link ClusterVersions#ALERTING} can't be given these checked values; empty
+   * if they can. Each member parses the stored texts itself.
+   */
+  public static String unknownToEarlierReleases(Map<String, String> texts) {
+    for (String name : List.of(ALERT_RELABEL_CONFIGS, IngestSettings.RELABEL_CONFIGS)) {
+      if (!RelabelRules.isReadAlikeByEarlierReleases(texts.getOrDefault(name, ""))) {
+        return name
+            + ": older releases would refuse these rules or read them differently (avoid that with"
+            + " quotes around values, no tabs, no closing --- and no needless fields), so this text";
+      }
+    }
+    RuleSettings read = DEFAULT.with(texts);
+    if (read.alertmanagers.stream().anyMatch(address -> address.getHost() == null)) {
+      return ALERTMANAGERS + ": a host name with an underscore";
+    }
+    return !read.externalUrl.isEmpty() && URI.create(read.externalUrl).getHost() == null
+        ? EXTERNAL_URL + ": a host name with an underscore"
+        : "";
+  }
+
   /** A copy with the named settings replaced by values parsed from text. */
   public RuleSettings with(Map<String, String> texts) {
+    return with(texts, ClusterVersions.KNOWN);
+  }
+
+  /** The same, as all members of a cluster of this version read them. */
+  public RuleSettings with(Map<String, String> texts, int clusterVersion) {
     return new RuleSettings(
         value(texts, INTERVAL, PrometheusDuration::parse, interval),
         value(texts, QUERY_OFFSET, PrometheusDuration::parse, queryOffset),
@@ -106,7 +134,11 @@ public record RuleSettings(
         value(texts, LOOKBACK, PrometheusDuration::parse, lookback),
         value(texts, EXTERNAL_URL, url -> url.isBlank() ? "" : "" + address(url), externalUrl),
         value(texts, EXTERNAL_LABELS, RuleSettings::labels, externalLabels),
-        value(texts, ALERT_RELABEL_CONFIGS, RelabelRules::parse, alertRelabeling),
+        value(
+            texts,
+            ALERT_RELABEL_CONFIGS,
+            yaml -> RelabelRules.parse(yaml, clusterVersion),
+            alertRelabeling),
         value(texts, ALERTMANAGERS, RuleSettings::addresses, alertmanagers));
   }
 
@@ -143,9 +175,11 @@ public record RuleSettings(
     try {
       URI address = URI.create(text.strip().replaceAll("/+$", ""));
       String scheme = String.valueOf(address.getScheme());
+      // URI finds no host in a name with an underscore.
+      URI plain = URI.create(address.toString().replace('_', 'x'));
       if (scheme.matches("https?")
-          && address.getHost() != null
-          && address.getRawUserInfo() == null
+          && plain.getHost() != null
+          && plain.getRawUserInfo() == null
           && address.getRawQuery() == null) {
         return address;
       }

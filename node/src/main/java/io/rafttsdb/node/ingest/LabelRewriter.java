@@ -84,6 +84,10 @@ final class LabelRewriter {
     return rules.text();
   }
 
+  boolean applies(RelabelRules parsed) {
+    return rules.equals(parsed);
+  }
+
   /** The new message stays charged. */
   Request rewrite(byte[] message, int length, RequestBudget budget) throws MalformedMessage {
     BudgetMeter meter = new BudgetMeter(budget);

@@ -88,7 +88,10 @@ public final class ShardWriter {
   private final AtomicLong rewrittenBytes = new AtomicLong();
 
   /** The rules last used, which all rewriters share. */
-  private volatile RelabelRules parsedRules = RelabelRules.NONE;
+  private volatile ParsedRules parsedRules = new ParsedRules(RelabelRules.NONE, 0);
+
+  /** How a text is read depends on the cluster version. */
+  private record ParsedRules(RelabelRules rules, int clusterVersion) {}
 
   /** Keyed by the user's enforced label, if any. */
   private final ConcurrentMap<Optional<UserLabel>, LabelRewriter> rewriters =
@@ -379,20 +382,21 @@ public final class ShardWriter {
     if (rules.isEmpty() && user == null) {
       return null;
     }
+    int version = shards.isEmpty() ? 0 : shards.getFirst().storage().clusterVersion();
+    ParsedRules parsed = parsedRules;
+    if (!parsed.rules.text().equals(rules) || parsed.clusterVersion != version) {
+      parsed = new ParsedRules(RelabelRules.parse(rules, version), version);
+      parsedRules = parsed;
+    }
     LabelRewriter known = rewriters.get(Optional.ofNullable(user));
-    if (known != null && known.rules().equals(rules)) {
+    if (known != null && known.applies(parsed.rules)) {
       return known;
     }
     if (rewriters.size() >= REWRITERS_MAX) { // users may have gone
       rewriters.values().forEach(LabelRewriter::forget);
       rewriters.clear();
     }
-    RelabelRules parsed = parsedRules;
-    if (!parsed.text().equals(rules)) {
-      parsed = RelabelRules.parse(rules);
-      parsedRules = parsed;
-    }
-    LabelRewriter present = new LabelRewriter(parsed, user, rewrittenBytes);
+    LabelRewriter present = new LabelRewriter(parsed.rules, user, rewrittenBytes);
     LabelRewriter before = rewriters.put(Optional.ofNullable(user), present);
     if (before != null) {
       before.forget();

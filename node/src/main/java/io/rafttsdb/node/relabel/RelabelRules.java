@@ -3,6 +3,7 @@ package io.rafttsdb.node.relabel;
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
+import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.RegexCompiler;
 import io.rafttsdb.storage.model.RegexLimits;
@@ -12,18 +13,12 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
-import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.yaml.snakeyaml.LoaderOptions;
-import org.yaml.snakeyaml.Yaml;
-import org.yaml.snakeyaml.constructor.SafeConstructor;
 import org.yaml.snakeyaml.error.YAMLException;
 
 /** Relabeling rules, applied in order to the labels of a series or an alert. Immutable. */
@@ -41,24 +36,6 @@ public final class RelabelRules {
   private static final int ALERT_GROWTH_MAX = 4;
 
   private static final int ALERT_CHARACTERS = 4 << 10;
-
-  private static final String REGEX_DEFAULT = "(.*)";
-  private static final String REPLACEMENT_DEFAULT = "$1";
-  private static final Set<String> FIELDS =
-      Set.of(
-          "source_labels",
-          "separator",
-          "regex",
-          "modulus",
-          "target_label",
-          "replacement",
-          "action");
-
-  /** The fields allowed in rules that only look at label names. */
-  private static final Set<String> FIELDS_OF_NAMES = Set.of("regex", "action");
-
-  private static final Set<String> FIELDS_OF_EQUAL =
-      Set.of("source_labels", "target_label", "action");
 
   public static final RelabelRules NONE = new RelabelRules("", List.of());
 
@@ -80,6 +57,14 @@ public final class RelabelRules {
       return switch (this) {
         case REPLACE, KEEPEQUAL, DROPEQUAL, HASHMOD, LOWERCASE, UPPERCASE -> true;
         case KEEP, DROP, LABELMAP, LABELDROP, LABELKEEP -> false;
+      };
+    }
+
+    List<String> fields() {
+      return switch (this) {
+        case LABELDROP, LABELKEEP -> List.of("regex", "action");
+        case KEEPEQUAL, DROPEQUAL -> List.of("source_labels", "target_label", "action");
+        default -> RelabelConfig.FIELDS;
       };
     }
   }
@@ -105,9 +90,26 @@ public final class RelabelRules {
             yaml,
             text -> {
               YamlSize.check(text);
-              return load(text);
+              return RelabelConfig.read(text);
             },
             regexes::anchored);
+  }
+
+  /** Whether members before {@link ClusterVersions#ALERTING} read these checked rules alike. */
+  public static boolean isReadAlikeByEarlierReleases(String yaml) {
+    if (yaml.isBlank()) {
+      return true;
+    }
+    try {
+      List<RelabelConfig> earlier = RelabelConfig.readAsEarlier(yaml);
+      // Their SnakeYAML takes fewer tabs than ours, and they refuse needless fields at any value.
+      return !yaml.contains("\t")
+          && earlier.equals(RelabelConfig.read(yaml))
+          && earlier.stream()
+              .allMatch(rule -> action(rule.action()).fields().containsAll(rule.written()));
+    } catch (IllegalArgumentException | YAMLException e) {
+      return false;
+    }
   }
 
   /**
@@ -116,13 +118,23 @@ public final class RelabelRules {
    * @throws IllegalArgumentException which says which rule is wrong, and how
    */
   public static RelabelRules parse(String yaml) {
-    Map<String, Pattern> patterns = new HashMap<>(); // an alias may repeat a long one
-    return parse(
-        yaml, RelabelRules::load, regex -> patterns.computeIfAbsent(regex, RelabelRules::compile));
+    return parse(yaml, ClusterVersions.KNOWN);
   }
 
-  private static Object load(String yaml) {
-    return new Yaml(new SafeConstructor(new LoaderOptions())).load(yaml);
+  /**
+   * Like {@link #parse(String)}, but as earlier releases read it while members may run them: all
+   * must relabel alike. The other reader steps in for a stored text that only it takes.
+   */
+  public static RelabelRules parse(String yaml, int clusterVersion) {
+    Map<String, Pattern> patterns = new HashMap<>(); // an alias may repeat a long one
+    Function<String, Pattern> compiler =
+        regex -> patterns.computeIfAbsent(regex, RelabelRules::compile);
+    boolean isEarlier = clusterVersion < ClusterVersions.ALERTING;
+    try {
+      return parse(yaml, isEarlier ? RelabelConfig::readAsEarlier : RelabelConfig::read, compiler);
+    } catch (IllegalArgumentException e) {
+      return parse(yaml, isEarlier ? RelabelConfig::read : RelabelConfig::readAsEarlier, compiler);
+    }
   }
 
   private static Pattern compile(String regex) {
@@ -131,7 +143,9 @@ public final class RelabelRules {
   }
 
   private static RelabelRules parse(
-      String yaml, Function<String, Object> loader, Function<String, Pattern> compiler) {
+      String yaml,
+      Function<String, List<RelabelConfig>> reader,
+      Function<String, Pattern> compiler) {
     if (yaml.isBlank()) {
       return NONE;
     }
@@ -139,70 +153,36 @@ public final class RelabelRules {
       throw new IllegalArgumentException(
           "expected at most " + TEXT_MAX + " characters of rules, got " + yaml.length());
     }
-    Object read;
     try {
-      read = loader.apply(yaml);
+      return new RelabelRules(
+          yaml, RelabelConfig.numbered(reader.apply(yaml), config -> rule(config, compiler)));
     } catch (YAMLException e) {
       throw new IllegalArgumentException("expected rules in YAML: " + e.getMessage(), e);
     }
-    if (!(read instanceof List<?> list) || list.size() > RULES_MAX) {
-      throw new IllegalArgumentException(
-          "expected a list of at most " + RULES_MAX + " rules, each beginning with \"- \"");
-    }
-    List<Rule> rules = new ArrayList<>();
-    for (Object each : list) {
-      try {
-        rules.add(rule(each, compiler));
-      } catch (IllegalArgumentException e) {
-        throw new IllegalArgumentException("rule " + (rules.size() + 1) + ": " + e.getMessage(), e);
-      }
-    }
-    return new RelabelRules(yaml, rules);
   }
 
-  private static Rule rule(Object read, Function<String, Pattern> compiler) {
-    if (!(read instanceof Map<?, ?> fields)) {
-      throw new IllegalArgumentException("expected names and values, got " + shown(read));
-    }
-    for (Object name : fields.keySet()) {
-      if (!(name instanceof String text) || !FIELDS.contains(text)) {
+  private static Rule rule(RelabelConfig config, Function<String, Pattern> compiler) {
+    Action action = action(config.action());
+    for (String field : RelabelConfig.FIELDS) {
+      if (config.changes(field) && !action.fields().contains(field)) {
         throw new IllegalArgumentException(
-            "no field " + shown(name) + ", expected some of " + FIELDS);
+            word(action) + " takes " + action.fields() + " alone, not " + field);
       }
     }
-    Action action = action(text(fields, "action", "replace"));
-    checkFields(action, fields.keySet());
-    String target = text(fields, "target_label", "");
-    long modulus = fields.get("modulus") instanceof Number number ? number.longValue() : 0;
-    if (action.needsTarget() && target.isEmpty()) {
+    if (action.needsTarget() && config.target().isEmpty()) {
       throw new IllegalArgumentException(word(action) + " needs a target_label");
     }
-    if (action == Action.HASHMOD && modulus <= 0) {
+    if (action == Action.HASHMOD && config.modulus() <= 0) {
       throw new IllegalArgumentException("hashmod needs a modulus above 0");
     }
     return new Rule(
         action,
-        sources(fields.get("source_labels")),
-        text(fields, "separator", ";"),
-        pattern(text(fields, "regex", REGEX_DEFAULT), compiler),
-        modulus,
-        target,
-        text(fields, "replacement", REPLACEMENT_DEFAULT));
-  }
-
-  private static void checkFields(Action action, Set<?> fields) {
-    Set<String> allowed =
-        switch (action) {
-          case LABELDROP, LABELKEEP -> FIELDS_OF_NAMES;
-          case KEEPEQUAL, DROPEQUAL -> FIELDS_OF_EQUAL;
-          default -> FIELDS;
-        };
-    for (Object name : fields) {
-      if (!allowed.contains((String) name)) {
-        throw new IllegalArgumentException(
-            word(action) + " takes " + allowed + " alone, not " + name);
-      }
-    }
+        config.sources(),
+        config.separator(),
+        pattern(config.regex(), compiler),
+        config.modulus(),
+        config.target(),
+        config.replacement());
   }
 
   private static String word(Action action) {
@@ -216,37 +196,6 @@ public final class RelabelRules {
       }
     }
     throw new IllegalArgumentException("unknown action " + name);
-  }
-
-  private static List<String> sources(@Nullable Object read) {
-    if (read == null) {
-      return List.of();
-    }
-    if (!(read instanceof List<?> list)) {
-      throw new IllegalArgumentException("expected source_labels as a list, got " + shown(read));
-    }
-    // A collection among them has always been accepted, as the name of a label that nobody has.
-    return list.stream().map(name -> isCollection(name) ? "" : String.valueOf(name)).toList();
-  }
-
-  private static boolean isCollection(@Nullable Object read) {
-    return read instanceof Collection<?> || read instanceof Map<?, ?>;
-  }
-
-  /** A collection is never printed, since its aliases would be expanded. */
-  private static String shown(@Nullable Object read) {
-    if (!isCollection(read)) {
-      return String.valueOf(read);
-    }
-    return read instanceof List<?> ? "a list" : "a mapping";
-  }
-
-  private static String text(Map<?, ?> fields, String name, String otherwise) {
-    Object value = fields.get(name);
-    if (value instanceof List<?> || value instanceof Map<?, ?>) {
-      throw new IllegalArgumentException("expected one text as " + name + ", got " + shown(value));
-    }
-    return !fields.containsKey(name) ? otherwise : value == null ? "" : value.toString();
   }
 
   private static Pattern pattern(String regex, Function<String, Pattern> compiler) {

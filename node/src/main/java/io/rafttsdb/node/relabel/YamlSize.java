@@ -1,11 +1,10 @@
 package io.rafttsdb.node.relabel;
 
-import java.io.StringReader;
+import io.rafttsdb.node.yaml.YamlTree;
+import io.rafttsdb.storage.model.RequestBudget;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.stream.Stream;
-import org.yaml.snakeyaml.LoaderOptions;
-import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.nodes.MappingNode;
 import org.yaml.snakeyaml.nodes.Node;
 import org.yaml.snakeyaml.nodes.ScalarNode;
@@ -23,7 +22,7 @@ final class YamlSize {
 
   /** Throws IllegalArgumentException if it is too large, and YAMLException if it is no YAML. */
   static void check(String yaml) {
-    Node root = new Yaml(new LoaderOptions()).compose(new StringReader(yaml));
+    Node root = YamlTree.compose(yaml, RequestBudget.UNLIMITED);
     if (root != null) {
       long _ = new YamlSize().of(root);
     }

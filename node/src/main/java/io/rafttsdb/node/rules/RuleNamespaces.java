@@ -3,18 +3,17 @@ package io.rafttsdb.node.rules;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.query.JsonOutput;
+import io.rafttsdb.node.yaml.YamlTree;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.Transaction.KeyValue;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.io.StringReader;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.regex.Pattern;
-import org.yaml.snakeyaml.LoaderOptions;
-import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.error.YAMLException;
 import org.yaml.snakeyaml.nodes.MappingNode;
 import org.yaml.snakeyaml.nodes.NodeTuple;
@@ -76,12 +75,9 @@ public final class RuleNamespaces {
    * @throws IllegalArgumentException if the text has another format
    */
   public static SortedMap<String, List<RuleGroup>> parse(String yaml) {
-    LoaderOptions options = new LoaderOptions();
-    options.setCodePointLimit(yaml.length() + 1);
-    Yaml reader = new Yaml(options);
     SortedMap<String, List<RuleGroup>> namespaces = new TreeMap<>();
     try {
-      if (!(reader.compose(new StringReader(yaml)) instanceof MappingNode all)) {
+      if (!(YamlTree.compose(yaml, RequestBudget.UNLIMITED) instanceof MappingNode all)) {
         throw new IllegalArgumentException("expected groups by namespace, in YAML");
       }
       for (NodeTuple each : all.getValue()) {

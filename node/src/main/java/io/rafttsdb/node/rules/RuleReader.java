@@ -1,5 +1,6 @@
 package io.rafttsdb.node.rules;
 
+import static io.rafttsdb.node.yaml.YamlTree.isNothing;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.monitor.ScopedBudget;
@@ -9,6 +10,7 @@ import io.rafttsdb.node.rules.RuleFile.RuleError.Fault;
 import io.rafttsdb.node.template.Template;
 import io.rafttsdb.node.template.Template.TemplateError;
 import io.rafttsdb.node.text.Spelling;
+import io.rafttsdb.node.yaml.YamlTree;
 import io.rafttsdb.promql.ast.DurationText;
 import io.rafttsdb.promql.parse.Feature;
 import io.rafttsdb.promql.parse.Parser;
@@ -28,7 +30,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.DumperOptions.ScalarStyle;
-import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.error.Mark;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
 import org.yaml.snakeyaml.error.YAMLException;
@@ -138,11 +139,8 @@ final class RuleReader {
     if (yaml.length() > RuleFile.LENGTH_MAX) {
       throw unreadable(null, "at most " + RuleFile.LENGTH_MAX + " characters", yaml.length() + "");
     }
-    LoaderOptions options = new LoaderOptions();
-    // Count() limits what aliases expand to.
-    options.setMaxAliasesForCollections(RuleFile.LENGTH_MAX);
     try {
-      return ChargedYaml.compose(yaml, options, budget);
+      return YamlTree.compose(yaml, budget); // count() limits what aliases expand to
     } catch (MarkedYAMLException e) {
       throw unreadable(e.getProblemMark(), "YAML", e.getProblem() + "");
     } catch (YAMLException e) {
@@ -193,10 +191,6 @@ final class RuleReader {
       int column = source.codePointCount(0, found + offset - begin) + 1;
       fault(line + 1, column, expected, got);
     }
-  }
-
-  private static boolean isNothing(Node node) {
-    return node.getTag().equals(Tag.NULL);
   }
 
   private static String shown(Node node) {
@@ -306,7 +300,9 @@ final class RuleReader {
 
   private List<Node> list(@Nullable Node node, String of) {
     if (node instanceof SequenceNode sequence) {
-      return sequence.getValue();
+      List<Node> items = sequence.getValue().stream().filter(item -> !isNothing(item)).toList();
+      count(node, sequence.getValue().size() - items.size()); // an alias may repeat empty items
+      return items;
     }
     if (node != null && !isNothing(node)) {
       fault(node, of + " as a list, each beginning with \"- \"", shown(node));
@@ -335,7 +331,8 @@ final class RuleReader {
     for (NodeTuple pair : merged(node)) {
       if (pair.getKeyNode() instanceof ScalarNode key
           && key.getValue().equals(field)
-          && pair.getValueNode() instanceof ScalarNode value) {
+          && pair.getValueNode() instanceof ScalarNode value
+          && !isNothing(value)) {
         return value.getValue();
       }
     }
@@ -360,12 +357,13 @@ final class RuleReader {
     if (node == null || text.isEmpty()) {
       return 0;
     }
-    try {
-      return Math.max(0, Integer.parseInt(text)); // negative means unlimited, as in Prometheus
-    } catch (NumberFormatException e) {
+    Number limit = YamlTree.number(text);
+    if (limit == null || limit.doubleValue() % 1 != 0) {
       fault(node, "a whole number as limit", quoted(text));
       return 0;
     }
+    // Negative means unlimited, as in Prometheus.
+    return Math.clamp(limit.longValue(), 0, Integer.MAX_VALUE);
   }
 
   private List<RuleGroup> groups(Node root, @Nullable Node list) {

@@ -62,13 +62,13 @@ final class RuleStore implements MetricSource {
     }
   }
 
-  private record KnownSettings(List<KeyValue> values, RuleSettings read) {}
+  private record KnownSettings(List<KeyValue> values, int clusterVersion, RuleSettings read) {}
 
   private final ClusterStore store;
   private final long memoryBytesMax;
   private final Parsed<Namespace> parsed = new Parsed<>(Namespace::of);
 
-  private volatile KnownSettings settings = new KnownSettings(List.of(), RuleSettings.DEFAULT);
+  private volatile KnownSettings settings = new KnownSettings(List.of(), 0, RuleSettings.DEFAULT);
 
   /** {@code memoryBytesMax} limits all parsed rules together, which every node keeps. */
   RuleStore(ClusterStore store, long memoryBytesMax) {
@@ -169,8 +169,9 @@ final class RuleStore implements MetricSource {
   RuleSettings settings() {
     List<KeyValue> values = store.applied(SettingsEndpoint.RULES);
     KnownSettings known = settings;
-    if (!known.values.equals(values)) {
-      known = new KnownSettings(values, SettingsEndpoint.ruleSettings(values));
+    int version = store.clusterVersion();
+    if (!known.values.equals(values) || known.clusterVersion != version) {
+      known = new KnownSettings(values, version, SettingsEndpoint.ruleSettings(values, version));
       settings = known;
     }
     return known.read;

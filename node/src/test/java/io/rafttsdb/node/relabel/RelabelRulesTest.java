@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.node.ingest.CountingBudget;
+import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.RequestBudget;
 import java.util.List;
@@ -69,6 +70,47 @@ final class RelabelRulesTest {
           """)
   void aRuleChangesLabelsOrDropsTheSeries(String rule, String expected) {
     assertThat(relabelled(SERIES, "- {" + rule + "}")).isEqualTo(expected);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiterString = "=>",
+      quoteCharacter = '`',
+      textBlock =
+          """
+          - {source_labels: [a], regex: True, action: keep} => a=True => a=True
+          - {source_labels: [a], regex: yes, action: keep} => a=yes => a=yes
+          - {source_labels: [a], regex: 1.10, action: keep} => a=1.10 => a=1.10
+          - {source_labels: [a], regex: 0.0005, action: drop} => a=0.0005 => dropped
+          - {source_labels: [on], target_label: no} => on=1 => no=1 on=1
+          - {target_label: a, replacement: NO} => a=b => a=NO
+          - {target_label: a, replacement: 012345670123} => a=b => a=012345670123
+          - {target_label: a, replacement: 2026-01-15} => a=b => a=2026-01-15
+          - {separator: ;, regex: b, replacement: $1, action: labeldrop} => a=1 b=2 => a=1
+          - {target_label: a,\treplacement: c} => a=b => a=c
+          """)
+  void whatEarlierReleasesMisreadIsReadAsWritten(String rules, String labels, String expected) {
+    RelabelRules.check(rules);
+    assertThat(relabelled(labels, rules)).isEqualTo(expected);
+    assertThat(RelabelRules.isReadAlikeByEarlierReleases(rules)).isFalse();
+  }
+
+  @Test
+  void aStoredTextKeepsItsMeaningUntilAllMembersReadItAsWritten() {
+    String rules = "- {target_label: a, replacement: NO}";
+    Labels labels = Labels.of("a", "b");
+
+    assertThat(RelabelRules.parse(rules, ClusterVersions.RECOVERY).apply(labels))
+        .isEqualTo(Labels.of("a", "false"));
+    assertThat(RelabelRules.parse(rules, ClusterVersions.ALERTING).apply(labels))
+        .isEqualTo(Labels.of("a", "NO"));
+    assertThat(RelabelRules.isReadAlikeByEarlierReleases(rules.replace("NO", "'NO'"))).isTrue();
+    assertThat(
+            relabelled(
+                "c=baz",
+                "- {source_labels: [c], target_label: c, modulus: 16:40, action: hashmod}"))
+        .as("only the earlier reader takes base 60")
+        .isEqualTo("c=976");
   }
 
   @Test

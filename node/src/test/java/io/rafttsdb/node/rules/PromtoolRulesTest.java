@@ -97,6 +97,15 @@ final class PromtoolRulesTest {
   @TempDir Path directory;
 
   @Test
+  void promtoolTakesTheUnusualFiles() throws Exception {
+    List<String> arguments = new ArrayList<>(List.of("check", "rules", "--lint=none"));
+    for (String yaml : UnusualYamlTest.files().keySet()) {
+      arguments.add(Files.writeString(directory.resolve(arguments.size() + ".yml"), yaml) + "");
+    }
+    assertThat(run(promtoolOrSkip(), arguments.toArray(String[]::new))).doesNotContain("FAILED");
+  }
+
+  @Test
   void promtoolExpandsEachTemplateAlike() throws Exception {
     assertExpandedAlike(TEMPLATES, LABELS);
   }

@@ -1,0 +1,34 @@
+package io.rafttsdb.node.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+final class RuleSettingsTest {
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          alertmanagers | http://alert_manager:9093 | http://am:9093/a_b
+          external_url | https://my_metrics | https://metrics
+          alert_relabel_configs | - {regex: no, action: keep} | - {regex: "no", action: keep}
+          receive_relabel_configs | - {regex: 1.10, action: keep} | - {regex: 1.1, action: keep}
+          """)
+  void whatOnlyThisReleaseReadsIsNamed(String name, String newer, String older) {
+    RuleSettings.check(Map.of(name, newer));
+    assertThat(RuleSettings.unknownToEarlierReleases(Map.of(name, newer))).startsWith(name);
+    assertThat(RuleSettings.unknownToEarlierReleases(Map.of(name, older))).isEmpty();
+  }
+
+  @Test
+  void anUnderscoreHidesNoCredentials() {
+    assertThatThrownBy(() -> RuleSettings.check(Map.of("alertmanagers", "http://u:p@a_b:9093")))
+        .hasMessageContaining("expected an address");
+  }
+}
