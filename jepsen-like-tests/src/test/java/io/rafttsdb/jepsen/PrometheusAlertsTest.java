@@ -48,6 +48,7 @@ class PrometheusAlertsTest {
 
   private static final long SEED = Long.getLong("rafttsdb.alerts.seed", 1);
   private static final int GROUPS = 60;
+  private static final int DIFFERENCES_SHOWN = 10;
   private static final Duration LIMIT = Duration.ofSeconds(30);
 
   /** For the series to be stored, and for a Prometheus to begin writing ALERTS. */
@@ -100,9 +101,7 @@ class PrometheusAlertsTest {
     assumeTrue(
         prometheus.ownMetric("prometheus_rule_group_iterations_missed_total") == 0,
         "too busy: the Prometheus has skipped evaluations, and is no oracle");
-    await()
-        .atMost(LIMIT)
-        .untilAsserted(() -> assertThat(differences()).as("seed " + SEED).isEmpty());
+    await().atMost(LIMIT).untilAsserted(this::assertNoDifferences);
     int episodes = episodes(there).values().stream().mapToInt(List::size).sum();
     double failures = prometheus.ownMetric("prometheus_rule_evaluation_failures_total");
     assertThat(episodes).isGreaterThan(GROUPS);
@@ -149,6 +148,14 @@ class PrometheusAlertsTest {
 
   private void awaitStep(int step) {
     Scene.pause(beginMs + step * STEP_MS - System.currentTimeMillis());
+  }
+
+  private void assertNoDifferences() throws IOException {
+    List<String> differences = differences();
+    Path all = Files.write(workshop.directory().resolve("differences.txt"), differences);
+    assertThat(differences.stream().limit(DIFFERENCES_SHOWN))
+        .as("seed %d: %d alerts differ, see %s", SEED, differences.size(), all)
+        .isEmpty();
   }
 
   private List<String> differences() {
