@@ -15,14 +15,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not answer"
           description: A cluster of three tolerates the loss of one node, not of two. Check its log and exit code, and restart it soon.
-      # A cluster that refuses samples can't store the metrics that say why.
+      # A cluster that refuses samples can't store the metrics that say why. A new one has none yet.
       - alert: RaftTsdbMetricsMissing
-        expr: absent_over_time(up{job="raft-tsdb"}[1m])
+        expr: group by (job) (last_over_time(up{job="raft-tsdb"}[1d])) unless on (job) last_over_time(up{job="raft-tsdb"}[1m])
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: No metrics of the nodes arrive, so the other alerts on them can't fire
-          description: The cluster refuses samples (raft-tsdb status says why), self-monitoring is off, or Prometheus has no job raft-tsdb.
+          summary: The metrics of the nodes have stopped, so the other alerts on them can't fire
+          description: The cluster refuses samples (raft-tsdb status says why), or self-monitoring or the scrape job was turned off.
       - alert: RaftTsdbNodeNotReady
         expr: raft_tsdb_ready == 0 unless on (job, instance) up{job="raft-tsdb"} == 0
         for: 5m

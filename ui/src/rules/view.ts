@@ -76,8 +76,8 @@ export class RulesView {
     alerts.sort((a, b) => a.state.localeCompare(b.state) || Date.parse(b.activeAt) - Date.parse(a.activeAt));
     put(
       this.element,
-      ...groups.filter(({ lastError }) => lastError).map((group) => trouble(group, `${group.file} / ${group.name}`)),
       h("h2", {}, "Alerts"),
+      ...groups.filter(({ lastError }) => lastError).map((group) => trouble(group, `${group.file} / ${group.name}`)),
       alerts.length === 0
         ? h("p", { class: "quiet" }, "None is active.")
         : scrolled(["State", "Alert", "For", "Value"], alerts.map(alertRow)),
@@ -94,7 +94,7 @@ export class RulesView {
       ...(lastError ? [trouble(group, "This group")] : []),
       scrolled(
         ["State", "Rule", "Expression"],
-        rules.map((rule) => this.rule(rule)),
+        rules.map((rule) => this.rule(rule.lastError === lastError ? { ...rule, lastError: undefined } : rule)),
       ),
     ];
   }

@@ -63,6 +63,8 @@ RaftTsdbUndecodableEntry: { 'raft_tsdb_raft_entries_malformed_total{shard="0"}':
   prometheus_rule_evaluation_failures_total: 0 0 1 1 2 2 3x24
   raft_tsdb_rule_groups{health="late"}: 0 0 1 0 1 0 1 0x23
 
+"quiet: a new cluster before its first samples": { up: _x8 1 1 }
+
 "quiet: a short burst of connections": { raft_tsdb_http_connections_refused_total: 0 5 9 12x14 }
 
 "quiet: a new node that has not seen its second check":

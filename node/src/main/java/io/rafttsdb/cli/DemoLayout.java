@@ -10,6 +10,7 @@ import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -109,13 +110,18 @@ record DemoLayout(Path directory, List<MemberAddress> members, int shards) {
     return nodeDirectory(member).resolve("alerts.yaml");
   }
 
-  /** The alerts of deploy/prometheus, which watch the nodes' own metrics. */
+  /**
+   * The alerts of deploy/prometheus, which watch the nodes' own metrics. They are evaluated sooner
+   * here, or a new demo would warn for half a minute that they find no series.
+   */
   private void writeAlerts(MemberAddress member) throws IOException {
     try (InputStream in = DemoLayout.class.getResourceAsStream("/demo/alerts.yaml")) {
       if (in == null) {
         throw new FileNotFoundException("demo/alerts.yaml is not in the jar");
       }
-      Files.copy(in, alerts(member), StandardCopyOption.REPLACE_EXISTING);
+      String bundled = new String(in.readAllBytes(), StandardCharsets.UTF_8);
+      Files.writeString(
+          alerts(member), bundled.replace("interval: 15s", "interval: 5s\n    query_offset: 0s"));
     }
   }
 
