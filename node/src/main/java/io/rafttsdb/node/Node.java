@@ -192,7 +192,6 @@ public final class Node implements AutoCloseable {
             store,
             queries.ofRules(),
             new PromQl(QueryLimits.DEFAULT, config.features()),
-            clock,
             clockGauge,
             monitor::answering,
             config.ruleFiles(),

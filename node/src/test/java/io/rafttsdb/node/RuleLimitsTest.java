@@ -16,7 +16,9 @@ import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
+import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
@@ -80,7 +82,7 @@ final class RuleLimitsTest {
   }
 
   @Test
-  void aRecordingRuleWithTooLargeResultsFailsAlone() throws Exception {
+  void resultsThatExceedALogEntryAreStored() throws Exception {
     load(
         "g",
         "{record: large, expr: '" + MANY + "', labels: {a: " + "x".repeat(80_000) + "}}",
@@ -88,64 +90,68 @@ final class RuleLimitsTest {
         "{alert: BesideLarge, expr: small}");
 
     awaitSent("BesideLarge");
-    assertThat(errors()).hasSize(3).endsWith("", "");
-    assertThat(errors().getFirst()).contains("the results of the group exceed the limit of");
+    awaitQuery("count(large)", "\"60\"");
+    assertThat(errors()).containsExactly("", "", "");
     awaitQuery("small", "\"1\"");
   }
 
   @Test
-  void aFloodOfAlertsFailsOnlyItsRule() throws Exception {
-    load(
-        "g",
-        "{alert: Flood, expr: '" + MANY + "', annotations: {a: " + "x".repeat(40_000) + "}}",
-        "{alert: BesideFlood, expr: vector(1)}");
-
-    awaitSent("BesideFlood");
-    assertThat(errors().getFirst()).contains("exceed the limit of 2097152 characters");
-    assertThat(errors().getLast()).isEmpty();
-  }
-
-  @Test
-  void aFloodThatGrowsToTheLimitLeavesRoomForOtherRules() throws Exception {
-    load(
-        "g",
-        "{alert: Calm, expr: late_trouble, annotations: {a: " + "x".repeat(20_000) + "}}",
-        ("{alert: Rising, expr: 'count_values by (i) (\"t\", (" + MANY + ") * time())',")
-            + (" keep_firing_for: 1h, annotations: {a: " + "x".repeat(15_000) + "}}"));
-    awaitQuery("count(ALERTS{alertname='Rising'}) > bool 120", "\"1\"");
+  void aFloodThatCompressesBadlyIsCountedAndLeavesRoomForOtherRules() throws Exception {
+    Random random = new Random(1);
+    for (int i = 0; i < 100; i++) {
+      byte[] noise = new byte[30_000];
+      random.nextBytes(noise);
+      String line = "noise{id=\"" + Base64.getEncoder().encodeToString(noise) + "\"} 1\n";
+      assertThat(nodes.post(0, "/api/v1/import/prometheus", line.getBytes(UTF_8)).statusCode())
+          .isEqualTo(204);
+    }
+    load("g", "{alert: Calm, expr: late_trouble}", "{alert: Flood, expr: noise}");
+    awaitQuery("count(ALERTS{alertname='Flood', alerts_omitted='true'})", "\"1\"");
+    assertThat(errors().getLast()).contains("alerts are only counted", "exceed the limit of");
 
     var _ = nodes.write(0, "late_trouble", System.currentTimeMillis(), 1, NodesInProcess.LIMIT);
 
     awaitSent("Calm");
+    awaitSent("Flood");
   }
 
   @Test
-  void alertsAreStoredWithoutSamplesThatDoNotFitBesideThem() throws Exception {
+  void alertsAndSamplesThatDoNotFitIntoOneEntryAreBothStored() throws Exception {
     load(
         "g",
-        "{record: dropped, expr: vector(1)}",
+        "{record: beside, expr: vector(1)}",
         "{alert: LongLabels, for: 1s, expr: '"
             + MANY
-            + "', labels: {a: '{{ printf `%30000d` 1 }}'}}");
+            + "', labels: {a: '{{ printf `%40000d` 1 }}'}}");
 
     awaitSent("LongLabels");
-    assertThat(errors()).allMatch(error -> error.startsWith("the group's samples were not stored"));
-    assertThat(query("dropped")).contains("\"result\":[]");
-    assertThat(nodes.replica(0).orElseThrow().storage().keyValues("rule-alerts/")).hasSize(1);
+    awaitQuery(
+        "count(ALERTS{alertname='LongLabels', alertstate='firing'}) * on () beside", "\"60\"");
+    assertThat(errors()).containsExactly("", "");
   }
 
   @Test
-  void alertsThatDoNotFitIntoALogEntryStillFire() throws Exception {
-    String threeBytesEach = "\u4e16".repeat(25_000);
-    load(
-        "g",
-        "{alert: Wide, for: 1s, expr: '" + MANY + "', annotations: {a: " + threeBytesEach + "}}");
+  void refusedResultsShowInTheirRuleAlone() throws Exception {
+    set("max_global_series_per_metric=5");
+    try {
+      load(
+          "g",
+          "{record: limited, expr: '" + MANY + "'}",
+          "{record: twice, expr: vector(1)}",
+          "{record: twice, expr: vector(2)}");
 
-    awaitSent("Wide");
-    assertThat(errors().getFirst()).contains("alerts were not stored", "a log entry may have");
-    assertThat(nodes.replica(0).orElseThrow().storage().keyValues("rule-slots/").getFirst().value())
-        .as("the other nodes show the error too")
-        .contains("alerts were not stored");
+      await()
+          .atMost(NodesInProcess.LIMIT)
+          .until(() -> errors().getFirst().contains("of 60 results"));
+      assertThat(errors().getFirst()).contains("not stored", "max_global_series_per_metric");
+      assertThat(errors().get(1)).isEmpty();
+      assertThat(errors().get(2)).contains("duplicate sample");
+      assertThat(nodes.get(0, "/metrics").body())
+          .contains("raft_tsdb_rule_groups{health=\"err\"} 1");
+    } finally {
+      set("max_global_series_per_metric=none");
+    }
+    await().atMost(NodesInProcess.LIMIT).until(() -> errors().getFirst().isEmpty());
   }
 
   @Test

@@ -17,6 +17,7 @@ import io.rafttsdb.storage.model.Transaction;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,6 +37,9 @@ final class CommandApplier {
   final LongAdder samplesRepeated = new LongAdder();
   final LongAdder samplesRefused = new LongAdder();
   final AttachmentCounts attachments = new AttachmentCounts();
+
+  /** See {@link ShardReplica#takeOldestWrittenMs}. */
+  final AtomicLong oldestWrittenMs = new AtomicLong(Long.MAX_VALUE);
 
   AppliedEntry apply(Shard tsdb, long index, LogCommand command) {
     AppliedEntry applied =
@@ -120,6 +124,9 @@ final class CommandApplier {
           samplesRepeated.add(judged.repeated());
           samplesRefused.add(judged.refusedCount());
           attachments.add(judged.attached());
+          if (judged.stored() > 0) {
+            oldestWrittenMs.accumulateAndGet(batch.timestampMs(batch.sampleCount() - 1), Math::min);
+          }
         }
         case AppendResult.UnknownRef unknown -> unknownRefs.increment();
         case AppendResult.WrongLabels _ -> wrongLabels.increment();

@@ -317,6 +317,14 @@ public final class ShardReplica implements AutoCloseable {
     return maintenance.isReady();
   }
 
+  /**
+   * The oldest timestamp with which a write ended since the last call, or Long.MAX_VALUE without
+   * writes. It shows whether senders are delivering a backlog. For one caller only.
+   */
+  public long takeOldestWrittenMs() {
+    return prepared.applier.oldestWrittenMs.getAndSet(Long.MAX_VALUE);
+  }
+
   /** Whether this node leads, ready or not; another one may lead already. */
   public boolean isLeader() {
     return raft.division().getInfo().isLeader();

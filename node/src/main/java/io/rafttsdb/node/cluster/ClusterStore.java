@@ -24,8 +24,11 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The cluster's key-value store, replicated in the first shard's log. Any node can read and change
@@ -41,6 +44,12 @@ public record ClusterStore(ReplicaSlot slot, PeerTransport peers, Proposer propo
 
   /** The store holds no more keys, so no transaction needs more conditions or changes. */
   private static final int KEYS_MAX = 100_000;
+
+  /** Asks for the reasons of refused samples, which members of release 0.1.0 can't parse. */
+  private static final String REASONS_PARAMETER = "reasons";
+
+  private static final String HEAD_FULL =
+      "the Head has no room for new series (storage.head-bytes-max)";
 
   private static final int TAKEN = 200;
   private static final int OVERTAKEN = 409;
@@ -111,8 +120,9 @@ public record ClusterStore(ReplicaSlot slot, PeerTransport peers, Proposer propo
    * The outcome of a transaction.
    *
    * @param refusedSamples how many of the samples written with it were rejected
+   * @param reasons why; only those of the first few samples, and none from an older leader
    */
-  public record Committed(boolean isTaken, int refusedSamples) {}
+  public record Committed(boolean isTaken, int refusedSamples, List<String> reasons) {}
 
   /**
    * Commits a transaction on the leader. It is not taken if a conflicting one came first.
@@ -127,6 +137,13 @@ public record ClusterStore(ReplicaSlot slot, PeerTransport peers, Proposer propo
   public Committed write(int shard, SampleBatch samples)
       throws StoreUnavailable, InterruptedException {
     return commit(replica(shard), new Transaction(List.of(), List.of(), samples));
+  }
+
+  /** Returns once every shard has committed an entry, which changes no value. */
+  public void probe() throws StoreUnavailable, InterruptedException {
+    for (int shard = 0; shard < Math.max(1, shards()); shard++) {
+      var _ = commit(replica(shard), new Transaction(List.of(), List.of(), null));
+    }
   }
 
   private Committed commit(ShardReplica home, Transaction transaction)
@@ -148,7 +165,15 @@ public record ClusterStore(ReplicaSlot slot, PeerTransport peers, Proposer propo
     if (entry.length > ShardReplica.COMMAND_BYTES_MAX) {
       throw new IllegalArgumentException(TOO_LARGE);
     }
-    String target = PATH + "?" + ReplicaSlot.SHARD_PARAMETER + "=" + home.shard();
+    String target =
+        PATH
+            + "?"
+            + ReplicaSlot.SHARD_PARAMETER
+            + "="
+            + home.shard()
+            + "&"
+            + REASONS_PARAMETER
+            + "=true";
     java.net.http.HttpRequest request =
         peers
             .request(PeerAddress.of(home.clusterId(), leader), target)
@@ -165,15 +190,19 @@ public record ClusterStore(ReplicaSlot slot, PeerTransport peers, Proposer propo
   }
 
   /**
-   * The leader's reply, local or over HTTP: the number of rejected samples, or the reason for
-   * failure.
+   * The leader's reply, local or over HTTP: the number of rejected samples and a line for each of
+   * their reasons, or the reason for failure.
    */
   private record Answer(int status, String text) {}
 
   private static Committed read(Answer answer) throws StoreUnavailable {
     return switch (answer.status) {
-      case TAKEN -> new Committed(true, Integer.parseInt(answer.text));
-      case OVERTAKEN -> new Committed(false, 0);
+      case TAKEN -> {
+        List<String> lines = answer.text.lines().toList();
+        yield new Committed(
+            true, Integer.parseInt(lines.getFirst()), lines.subList(1, lines.size()));
+      }
+      case OVERTAKEN -> new Committed(false, 0, List.of());
       case REFUSED -> throw new IllegalArgumentException(answer.text);
       default -> throw new StoreUnavailable(answer.text);
     };
@@ -183,10 +212,7 @@ public record ClusterStore(ReplicaSlot slot, PeerTransport peers, Proposer propo
     Proposal proposal = proposer.propose(home, transaction);
     try {
       return switch (ReplicaFailure.await(proposal.outcome, LIMIT)) {
-        case Outcome.Taken(long _, AppendResult samples) -> {
-          long refused = samples instanceof AppendResult.Judged judged ? judged.refusedCount() : 0;
-          yield new Answer(TAKEN, Long.toString(proposal.refusedSamples + refused));
-        }
+        case Outcome.Taken(long _, AppendResult samples) -> taken(proposal, samples);
         case Outcome.Overtaken(String key) -> new Answer(OVERTAKEN, key);
         case Outcome.Refused(String reason) -> new Answer(REFUSED, reason);
       };
@@ -197,6 +223,19 @@ public record ClusterStore(ReplicaSlot slot, PeerTransport peers, Proposer propo
           ? new Answer(REFUSED, TOO_LARGE)
           : new Answer(503, String.valueOf(e.getMessage()));
     }
+  }
+
+  private static Answer taken(Proposal proposal, @Nullable AppendResult samples) {
+    long refused = proposal.refusedSamples;
+    Set<String> reasons = new TreeSet<>();
+    if (refused > 0) {
+      reasons.add(HEAD_FULL);
+    }
+    if (samples instanceof AppendResult.Judged judged) {
+      refused += judged.refusedCount();
+      judged.refused().forEach(each -> reasons.add(each.reason().words()));
+    }
+    return new Answer(TAKEN, (refused + "\n" + String.join("\n", reasons)).strip());
   }
 
   private HttpReply answer(HttpRequest request) throws InterruptedException {
@@ -223,6 +262,9 @@ public record ClusterStore(ReplicaSlot slot, PeerTransport peers, Proposer propo
       return HttpReply.text(400, "expected the bytes of a transaction");
     }
     Answer answer = take(home, transaction);
-    return HttpReply.text(answer.status, answer.text);
+    boolean isCountOnly =
+        answer.status == TAKEN && request.parameterValues(REASONS_PARAMETER).isEmpty();
+    return HttpReply.text(
+        answer.status, isCountOnly ? answer.text.lines().findFirst().orElseThrow() : answer.text);
   }
 }

@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
@@ -130,6 +131,11 @@ public final class RuleQueries {
     }
   }
 
+  /** A budget that does not queue behind dashboards. It waits until so much memory is free. */
+  public PooledBudget urgentBudget(long bytes) throws ApiError, InterruptedException {
+    return groupBudget(bytes, limits.timeout());
+  }
+
   private PooledBudget groupBudget(long bytes, Duration timeout)
       throws ApiError, InterruptedException {
     try {
@@ -156,6 +162,16 @@ public final class RuleQueries {
     /** The group's budget, which also checks the timeout of the current rule. */
     public RequestBudget budget() {
       return budget;
+    }
+
+    /** The most memory that the node has for all reads. */
+    public long memoryBytesMax() {
+      return reads.memory().numbers().bytesMax();
+    }
+
+    /** A view with the same budget that includes all writes acknowledged until now. */
+    public View renewed() throws ApiError, InterruptedException {
+      return new View(reads.view(LINEARIZABLE).storage(), group);
     }
 
     private final class RuleBudget implements RequestBudget {
@@ -247,28 +263,38 @@ public final class RuleQueries {
     }
 
     /**
-     * The series of these metrics that have a non-stale sample at exactly this time. They stay
+     * The series of these metrics that have a non-stale sample at exactly {@code timeMs}. They stay
      * charged to the group.
+     *
+     * @param untilMs the last time that {@code takes} needs
+     * @param takes gets each series with a cursor on that sample, and may leave it out
      */
-    public List<Labels> seriesAt(Collection<String> metrics, long timeMs) throws ApiError {
+    public List<Labels> seriesAt(
+        Collection<String> metrics,
+        long timeMs,
+        long untilMs,
+        BiPredicate<Labels, SampleCursor> takes)
+        throws ApiError {
       List<Selection> selections =
           metrics.stream()
               .map(name -> new Matcher(Matcher.Type.EQUAL, Labels.METRIC_NAME, name))
-              .map(matcher -> new Selection(List.of(matcher), timeMs, timeMs))
+              .map(matcher -> new Selection(List.of(matcher), timeMs, untilMs))
               .toList();
       return read(
-          series -> presentAt(series.select(selections), timeMs),
+          series -> presentAt(series.select(selections), timeMs, takes),
           found -> found.stream().mapToLong(View::bytes).sum(),
           budget);
     }
 
-    private List<Labels> presentAt(List<List<SeriesView>> selected, long timeMs) {
+    private List<Labels> presentAt(
+        List<List<SeriesView>> selected, long timeMs, BiPredicate<Labels, SampleCursor> takes) {
       List<Labels> found = new ArrayList<>();
       for (List<SeriesView> ofMetric : selected) {
         for (SeriesView each : ofMetric) {
           budget.checkDeadline();
-          if (goesOnAt(each.samples(), timeMs)) {
-            Labels labels = each.labels();
+          SampleCursor samples = each.samples();
+          Labels labels = goesOnAt(samples, timeMs) ? each.labels() : null;
+          if (labels != null && takes.test(labels, samples)) {
             budget.charge(bytes(labels));
             found.add(labels);
           }

@@ -37,7 +37,10 @@ record Alert(
 
   static final String NAME = "alertname";
 
-  private static final String SERIES = "ALERTS";
+  /** Marks the alert that stands for those of its rule that found no room. */
+  static final String OMITTED_LABEL = "alerts_omitted";
+
+  static final String SERIES = "ALERTS";
   private static final String STATE_LABEL = "alertstate";
 
   /** The value of this metric is the Unix time at which the alert became active. */
@@ -54,6 +57,9 @@ record Alert(
 
   /** Four quotes, a colon and a comma. */
   private static final int STORED_PAIR_OVERHEAD = 6;
+
+  /** What a label or annotation adds to {@link #size} for its objects in memory. */
+  static final int PAIR_SIZE = 64;
 
   enum State {
     /** Its condition holds, but not yet for long enough. */
@@ -91,7 +97,11 @@ record Alert(
    * found}.
    */
   Alert holds(Alert found, long slotMs, long forMs) {
-    boolean fires = state == State.PENDING && slotMs - activeMs >= forMs;
+    boolean isDue = slotMs - activeMs >= forMs;
+    if (state == State.FIRING && !isDue) { // "for" was raised
+      return pending(rule, labels, found.annotations, found.value, activeMs);
+    }
+    boolean fires = state == State.PENDING && isDue;
     return new Alert(
         rule,
         labels,
@@ -183,6 +193,11 @@ record Alert(
       }
     }
     return length;
+  }
+
+  /** The measure of a group's room for alerts. It covers both the text and the memory. */
+  long size() {
+    return storedLength() + (long) PAIR_SIZE * (labels.size() + annotations.size());
   }
 
   private static long escapedLength(String text) {

@@ -11,13 +11,15 @@ import io.rafttsdb.node.template.Template.TemplateError;
 import io.rafttsdb.promql.value.Value.Element;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.RequestBudget;
-import io.rafttsdb.storage.model.Transaction.KeyValue;
 import java.util.ArrayList;
-import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -31,17 +33,19 @@ import org.jspecify.annotations.Nullable;
  */
 final class AlertingRule {
 
-  /** The objects of an alert, and the copies of its fixed fields on their way into the log. */
-  private static final int ALERT_BYTES = 1400;
+  /** The memory of an alert while it is built and stored, for each unit of {@link Alert#size}. */
+  private static final int BYTES_PER_SIZE = 3;
 
-  /** A character in its string, and its copies on their way into the log. */
-  private static final int CHARACTER_BYTES = 2 + EntrySize.COPIES;
+  /** The alert that counts omitted ones has no longer label values than this. */
+  private static final int SUMMARY_VALUE_LENGTH_MAX = 1 << 10;
 
   /**
    * What the rule is evaluated with.
    *
    * @param since gives the activation time of a new alert, by its labels
-   * @param lengthMax limit on the stored length of the rule's active alerts
+   * @param sizeMax limit on the {@link Alert#size} of the rule's active alerts
+   * @param holdsAlerts whether alerts stay although their condition is not found, because samples
+   *     may be missing
    * @param budget stays charged with the alerts that are returned
    * @param halveTimeLeft shortens the budget's deadline until its result is run
    */
@@ -50,7 +54,8 @@ final class AlertingRule {
       long slotMs,
       TemplateQueries queries,
       ToLongFunction<SortedMap<String, String>> since,
-      long lengthMax,
+      long sizeMax,
+      boolean holdsAlerts,
       RequestBudget budget,
       Supplier<Runnable> halveTimeLeft) {}
 
@@ -73,19 +78,40 @@ final class AlertingRule {
   }
 
   /** A result with its alert's labels, and the annotations expanded so far. */
-  private record Draft(
-      Element element,
-      SortedMap<String, String> labels,
-      SortedMap<String, String> annotations,
-      long sinceMs) {}
+  private static final class Draft {
+    final Element element;
+    final SortedMap<String, String> labels;
+    final SortedMap<String, String> annotations = new TreeMap<>();
+    final long sinceMs;
+
+    /** As last counted and charged. */
+    long size;
+
+    Draft(Element element, SortedMap<String, String> labels, long sinceMs) {
+      this.element = element;
+      this.labels = labels;
+      this.sinceMs = sinceMs;
+    }
+  }
 
   private final RuleGroup group;
   private final Rule rule;
   private final String id;
   private final Context context;
 
-  /** The stored length of the active alerts built so far. */
-  private long length;
+  /** The active alerts of the previous slot, by their labels. */
+  private final Map<SortedMap<String, String>, Alert> known = new HashMap<>();
+
+  /** Those of them whose condition holds, but that have no room any more. */
+  private final Set<SortedMap<String, String>> displaced = new HashSet<>();
+
+  /** The labels that all results share. */
+  private @Nullable SortedMap<String, String> shared;
+
+  /** The size of the active alerts built so far. */
+  private long size;
+
+  private int omitted;
 
   /** {@code id} is the rule's in {@link RuleGroup#ruleIds}. */
   AlertingRule(RuleGroup group, Rule rule, String id, Context context) {
@@ -95,25 +121,26 @@ final class AlertingRule {
     this.context = context;
   }
 
+  /** How many results of {@link #next} found no room. */
+  int omitted() {
+    return omitted;
+  }
+
   /**
-   * The rule's alerts at this slot.
+   * The rule's alerts at this slot. If they don't all fit, the oldest, and one that counts the
+   * rest.
    *
    * @param before its alerts at the previous slot
    * @param found the result of its expression
    */
   List<Alert> next(List<Alert> before, List<Element> found) throws RuleFailure {
     checkLimit(found.size()); // each result is an active alert
+    before.stream().filter(Alert::isActive).forEach(each -> known.put(each.labels(), each));
     Map<SortedMap<String, String>, Alert> present = pending(found);
     List<Alert> next = new ArrayList<>();
     for (Alert each : before) {
       Alert same = each.isActive() ? present.remove(each.labels()) : null;
-      Alert now =
-          same == null
-              ? each.ends(context.slotMs, rule.keepFiringForMs())
-              : each.holds(same, context.slotMs, rule.forMs());
-      if (same == null && now != null && now.isActive()) {
-        now = keptIfItFits(now);
-      }
+      Alert now = same == null ? notFound(each) : each.holds(same, context.slotMs, rule.forMs());
       if (now != null && (now.isActive() || !present.containsKey(now.labels()))) {
         next.add(now);
       }
@@ -121,31 +148,34 @@ final class AlertingRule {
     for (Alert each : present.values()) {
       next.add(each.holds(each, context.slotMs, rule.forMs()));
     }
-    checkLimit(next.stream().filter(Alert::isActive).count());
+    if (!context.holdsAlerts) {
+      checkLimit(next.stream().filter(Alert::isActive).count());
+    }
     return next;
   }
 
-  /** Failing instead would keep the alert firing for ever, since a failed rule stores no times. */
-  private @Nullable Alert keptIfItFits(Alert keptFiring) {
-    if (length + keptFiring.storedLength() > context.lengthMax) {
-      return keptFiring.ends(context.slotMs, 0);
+  /** A displaced alert is dropped, not resolved, since its condition still holds. */
+  private @Nullable Alert notFound(Alert alert) {
+    if (displaced.contains(alert.labels())) {
+      return null;
     }
-    length += keptFiring.storedLength();
-    return keptFiring;
+    Alert now =
+        context.holdsAlerts && alert.isActive()
+            ? alert
+            : alert.ends(context.slotMs, rule.keepFiringForMs());
+    if (now == null || !now.isActive()) {
+      return now;
+    }
+    if (size + now.size() > context.sizeMax) {
+      return now.ends(context.slotMs, 0);
+    }
+    size += now.size();
+    return now;
   }
 
   private void checkLimit(long active) throws RuleFailure {
     if (group.limit() > 0 && active > group.limit()) {
       throw new RuleFailure("exceeded limit of " + group.limit() + " with " + active + " alerts");
-    }
-  }
-
-  private void checkLength(long storedLength) throws RuleFailure {
-    if (storedLength > context.lengthMax) {
-      throw new RuleFailure(
-          ("the alerts of the group exceed the limit of " + KeyValue.VALUE_LENGTH_MAX)
-              + " characters: aggregate the expression, shorten the annotations, or split the"
-              + " group");
     }
   }
 
@@ -159,27 +189,19 @@ final class AlertingRule {
       List<Field> labels = fields(group.labels(), templates);
       labels.addAll(fields(rule.labels(), templates));
       List<Field> annotations = fields(rule.annotations(), templates);
-      List<Field> constants = only(Cost.CONSTANT, annotations);
-      Map<SortedMap<String, String>, Draft> drafts = new LinkedHashMap<>();
-      for (Element each : found) {
-        context.budget.checkDeadline();
-        context.queries.nextAlert();
-        Draft draft = draft(each, labels, constants, annotations.size());
-        length += alert(draft).storedLength();
-        checkLength(length);
-        if (drafts.put(draft.labels, draft) != null) {
-          throw new RuleFailure(
-              "vector contains metrics with the same labelset after applying alert labels");
-        }
-      }
+      List<Draft> drafts = drafts(found, labels, only(Cost.CONSTANT, annotations));
       Runnable restoreDeadline = context.halveTimeLeft.get();
       try {
-        annotate(drafts.values(), only(Cost.TEMPLATE, annotations));
-        annotate(drafts.values(), only(Cost.QUERY, annotations));
+        annotate(drafts, only(Cost.TEMPLATE, annotations));
+        annotate(drafts, only(Cost.QUERY, annotations));
       } finally {
         restoreDeadline.run();
       }
-      drafts.forEach((key, draft) -> pending.put(key, alert(draft)));
+      drafts.forEach(draft -> pending.put(draft.labels, alert(draft)));
+    }
+    if (omitted > 0) {
+      Alert summary = summary();
+      pending.put(summary.labels(), summary);
     }
     return pending;
   }
@@ -188,22 +210,100 @@ final class AlertingRule {
     return fields.stream().filter(each -> each.cost == cost).toList();
   }
 
-  private Draft draft(
-      Element element, List<Field> labelFields, List<Field> constants, int annotationCount)
+  /** The results that have room without their templated annotations, the oldest first. */
+  private List<Draft> drafts(List<Element> found, List<Field> labelFields, List<Field> constants)
       throws RuleFailure {
-    long pairs = (long) element.labels().count() + labelFields.size() + annotationCount;
-    long characters = (long) id.length() + element.labels().canonical().length;
-    context.budget.charge(
-        ALERT_BYTES + RuleGroup.PAIR_BYTES * pairs + CHARACTER_BYTES * characters);
-    AlertValues values = values(element);
-    NavigableMap<String, String> labels = new TreeMap<>(values.labels());
-    labels.remove(Labels.METRIC_NAME);
-    expand(labelFields, field -> field.text.apply(values), labels);
-    labels.values().removeIf(String::isEmpty);
+    Set<SortedMap<String, String>> taken = new HashSet<>();
+    List<Draft> drafts = new ArrayList<>();
+    for (Element each : found) {
+      context.budget.checkDeadline();
+      context.queries.nextAlert();
+      AlertValues values = values(each);
+      NavigableMap<String, String> labels = new TreeMap<>(values.labels());
+      labels.remove(Labels.METRIC_NAME);
+      boolean isWhole = expand(labelFields, field -> field.text.apply(values), labels);
+      labels.values().removeIf(String::isEmpty);
+      labels.put(Alert.NAME, rule.name());
+      share(labels);
+      Alert same = known.get(labels);
+      if (same == null && (!isWhole || size > context.sizeMax)) {
+        omitted++;
+        continue;
+      }
+      Draft draft =
+          same == null
+              ? new Draft(each, labels, context.since.applyAsLong(labels))
+              : new Draft(each, same.labels(), same.activeMs());
+      if (!taken.add(draft.labels)) {
+        throw new RuleFailure(
+            "vector contains metrics with the same labelset after applying alert labels");
+      }
+      constants.forEach(field -> draft.annotations.put(field.name, field.text.apply(values)));
+      if (recount(draft)) {
+        drafts.add(draft);
+      }
+    }
+    drafts.sort(Comparator.comparingLong(draft -> draft.sinceMs));
+    omitNewest(drafts);
+    return drafts;
+  }
+
+  private void share(SortedMap<String, String> labels) {
+    if (shared == null) {
+      shared = new TreeMap<>(labels);
+      shared.values().removeIf(value -> value.length() > SUMMARY_VALUE_LENGTH_MAX);
+    }
+    shared.entrySet().removeIf(each -> !each.getValue().equals(labels.get(each.getKey())));
+  }
+
+  /** Charges for what a draft has grown by. Omits it and returns false if it alone is too large. */
+  private boolean recount(Draft draft) {
+    long grown = alert(draft).size() - draft.size;
+    if (draft.size + grown > context.sizeMax) {
+      omit(draft);
+      return false;
+    }
+    context.budget.charge(BYTES_PER_SIZE * grown);
+    draft.size += grown;
+    size += grown;
+    return true;
+  }
+
+  private void omitNewest(List<Draft> drafts) {
+    while (size > context.sizeMax) {
+      omit(drafts.removeLast());
+    }
+  }
+
+  private void omit(Draft draft) {
+    size -= draft.size;
+    context.budget.release(BYTES_PER_SIZE * draft.size);
+    omitted++;
+    if (known.containsKey(draft.labels)) {
+      displaced.add(draft.labels);
+    }
+  }
+
+  /**
+   * The alert that counts the omitted ones. It has the labels that all results share, so that it is
+   * routed like them, and keeps its time when those change.
+   */
+  private Alert summary() {
+    SortedMap<String, String> labels = shared == null ? new TreeMap<>() : shared;
     labels.put(Alert.NAME, rule.name());
+    labels.put(Alert.OMITTED_LABEL, "true");
+    long sinceMs =
+        known.values().stream()
+            .filter(each -> each.labels().containsKey(Alert.OMITTED_LABEL))
+            .mapToLong(Alert::activeMs)
+            .min()
+            .orElse(context.slotMs);
     SortedMap<String, String> annotations = new TreeMap<>();
-    expand(constants, field -> field.text.apply(values), annotations);
-    return new Draft(element, labels, annotations, context.since.applyAsLong(labels));
+    annotations.put("summary", omitted + " more alerts of " + rule.name() + " are active");
+    annotations.put(
+        "description",
+        "They are not sent one by one, because the rule group has no room for them. The rule's expression lists them all.");
+    return Alert.pending(id, labels, annotations, omitted, sinceMs);
   }
 
   private AlertValues values(Element element) {
@@ -221,17 +321,16 @@ final class AlertingRule {
     return Alert.pending(id, draft.labels, draft.annotations, draft.element.value(), draft.sinceMs);
   }
 
-  private void annotate(Collection<Draft> drafts, List<Field> fields) throws RuleFailure {
-    if (fields.isEmpty()) {
-      return;
-    }
-    for (Draft draft : drafts) {
+  private void annotate(List<Draft> drafts, List<Field> fields) {
+    for (int i = 0; !fields.isEmpty() && i < drafts.size(); i++) {
+      Draft draft = drafts.get(i);
       context.queries.nextAlert();
       AlertValues values = values(draft.element);
-      long lengthBefore = alert(draft).storedLength();
-      expand(fields, field -> annotation(field, values), draft.annotations);
-      length += alert(draft).storedLength() - lengthBefore;
-      checkLength(length);
+      boolean _ = expand(fields, field -> annotation(field, values), draft.annotations);
+      if (!recount(draft)) {
+        drafts.remove(i--);
+      }
+      omitNewest(drafts);
     }
   }
 
@@ -246,16 +345,24 @@ final class AlertingRule {
     }
   }
 
-  /** Checks the length after each field, since a single alert may have thousands of long ones. */
-  private void expand(List<Field> fields, Function<Field, String> textOf, Map<String, String> into)
-      throws RuleFailure {
-    long characters = 0;
-    for (Field field : fields) {
-      String text = textOf.apply(field);
-      characters += text.length();
-      checkLength(length + characters);
-      context.budget.charge((long) CHARACTER_BYTES * (field.name.length() + text.length()));
-      into.put(field.name, text);
+  /**
+   * Stops and returns false once the texts exceed the rule's room, since a single alert may have
+   * thousands of long ones.
+   */
+  private boolean expand(
+      List<Field> fields, Function<Field, String> textOf, Map<String, String> into) {
+    try (ScopedBudget texts = new ScopedBudget(context.budget)) {
+      long characters = 0;
+      for (Field field : fields) {
+        String text = textOf.apply(field);
+        texts.charge(2L * text.length());
+        into.put(field.name, text);
+        characters += text.length();
+        if (characters > context.sizeMax) {
+          return false;
+        }
+      }
+      return true;
     }
   }
 

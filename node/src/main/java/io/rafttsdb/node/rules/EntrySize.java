@@ -8,8 +8,8 @@ import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Transaction.KeyValue;
 
 /**
- * What the samples of a slot take in its log entry. With it, the rule that makes an entry too large
- * fails early and alone. The log has the last word: see {@link SlotStore#commit}.
+ * What the samples of a slot take in its log entry. Samples that don't fit are written in entries
+ * of their own. The log has the last word: see {@link SlotStore#commit}.
  *
  * @param firstBytes encoded samples of the first shard
  * @param otherBytes those of the other shards, before {@link ShardedSamples} turns them into text
@@ -51,16 +51,5 @@ record EntrySize(long firstBytes, long otherBytes) {
 
   private long othersLength() {
     return otherBytes * 4 / 3; // Base64
-  }
-
-  /** For a size that does not fit: which limit it exceeds. */
-  String excess() {
-    String limit =
-        othersLength() > KeyValue.VALUE_LENGTH_MAX
-            ? "1.5 MiB for the shards other than the first"
-            : "4 MiB for one evaluation";
-    return "the results of the group exceed the limit of "
-        + limit
-        + ": aggregate the expression, or split the rules over several groups";
   }
 }

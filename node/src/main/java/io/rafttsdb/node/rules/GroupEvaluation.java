@@ -15,9 +15,11 @@ import io.rafttsdb.promql.value.Histogram;
 import io.rafttsdb.promql.value.QueryResult;
 import io.rafttsdb.promql.value.Value;
 import io.rafttsdb.promql.value.Value.Element;
+import io.rafttsdb.storage.model.AppendResult.Reason;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SeriesView;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -26,10 +28,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.function.ToLongFunction;
+import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,65 +43,79 @@ import org.slf4j.LoggerFactory;
 final class GroupEvaluation {
   private static final Logger log = LoggerFactory.getLogger(GroupEvaluation.class);
 
-  /** What a rule's status takes in the log entry, without its name and error. */
-  private static final long STATUS_BYTES = 128;
-
   /** An entry of a map from labels to a time, without the labels' bytes. */
   private static final long RESTORED_BYTES = 128;
 
-  /**
-   * A rule leaves one part in this many of the room for alerts to the other rules. A flood that has
-   * grown to the limit keeps its alerts, and would otherwise silence the whole group.
-   */
-  private static final int OTHER_RULES_SHARE = 16;
+  /** How long an alert may go unevaluated and still keep its time when its group moves here. */
+  private static final Duration RESTORED_WITHIN = Duration.ofHours(1);
 
   /**
    * A slot to evaluate.
    *
    * @param slotMs the time that drives alert states
    * @param sampleMs the time at which rules query and record
-   * @param shards how many the cluster has
+   * @param takes the rules to evaluate; the others record nothing
    * @param watched wraps the storage to observe what is read
    * @param mayWait whether an unavailable storage makes the group retry; otherwise the rule fails
    */
   record Slot(
       long slotMs,
       long sampleMs,
-      int shards,
+      Predicate<Rule> takes,
       UnaryOperator<SeriesSource> watched,
       boolean mayWait) {}
+
+  /**
+   * What the group did before.
+   *
+   * @param recordedAt by timestamp, the metrics whose series at that time belong to this group;
+   *     those that have disappeared get stale markers
+   * @param isNew whether alerts take their time from ALERTS_FOR_STATE
+   * @param holdsAlerts whether alerts stay although their condition is not found
+   * @param alertRoom limit on the {@link Alert#size} of the group's alerts
+   */
+  record Past(
+      List<Alert> alerts,
+      Map<Long, Set<String>> recordedAt,
+      boolean isNew,
+      boolean holdsAlerts,
+      long alertRoom) {}
 
   private final View storage;
   private final InstantSource clock;
   private final RuleSettings settings;
   private final RuleGroup group;
   private final Slot slot;
-  private final boolean hasSeveralAlertingRules;
+  private final Past past;
+  private final AlertRoom room;
   private final Recorded recorded;
   private final List<Alert> alerts = new ArrayList<>();
 
-  /**
-   * The stored length of the group's active alerts: the new ones of the rules evaluated so far, and
-   * the previous ones of the others. So a rule with a flood of alerts leaves room for the later
-   * rules.
-   */
-  private long activeLength;
+  /** The outputs of rules that failed or were left out; their series get no stale markers. */
+  private final Set<Output> failed = new HashSet<>();
 
-  /** Metrics of recording rules that failed; their series get no stale markers. */
-  private final Set<String> failed = new HashSet<>();
+  private boolean lacksStorage;
 
-  /** The ids of alerting rules that failed, and so keep their alerts as they are. */
-  private final Set<String> unchanged = new HashSet<>();
+  /** A metric, or the alerts of one name. Several rules may produce it. */
+  private record Output(boolean isAlert, String name) {
+    static Output of(Rule rule) {
+      return new Output(rule.isAlert(), rule.name());
+    }
 
-  GroupEvaluation(
-      View storage, InstantSource clock, RuleSettings settings, RuleGroup group, Slot slot) {
+    static Output of(Alert alert) {
+      return new Output(true, alert.labels().getOrDefault(Alert.NAME, ""));
+    }
+  }
+
+  GroupEvaluation(View storage, RuleContext context, RuleGroup group, Slot slot, Past past) {
     this.storage = storage;
-    this.clock = clock;
-    this.settings = settings;
+    this.clock = context.clock();
+    this.settings = context.store().settings();
     this.group = group;
     this.slot = slot;
-    this.hasSeveralAlertingRules = group.rules().stream().filter(Rule::isAlert).count() > 1;
-    this.recorded = new Recorded(slot.sampleMs, slot.shards);
+    this.past = past;
+    this.room = new AlertRoom(past.alertRoom, group, past.alerts);
+    this.recorded = new Recorded(slot.sampleMs, context.state().shards());
   }
 
   /** The samples to store, once {@link #evaluate} has returned. */
@@ -112,96 +128,114 @@ final class GroupEvaluation {
     return alerts;
   }
 
+  /** Whether a rule of this metric failed or was left out. */
+  boolean lacks(String metric) {
+    return failed.contains(new Output(false, metric));
+  }
+
+  /** Whether a recording rule failed only because the storage was unavailable. */
+  boolean lacksStorage() {
+    return lacksStorage;
+  }
+
   /**
-   * Evaluates all rules; a rule's error goes into its status.
-   *
-   * @param earlier the status at the previous slot; null for a new group
-   * @param before the alerts at the previous slot
-   * @param own metrics whose series at the previous slot belong to this group; those that have
-   *     disappeared get stale markers
+   * Evaluates the rules; a rule's error goes into its status. Series that have disappeared end
+   * right after their rule, so that later rules no longer see them.
    */
-  List<RuleStatus> evaluate(@Nullable GroupStatus earlier, List<Alert> before, Set<String> own)
-      throws ApiError {
-    Map<String, List<Alert>> byRule = before.stream().collect(Collectors.groupingBy(Alert::rule));
+  List<RuleStatus> evaluate() throws ApiError {
+    Map<String, List<Alert>> byRule =
+        past.alerts.stream().collect(Collectors.groupingBy(Alert::rule));
+    Map<Output, List<Alert>> byName =
+        past.alerts.stream().collect(Collectors.groupingBy(Output::of));
     List<String> ids = group.ruleIds();
-    List<List<Alert>> had = new ArrayList<>();
+    Map<Output, Integer> lastPlaces = new HashMap<>();
     for (int place = 0; place < ids.size(); place++) {
-      boolean isAlert = group.rules().get(place).isAlert();
-      had.add(isAlert ? byRule.getOrDefault(ids.get(place), List.of()) : List.of());
-      activeLength += activeLength(had.getLast());
+      lastPlaces.put(Output.of(group.rules().get(place)), place);
+    }
+    Set<Output> removed = new HashSet<>(byName.keySet());
+    past.recordedAt
+        .values()
+        .forEach(all -> all.forEach(each -> removed.add(new Output(false, each))));
+    removed.removeAll(lastPlaces.keySet());
+    for (Output each : removed) {
+      markStale(each, byName);
     }
     List<RuleStatus> statuses = new ArrayList<>();
     for (int place = 0; place < ids.size(); place++) {
       Rule rule = group.rules().get(place);
-      statuses.add(evaluate(rule, ids.get(place), had.get(place), earlier == null));
+      Output output = Output.of(rule);
+      List<Alert> had = rule.isAlert() ? byRule.getOrDefault(ids.get(place), List.of()) : List.of();
+      statuses.add(evaluate(place, ids.get(place), had));
+      if (lastPlaces.getOrDefault(output, place) == place && !failed.contains(output)) {
+        markStale(output, byName);
+      }
     }
-    StoredAlerts.dropResolvedToFit(alerts);
-    Set<String> metrics = new HashSet<>(own);
-    metrics.removeAll(failed);
-    markStale(earlier, before, metrics, statuses);
     return statuses;
   }
 
   /** Stale markers are not worth the slot: without them, series end after the lookback. */
-  private void markStale(
-      @Nullable GroupStatus earlier,
-      List<Alert> before,
-      Set<String> metrics,
-      List<RuleStatus> statuses)
-      throws ApiError {
-    long stateBytes = EntrySize.KEYS_BYTES + alerts.stream().mapToLong(Alert::storedLength).sum();
-    for (int place = 0; place < statuses.size(); place++) {
-      stateBytes += STATUS_BYTES + group.rules().get(place).name().length();
-      stateBytes += statuses.get(place).error().length();
-    }
+  private void markStale(Output output, Map<Output, List<Alert>> before) throws ApiError {
     try {
-      recorded.end(seriesOfChanged(before), stateBytes, storage.budget());
-      if (earlier != null && !metrics.isEmpty()) {
-        recorded.end(storage.seriesAt(metrics, earlier.sampleMs()), stateBytes, storage.budget());
+      for (Alert each : before.getOrDefault(output, List.of())) {
+        recorded.end(each.series(), storage.budget());
       }
-    } catch (ApiError | MemoryRefused e) {
-      log.warn("group {}: stale markers were left out: {}", group.name(), reason(e));
+      for (Map.Entry<Long, Set<String>> each : past.recordedAt.entrySet()) {
+        if (!output.isAlert && each.getValue().contains(output.name)) {
+          long timeMs = each.getKey();
+          recorded.end(
+              storage.seriesAt(
+                  List.of(output.name), timeMs, timeMs, (series, _) -> !recorded.has(series)),
+              storage.budget());
+        }
+      }
+    } catch (ApiError | RuntimeException e) {
+      log.warn(
+          "group {}: stale markers of {} were left out: {}", group.name(), output.name, reason(e));
     }
   }
 
-  /** The series of these alerts, except for those that an alert of a failed rule has too. */
-  private Set<Labels> seriesOfChanged(List<Alert> before) {
-    Map<Boolean, List<Alert>> isKept =
-        before.stream().collect(Collectors.partitioningBy(each -> unchanged.contains(each.rule())));
-    Set<Labels> series = new HashSet<>();
-    isKept.getOrDefault(false, List.of()).forEach(each -> series.addAll(each.series()));
-    isKept.getOrDefault(true, List.of()).forEach(each -> each.series().forEach(series::remove));
-    return series;
-  }
+  /** What a rule produced; {@code problem} is empty unless it has lost some of that. */
+  private record Outcome(int results, int omitted, String problem) {}
 
-  private RuleStatus evaluate(Rule rule, String id, List<Alert> before, boolean isNew)
-      throws ApiError {
+  private RuleStatus evaluate(int place, String id, List<Alert> before) throws ApiError {
+    Rule rule = group.rules().get(place);
     long atMs = clock.millis();
+    if (!slot.takes.test(rule)) {
+      fail(rule, before);
+      return new RuleStatus("", atMs, 0, 0, -1, 0, "");
+    }
     long beginNanos = System.nanoTime();
-    String error = "";
-    int count = 0;
+    Outcome outcome;
     int read = -1;
     storage.beginRule();
     try (ScopedBudget inputs = new ScopedBudget(storage.budget());
         ScopedBudget results = new ScopedBudget(storage.budget())) {
       FoundSeries found = new FoundSeries();
-      List<Element> elements = value(rule.expr(), found::over, inputs);
+      List<Element> elements = value(rule.expr(), settings.lookback(), found::over, inputs);
       read = found.count;
       if (rule.isAlert()) {
-        boolean restores = isNew && rule.forMs() > 0 && !elements.isEmpty();
+        boolean restores = past.isNew && rule.forMs() > 0 && !elements.isEmpty();
         Map<Labels, Long> since = restores ? restoredActiveTimes(rule, inputs) : Map.of();
-        count = alert(rule, id, before, elements, since, results);
+        outcome = alert(place, id, before, elements, since, results);
       } else {
-        count = record(rule, elements, results);
+        outcome = record(place, elements, results);
       }
       results.keep();
     } catch (ApiError | RuleFailure | RuntimeException e) { // even a bug must not stop the others
-      error = reason(e);
-      fail(rule, id, before);
+      outcome = new Outcome(0, 0, reason(e));
+      lacksStorage |= !rule.isAlert() && isUnavailable(e);
+      fail(rule, before);
     } finally {
       storage.endRule();
     }
-    return new RuleStatus(error, atMs, System.nanoTime() - beginNanos, count, read);
+    long nanos = System.nanoTime() - beginNanos;
+    return new RuleStatus(outcome.problem, atMs, nanos, outcome.results, read, outcome.omitted, "");
+  }
+
+  private boolean isUnavailable(Exception failure) {
+    return (failure instanceof RuntimeException e ? storage.error(e) : failure)
+            instanceof ApiError error
+        && error.type() == ApiError.Type.UNAVAILABLE;
   }
 
   /** The text of a failure; throws instead if the slot is to be tried again. */
@@ -231,24 +265,21 @@ final class GroupEvaluation {
   }
 
   /** A failed rule keeps its alerts, and its series get no stale markers. */
-  private void fail(Rule rule, String id, List<Alert> before) {
-    if (rule.isAlert()) {
-      alerts.addAll(before);
-      unchanged.add(id);
-    } else {
-      failed.add(rule.name());
-    }
+  private void fail(Rule rule, List<Alert> before) {
+    alerts.addAll(before);
+    failed.add(Output.of(rule));
   }
 
   private List<Element> value(String expr, RequestBudget holder) throws ApiError, RuleFailure {
-    return value(expr, source -> source, holder);
+    return value(expr, settings.lookback(), source -> source, holder);
   }
 
-  private List<Element> value(String expr, UnaryOperator<SeriesSource> seen, RequestBudget holder)
+  private List<Element> value(
+      String expr, Duration lookback, UnaryOperator<SeriesSource> seen, RequestBudget holder)
       throws ApiError, RuleFailure {
     UnaryOperator<SeriesSource> overlay =
         source -> seen.apply(recorded.over(slot.watched.apply(source), storage.budget()));
-    QueryResult result = storage.instant(expr, slot.sampleMs, settings.lookback(), overlay, holder);
+    QueryResult result = storage.instant(expr, slot.sampleMs, lookback, overlay, holder);
     return switch (result.value()) {
       case Value.Vector(long _, List<Element> elements) -> elements;
       case Value.Scalar(long _, double value) -> List.of(new Element(Labels.EMPTY, value));
@@ -257,59 +288,88 @@ final class GroupEvaluation {
     };
   }
 
-  /** The entry's size is not checked: if it is too large, samples are dropped, not alerts. */
-  private int alert(
-      Rule rule,
+  private Outcome alert(
+      int place,
       String id,
       List<Alert> before,
       List<Element> elements,
       Map<Labels, Long> since,
       RequestBudget budget)
       throws RuleFailure {
-    long beforeLength = activeLength(before);
-    long room = StoredAlerts.LENGTH_MAX - (activeLength - beforeLength);
-    long forOthers = hasSeveralAlertingRules ? room / OTHER_RULES_SHARE : 0;
-    // A rule whose alerts don't grow always has room, whatever an earlier release has stored.
-    long lengthMax = Math.max(beforeLength, room - forOthers);
-    ToLongFunction<SortedMap<String, String>> sinceMs =
-        labels ->
-            since.isEmpty()
-                ? slot.slotMs
-                : since.getOrDefault(Alert.builder(labels).build(), slot.slotMs);
+    Rule rule = group.rules().get(place);
+    long sizeMax = room.of(before);
     List<Alert> next;
+    int omitted;
     try (TemplateQueries queries = new TemplateQueries(this::value, storage.budget())) {
       Context context =
           new Context(
-              settings, slot.slotMs, queries, sinceMs, lengthMax, budget, storage::halveTimeLeft);
-      next = new AlertingRule(group, rule, id, context).next(before, elements);
+              settings,
+              slot.slotMs,
+              queries,
+              labels -> activeSinceMs(labels, since),
+              sizeMax,
+              past.holdsAlerts,
+              budget,
+              storage::halveTimeLeft);
+      AlertingRule alerting = new AlertingRule(group, rule, id, context);
+      next = alerting.next(before, elements);
+      omitted = alerting.omitted();
     }
-    Recorded.Draft draft = recorded.new Draft(budget);
-    for (Alert each : next) {
-      for (Labels series : each.series()) {
-        double value = series.metricName().equals(Alert.SINCE_SERIES) ? each.activeMs() / 1000 : 1;
-        boolean _ = draft.add(series, Result.of(value));
-      }
-    }
-    draft.record();
+    String problem = recordSeries(place, next, budget);
     alerts.addAll(next);
-    activeLength += activeLength(next) - beforeLength;
-    return (int) next.stream().filter(Alert::isActive).count();
+    room.replace(before, next);
+    if (omitted > 0) {
+      problem =
+          (omitted + " of " + elements.size() + " alerts are only counted, by one with the label ")
+              + (Alert.OMITTED_LABEL + ", because they exceed the limit of " + sizeMax)
+              + " characters: aggregate the expression, shorten the annotations, split the group or"
+              + " give the nodes more heap (-Xmx)";
+    }
+    return new Outcome((int) next.stream().filter(Alert::isActive).count(), omitted, problem);
   }
 
-  private static long activeLength(List<Alert> alerts) {
-    return alerts.stream().filter(Alert::isActive).mapToLong(Alert::storedLength).sum();
+  /** Alerts fire even if there is no memory for their series; returns that error, if any. */
+  private String recordSeries(int place, List<Alert> next, RequestBudget budget) {
+    try (ScopedBudget memory = new ScopedBudget(budget)) {
+      Recorded.Draft draft = recorded.new Draft(place, memory);
+      for (Alert each : next) {
+        for (Labels series : each.series()) {
+          double value =
+              series.metricName().equals(Alert.SINCE_SERIES) ? each.activeMs() / 1000 : 1;
+          boolean _ = draft.add(series, Result.of(value));
+        }
+      }
+      int _ = draft.record();
+      memory.keep();
+      return "";
+    } catch (MemoryRefused e) {
+      failed.add(Output.of(group.rules().get(place)));
+      return "the series " + Alert.SERIES + " were not stored: " + e.getMessage();
+    }
+  }
+
+  /** A Prometheus that wrote ALERTS_FOR_STATE has added its external labels to the alert's. */
+  private long activeSinceMs(SortedMap<String, String> labels, Map<Labels, Long> restored) {
+    if (restored.isEmpty()) {
+      return slot.slotMs;
+    }
+    SortedMap<String, String> written = new TreeMap<>(settings.externalLabels());
+    written.putAll(labels);
+    return restored.getOrDefault(
+        Alert.builder(labels).build(),
+        restored.getOrDefault(Alert.builder(written).build(), slot.slotMs));
   }
 
   /**
    * Restores activation times from ALERTS_FOR_STATE, so that alerts don't start over when their
-   * group moves here from Prometheus.
+   * group moves here from Prometheus. An episode that a stale marker has ended is not found.
    */
   private Map<Labels, Long> restoredActiveTimes(Rule rule, RequestBudget budget)
       throws ApiError, RuleFailure {
     Map<Labels, Long> since = new HashMap<>();
     String selector =
         Alert.SINCE_SERIES + "{" + Alert.NAME + "=" + Quoting.quote(rule.name()) + "}";
-    for (Element each : value("last_over_time(" + selector + "[1h])", budget)) {
+    for (Element each : value(selector, RESTORED_WITHIN, source -> source, budget)) {
       long sinceMs = (long) (each.value() * 1000);
       if (sinceMs > 0 && sinceMs <= slot.slotMs) {
         budget.charge(RESTORED_BYTES + each.labels().canonical().length);
@@ -320,12 +380,14 @@ final class GroupEvaluation {
   }
 
   /** Records all results of a rule, or none. */
-  private int record(Rule rule, List<Element> elements, RequestBudget budget) throws RuleFailure {
+  private Outcome record(int place, List<Element> elements, RequestBudget budget)
+      throws RuleFailure {
+    Rule rule = group.rules().get(place);
     if (group.limit() > 0 && elements.size() > group.limit()) {
       throw new RuleFailure(
           "exceeded limit of " + group.limit() + " with " + elements.size() + " series");
     }
-    Recorded.Draft draft = recorded.new Draft(budget);
+    Recorded.Draft draft = recorded.new Draft(place, budget);
     for (Element each : elements) {
       budget.checkDeadline();
       Histogram histogram = each.histogram();
@@ -338,11 +400,15 @@ final class GroupEvaluation {
         throw new RuleFailure(
             "vector contains metrics with the same labelset after applying rule labels");
       }
-      if (!draft.total().fits(0)) {
-        throw new RuleFailure(draft.total().excess());
-      }
     }
-    draft.record();
-    return elements.size();
+    int conflicts = draft.record();
+    String problem =
+        (conflicts
+                + " of "
+                + elements.size()
+                + " results were not stored: "
+                + Reason.DUPLICATE.words())
+            + " (an earlier rule of the group records the same series)";
+    return new Outcome(elements.size(), 0, conflicts == 0 ? "" : problem);
   }
 }

@@ -1,350 +1,353 @@
 package io.rafttsdb.node.rules;
 
-import io.rafttsdb.node.activity.ActivityTracker;
-import io.rafttsdb.node.activity.ActivityTracker.Activity;
 import io.rafttsdb.node.cluster.ClusterStore.StoreUnavailable;
-import io.rafttsdb.node.config.RuleSettings;
-import io.rafttsdb.node.monitor.MemoryPool.MemoryRefused;
-import io.rafttsdb.node.monitor.MetricSink;
-import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.query.ApiError;
-import io.rafttsdb.node.query.RuleQueries;
 import io.rafttsdb.node.query.RuleQueries.View;
+import io.rafttsdb.node.rules.Carryover.Gap;
 import io.rafttsdb.node.rules.GroupStatus.RuleStatus;
 import io.rafttsdb.node.rules.RuleStore.GroupKey;
 import io.rafttsdb.node.rules.RuleStore.StoredGroup;
-import io.rafttsdb.node.rules.SlotPlan.Next;
 import io.rafttsdb.node.rules.SlotStore.Done;
 import io.rafttsdb.node.rules.SlotStore.Evaluated;
 import io.rafttsdb.node.rules.SlotStore.Slot;
-import io.rafttsdb.promql.PromQl.SeriesSource;
-import io.rafttsdb.storage.model.Labels;
-import io.rafttsdb.storage.model.Matcher;
-import io.rafttsdb.storage.model.Selection;
-import io.rafttsdb.storage.model.SeriesView;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Evaluates the slots of rule groups. A slot costs one read index and one log entry, which is
- * applied at most once, whichever node submits it. Thread-safe as long as a group is evaluated by
- * one thread at a time.
+ * Evaluates the slots of rule groups up to the present, and sends their alerts. A slot usually
+ * costs one read index and one log entry, which is applied at most once, whichever node submits it.
+ * Thread-safe as long as a group is evaluated by one thread at a time.
  */
-final class GroupEvaluator implements MetricSource {
+final class GroupEvaluator {
   private static final Logger log = LoggerFactory.getLogger(GroupEvaluator.class);
 
-  /** How long a slot is retried while the storage is unavailable; then its rules fail. */
-  private static final Duration STORAGE_WAIT = Duration.ofMinutes(1);
-
-  /** How long a group that is catching up waits for samples that senders have buffered. */
-  private static final Duration INPUTS_WAIT = Duration.ofMinutes(10);
-
-  /** A slot that is this late is catching up after an outage; a failover takes less. */
-  private static final Duration OUTAGE = Duration.ofMinutes(1);
-
-  private final RuleStore store;
-  private final SlotStore state;
-  private final RuleQueries queries;
-  private final InstantSource clock;
-  private final Notifier notifier;
-  private final ActivityTracker tracker;
-
-  /** For each group, the next slot on this node and when it was first tried. */
-  private final Map<GroupKey, Attempt> attempts = new ConcurrentHashMap<>();
-
-  /** For each group, the last slot for which this node notified the Alertmanagers. */
-  private final Map<GroupKey, Long> lastNotifiedMs = new ConcurrentHashMap<>();
-
   /**
-   * {@code sinceNanos} is from System.nanoTime; when catching up, it is that of the first late
-   * slot.
+   * How long a group may hold its alerts up with past slots, or by waiting for its inputs or for
+   * the storage. Then it evaluates the present with what there is.
    */
-  private record Attempt(long slotMs, long sinceNanos) {}
+  private static final Duration DELAY_MAX = Duration.ofSeconds(10);
 
-  private final LongAdder evaluations = new LongAdder();
-  private final LongAdder failures = new LongAdder();
-  private final LongAdder withoutSeries = new LongAdder();
-  private final LongAdder slots = new LongAdder();
-  private final LongAdder missed = new LongAdder();
+  /** A delay that this node has not worked on for so long was ended by another node. */
+  private static final Duration DELAY_FORGOTTEN = Duration.ofSeconds(20);
 
-  GroupEvaluator(
-      RuleStore store,
-      SlotStore state,
-      RuleQueries queries,
-      InstantSource clock,
-      Notifier notifier,
-      ActivityTracker tracker) {
-    this.store = store;
-    this.state = state;
-    this.queries = queries;
-    this.clock = clock;
+  /** After alerts did not fit into the store, their room leaves this margin. */
+  private static final double ROOM_MARGIN = 0.9;
+
+  /** What this node remembers of a group. It can do without, so it is not replicated. */
+  private static final class Memory {
+    /** From System.nanoTime: the first and the last attempt since the group was at the present. */
+    @Nullable Long delayedSinceNanos;
+
+    long triedNanos;
+
+    /** The last slot for which this node notified the Alertmanagers. */
+    long notifiedMs;
+
+    /** Less than usual while the alerts compress badly. */
+    long alertRoom = Long.MAX_VALUE;
+
+    boolean mayWait(long nowNanos) {
+      if (delayedSinceNanos == null || nowNanos - triedNanos > DELAY_FORGOTTEN.toNanos()) {
+        delayedSinceNanos = nowNanos;
+      }
+      return nowNanos - delayedSinceNanos < DELAY_MAX.toNanos();
+    }
+  }
+
+  private final RuleContext context;
+  private final SlotStore state;
+  private final Notifier notifier;
+  private final Backlog backlog;
+  private final AlertInputs alertInputs = new AlertInputs();
+  private final Map<GroupKey, Memory> memories = new ConcurrentHashMap<>();
+
+  GroupEvaluator(RuleContext context, Notifier notifier, Backlog backlog) {
+    this.context = context;
+    this.state = context.state();
     this.notifier = notifier;
-    this.tracker = tracker;
+    this.backlog = backlog;
   }
 
   /**
    * The schedule under which a group is evaluated.
    *
-   * @param nowMs slots up to this time are due
    * @param self name of this member
    * @param next name of the member that is to evaluate the following slot
    */
-  record Assignment(SlotPlan plan, long nowMs, String self, String next) {}
-
-  /** Evaluates the next slot if it is due; returns whether this node has completed it. */
-  boolean evaluateNext(StoredGroup group, Assignment assignment)
-      throws ApiError, InterruptedException {
-    return queries.evaluate(
-        Duration.ofMillis(assignment.plan.intervalMs()),
-        () -> stateBytes(group),
-        storage -> {
-          Slot before = state.slot(group.key()); // at least as new as the storage view
-          Next due =
-              assignment.plan.next(
-                  before == null ? null : before.status().slotMs(), assignment.nowMs);
-          if (due.slotMs() > assignment.nowMs) {
-            return false;
-          }
-          String description = "rule group " + group.group().name() + " of " + group.namespace();
-          try (Activity _ = tracker.begin(description)) {
-            return evaluate(storage, group, before, due, assignment);
-          } catch (StoreUnavailable e) {
-            throw new ApiError(
-                ApiError.Type.UNAVAILABLE, e.getMessage()); // the slot is tried again
-          }
-        });
-  }
-
-  /** For the previous alerts, and for the ids and the statuses of the rules. */
-  private long stateBytes(StoredGroup group) {
-    return state.alerts(group.key()).parsedBytes()
-        + 2 * RuleGroup.memoryBytes(List.of(group.group()));
-  }
-
-  private boolean evaluate(
-      View storage, StoredGroup group, @Nullable Slot before, Next due, Assignment assignment)
-      throws ApiError, StoreUnavailable, InterruptedException {
-    GroupStatus earlier = before == null ? null : before.status();
-    RuleSettings settings = store.settings();
-    // Read after the slot: if the alerts are newer, so is the stored slot, and the commit is
-    // rejected.
-    List<Alert> alertsBefore = state.alerts(group.key()).parse();
-    state.deliverLast(group.key());
-    long sampleMs = assignment.plan.sampleMs(due.slotMs());
-    boolean isLate =
-        assignment.nowMs - due.slotMs() >= OUTAGE.toMillis() + assignment.plan.intervalMs();
-    long beginNanos = System.nanoTime();
-    Attempt attempt =
-        attempts.compute(
-            group.key(),
-            (_, known) ->
-                known != null && known.slotMs == due.slotMs()
-                    ? known
-                    : new Attempt(due.slotMs(), beginNanos));
-    long waitedNanos = beginNanos - attempt.sinceNanos;
-    List<String> records = group.group().records();
-    LateInputs inputs = new LateInputs(Set.copyOf(records), assignment.nowMs);
-    GroupEvaluation evaluation =
-        new GroupEvaluation(
-            storage,
-            clock,
-            settings,
-            group.group(),
-            new GroupEvaluation.Slot(
-                due.slotMs(),
-                sampleMs,
-                state.shards(),
-                isLate ? inputs::over : source -> source,
-                waitedNanos < STORAGE_WAIT.toNanos()));
-    List<RuleStatus> rules =
-        evaluation.evaluate(
-            earlier,
-            alertsBefore,
-            earlier == null ? Set.of() : ownMetrics(group.key(), earlier, settings));
-    if (inputs.areMissing() && waitedNanos < INPUTS_WAIT.toNanos()) {
-      throw new ApiError(ApiError.Type.UNAVAILABLE, "what its rules read has not come yet");
-    }
-    GroupStatus status =
-        new GroupStatus(
-            due.slotMs(),
-            sampleMs,
-            assignment.next,
-            assignment.nowMs,
-            System.nanoTime() - beginNanos,
-            due.missed() + (earlier == null ? 0 : earlier.missed()),
-            records,
-            rules);
-    // If another node evaluated the previous slot, it may have failed before sending. Slots that
-    // catch up send nothing: only the final state matters.
-    boolean forceResend =
-        earlier != null && !Objects.equals(lastNotifiedMs.get(group.key()), earlier.slotMs());
-    Predicate<Alert> isSent = each -> !isLate && each.isToBeSent(due.slotMs(), forceResend);
-    // The send time is committed before sending, so that the next evaluator knows it.
-    List<Alert> alerts =
-        evaluation.alerts().stream()
-            .map(each -> isSent.test(each) ? each.sent(due.slotMs()) : each)
-            .toList();
-    Evaluated result =
-        new Evaluated(status, StoredAlerts.of(alerts), evaluation.recorded(), assignment.self);
-    Done committed = state.commit(group, before, result);
-    if (committed == null) {
-      return false;
-    }
-    if (committed.refusedSamples() > 0) { // limits apply to rules as they do to other writes
-      log.warn("{}: {} results were refused", group.key(), committed.refusedSamples());
-    }
-    List<Alert> toSend = evaluation.alerts().stream().filter(isSent).toList();
-    notifier.send(group.group(), toSend, settings, assignment.plan.intervalMs());
-    lastNotifiedMs.put(group.key(), due.slotMs());
-    if (isLate) {
-      long nextMs = assignment.plan.next(due.slotMs(), assignment.nowMs).slotMs();
-      attempts.put(group.key(), new Attempt(nextMs, attempt.sinceNanos));
-    } else {
-      attempts.remove(group.key());
-    }
-    slots.increment();
-    missed.add(due.missed());
-    evaluations.add(rules.size());
-    failures.add(committed.status().rules().stream().filter(rule -> !rule.isOk()).count());
-    withoutSeries.add(rules.stream().filter(RuleStatus::findsNothing).count());
-    return true;
-  }
+  record Assignment(SlotPlan plan, String self, String next) {}
 
   /**
-   * The metrics that a group recorded and no other group records at the same timestamp. The storage
-   * does not know which group owns a series, and a stale marker on another group's series would
-   * displace its next sample.
+   * Evaluates the next slot if it is due; returns whether this node should go on with the group.
    */
-  private Set<String> ownMetrics(GroupKey key, GroupStatus status, RuleSettings settings) {
-    Set<String> own = new HashSet<>(status.records());
-    if (own.isEmpty()) {
-      return own;
+  boolean evaluateNext(StoredGroup group, Assignment assignment)
+      throws ApiError, InterruptedException {
+    long nowMs = context.clock().millis(); // before the view, which then has all that is due
+    Slot known = state.slot(group.key());
+    if (known != null && assignment.plan.next(known.status().slotMs(), nowMs).slotMs() > nowMs) {
+      return false;
     }
-    for (StoredGroup other : store.applied()) {
-      if (!other.key().equals(key) && other.plan(settings).recordsAt(status.sampleMs())) {
-        other.group().records().forEach(own::remove);
-      }
-    }
-    return own;
-  }
-
-  /** Removes the state of a deleted group, and writes stale markers for its series. */
-  void end(GroupKey key, Slot last) throws ApiError, InterruptedException {
-    boolean _ =
-        queries.evaluate(
-            Duration.ZERO,
-            () -> state.alerts(key).parsedBytes(),
-            storage -> {
-              try {
-                state.end(key, last, staleMarkers(storage, key, last.status()));
-                return true;
-              } catch (StoreUnavailable e) {
-                throw new ApiError(ApiError.Type.UNAVAILABLE, e.getMessage());
-              }
-            });
-  }
-
-  /** Leaves out markers that exceed a limit, which no retry would change. */
-  private Recorded staleMarkers(View storage, GroupKey key, GroupStatus status) throws ApiError {
-    Recorded ends = new Recorded(status.sampleMs() + 1, state.shards());
-    List<Labels> ofAlerts =
-        state.alerts(key).parse().stream().flatMap(each -> each.series().stream()).toList();
-    Set<String> metrics = ownMetrics(key, status, store.settings());
-    try {
-      ends.end(ofAlerts, EntrySize.KEYS_BYTES, storage.budget());
-      ends.end(
-          storage.seriesAt(metrics, status.sampleMs()), EntrySize.KEYS_BYTES, storage.budget());
-    } catch (ApiError | MemoryRefused e) {
-      if (e instanceof ApiError error && error.type() == ApiError.Type.UNAVAILABLE) {
-        throw error;
-      }
-      log.warn("{}: stale markers were left out: {}", key, e.getMessage());
-    }
-    return ends;
+    Memory memory = memories.computeIfAbsent(group.key(), _ -> new Memory());
+    return context.run(
+        group,
+        () -> state.alerts(group.key()).parsedBytes(),
+        storage -> {
+          try {
+            return new Attempt(storage, group, assignment, memory, nowMs).run();
+          } finally {
+            memory.triedNanos = System.nanoTime();
+          }
+        });
   }
 
   /** Drops the state of all other groups. */
   void retain(Set<GroupKey> groups) {
     state.retain(groups);
-    attempts.keySet().retainAll(groups);
-    lastNotifiedMs.keySet().retainAll(groups);
+    memories.keySet().retainAll(groups);
   }
 
-  @Override
-  public void collect(MetricSink sink) {
-    sink.counter(
-        "prometheus_rule_evaluations_total", "Rules that this node evaluated.", evaluations.sum());
-    sink.counter("prometheus_rule_evaluation_failures_total", "Those that failed.", failures.sum());
-    sink.counter(
-        "raft_tsdb_rule_evaluations_without_series_total",
-        "Those whose selectors found nothing.",
-        withoutSeries.sum());
-    sink.counter(
-        "prometheus_rule_group_iterations_total",
-        "Slots of groups that this node evaluated.",
-        slots.sum());
-    sink.counter(
-        "prometheus_rule_group_iterations_missed_total",
-        "Slots that nobody evaluated, as they were too old.",
-        missed.sum());
-    notifier.collect(sink);
-  }
-
-  /**
-   * Detects whether the inputs of a late slot have arrived: after an outage, senders first deliver
-   * their backlog, in order. Not thread-safe.
-   */
-  static final class LateInputs {
-
-    private final Set<String> own;
+  /** One attempt at the next slot of a group. */
+  private final class Attempt {
+    private final View storage;
+    private final StoredGroup group;
+    private final GroupKey key;
+    private final Assignment assignment;
+    private final SlotPlan plan;
+    private final Memory memory;
     private final long nowMs;
-    private boolean areMissing;
+    private final long beginNanos = System.nanoTime();
+    private final @Nullable Slot before;
+    private final @Nullable GroupStatus earlier;
+    private final Carryover carried;
 
-    /** {@code own}: metrics that the group records itself. */
-    LateInputs(Set<String> own, long nowMs) {
-      this.own = own;
+    Attempt(View storage, StoredGroup group, Assignment assignment, Memory memory, long nowMs) {
+      this.storage = storage;
+      this.group = group;
+      this.key = group.key();
+      this.assignment = assignment;
+      this.plan = assignment.plan;
+      this.memory = memory;
       this.nowMs = nowMs;
+      this.before = state.slot(key); // at least as new as the storage view
+      this.earlier = before == null ? null : before.status();
+      this.carried = earlier == null ? Carryover.NONE : earlier.carryover();
     }
 
-    /** Whether a selector matched samples in its range, but none after it. */
-    boolean areMissing() {
-      return areMissing;
-    }
-
-    /** Wraps the storage, so that each selection also looks for later samples. */
-    SeriesSource over(SeriesSource storage) {
-      return selections -> {
-        List<Selection> all = new ArrayList<>(selections);
-        for (Selection each : selections) {
-          long laterMs = each.maxMs() + 1;
-          all.add(new Selection(each.matchers(), laterMs, Math.max(laterMs, nowMs)));
+    boolean run() throws ApiError, StoreUnavailable, InterruptedException {
+      boolean mayWait = memory.mayWait(beginNanos);
+      SlotChoice choice = SlotChoice.next(plan, earlier, nowMs, mayWait);
+      // Read after the slot: if the alerts are newer, so is the stored slot, and the commit fails.
+      List<Alert> alerts = state.alerts(key).parse();
+      if (earlier == null) {
+        Predecessors predecessors = Predecessors.of(group, context, storage.budget());
+        alerts = predecessors.alerts();
+        if (choice.slotMs() <= predecessors.slotMs()) {
+          choice = choice.at(Math.max(nowMs, predecessors.slotMs() + 1));
         }
-        List<List<SeriesView>> series = storage.select(all);
-        int count = selections.size();
-        for (int i = 0; i < count; i++) {
-          areMissing |=
-              !series.get(i).isEmpty()
-                  && series.get(count + i).isEmpty()
-                  && selections.get(i).matchers().stream().noneMatch(this::isOwn);
-        }
-        return series.subList(0, count);
-      };
+      }
+      if (choice.slotMs() > nowMs) {
+        memory.delayedSinceNanos = null;
+        return false;
+      }
+      state.deliverLast(key);
+      return evaluate(choice, alerts, mayWait);
     }
 
-    private boolean isOwn(Matcher matcher) {
-      return matcher.name().equals(Labels.METRIC_NAME) && own.stream().anyMatch(matcher::matches);
+    private boolean evaluate(SlotChoice choice, List<Alert> alerts, boolean mayWait)
+        throws ApiError, StoreUnavailable, InterruptedException {
+      long outageMs = choice.isAfterOutage() && choice.isPresent() ? nowMs : carried.outageMs();
+      boolean expectsBacklog = backlog.isExpected(outageMs, nowMs);
+      // Results from incomplete inputs would stay wrong, so only those that alerts need are stored.
+      Set<String> urgent = expectsBacklog ? alertInputs.of(context.store().applied()) : Set.of();
+      boolean isPast = choice.isAfterOutage() && !choice.isPresent();
+      LateInputs inputs = new LateInputs(Set.copyOf(group.group().records()), nowMs);
+      long room = Math.min(memory.alertRoom, AlertRoom.sizeMax(storage.memoryBytesMax()));
+      GroupEvaluation evaluation =
+          new GroupEvaluation(
+              storage,
+              context,
+              group.group(),
+              new GroupEvaluation.Slot(
+                  choice.slotMs(),
+                  plan.sampleMs(choice.slotMs()),
+                  rule -> !expectsBacklog || rule.isAlert() || urgent.contains(rule.name()),
+                  isPast ? inputs::over : source -> source,
+                  mayWait),
+              new GroupEvaluation.Past(
+                  alerts,
+                  expectsBacklog ? Map.of() : recordedAt(),
+                  earlier == null,
+                  expectsBacklog,
+                  room));
+      List<RuleStatus> rules = evaluation.evaluate();
+      if (inputs.areMissing()) {
+        throw new ApiError(ApiError.Type.UNAVAILABLE, "waiting for the senders' backlog");
+      }
+      GroupStatus status = status(choice, rules, evaluation, expectsBacklog ? outageMs : 0);
+      // If another node evaluated the previous slot, it may have failed before sending. Slots of an
+      // outage send nothing: only the final state matters.
+      boolean forceResend = earlier == null || memory.notifiedMs != earlier.slotMs();
+      Predicate<Alert> isSent = each -> !isPast && each.isToBeSent(choice.slotMs(), forceResend);
+      StoredAlerts stored = stored(evaluation.alerts(), isSent, choice.slotMs(), room);
+      if (stored == null) {
+        return true;
+      }
+      Done done =
+          state.commit(
+              group, before, new Evaluated(status, stored, evaluation.recorded(), assignment.self));
+      if (done == null || choice.isPresent()) {
+        memory.delayedSinceNanos = null;
+      }
+      if (done == null) {
+        return false;
+      }
+      List<Alert> toSend = evaluation.alerts().stream().filter(isSent).toList();
+      notifier.send(group.group(), toSend, context.store().settings(), plan.intervalMs());
+      memory.notifiedMs = isPast ? 0 : choice.slotMs();
+      context.counters().missed.add(status.missed() - (earlier == null ? 0 : earlier.missed()));
+      finish(done, evaluation.recorded());
+      return true;
+    }
+
+    /** By timestamp, the metrics whose series this group may have to end. */
+    private Map<Long, Set<String>> recordedAt() {
+      Map<Long, Set<String>> all = new HashMap<>();
+      if (earlier != null) {
+        all.put(earlier.sampleMs(), new HashSet<>(earlier.records()));
+      }
+      carried
+          .unmarked()
+          .forEach((metric, ms) -> all.computeIfAbsent(ms, _ -> new HashSet<>()).add(metric));
+      all.replaceAll((ms, metrics) -> context.store().ownMetrics(key, metrics, ms));
+      return all;
+    }
+
+    private GroupStatus status(
+        SlotChoice choice, List<RuleStatus> rules, GroupEvaluation evaluation, long outageMs) {
+      long nanos = System.nanoTime() - beginNanos;
+      List<String> records = group.group().records();
+      Map<String, Long> unmarked = new HashMap<>();
+      for (String metric : records) {
+        if (earlier != null && (outageMs != 0 || evaluation.lacks(metric))) {
+          unmarked.put(metric, carried.unmarked().getOrDefault(metric, earlier.sampleMs()));
+        }
+      }
+      // The first slot after the backlog belongs to the gap too, for its stale markers.
+      Gap gap = gap(choice, outageMs != 0 || carried.outageMs() != 0 || evaluation.lacksStorage());
+      long missed = choice.missed() + (earlier == null ? 0 : earlier.missed());
+      if (gap != null && (carried.isSlow() || !state.hasSecondFormat())) {
+        missed += plan.count(gap.firstMs(), gap.lastMs());
+        gap = null;
+      }
+      return new GroupStatus(
+          choice.slotMs(),
+          plan.sampleMs(choice.slotMs()),
+          assignment.next,
+          context.clock().millis() - nanos / 1_000_000,
+          nanos,
+          missed,
+          records,
+          withEarlierRefusals(rules),
+          new Carryover(slowSlots(nanos), outageMs, gap, false, unmarked));
+    }
+
+    private int slowSlots(long nanos) {
+      boolean isSlow = nanos / 1_000_000 > plan.intervalMs();
+      return isSlow ? Math.min(carried.slowSlots() + 1, Carryover.SLOW_SLOTS) : 0;
+    }
+
+    /** The slots whose samples are missing once this one is committed. */
+    private @Nullable Gap gap(SlotChoice choice, boolean includesThisSlot) {
+      if (group.group().records().isEmpty()) {
+        return null;
+      }
+      Gap gap = carried.gapAfter(state.filledMs(key), plan);
+      if (earlier != null && carried.isWriting()) { // its node failed before it had written all
+        gap = new Gap(earlier.slotMs(), earlier.slotMs()).after(gap);
+      }
+      if (choice.skipped() != null) {
+        gap = choice.skipped().after(gap);
+      }
+      return includesThisSlot ? new Gap(choice.slotMs(), choice.slotMs()).after(gap) : gap;
+    }
+
+    /** A refusal that lasts then neither flaps nor costs a second entry in each slot. */
+    private List<RuleStatus> withEarlierRefusals(List<RuleStatus> rules) {
+      if (earlier == null || earlier.rules().size() != rules.size()) {
+        return rules;
+      }
+      List<RuleStatus> all = new ArrayList<>();
+      for (int place = 0; place < rules.size(); place++) {
+        all.add(rules.get(place).refused(earlier.rules().get(place).refusal()));
+      }
+      return all;
+    }
+
+    /**
+     * The alerts with their send times, which are committed before sending so that the next
+     * evaluator knows them. Null if the slot must be evaluated again with less room.
+     */
+    private @Nullable StoredAlerts stored(
+        List<Alert> alerts, Predicate<Alert> isSent, long slotMs, long room) {
+      List<Alert> kept =
+          StoredAlerts.withoutResolvedBeyond(alerts, room).stream()
+              .map(each -> isSent.test(each) ? each.sent(slotMs) : each)
+              .toList();
+      long size = kept.stream().mapToLong(Alert::size).sum();
+      if (size < memory.alertRoom / 2) {
+        memory.alertRoom = Long.MAX_VALUE;
+      }
+      while (true) {
+        try {
+          return StoredAlerts.of(kept, state.hasSecondFormat());
+        } catch (StoredAlerts.TooLarge e) {
+          long less = (long) (size * e.fitting * ROOM_MARGIN);
+          if (less < room) {
+            memory.alertRoom = less;
+            return null;
+          }
+          // The rest is not subject to the room: the alerts of failed rules, and those that count.
+          kept = kept.subList(0, (int) (kept.size() * e.fitting * ROOM_MARGIN));
+        }
+      }
+    }
+
+    /** Stores the remaining samples, and corrects the status by what became of them. */
+    private void finish(Done done, Recorded samples) throws StoreUnavailable, InterruptedException {
+      GroupStatus status = done.status();
+      if (done.samples() == SlotStore.Samples.DROPPED) {
+        context.counters().commitsFailed.increment();
+        context.counters().slot(status.rules());
+        return;
+      }
+      Refusals refusals = state.finishSamples(key, done, samples);
+      context.counters().resultsRefused.add(refusals.samples());
+      List<RuleStatus> rules = refusals.blame(status.rules(), samples, storage);
+      context.counters().slot(rules);
+      if (done.samples() == SlotStore.Samples.TO_BE_WRITTEN || !rules.equals(status.rules())) {
+        long nanos = System.nanoTime() - beginNanos;
+        Carryover carryover = status.carryover().writing(false).withSlowSlots(slowSlots(nanos));
+        state.amend(key, status.with(rules, nanos).with(carryover).continuedBy(assignment.next));
+      }
+      for (int place = 0; place < rules.size(); place++) {
+        if (status.rules().get(place).refusal().isEmpty()
+            && !rules.get(place).refusal().isEmpty()) {
+          log.warn(
+              "{}, rule {}: {}",
+              key,
+              group.group().rules().get(place).name(),
+              rules.get(place).refusal());
+        }
+      }
     }
   }
 }

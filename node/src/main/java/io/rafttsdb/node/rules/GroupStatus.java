@@ -14,8 +14,9 @@ import java.util.List;
  * @param nanos how long that took
  * @param missed slots skipped since the group was created
  * @param records metric names that it recorded
+ * @param carryover what it left for later slots to do
  */
-public record GroupStatus(
+record GroupStatus(
     long slotMs,
     long sampleMs,
     String next,
@@ -23,18 +24,19 @@ public record GroupStatus(
     long nanos,
     long missed,
     List<String> records,
-    List<RuleStatus> rules) {
+    List<RuleStatus> rules,
+    Carryover carryover) {
 
   /** An error may quote a long expression or label set, and the status goes into the log. */
   private static final int ERROR_LENGTH_MAX = 4 << 10;
 
   private static final int ALL_ERRORS_LENGTH_MAX = 512 << 10;
 
-  public GroupStatus {
+  GroupStatus {
     records = List.copyOf(records);
     long failed = rules.stream().filter(rule -> !rule.isOk()).count();
     int lengthMax = (int) Math.max(1, ALL_ERRORS_LENGTH_MAX / Math.max(1, failed));
-    rules = rules.stream().map(rule -> rule.with(cut(rule.error, lengthMax))).toList();
+    rules = rules.stream().map(rule -> rule.cutTo(lengthMax)).toList();
   }
 
   private static String cut(String error, int lengthMax) {
@@ -48,12 +50,40 @@ public record GroupStatus(
   /** The same status, with this error for each rule that has none. */
   GroupStatus failed(String error) {
     List<RuleStatus> all =
-        rules.stream().map(rule -> rule.isOk() ? rule.with(error) : rule).toList();
-    return new GroupStatus(slotMs, sampleMs, next, evaluatedMs, nanos, missed, records, all);
+        rules.stream().map(rule -> rule.error.isEmpty() ? rule.with(error) : rule).toList();
+    return new GroupStatus(
+        slotMs, sampleMs, next, evaluatedMs, nanos, missed, records, all, carryover);
   }
 
   GroupStatus continuedBy(String member) {
-    return new GroupStatus(slotMs, sampleMs, member, evaluatedMs, nanos, missed, records, rules);
+    return new GroupStatus(
+        slotMs, sampleMs, member, evaluatedMs, nanos, missed, records, rules, carryover);
+  }
+
+  GroupStatus with(Carryover other) {
+    return new GroupStatus(
+        slotMs, sampleMs, next, evaluatedMs, nanos, missed, records, rules, other);
+  }
+
+  GroupStatus with(List<RuleStatus> others, long otherNanos) {
+    return new GroupStatus(
+        slotMs, sampleMs, next, evaluatedMs, otherNanos, missed, records, others, carryover);
+  }
+
+  /** When the last slot was done. */
+  long finishedMs() {
+    return evaluatedMs + nanos / 1_000_000;
+  }
+
+  /** Without the fields that came with cluster version 8; a refusal becomes the rule's error. */
+  GroupStatus inFirstFormat() {
+    List<RuleStatus> plain =
+        rules.stream()
+            .map(rule ->
+                new RuleStatus(
+                    rule.problem(), rule.evaluatedMs, rule.nanos, rule.results, rule.read, 0, ""))
+            .toList();
+    return with(plain, nanos).with(Carryover.NONE);
   }
 
   /**
@@ -62,19 +92,42 @@ public record GroupStatus(
    * @param error empty on success
    * @param results number of series or alerts produced
    * @param read number of series that its selectors matched; -1 if it has none or the query failed
+   * @param omitted number of alerts that found no room
+   * @param refusal why results were not stored; empty if all were. It is known only after the slot
+   *     is committed, so it has a field of its own, which the next slot starts with.
    */
-  public record RuleStatus(String error, long evaluatedMs, long nanos, int results, int read) {
+  record RuleStatus(
+      String error,
+      long evaluatedMs,
+      long nanos,
+      int results,
+      int read,
+      int omitted,
+      String refusal) {
 
-    public RuleStatus {
+    RuleStatus {
       error = cut(error, ERROR_LENGTH_MAX);
     }
 
     private RuleStatus with(String otherError) {
-      return new RuleStatus(otherError, evaluatedMs, nanos, results, read);
+      return new RuleStatus(otherError, evaluatedMs, nanos, results, read, omitted, refusal);
     }
 
-    public boolean isOk() {
-      return error.isEmpty();
+    RuleStatus refused(String why) {
+      return new RuleStatus(error, evaluatedMs, nanos, results, read, omitted, why);
+    }
+
+    private RuleStatus cutTo(int lengthMax) {
+      return with(cut(error, lengthMax)).refused(cut(refusal, lengthMax));
+    }
+
+    /** What users are shown as the rule's error; empty if it is healthy. */
+    String problem() {
+      return error.isEmpty() ? refusal : error;
+    }
+
+    boolean isOk() {
+      return problem().isEmpty();
     }
 
     /** Hints at a misspelled metric name: such a rule records nothing and never fires. */
@@ -83,12 +136,17 @@ public record GroupStatus(
     }
 
     private JsonObject json() {
-      return new JsonObject()
-          .with("error", error)
-          .with("evaluatedMs", evaluatedMs)
-          .with("nanos", nanos)
-          .with("series", results)
-          .with("read", read);
+      JsonObject json =
+          new JsonObject()
+              .with("error", error)
+              .with("evaluatedMs", evaluatedMs)
+              .with("nanos", nanos)
+              .with("series", results)
+              .with("read", read);
+      if (omitted > 0) {
+        json.with("omitted", omitted);
+      }
+      return refusal.isEmpty() ? json : json.with("refusal", refusal);
     }
 
     private static RuleStatus of(JsonObject json) throws IOException {
@@ -97,20 +155,24 @@ public record GroupStatus(
           json.number("evaluatedMs"),
           json.number("nanos"),
           (int) json.number("series"),
-          json.has("read") ? (int) json.number("read") : -1); // absent in older entries
+          json.has("read") ? (int) json.number("read") : -1, // absent in older entries
+          json.has("omitted") ? (int) json.number("omitted") : 0,
+          json.has("refusal") ? json.text("refusal") : "");
     }
   }
 
   JsonObject json() {
-    return new JsonObject()
-        .with("slotMs", slotMs)
-        .with("sampleMs", sampleMs)
-        .with("next", next)
-        .with("evaluatedMs", evaluatedMs)
-        .with("nanos", nanos)
-        .with("missed", missed)
-        .with("records", records)
-        .with("rules", rules.stream().map(RuleStatus::json).toList());
+    JsonObject json =
+        new JsonObject()
+            .with("slotMs", slotMs)
+            .with("sampleMs", sampleMs)
+            .with("next", next)
+            .with("evaluatedMs", evaluatedMs)
+            .with("nanos", nanos)
+            .with("missed", missed)
+            .with("records", records)
+            .with("rules", rules.stream().map(RuleStatus::json).toList());
+    return carryover.equals(Carryover.NONE) ? json : json.with("carryover", carryover.json());
   }
 
   static GroupStatus of(JsonObject json) throws IOException {
@@ -122,6 +184,7 @@ public record GroupStatus(
         json.number("nanos"),
         json.number("missed"),
         json.texts("records"),
-        json.list("rules", RuleStatus::of));
+        json.list("rules", RuleStatus::of),
+        json.has("carryover") ? Carryover.of(json.object("carryover")) : Carryover.NONE);
   }
 }

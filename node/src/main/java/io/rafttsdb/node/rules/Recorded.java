@@ -17,9 +17,11 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +39,14 @@ final class Recorded {
     }
   }
 
+  /** {@code rule} is the place of the rule in its group, or {@link #NO_RULE} for a stale marker. */
+  private record Entry(Result result, int rule) {}
+
+  private static final int NO_RULE = -1;
+
+  /** The size of an entry of samples that are not committed with their slot. */
+  private static final int PART_BYTES = 1 << 20;
+
   /** A result with its labels' object, its map entries and its row in a batch. */
   private static final int RESULT_BYTES = 224;
 
@@ -45,7 +55,7 @@ final class Recorded {
 
   private final long timeMs;
   private final int shards;
-  private final SortedMap<Labels, Result> results = new TreeMap<>();
+  private final SortedMap<Labels, Entry> results = new TreeMap<>();
 
   /** So that a selector need not look at the results of all earlier rules. */
   private final Map<String, List<Labels>> byMetric = new HashMap<>();
@@ -59,19 +69,22 @@ final class Recorded {
 
   /** The results of one rule, which count once all of them are there. */
   final class Draft {
+    private final int rule;
     private final RequestBudget budget;
     private final Map<Labels, Result> added = new LinkedHashMap<>();
     private EntrySize total = size;
 
     /** The budget is charged for the results and for committing them. */
-    Draft(RequestBudget budget) {
+    Draft(int rule, RequestBudget budget) {
+      this.rule = rule;
       this.budget = budget;
     }
 
     /** Returns false if the draft has this series already. */
     boolean add(Labels labels, Result result) {
       long rowBytes = EntrySize.rowBytes(labels, result);
-      budget.charge(RESULT_BYTES + (1 + EntrySize.COPIES) * rowBytes);
+      // No more than one entry is encoded at a time.
+      budget.charge(RESULT_BYTES + (total.fits(0) ? 1 + EntrySize.COPIES : 1) * rowBytes);
       if (!results.containsKey(labels)) {
         total = total.plus(ShardRouting.shardOf(labels, shards), rowBytes);
       }
@@ -83,36 +96,105 @@ final class Recorded {
       return total;
     }
 
-    /** The first rule to record a series wins. */
-    void record() {
-      added.forEach((labels, result) -> {
-        if (results.putIfAbsent(labels, result) == null) {
+    /** The first rule to record a series wins. Returns how many results lost to another value. */
+    int record() {
+      int conflicts = 0;
+      for (Map.Entry<Labels, Result> each : added.entrySet()) {
+        Labels labels = each.getKey();
+        Entry first = results.putIfAbsent(labels, new Entry(each.getValue(), rule));
+        if (first == null) {
           byMetric.computeIfAbsent(labels.metricName(), _ -> new ArrayList<>()).add(labels);
+        } else if (!first.result.equals(each.getValue())) {
+          conflicts++;
         }
-      });
+      }
       size = total;
+      return conflicts;
     }
   }
 
-  /**
-   * Adds stale markers for those of these series that were not recorded. Adds none if they don't
-   * fit into the entry beside {@code stateBytes}: the series then end after the lookback.
-   */
-  void end(Collection<Labels> series, long stateBytes, RequestBudget budget) {
-    Draft markers = new Draft(budget);
+  long timeMs() {
+    return timeMs;
+  }
+
+  boolean has(Labels series) {
+    return results.containsKey(series);
+  }
+
+  /** Adds stale markers for those of these series that were not recorded. */
+  void end(Collection<Labels> series, RequestBudget budget) {
+    Draft markers = new Draft(NO_RULE, budget);
     for (Labels labels : series) {
-      if (!results.containsKey(labels)
-          && markers.add(labels, new Result(Samples.STALE, null))
-          && !markers.total.fits(stateBytes)) {
-        return;
+      if (!has(labels)) {
+        boolean _ = markers.add(labels, new Result(Samples.STALE, null));
       }
     }
-    markers.record();
+    int _ = markers.record();
+  }
+
+  /** Whether all samples can be in one entry with so many bytes of other state. */
+  boolean fitsBeside(long stateBytes) {
+    return size.fits(stateBytes);
+  }
+
+  Collection<String> metrics() {
+    return byMetric.keySet();
+  }
+
+  /** For each of so many rules, the number of its results. */
+  int[] countByRule(int rules) {
+    int[] counts = new int[rules];
+    for (Entry each : results.values()) {
+      if (each.rule != NO_RULE) {
+        counts[each.rule]++;
+      }
+    }
+    return counts;
+  }
+
+  /** The rule whose result is the stored sample that the cursor is on; -1 if none has it. */
+  int ruleOf(Labels series, SampleCursor stored) {
+    Entry entry = results.get(series);
+    if (entry == null) {
+      return NO_RULE;
+    }
+    boolean isSame =
+        stored.kind() == SampleKind.FLOAT
+            ? entry.result.histogram == null && entry.result.bits == stored.valueBits()
+            : entry.result.histogram != null;
+    return isSame ? entry.rule : NO_RULE;
+  }
+
+  /** All samples in parts that each fit into log entries; a part is built when it is asked for. */
+  Iterable<ShardedSamples> parts() {
+    return () -> {
+      Iterator<Map.Entry<Labels, Entry>> rest = results.entrySet().iterator();
+      return new Iterator<>() {
+        @Override
+        public boolean hasNext() {
+          return rest.hasNext();
+        }
+
+        @Override
+        public ShardedSamples next() {
+          return take(rest, PART_BYTES);
+        }
+      };
+    };
   }
 
   ShardedSamples byShard() {
+    return take(results.entrySet().iterator(), Long.MAX_VALUE);
+  }
+
+  private ShardedSamples take(Iterator<Map.Entry<Labels, Entry>> rest, long bytesMax) {
     Map<Integer, SampleBatch.Builder> builders = new HashMap<>();
-    results.forEach((labels, result) -> {
+    long bytes = 0;
+    while (bytes < bytesMax && rest.hasNext()) {
+      Map.Entry<Labels, Entry> next = rest.next();
+      Labels labels = next.getKey();
+      Result result = next.getValue().result;
+      bytes += EntrySize.rowBytes(labels, result);
       int shard = ShardRouting.shardOf(labels, shards);
       SampleBatch.Builder batch = builders.computeIfAbsent(shard, _ -> new SampleBatch.Builder());
       batch.series(labels);
@@ -121,7 +203,7 @@ final class Recorded {
       } else {
         batch.histogram(timeMs, result.histogram);
       }
-    });
+    }
     Map<Integer, SampleBatch> parts = new TreeMap<>();
     builders.forEach((shard, batch) -> parts.put(shard, batch.build()));
     return new ShardedSamples(parts);
@@ -149,7 +231,7 @@ final class Recorded {
       if (selection.matchers().stream()
           .allMatch(each -> each.matches(labels.get(each.name()), budget))) {
         budget.charge(SELECTED_BYTES);
-        added.put(labels, results.get(labels));
+        added.put(labels, Objects.requireNonNull(results.get(labels)).result);
       }
     }
     if (added.isEmpty()) {

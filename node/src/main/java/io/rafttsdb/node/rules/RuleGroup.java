@@ -109,6 +109,6 @@ public record RuleGroup(
   /** The times at which the cluster evaluates this group of a namespace. */
   public SampleTimes sampleTimes(String namespace, RuleSettings settings, long nowMs) {
     SlotPlan plan = SlotPlan.of(new GroupKey(namespace, name), this, settings);
-    return new SampleTimes(plan.sampleMs(plan.next(null, nowMs).slotMs()), plan.intervalMs());
+    return new SampleTimes(plan.sampleMs(plan.lastMs(nowMs)), plan.intervalMs());
   }
 }

@@ -44,7 +44,8 @@ import org.jspecify.annotations.Nullable;
  * The alerts are parsed and written one group at a time, so a request needs the memory of the
  * largest.
  */
-record RuleListing(RuleStore store, SlotStore state, RuleQueries queries, PromQl engine) {
+record RuleListing(
+    RuleStore store, SlotStore state, GroupHealth health, RuleQueries queries, PromQl engine) {
 
   /** The spellings that Go's ParseBool accepts. */
   private static final Set<String> TRUE = Set.of("1", "t", "T", "true", "True", "TRUE");
@@ -102,7 +103,14 @@ record RuleListing(RuleStore store, SlotStore state, RuleQueries queries, PromQl
       Rule rule,
       SortedMap<String, String> labels,
       List<Alert> alerts,
-      @Nullable RuleStatus status) {
+      @Nullable RuleStatus status,
+      GroupHealth.Verdict ofGroup) {
+
+    /** Its own error, or else that of a group that stands still. */
+    String problem() {
+      String own = status == null ? "" : status.problem();
+      return own.isEmpty() && ofGroup.isOverdue() ? ofGroup.reason() : own;
+    }
 
     /** The state of its most advanced alert. */
     String state() {
@@ -288,6 +296,7 @@ record RuleListing(RuleStore store, SlotStore state, RuleQueries queries, PromQl
     Map<String, List<Alert>> alerts =
         activeAlerts(shown.stored).stream().collect(Collectors.groupingBy(Alert::rule));
     List<String> ids = alerts.isEmpty() ? List.of() : group.ruleIds();
+    GroupHealth.Verdict verdict = health.of(shown.stored);
     json.open().field("name", group.name()).field("file", shown.stored.namespace());
     json.key("rules");
     json.array(
@@ -299,10 +308,14 @@ record RuleListing(RuleStore store, SlotStore state, RuleQueries queries, PromQl
           List<Alert> active =
               alerts.isEmpty() ? List.of() : alerts.getOrDefault(ids.get(place), List.of());
           RuleStatus ofRule = known.isEmpty() ? null : known.get(place);
-          write(json, new ShownRule(rule, labels, active, ofRule), excludesAlerts, budget);
+          write(json, new ShownRule(rule, labels, active, ofRule, verdict), excludesAlerts, budget);
         });
     json.key("interval").raw(seconds(shown.stored.plan(store.settings()).intervalMs()));
     json.field("limit", group.limit());
+    json.field("health", verdict.health().text());
+    if (!verdict.reason().isEmpty()) {
+      json.field("lastError", verdict.reason());
+    }
     writeTimes(
         json, status == null ? 0 : status.nanos(), status == null ? null : status.evaluatedMs());
     json.close();
@@ -337,9 +350,10 @@ record RuleListing(RuleStore store, SlotStore state, RuleQueries queries, PromQl
         json.key("alerts").array(shown.alerts, alert -> write(json, alert));
       }
     }
-    json.field("health", status == null ? "unknown" : status.isOk() ? "ok" : "err");
-    if (status != null && !status.isOk()) {
-      json.field("lastError", status.error());
+    if (shown.problem().isEmpty()) {
+      json.field("health", status == null ? "unknown" : "ok");
+    } else {
+      json.field("health", "err").field("lastError", shown.problem());
     }
     if (status != null && status.read() >= 0) { // vmalert's field
       json.field("lastSeriesFetched", status.read());

@@ -2,7 +2,6 @@ package io.rafttsdb.node.rules;
 
 import io.rafttsdb.node.cluster.Pause;
 import io.rafttsdb.node.cluster.ReplicaSlot;
-import io.rafttsdb.node.monitor.ClockGauge;
 import io.rafttsdb.node.query.ApiError;
 import io.rafttsdb.node.rules.GroupEvaluator.Assignment;
 import io.rafttsdb.node.rules.RuleStore.GroupKey;
@@ -12,7 +11,9 @@ import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.model.ClusterVersions;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -40,16 +41,30 @@ final class RuleScheduler implements AutoCloseable {
   /** Each time a slot is overdue by this much more, one more member tries it. */
   private static final Duration TAKEOVER_DELAY = Duration.ofSeconds(3);
 
+  /** A member that answers also gets the time that the last slot took, up to this much. */
+  private static final Duration TAKEOVER_EXTRA_MAX = Duration.ofSeconds(15);
+
   /** Retry interval while the storage is unavailable or inputs are missing. */
   private static final Duration PAUSE = Duration.ofSeconds(1);
+
+  /** The kinds of work that the scheduler starts. */
+  record Jobs(
+      GroupEvaluator evaluator, AlertResender resender, GapFiller filler, DeletedGroups deleted) {}
 
   private final ReplicaSlot slot;
   private final RuleStore store;
   private final SlotStore state;
-  private final GroupEvaluator evaluator;
-  private final ClockGauge clockGauge;
+  private final InstantSource clock;
+  private final Jobs jobs;
+  private final Backlog backlog;
+  private final GroupHealth health;
   private final Supplier<Set<String>> reachable;
-  private final Set<GroupKey> inProgress = ConcurrentHashMap.newKeySet();
+
+  /** Keys of groups, and the jobs that serve all groups. */
+  private final Set<Object> inProgress = ConcurrentHashMap.newKeySet();
+
+  /** When this node first saw each group that was never evaluated. Owned by the polling thread. */
+  private final Map<GroupKey, Long> newSinceMs = new HashMap<>();
 
   private final ScheduledExecutorService thread =
       Executors.newSingleThreadScheduledExecutor(
@@ -59,29 +74,26 @@ final class RuleScheduler implements AutoCloseable {
   /**
    * @param reachable names of the other voters that respond
    */
-  public RuleScheduler(
+  RuleScheduler(
       ReplicaSlot slot,
-      RuleStore store,
-      SlotStore state,
-      GroupEvaluator evaluator,
-      ClockGauge clockGauge,
+      RuleContext context,
+      Jobs jobs,
+      Backlog backlog,
+      GroupHealth health,
       Supplier<Set<String>> reachable) {
     this.slot = slot;
-    this.store = store;
-    this.state = state;
-    this.evaluator = evaluator;
-    this.clockGauge = clockGauge;
+    this.store = context.store();
+    this.state = context.state();
+    this.clock = context.clock();
+    this.jobs = jobs;
+    this.backlog = backlog;
+    this.health = health;
     this.reachable = reachable;
   }
 
   public void start() {
     var _ =
         thread.scheduleWithFixedDelay(this::poll, 0, POLL_PERIOD.toMillis(), TimeUnit.MILLISECONDS);
-  }
-
-  /** The current time, corrected to the majority's clock in case the local one is wrong. */
-  private long nowMs() {
-    return clockGauge.agreedTimeMs();
   }
 
   /** Catches exceptions, since one that escaped would cancel the schedule. */
@@ -93,6 +105,7 @@ final class RuleScheduler implements AutoCloseable {
           || !slot.notReadyReason().isEmpty()) {
         return;
       }
+      slot.shards().forEach(each -> backlog.saw(each.takeOldestWrittenMs(), clock.millis()));
       List<String> voters =
           home.membership().present().voters().stream().map(Member::name).toList();
       String self = home.self().name();
@@ -107,29 +120,29 @@ final class RuleScheduler implements AutoCloseable {
   private void poll(List<String> voters, String self, boolean isLeading) {
     Map<GroupKey, Slot> last = state.slots();
     List<StoredGroup> groups = store.applied();
+    Set<GroupKey> keys = groups.stream().map(StoredGroup::key).collect(Collectors.toSet());
     for (StoredGroup group : groups) {
       if (isDue(group, last.get(group.key()), voters, self)) {
-        start(Job.EVALUATION, group.key(), () -> evaluate(group, voters, self));
+        start("evaluating", group.key(), () -> evaluate(group, voters, self));
       }
     }
-    evaluator.retain(groups.stream().map(StoredGroup::key).collect(Collectors.toSet()));
+    newSinceMs.keySet().removeIf(key -> last.containsKey(key) || !keys.contains(key));
+    jobs.evaluator.retain(keys);
+    health.retain(keys);
+    if (jobs.resender.isDue(groups, last)) {
+      start("resending", "the alerts of late groups", jobs.resender::resend);
+    }
+    if (isLeading && jobs.filler.isDue(groups, last)) {
+      start("filling", "gaps in recorded series", () -> jobs.filler.fill(this::isLeading));
+    }
+    Map<GroupKey, Slot> deleted = jobs.deleted.due(groups, last);
     if (isLeading) {
-      groups.forEach(group -> last.remove(group.key()));
-      for (StoredGroup group : groups) {
-        if (StoredNamespace.isUnreadable(group.group())) { // its groups were not deleted
-          last.keySet().removeIf(key -> key.namespace().equals(group.namespace()));
-        }
-      }
-      last.forEach((key, slot) -> start(Job.END, key, () -> evaluator.end(key, slot)));
+      deleted.forEach((key, slot) -> start("ending", key, () -> jobs.deleted.end(key, slot)));
     }
   }
 
-  /**
-   * What is done for a group: the name of its thread, and what the log calls a retry and a failure.
-   */
-  private record Job(String thread, String retried, String failed) {
-    static final Job EVALUATION = new Job("rules-of-a-group", "a slot", "the evaluation");
-    static final Job END = new Job("end-of-a-group", "its end", "the end of a deleted group");
+  private boolean isLeading() {
+    return !isClosed && slot.replica().map(ShardReplica::isLeader).orElse(false);
   }
 
   @FunctionalInterface
@@ -137,34 +150,34 @@ final class RuleScheduler implements AutoCloseable {
     void run() throws ApiError, InterruptedException;
   }
 
-  /** Starts work on a thread of its own, unless the group has some in progress. */
-  private void start(Job job, GroupKey key, Work work) {
-    if (inProgress.add(key)) {
-      Thread.ofVirtual().name(job.thread).start(() -> run(job, key, work));
+  /** Starts work on a thread of its own, unless its subject has some in progress. */
+  private void start(String action, Object subject, Work work) {
+    if (inProgress.add(subject)) {
+      Thread.ofVirtual().name("rules-" + action).start(() -> run(action, subject, work));
     }
   }
 
-  private void run(Job job, GroupKey key, Work work) {
+  private void run(String action, Object subject, Work work) {
     try {
       try {
         work.run();
       } catch (ApiError e) {
-        log.debug("{}: {} is tried again", key, job.retried, e);
+        log.debug("{} {} failed; retrying", action, subject, e);
         Pause.of(PAUSE);
       } catch (RuntimeException e) {
-        log.error("{}: {} failed; it is tried again", key, job.failed, e);
+        log.error("{} {} failed; retrying", action, subject, e);
         Pause.of(PAUSE);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } finally {
-      inProgress.remove(key);
+      inProgress.remove(subject);
     }
   }
 
   private boolean isDue(
       StoredGroup group, @Nullable Slot before, List<String> voters, String self) {
-    long nowMs = nowMs();
+    long nowMs = clock.millis();
     SlotPlan plan = group.plan(store.settings());
     long slotMs = plan.next(before == null ? null : before.status().slotMs(), nowMs).slotMs();
     if (slotMs > nowMs) {
@@ -174,9 +187,18 @@ final class RuleScheduler implements AutoCloseable {
     if (before != null && order.remove(before.status().next())) {
       order.addFirst(before.status().next());
     }
-    // A member that is catching up is making progress, so the others don't take over.
-    long sinceMs = before == null ? slotMs : Math.max(slotMs, before.status().evaluatedMs());
-    return nowMs - sinceMs >= order.indexOf(self) * TAKEOVER_DELAY.toMillis();
+    long sinceMs;
+    if (before == null) {
+      sinceMs = newSinceMs.computeIfAbsent(group.key(), _ -> nowMs);
+    } else {
+      // A member that is catching up is making progress, so the others don't take over.
+      sinceMs = Math.max(slotMs, before.status().finishedMs());
+      if (!order.getFirst().equals(self) && reachable.get().contains(order.getFirst())) {
+        sinceMs += Math.min(before.status().nanos() / 1_000_000, TAKEOVER_EXTRA_MAX.toMillis());
+      }
+    }
+    return order.getFirst().equals(self)
+        || nowMs - sinceMs >= order.indexOf(self) * TAKEOVER_DELAY.toMillis();
   }
 
   /** Evaluates all due slots in order, as long as the group stays with this node. */
@@ -186,9 +208,14 @@ final class RuleScheduler implements AutoCloseable {
     while (goesOn && !isClosed) {
       SlotPlan plan = group.plan(store.settings());
       String next = nextEvaluator(plan.order(voters), self);
-      goesOn =
-          evaluator.evaluateNext(group, new Assignment(plan, nowMs(), self, next))
-              && next.equals(self);
+      try {
+        goesOn =
+            jobs.evaluator.evaluateNext(group, new Assignment(plan, self, next))
+                && next.equals(self);
+      } catch (ApiError | RuntimeException e) {
+        health.failed(group.key(), String.valueOf(e.getMessage()));
+        throw e;
+      }
     }
   }
 

@@ -17,11 +17,14 @@ import io.rafttsdb.storage.model.Transaction.KeyValue;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.WeakHashMap;
@@ -38,6 +41,8 @@ final class RuleStore implements MetricSource {
   static final String SLOTS = "rule-slots/";
   private static final String SAMPLES = "rule-samples/";
   private static final String ALERTS = "rule-alerts/";
+
+  private static final String FILLS = "rule-fills/";
 
   /** This key exists once rule files have seeded the cluster. */
   private static final String FILLED = "rule-files";
@@ -94,6 +99,10 @@ final class RuleStore implements MetricSource {
 
     String samplesKey() {
       return SAMPLES + encoded(namespace) + "/" + encoded(name);
+    }
+
+    String fillKey() {
+      return FILLS + encoded(namespace) + "/" + encoded(name);
     }
 
     static GroupKey ofSlot(String key) {
@@ -175,6 +184,25 @@ final class RuleStore implements MetricSource {
       settings = known;
     }
     return known.read;
+  }
+
+  /**
+   * Those of a group's metrics that no other group records at this timestamp. The storage does not
+   * know which group owns a series, and a stale marker on another group's series would displace its
+   * next sample.
+   */
+  Set<String> ownMetrics(GroupKey key, Collection<String> metrics, long sampleMs) {
+    Set<String> own = new HashSet<>(metrics);
+    if (own.isEmpty()) {
+      return own;
+    }
+    RuleSettings present = settings();
+    for (StoredGroup other : applied()) {
+      if (!other.key().equals(key) && other.plan(present).recordsAt(sampleMs)) {
+        other.group().records().forEach(own::remove);
+      }
+    }
+    return own;
   }
 
   /** The store finds values by prefix, and one name may be the prefix of another. */

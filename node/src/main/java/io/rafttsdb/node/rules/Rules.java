@@ -24,7 +24,8 @@ public final class Rules implements MetricSource, AutoCloseable {
 
   private final RuleStore rules;
   private final Notifier notifier;
-  private final GroupEvaluator evaluator;
+  private final RuleCounters counters = new RuleCounters();
+  private final GroupHealth health;
   private final RuleScheduler scheduler;
   private final RuleFileLoader files;
   private final RuleEndpoints endpoints;
@@ -44,7 +45,6 @@ public final class Rules implements MetricSource, AutoCloseable {
       ClusterStore store,
       RuleQueries queries,
       PromQl engine,
-      InstantSource clock,
       ClockGauge clockGauge,
       Supplier<Set<String>> reachable,
       List<String> places,
@@ -53,12 +53,22 @@ public final class Rules implements MetricSource, AutoCloseable {
       ActivityTracker tracker) {
     this.rules = new RuleStore(store, Runtime.getRuntime().maxMemory() / RULES_HEAP_SHARE);
     SlotStore state = new SlotStore(store);
+    // An alert's end by a wrong local clock would resolve it.
+    InstantSource clock = clockGauge.agreedClock();
     this.notifier = new Notifier(clock, ownUrl, access);
-    this.evaluator = new GroupEvaluator(rules, state, queries, clock, notifier, tracker);
-    this.scheduler = new RuleScheduler(slot, rules, state, evaluator, clockGauge, reachable);
+    this.health = new GroupHealth(rules, state, clock);
+    Backlog backlog = new Backlog();
+    RuleContext context = new RuleContext(rules, state, queries, clock, counters, tracker);
+    RuleScheduler.Jobs jobs =
+        new RuleScheduler.Jobs(
+            new GroupEvaluator(context, notifier, backlog),
+            new AlertResender(context, notifier),
+            new GapFiller(context, backlog),
+            new DeletedGroups(context));
+    this.scheduler = new RuleScheduler(slot, context, jobs, backlog, health, reachable);
     this.files = new RuleFileLoader(rules, places);
     this.endpoints =
-        new RuleEndpoints(rules, queries, new RuleListing(rules, state, queries, engine));
+        new RuleEndpoints(rules, queries, new RuleListing(rules, state, health, queries, engine));
   }
 
   public void register(Router.Builder router) {
@@ -73,7 +83,9 @@ public final class Rules implements MetricSource, AutoCloseable {
   @Override
   public void collect(MetricSink sink) {
     rules.collect(sink);
-    evaluator.collect(sink);
+    counters.collect(sink);
+    health.collect(sink);
+    notifier.collect(sink);
   }
 
   @Override

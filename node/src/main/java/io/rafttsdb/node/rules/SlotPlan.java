@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  */
 record SlotPlan(GroupKey key, long intervalMs, long offsetMs, long catchUpMs) {
 
+  /** A slot that is this old no longer stands for the present. */
+  static final long PRESENT_MS = 60_000;
+
   static SlotPlan of(GroupKey key, RuleGroup group, RuleSettings settings) {
     return new SlotPlan(
         key,
@@ -50,8 +53,21 @@ record SlotPlan(GroupKey key, long intervalMs, long offsetMs, long catchUpMs) {
   }
 
   /** The last slot at or before a time. */
-  private long lastMs(long timeMs) {
+  long lastMs(long timeMs) {
     return Math.floorDiv(timeMs - phaseMs(), intervalMs) * intervalMs + phaseMs();
+  }
+
+  /**
+   * The time at which to evaluate the present: the last slot, or if that is old, as it can be with
+   * a long interval, an extra one right now.
+   */
+  long presentMs(long nowMs) {
+    return nowMs - lastMs(nowMs) < PRESENT_MS ? lastMs(nowMs) : nowMs;
+  }
+
+  /** The number of slots from one to another, both included. */
+  long count(long firstMs, long lastMs) {
+    return lastMs < firstMs ? 0 : (lastMs(lastMs) - lastMs(firstMs)) / intervalMs + 1;
   }
 
   /** A slot to evaluate, and how many slots before it were skipped. */
@@ -64,7 +80,7 @@ record SlotPlan(GroupKey key, long intervalMs, long offsetMs, long catchUpMs) {
    */
   Next next(@Nullable Long beforeMs, long nowMs) {
     if (beforeMs == null) {
-      return new Next(lastMs(nowMs), 0);
+      return new Next(presentMs(nowMs), 0);
     }
     long followingMs = lastMs(beforeMs) + intervalMs;
     long oldestMs = lastMs(nowMs - Math.max(catchUpMs, intervalMs)) + intervalMs;

@@ -9,6 +9,7 @@ import io.rafttsdb.node.rules.RuleStore.GroupKey;
 import io.rafttsdb.node.rules.RuleStore.Parsed;
 import io.rafttsdb.node.rules.RuleStore.StoredGroup;
 import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Transaction;
 import io.rafttsdb.storage.model.Transaction.Change;
@@ -38,7 +39,7 @@ final class SlotStore {
   private static final Logger log = LoggerFactory.getLogger(SlotStore.class);
 
   /** Limit on the characters of all refused alerts in memory; beyond it the stored ones count. */
-  private static final long REFUSED_LENGTH_MAX = 2L * KeyValue.VALUE_LENGTH_MAX;
+  private static final long REFUSED_LENGTH_MAX = 2L * StoredAlerts.COMPRESSED_LENGTH_MAX;
 
   /**
    * The last evaluated slot of a group.
@@ -50,7 +51,7 @@ final class SlotStore {
   /** A slot whose alerts, and perhaps its status too, the store has refused. */
   private record Refused(GroupStatus status, @Nullable StoredAlerts alerts) {
     long length() {
-      return alerts == null ? 0 : alerts.json().length();
+      return alerts == null ? 0 : alerts.length();
     }
   }
 
@@ -121,9 +122,12 @@ final class SlotStore {
   }
 
   private StoredAlerts storedAlerts(GroupKey key) {
-    return applied(key.alertsKey())
-        .map(each -> new StoredAlerts(each.value()))
-        .orElse(StoredAlerts.NONE);
+    return StoredAlerts.read(key.alertsKey(), store.applied(key.alertsKey()));
+  }
+
+  /** Whether all members can read the state that came with cluster version 8. */
+  boolean hasSecondFormat() {
+    return store.clusterVersion() >= ClusterVersions.ALERTING;
   }
 
   private Optional<KeyValue> applied(String key) {
@@ -133,17 +137,28 @@ final class SlotStore {
   /** The result of a slot; {@code evaluator} is the name of this member. */
   record Evaluated(GroupStatus status, StoredAlerts alerts, Recorded samples, String evaluator) {}
 
-  /**
-   * A slot that is done.
-   *
-   * @param status with an error for each rule if the store has refused some of the result
-   * @param refusedSamples how many samples the shard's own limits rejected
-   */
-  record Done(GroupStatus status, int refusedSamples) {}
+  /** Where the samples of a committed slot are. */
+  enum Samples {
+    /** In the slot's entry; those of other shards are still to be delivered. */
+    COMMITTED,
+    /** Nowhere yet: they take entries of their own. */
+    TO_BE_WRITTEN,
+    /** Left out, since the store has refused the slot. */
+    DROPPED
+  }
 
   /**
-   * Commits the result of a slot atomically. If the store refuses it, commits it with an error and
-   * without samples, or else only the error; what is still refused stays in memory.
+   * A slot that is committed.
+   *
+   * @param status with an error for each rule if the store has refused some of the result
+   * @param refusals those of the samples in the slot's entry
+   */
+  record Done(GroupStatus status, Samples samples, Refusals refusals) {}
+
+  /**
+   * Commits the result of a slot: atomically if it fits into one entry, otherwise first its alerts.
+   * If the store refuses those, commits only the error; what is still refused stays in memory. The
+   * caller sends the alerts, and then calls {@link #finishSamples}.
    *
    * @param before the previous slot; null if there was none
    * @return null if another node committed the slot first, or the rules have changed meanwhile
@@ -154,27 +169,32 @@ final class SlotStore {
     long revision = before == null ? KeyValue.ABSENT : before.revision;
     Commit commit =
         new Commit(key, List.of(group.unchanged(), new Condition(key.slotKey(), revision)));
+    if (!evaluated.samples.fitsBeside(EntrySize.KEYS_BYTES + evaluated.alerts.length())) {
+      return commitWithoutSamples(commit, evaluated);
+    }
     ShardedSamples sharded = evaluated.samples.byShard();
-    String others = sharded.others();
     Committed committed;
     try {
-      committed = commit.of(evaluated.status, evaluated.alerts, others, sharded.parts().get(0));
+      committed =
+          commit.of(evaluated.status, evaluated.alerts, sharded.others(), sharded.parts().get(0));
     } catch (IllegalArgumentException e) {
-      return commitWithoutSamples(commit, evaluated, e.getMessage());
+      return commitWithoutSamples(commit, evaluated);
     }
     if (!committed.isTaken()) {
       return null;
     }
     refused.remove(key);
-    deliver(key, others, sharded);
-    return new Done(evaluated.status, committed.refusedSamples());
+    return new Done(evaluated.status, Samples.COMMITTED, Refusals.NONE.plus(committed));
   }
 
-  private @Nullable Done commitWithoutSamples(
-      Commit commit, Evaluated evaluated, @Nullable String refusal)
+  /** This member continues, so that no other writes the next slot's samples before these. */
+  private @Nullable Done commitWithoutSamples(Commit commit, Evaluated evaluated)
       throws StoreUnavailable, InterruptedException {
-    String error = error("the group's samples were not stored", refusal);
-    GroupStatus status = evaluated.status.failed(error);
+    GroupStatus status =
+        evaluated
+            .status
+            .with(evaluated.status.carryover().writing(true))
+            .continuedBy(evaluated.evaluator);
     try {
       if (!commit.of(status, evaluated.alerts, "", null).isTaken()) {
         return null;
@@ -182,9 +202,71 @@ final class SlotStore {
     } catch (IllegalArgumentException e) {
       return commitOnlyError(commit, evaluated, e.getMessage());
     }
-    log.warn("{}: {}", commit.key, error);
     refused.remove(commit.key);
-    return new Done(status, 0);
+    return new Done(status, Samples.TO_BE_WRITTEN, Refusals.NONE);
+  }
+
+  /** Writes what the slot's entry did not, and returns the refusals of all its samples. */
+  Refusals finishSamples(GroupKey key, Done done, Recorded samples)
+      throws StoreUnavailable, InterruptedException {
+    return switch (done.samples) {
+      case COMMITTED -> {
+        ShardedSamples sharded = shards() == 1 ? new ShardedSamples(Map.of()) : samples.byShard();
+        yield done.refusals.plus(deliver(key, sharded.others(), sharded));
+      }
+      case TO_BE_WRITTEN -> write(samples);
+      case DROPPED -> Refusals.NONE;
+    };
+  }
+
+  /** Writes samples in entries of their own, one at a time, so that other writes go on. */
+  Refusals write(Recorded samples) throws StoreUnavailable, InterruptedException {
+    Refusals refusals = Refusals.NONE;
+    for (ShardedSamples part : samples.parts()) {
+      refusals = refusals.plus(write(part, 0));
+    }
+    return refusals;
+  }
+
+  /** Replaces the status of a slot, unless a later one has been committed. */
+  void amend(GroupKey key, GroupStatus status) throws StoreUnavailable, InterruptedException {
+    Slot stored =
+        RuleStore.withKey(key.slotKey(), store.read(key.slotKey())).map(parsed::of).orElse(null);
+    if (stored == null || stored.status.slotMs() != status.slotMs()) {
+      return;
+    }
+    try {
+      var _ =
+          store.commit(
+              new Transaction(
+                  List.of(new Condition(key.slotKey(), stored.revision)),
+                  List.of(change(key, status)),
+                  null));
+    } catch (IllegalArgumentException e) {
+      log.warn("{}: its status was not stored: {}", key, e.getMessage());
+    }
+  }
+
+  private Change change(GroupKey key, GroupStatus status) {
+    return new Change(
+        key.slotKey(), (hasSecondFormat() ? status : status.inFirstFormat()).json().toLine());
+  }
+
+  /** The last slot of a gap that has been filled or given up; 0 if there is none. */
+  long filledMs(GroupKey key) {
+    return applied(key.fillKey()).map(each -> Long.parseLong(each.value())).orElse(0L);
+  }
+
+  /** Has no effect if the group has changed meanwhile; the slot is then filled again. */
+  void filled(StoredGroup group, long slotMs) throws StoreUnavailable, InterruptedException {
+    Change progress = new Change(group.key().fillKey(), Long.toString(slotMs));
+    var _ = store.commit(new Transaction(List.of(group.unchanged()), List.of(progress), null));
+  }
+
+  /** Returns once the cluster has shown that it can commit, and this node has its state. */
+  void confirm() throws StoreUnavailable, InterruptedException {
+    store.probe();
+    var _ = store.read(RuleStore.SLOTS);
   }
 
   private @Nullable Done commitOnlyError(
@@ -202,7 +284,7 @@ final class SlotStore {
     }
     log.warn("{}: {}", commit.key, error);
     keep(commit.key, status, evaluated.alerts);
-    return new Done(status, 0);
+    return new Done(status, Samples.DROPPED, Refusals.NONE);
   }
 
   private static String error(String what, @Nullable String refusal) {
@@ -216,7 +298,7 @@ final class SlotStore {
     long others =
         refused.values().stream().mapToLong(Refused::length).sum()
             - (earlier == null ? 0 : earlier.length());
-    boolean fits = others + alerts.json().length() <= REFUSED_LENGTH_MAX;
+    boolean fits = others + alerts.length() <= REFUSED_LENGTH_MAX;
     refused.put(key, new Refused(status, fits ? alerts : null));
   }
 
@@ -234,10 +316,10 @@ final class SlotStore {
         GroupStatus status, StoredAlerts alerts, String others, @Nullable SampleBatch ofFirstShard)
         throws StoreUnavailable, InterruptedException {
       List<Change> changes = new ArrayList<>();
-      changes.add(new Change(key.slotKey(), status.json().toLine()));
+      changes.add(change(key, status));
       changes.add(change(key.samplesKey(), others));
       if (!alerts.equals(storedAlerts(key))) {
-        changes.add(change(key.alertsKey(), alerts.json()));
+        changes.addAll(alerts.changes(key.alertsKey()));
       }
       return store.commit(new Transaction(conditions, changes, ofFirstShard));
     }
@@ -251,17 +333,14 @@ final class SlotStore {
   void end(GroupKey key, Slot last, Recorded ends) throws StoreUnavailable, InterruptedException {
     deliverLast(key);
     delivered.remove(key.samplesKey());
-    ShardedSamples sharded = ends.byShard();
-    deliver(sharded);
+    var _ = write(ends);
+    List<Change> changes = new ArrayList<>(StoredAlerts.NONE.changes(key.alertsKey()));
+    for (String each : List.of(key.slotKey(), key.samplesKey(), key.fillKey())) {
+      changes.add(new Change(each, null));
+    }
     var _ =
         store.commit(
-            new Transaction(
-                List.of(new Condition(key.slotKey(), last.revision)),
-                List.of(
-                    new Change(key.slotKey(), null),
-                    new Change(key.alertsKey(), null),
-                    new Change(key.samplesKey(), null)),
-                sharded.parts().get(0)));
+            new Transaction(List.of(new Condition(key.slotKey(), last.revision)), changes, null));
   }
 
   /** Drops what this node holds in memory for all other groups. */
@@ -275,25 +354,35 @@ final class SlotStore {
   void deliverLast(GroupKey key) throws StoreUnavailable, InterruptedException {
     KeyValue last = applied(key.samplesKey()).orElse(null);
     if (last != null && !last.value().equals(delivered.get(key.samplesKey()))) {
-      deliver(key, last.value(), ShardedSamples.parse(last.value()));
+      var _ = deliver(key, last.value(), ShardedSamples.parse(last.value()));
     }
   }
 
-  private void deliver(GroupKey key, String others, ShardedSamples samples)
+  private Refusals deliver(GroupKey key, String others, ShardedSamples samples)
       throws StoreUnavailable, InterruptedException {
-    deliver(samples);
+    Refusals refusals = write(samples, 1);
     if (others.isEmpty()) {
       delivered.remove(key.samplesKey());
     } else {
       delivered.put(key.samplesKey(), others);
     }
+    return refusals;
   }
 
-  private void deliver(ShardedSamples samples) throws StoreUnavailable, InterruptedException {
+  private Refusals write(ShardedSamples samples, int firstShard)
+      throws StoreUnavailable, InterruptedException {
+    Refusals refusals = Refusals.NONE;
     for (Map.Entry<Integer, SampleBatch> each : samples.parts().entrySet()) {
-      if (each.getKey() > 0) {
-        var _ = store.write(each.getKey(), each.getValue()); // idempotent
+      if (each.getKey() < firstShard) {
+        continue;
+      }
+      try {
+        refusals = refusals.plus(store.write(each.getKey(), each.getValue())); // idempotent
+      } catch (IllegalArgumentException e) { // a single result is too large
+        refusals =
+            refusals.plus(each.getValue().sampleCount(), List.of(String.valueOf(e.getMessage())));
       }
     }
+    return refusals;
   }
 }

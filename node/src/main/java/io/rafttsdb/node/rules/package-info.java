@@ -11,6 +11,9 @@
  * evaluators' results. An entry per rule would cost 67 entries a second for a thousand rules. Each
  * transaction copies the key-value table, which suits thousands of keys.
  *
+ * <p>Alerts about the present come first. A group that has fallen behind jumps to the present
+ * ({@code SlotChoice}), and {@code GapFiller} records the skipped slots behind it.
+ *
  * <p>Apply knows nothing of rules: an evaluation depends on a clock, limits and the PromQL version,
  * so replicas would diverge.
  */

@@ -29,6 +29,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class AlertingRuleTest {
 
   private static final long MINUTE_MS = 60_000;
+  private static final long ROOM = 2 << 20;
   private static final Labels SERIES = Labels.of("__name__", "up", "job", "db");
 
   private static RuleGroup group(int forMinutes, int keepMinutes) {
@@ -66,7 +67,8 @@ final class AlertingRuleTest {
             slotMs,
             queries,
             _ -> slotMs,
-            StoredAlerts.LENGTH_MAX,
+            ROOM,
+            false,
             budget,
             () -> () -> {}));
   }
@@ -110,10 +112,6 @@ final class AlertingRuleTest {
     assertThat(read).hasValue(0);
 
     RuleGroup group = annotated(0, "x".repeat(10_000));
-    assertThatThrownBy(() -> rule(group, 1, none, RequestBudget.UNLIMITED).next(List.of(), found))
-        .hasMessageContaining("limit of 2097152 characters");
-    assertThat(read.getAndSet(0)).isBetween(200, 210);
-
     RequestBudget small = budget(1 << 20, Duration.ofDays(1));
     assertThatThrownBy(() -> rule(group, 1, none, small).next(List.of(), found))
         .isInstanceOf(MemoryRefused.class);
@@ -122,6 +120,40 @@ final class AlertingRuleTest {
     RequestBudget late = budget(1 << 30, Duration.ZERO);
     assertThatThrownBy(() -> rule(group, 1, none, late).next(List.of(), found))
         .isInstanceOf(RequestTimedOut.class);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"text", "{{ $value }}"})
+  void beyondTheRoomTheOldestAlertsStayAndOneCountsTheRest(String start) throws Exception {
+    RuleGroup group = annotated(0, start + "x".repeat(10_000));
+    List<Element> found = results(1000, new AtomicInteger());
+    TemplateQueries.Source none = (_, _) -> List.of();
+    List<Alert> old =
+        rule(group, 1, none, RequestBudget.UNLIMITED).next(List.of(), found.subList(900, 1000));
+
+    AlertingRule flooded = rule(group, 2, none, budget(16 << 20, Duration.ofDays(1)));
+    List<Alert> alerts = flooded.next(old, found);
+
+    assertThat(alerts).allMatch(each -> each.state() == Alert.State.FIRING);
+    assertThat(alerts).filteredOn(each -> each.activeMs() == MINUTE_MS).hasSize(100);
+    assertThat(alerts).hasSizeBetween(190, 210).hasSize(1000 - flooded.omitted() + 1);
+    Alert summary = alerts.getLast();
+    assertThat(summary.labels()).isEqualTo(Map.of("alertname", "A", "alerts_omitted", "true"));
+    assertThat(summary.value()).isEqualTo(flooded.omitted());
+
+    List<Alert> after =
+        rule(group, 3, none, RequestBudget.UNLIMITED).next(alerts, found.subList(900, 1000));
+    assertThat(after).filteredOn(Alert::isActive).hasSize(100);
+  }
+
+  @Test
+  void raisingForMakesAnAlertPendingAgain() throws RuleFailure {
+    List<Alert> firing = next(group(0, 0), List.of(), 1, 0);
+
+    List<Alert> pending = next(group(5, 0), firing, 2, 0);
+
+    assertThat(pending.getFirst().state()).isEqualTo(Alert.State.PENDING);
+    assertThat(next(group(5, 0), pending, 6, 0).getFirst().firedMs()).isEqualTo(6 * MINUTE_MS);
   }
 
   @Test
@@ -220,11 +252,9 @@ final class AlertingRuleTest {
         .hasSize(1000)
         .allMatch(each -> each.state() == Alert.State.FIRING);
 
-    List<Alert> stored = new ArrayList<>(alerts);
-    StoredAlerts.dropResolvedToFit(stored);
+    List<Alert> stored = StoredAlerts.withoutResolvedBeyond(alerts, ROOM);
 
-    assertThat(stored.stream().mapToLong(Alert::storedLength).sum())
-        .isBetween(StoredAlerts.LENGTH_MAX - 1500L, (long) StoredAlerts.LENGTH_MAX);
+    assertThat(stored.stream().mapToLong(Alert::size).sum()).isBetween(ROOM - 1500, ROOM);
     assertThat(stored.stream().filter(Alert::isActive).count())
         .isEqualTo(alerts.stream().filter(Alert::isActive).count());
     assertThat(stored).noneMatch(each -> each.resolvedMs() == 2 * MINUTE_MS);
@@ -243,7 +273,7 @@ final class AlertingRuleTest {
   }
 
   @Test
-  void theStoredLengthCoversEveryStateAndEscape() throws RuleFailure {
+  void theStoredLengthCoversEveryStateAndEscape() throws Exception {
     long minute = 30_000_000;
     RuleGroup group = annotated(0, "a \"b\" \\ \n\t\r \u0001 \u00e9");
     Alert firing = next(group, List.of(), minute, -1).getFirst().sent(minute * MINUTE_MS);
@@ -253,7 +283,7 @@ final class AlertingRuleTest {
     assertThat(firing.storedLength())
         .isEqualTo(resolved.storedLength())
         .isBetween(length, length + 10);
-    assertThat(StoredAlerts.of(List.of(firing, resolved)).parse())
+    assertThat(StoredAlerts.of(List.of(firing, resolved), false).parse())
         .containsExactly(firing, resolved);
   }
 

@@ -4,10 +4,8 @@ import static io.rafttsdb.storage.model.RequestBudget.UNLIMITED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.command.CommandCodec;
-import io.rafttsdb.node.rules.GroupEvaluator.LateInputs;
 import io.rafttsdb.node.rules.Recorded.Result;
 import io.rafttsdb.promql.PromQl.SeriesSource;
-import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.SampleBatch;
@@ -82,27 +80,19 @@ final class RecordedTest {
   }
 
   private static void record(Recorded recorded, Labels labels, long bits) {
-    Recorded.Draft draft = recorded.new Draft(UNLIMITED);
+    Recorded.Draft draft = recorded.new Draft(0, UNLIMITED);
     assertThat(draft.add(labels, new Result(bits, null))).isTrue();
-    draft.record();
-  }
-
-  @Test
-  void staleMarkersThatDoNotFitAreLeftOut() {
-    Recorded recorded = new Recorded(20, 1);
-    record(recorded, M, 7);
-    recorded.end(Set.of(N), ShardReplica.COMMAND_BYTES_MAX, UNLIMITED);
-    assertThat(Objects.requireNonNull(recorded.byShard().parts().get(0)).rowCount()).isOne();
+    int _ = draft.record();
   }
 
   @Test
   void theEstimatedSizeIsCloseToTheEncodedOne() {
     Recorded recorded = new Recorded(1_800_000_000_000L, 1);
-    Recorded.Draft draft = recorded.new Draft(UNLIMITED);
+    Recorded.Draft draft = recorded.new Draft(0, UNLIMITED);
     for (int i = 0; i < 300; i++) {
       var _ = draft.add(Labels.of("__name__", "m", "a", "x".repeat(i + 1)), Result.of(i));
     }
-    draft.record();
+    int _ = draft.record();
     SampleBatch batch = Objects.requireNonNull(recorded.byShard().parts().get(0));
     long encoded = CommandCodec.encodeRequest(batch).length;
     assertThat(draft.total().firstBytes()).isBetween(encoded, encoded + batch.rowCount());
@@ -133,7 +123,7 @@ final class RecordedTest {
   void whatIsNotRecordedAnyMoreEnds() {
     Recorded recorded = new Recorded(20, 1);
     record(recorded, M, 7);
-    recorded.end(Set.of(M, N), 0, UNLIMITED);
+    recorded.end(Set.of(M, N), UNLIMITED);
     SampleBatch batch = Objects.requireNonNull(recorded.byShard().parts().get(0));
     assertThat(batch.valueBits(0)).isEqualTo(7);
     assertThat(batch.valueBits(1)).isEqualTo(Samples.STALE);

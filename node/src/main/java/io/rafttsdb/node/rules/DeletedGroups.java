@@ -1,0 +1,133 @@
+package io.rafttsdb.node.rules;
+
+import io.rafttsdb.node.cluster.ClusterStore.StoreUnavailable;
+import io.rafttsdb.node.monitor.MemoryPool.MemoryRefused;
+import io.rafttsdb.node.query.ApiError;
+import io.rafttsdb.node.query.RuleQueries.View;
+import io.rafttsdb.node.rules.RuleStore.GroupKey;
+import io.rafttsdb.node.rules.RuleStore.StoredGroup;
+import io.rafttsdb.node.rules.SlotStore.Slot;
+import io.rafttsdb.storage.model.Labels;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Ends the series of deleted groups and removes their state. A renamed group is deleted too, so
+ * this waits until the groups that may continue its series have had their turn. Thread-safe.
+ */
+final class DeletedGroups {
+  private static final Logger log = LoggerFactory.getLogger(DeletedGroups.class);
+
+  /** Time for a client that renames a group by deleting and then creating it. */
+  private static final long RENAME_MS = 3_000;
+
+  /** By then the series have ended without stale markers, unless the lookback was raised. */
+  private static final long WAIT_MAX_MS = 5 * 60_000;
+
+  private final RuleContext context;
+
+  /** When this node first saw that a group is deleted. */
+  private final Map<GroupKey, Long> sinceMs = new ConcurrentHashMap<>();
+
+  DeletedGroups(RuleContext context) {
+    this.context = context;
+  }
+
+  /** The last slots of the groups that were deleted long enough ago. */
+  Map<GroupKey, Slot> due(List<StoredGroup> groups, Map<GroupKey, Slot> slots) {
+    Map<GroupKey, Slot> deleted = new HashMap<>(slots);
+    for (StoredGroup group : groups) {
+      deleted.remove(group.key());
+      if (StoredNamespace.isUnreadable(group.group())) { // its groups were not deleted
+        deleted.keySet().removeIf(key -> key.namespace().equals(group.namespace()));
+      }
+    }
+    long nowMs = context.clock().millis();
+    sinceMs.keySet().retainAll(deleted.keySet());
+    deleted.keySet().removeIf(key -> nowMs - sinceMs.computeIfAbsent(key, _ -> nowMs) < RENAME_MS);
+    return deleted;
+  }
+
+  void end(GroupKey key, Slot last) throws ApiError, InterruptedException {
+    SlotStore state = context.state();
+    // Before the view is taken, which then has the samples of those groups.
+    Set<String> awaited = awaitedNames(key, last.status());
+    boolean _ =
+        context
+            .queries()
+            .evaluate(
+                Duration.ZERO,
+                () -> state.alerts(key).parsedBytes(),
+                storage -> {
+                  List<Alert> alerts = state.alerts(key).parse();
+                  if (last.status().records().stream().anyMatch(awaited::contains)
+                      || alerts.stream()
+                          .anyMatch(each -> awaited.contains(each.labels().get(Alert.NAME)))) {
+                    throw new ApiError(
+                        ApiError.Type.UNAVAILABLE, "another group may continue its series");
+                  }
+                  try {
+                    state.end(key, last, staleMarkers(storage, key, last.status(), alerts));
+                    return true;
+                  } catch (StoreUnavailable e) {
+                    throw new ApiError(ApiError.Type.UNAVAILABLE, e.getMessage());
+                  }
+                });
+  }
+
+  /** The names of the rules that have not stored a slot since the deleted group's last one. */
+  private Set<String> awaitedNames(GroupKey key, GroupStatus last) {
+    Set<String> names = new HashSet<>();
+    long nowMs = context.clock().millis();
+    if (nowMs - sinceMs.getOrDefault(key, nowMs) < WAIT_MAX_MS) {
+      for (StoredGroup other : context.store().applied()) {
+        Slot slot = context.state().slot(other.key());
+        if (slot == null
+            || slot.status().sampleMs() <= last.sampleMs()
+            || slot.status().carryover().isWriting()) {
+          other.group().rules().forEach(rule -> names.add(rule.name()));
+        }
+      }
+    }
+    return names;
+  }
+
+  /** Leaves out markers that exceed a limit, which no retry would change. */
+  private Recorded staleMarkers(View storage, GroupKey key, GroupStatus status, List<Alert> alerts)
+      throws ApiError {
+    long lastMs = status.sampleMs();
+    long untilMs = Math.max(lastMs, context.clock().millis());
+    Recorded ends = new Recorded(lastMs + 1, context.state().shards());
+    Set<String> metrics = context.store().ownMetrics(key, status.records(), lastMs);
+    try {
+      ends.end(
+          storage.seriesAt(metrics, lastMs, untilMs, (_, samples) -> !samples.next()),
+          storage.budget());
+      Set<Labels> ofAlerts = new HashSet<>();
+      alerts.forEach(each -> ofAlerts.addAll(each.series()));
+      if (!ofAlerts.isEmpty()) {
+        List<String> names = List.of(Alert.SERIES, Alert.SINCE_SERIES);
+        ends.end(
+            storage.seriesAt(
+                names,
+                lastMs,
+                untilMs,
+                (series, samples) -> ofAlerts.contains(series) && !samples.next()),
+            storage.budget());
+      }
+    } catch (ApiError | MemoryRefused e) {
+      if (e instanceof ApiError error && error.type() == ApiError.Type.UNAVAILABLE) {
+        throw error;
+      }
+      log.warn("{}: stale markers were left out: {}", key, e.getMessage());
+    }
+    return ends;
+  }
+}

@@ -1,0 +1,124 @@
+package io.rafttsdb.node.rules;
+
+import io.rafttsdb.node.cluster.ClusterStore.StoreUnavailable;
+import io.rafttsdb.node.query.ApiError;
+import io.rafttsdb.node.query.RuleQueries.View;
+import io.rafttsdb.node.rules.Carryover.Gap;
+import io.rafttsdb.node.rules.GroupStatus.RuleStatus;
+import io.rafttsdb.node.rules.RuleStore.GroupKey;
+import io.rafttsdb.node.rules.RuleStore.StoredGroup;
+import io.rafttsdb.node.rules.SlotStore.Slot;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Records the slots that groups skipped on their way to the present. One node fills one slot at a
+ * time, the oldest first: so it takes little from the present, and a rule finds what the rules of
+ * other groups recorded before it. {@link #fill} is for one thread at a time.
+ */
+final class GapFiller {
+
+  /** How long filling stands still for an unavailable storage; then rules that need it fail. */
+  private static final Duration STORAGE_WAIT = Duration.ofMinutes(1);
+
+  private final RuleContext context;
+  private final Backlog backlog;
+
+  /** From System.nanoTime: the first attempt after the last one that had all its storage. */
+  private volatile @Nullable Long waitingSinceNanos;
+
+  GapFiller(RuleContext context, Backlog backlog) {
+    this.context = context;
+    this.backlog = backlog;
+  }
+
+  private record Due(StoredGroup group, Gap gap) {}
+
+  boolean isDue(List<StoredGroup> groups, Map<GroupKey, Slot> slots) {
+    return oldest(groups, slots) != null;
+  }
+
+  /** Null without gaps, and while a group expects the senders' backlog. */
+  private @Nullable Due oldest(List<StoredGroup> groups, Map<GroupKey, Slot> slots) {
+    Due oldest = null;
+    long nowMs = context.clock().millis();
+    for (StoredGroup group : groups) {
+      Slot slot = slots.get(group.key());
+      Carryover carryover = slot == null ? Carryover.NONE : slot.status().carryover();
+      if (carryover.gap() == null) {
+        continue;
+      }
+      if (backlog.isExpected(carryover.outageMs(), nowMs)) {
+        return null;
+      }
+      Gap gap =
+          carryover.gapAfter(
+              context.state().filledMs(group.key()), group.plan(context.store().settings()));
+      if (gap != null && (oldest == null || gap.firstMs() < oldest.gap.firstMs())) {
+        oldest = new Due(group, gap);
+      }
+    }
+    return oldest;
+  }
+
+  void fill(BooleanSupplier goesOn) throws ApiError, InterruptedException {
+    while (goesOn.getAsBoolean()) {
+      Due due = oldest(context.store().applied(), context.state().slots());
+      if (due == null) {
+        return;
+      }
+      try {
+        boolean _ = context.run(due.group, () -> 0, storage -> fill(storage, due));
+      } catch (IllegalArgumentException e) { // the store is full, which the group's health shows
+        throw new ApiError(ApiError.Type.UNAVAILABLE, e.getMessage());
+      }
+    }
+  }
+
+  private boolean fill(View storage, Due due)
+      throws ApiError, StoreUnavailable, InterruptedException {
+    SlotPlan plan = due.group.plan(context.store().settings());
+    long slotMs = due.gap.firstMs();
+    long tooOldMs =
+        plan.lastMs(context.clock().millis() - Math.max(plan.catchUpMs(), plan.intervalMs()));
+    if (slotMs <= tooOldMs) {
+      long lastMs = Math.min(tooOldMs, due.gap.lastMs());
+      context.state().filled(due.group, lastMs);
+      context.counters().missed.add(plan.count(slotMs, lastMs));
+      return true;
+    }
+    long sinceNanos = Objects.requireNonNullElse(waitingSinceNanos, System.nanoTime());
+    waitingSinceNanos = sinceNanos;
+    long previousMs = plan.sampleMs(plan.lastMs(slotMs - 1));
+    Set<String> own =
+        context.store().ownMetrics(due.group.key(), due.group.group().records(), previousMs);
+    GroupEvaluation evaluation =
+        new GroupEvaluation(
+            storage,
+            context,
+            due.group.group(),
+            new GroupEvaluation.Slot(
+                slotMs,
+                plan.sampleMs(slotMs),
+                rule -> !rule.isAlert(),
+                source -> source,
+                System.nanoTime() - sinceNanos < STORAGE_WAIT.toNanos()),
+            new GroupEvaluation.Past(List.of(), Map.of(previousMs, own), false, false, 0));
+    List<RuleStatus> rules = evaluation.evaluate();
+    if (!evaluation.lacksStorage()) {
+      waitingSinceNanos = null;
+    }
+    Refusals refusals = context.state().write(evaluation.recorded());
+    context.state().filled(due.group, slotMs);
+    context.counters().slot(rules);
+    if (refusals.leaveHoles()) {
+      context.counters().resultsRefused.add(refusals.samples());
+    }
+    return true;
+  }
+}

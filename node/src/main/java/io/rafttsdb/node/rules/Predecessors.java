@@ -1,0 +1,90 @@
+package io.rafttsdb.node.rules;
+
+import io.rafttsdb.node.monitor.MemoryPool.MemoryRefused;
+import io.rafttsdb.node.monitor.ScopedBudget;
+import io.rafttsdb.node.rules.RuleStore.GroupKey;
+import io.rafttsdb.node.rules.RuleStore.StoredGroup;
+import io.rafttsdb.node.rules.SlotStore.Slot;
+import io.rafttsdb.storage.model.RequestBudget;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * What a new group takes over from the groups that it may be a renamed copy of: deleted ones, and
+ * those that have some of the same rules and may be deleted next.
+ *
+ * @param slotMs the last slot of any of them; 0 if there is none
+ */
+record Predecessors(List<Alert> alerts, long slotMs) {
+
+  static Predecessors of(StoredGroup group, RuleContext context, RequestBudget budget) {
+    Map<GroupKey, RuleGroup> live = new HashMap<>();
+    context.store().applied().forEach(each -> live.put(each.key(), each.group()));
+    Map<Rule, String> own = alertIds(group.group());
+    Map<List<Object>, Alert> taken = new HashMap<>();
+    long slotMs = 0;
+    // The latest state of an alert wins.
+    List<Map.Entry<GroupKey, Slot>> slots = new ArrayList<>(context.state().slots().entrySet());
+    slots.sort(Comparator.comparingLong(each -> each.getValue().status().slotMs()));
+    for (Map.Entry<GroupKey, Slot> each : slots) {
+      RuleGroup other = live.get(each.getKey());
+      Set<String> ids =
+          other == null ? Set.copyOf(own.values()) : sameIds(own, group.group(), other);
+      if (other == null || !ids.isEmpty()) {
+        slotMs = each.getValue().status().slotMs();
+      }
+      if (!ids.isEmpty()) {
+        for (Alert alert : alerts(context.state().alerts(each.getKey()), ids, budget)) {
+          taken.put(List.of(alert.rule(), alert.labels()), alert);
+        }
+      }
+    }
+    return new Predecessors(List.copyOf(taken.values()), slotMs);
+  }
+
+  /** Without the memory for them, the new group starts from ALERTS_FOR_STATE. */
+  private static List<Alert> alerts(StoredAlerts stored, Set<String> ids, RequestBudget budget) {
+    try (ScopedBudget memory = new ScopedBudget(budget)) {
+      memory.charge(stored.parsedBytes());
+      List<Alert> alerts =
+          stored.parse().stream().filter(each -> ids.contains(each.rule())).toList();
+      if (!alerts.isEmpty()) {
+        memory.keep();
+      }
+      return alerts;
+    } catch (MemoryRefused e) {
+      return List.of();
+    }
+  }
+
+  /** Only equal rules count: the new group would resolve the alerts of a similar one. */
+  private static Set<String> sameIds(Map<Rule, String> own, RuleGroup group, RuleGroup other) {
+    Set<String> ids = new HashSet<>();
+    if (other.labels().equals(group.labels())
+        && other.rules().stream().anyMatch(own::containsKey)) {
+      alertIds(other)
+          .forEach((rule, id) -> {
+            if (id.equals(own.get(rule))) {
+              ids.add(id);
+            }
+          });
+    }
+    return ids;
+  }
+
+  private static Map<Rule, String> alertIds(RuleGroup group) {
+    Map<Rule, String> alerting = new HashMap<>();
+    List<String> ids = group.ruleIds();
+    for (int place = 0; place < ids.size(); place++) {
+      if (group.rules().get(place).isAlert()) {
+        alerting.put(group.rules().get(place), ids.get(place));
+      }
+    }
+    return alerting;
+  }
+}

@@ -1,0 +1,51 @@
+package io.rafttsdb.node.rules;
+
+import io.rafttsdb.node.activity.ActivityTracker;
+import io.rafttsdb.node.activity.ActivityTracker.Activity;
+import io.rafttsdb.node.cluster.ClusterStore.StoreUnavailable;
+import io.rafttsdb.node.query.ApiError;
+import io.rafttsdb.node.query.RuleQueries;
+import io.rafttsdb.node.query.RuleQueries.View;
+import io.rafttsdb.node.rules.RuleStore.StoredGroup;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.function.LongSupplier;
+
+/**
+ * What all work on rule groups needs.
+ *
+ * @param clock corrected to the majority's, in case the local one is wrong
+ */
+record RuleContext(
+    RuleStore store,
+    SlotStore state,
+    RuleQueries queries,
+    InstantSource clock,
+    RuleCounters counters,
+    ActivityTracker tracker) {
+
+  @FunctionalInterface
+  interface Work {
+    boolean with(View storage) throws ApiError, StoreUnavailable, InterruptedException;
+  }
+
+  /** Runs work on a group, with memory reserved for its rules and so many bytes of alerts. */
+  boolean run(StoredGroup group, LongSupplier alertBytes, Work work)
+      throws ApiError, InterruptedException {
+    return queries.evaluate(
+        Duration.ofMillis(group.plan(store.settings()).intervalMs()),
+        // The ids and the statuses of the rules take about twice what the rules do.
+        () -> alertBytes.getAsLong() + 2 * RuleGroup.memoryBytes(List.of(group.group())),
+        storage -> {
+          String description = "rule group " + group.group().name() + " of " + group.namespace();
+          try (Activity _ = tracker.begin(description)) {
+            return work.with(storage);
+          } catch (StoreUnavailable e) {
+            counters.commitsFailed.increment();
+            throw new ApiError(
+                ApiError.Type.UNAVAILABLE, "its results can't be committed: " + e.getMessage());
+          }
+        });
+  }
+}

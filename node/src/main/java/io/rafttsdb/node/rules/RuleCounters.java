@@ -1,0 +1,53 @@
+package io.rafttsdb.node.rules;
+
+import io.rafttsdb.node.monitor.MetricSink;
+import io.rafttsdb.node.monitor.MetricSink.MetricSource;
+import io.rafttsdb.node.rules.GroupStatus.RuleStatus;
+import java.util.List;
+import java.util.concurrent.atomic.LongAdder;
+
+/** Counts this node's work on rules. Thread-safe. */
+final class RuleCounters implements MetricSource {
+  final LongAdder missed = new LongAdder();
+  final LongAdder commitsFailed = new LongAdder();
+  final LongAdder resultsRefused = new LongAdder();
+
+  private final LongAdder evaluations = new LongAdder();
+  private final LongAdder failures = new LongAdder();
+  private final LongAdder withoutSeries = new LongAdder();
+  private final LongAdder slots = new LongAdder();
+
+  void slot(List<RuleStatus> rules) {
+    slots.increment();
+    evaluations.add(rules.size());
+    failures.add(rules.stream().filter(rule -> !rule.isOk()).count());
+    withoutSeries.add(rules.stream().filter(RuleStatus::findsNothing).count());
+  }
+
+  @Override
+  public void collect(MetricSink sink) {
+    sink.counter(
+        "prometheus_rule_evaluations_total", "Rules that this node evaluated.", evaluations.sum());
+    sink.counter("prometheus_rule_evaluation_failures_total", "Those that failed.", failures.sum());
+    sink.counter(
+        "raft_tsdb_rule_evaluations_without_series_total",
+        "Those whose selectors found nothing.",
+        withoutSeries.sum());
+    sink.counter(
+        "prometheus_rule_group_iterations_total",
+        "Slots of groups that this node evaluated.",
+        slots.sum());
+    sink.counter(
+        "prometheus_rule_group_iterations_missed_total",
+        "Slots that nobody evaluated, because they were too old or their group too slow.",
+        missed.sum());
+    sink.counter(
+        "raft_tsdb_rule_results_refused_total",
+        "Samples of rules that were not stored.",
+        resultsRefused.sum());
+    sink.counter(
+        "raft_tsdb_rule_commits_failed_total",
+        "Attempts to commit a slot that failed or were refused.",
+        commitsFailed.sum());
+  }
+}

@@ -1,0 +1,292 @@
+package io.rafttsdb.node.rules;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.sun.net.httpserver.HttpServer;
+import io.rafttsdb.node.NodesInProcess;
+import io.rafttsdb.node.Slow;
+import io.rafttsdb.node.text.JsonObject;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URLEncoder;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.IntFunction;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Rules through outages, storms and renames. An outage is a jump of the only node's clock. */
+@Slow
+final class RuleIncidentsTest {
+
+  private static final String NAMESPACE = "/config/v1/rules/ns";
+
+  private record Sent(Map<String, String> labels, long endsMs) {}
+
+  private final Queue<Sent> sent = new ConcurrentLinkedQueue<>();
+  private Duration ahead = Duration.ZERO;
+  private HttpServer alertmanager;
+  private NodesInProcess nodes;
+
+  @BeforeEach
+  void start(@TempDir Path directory) throws Exception {
+    alertmanager = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    alertmanager.createContext(
+        "/",
+        exchange -> {
+          String all =
+              "{\"all\":" + new String(exchange.getRequestBody().readAllBytes(), UTF_8) + "}";
+          sent.addAll(
+              JsonObject.parse(all.getBytes(UTF_8))
+                  .list(
+                      "all",
+                      each ->
+                          new Sent(
+                              each.object("labels").texts(),
+                              Instant.parse(each.text("endsAt")).toEpochMilli())));
+          exchange.sendResponseHeaders(200, -1);
+          exchange.close();
+        });
+    alertmanager.start();
+    nodes = new NodesInProcess(directory, 1, "shards = 2");
+    nodes.startAll();
+    set("alertmanagers=http://127.0.0.1:" + alertmanager.getAddress().getPort());
+  }
+
+  @AfterEach
+  void stop() {
+    nodes.close();
+    alertmanager.stop(0);
+  }
+
+  @Test
+  void afterAnOutageAlertsComeFirstAndTheGapIsFilledBehind() throws Exception {
+    long startMs = nowMs();
+    write("nightly", startMs - 1000, 1);
+    write("burning", startMs - 1000, 1);
+    load(
+        "g",
+        "interval: 2s",
+        "{record: copy, expr: input}",
+        "{alert: Old, expr: burning}",
+        "{alert: New, expr: trouble}",
+        "{alert: Nightly, expr: 'last_over_time(nightly[1d]) > 1'}");
+    until("the old alert", () -> !sent("Old").isEmpty());
+
+    skip(Duration.ofMinutes(8));
+    write("trouble", nowMs(), 1);
+
+    until("the old alert again", () -> sent("Old").getLast().endsMs > nowMs());
+    until("the new alert", () -> !sent("New").isEmpty());
+    assertThat(rules()).contains("\"health\":\"late\"", "senders have delivered their backlog");
+    assertThat(nodes.get(0, "/api/v1/alerts").body())
+        .as("its samples may still come")
+        .contains("\"Old\"");
+
+    write("input", startMs + 120_000, 7);
+    write("input", startMs + 300_000, 7);
+    until(
+        "the backlog is noticed", () -> value("count_over_time(ALERTS{alertname='New'}[1m])") >= 3);
+    skip(Duration.ofSeconds(59));
+
+    until("the gap is filled", () -> !rules().contains("\"health\":\"late\""));
+    assertThat(value("count_over_time(copy[6m] @ " + (startMs + 480_000) / 1000.0 + ")"))
+        .isEqualTo(180);
+    until("the old alert ends", () -> sent("Old").getLast().endsMs <= nowMs());
+  }
+
+  @Test
+  void aGroupSlowerThanItsIntervalSkipsEvaluationsAndStillAlerts() throws Exception {
+    load(
+        "g",
+        "interval: 1ms",
+        "{record: heavy, expr: 'sum_over_time(sin(vector(time()))[2m:1ms])'}",
+        "{alert: Beside, expr: trouble}");
+    until("it shows as late", () -> rules().contains("longer than its interval of 1ms"));
+
+    write("trouble", nowMs(), 1);
+
+    until("the alert", () -> !sent("Beside").isEmpty());
+    assertThat(nodes.get(0, "/metrics").body()).containsPattern("iterations_missed_total [1-9]");
+  }
+
+  @Test
+  void twentyThousandAlertsOfOneGroupAllArrive() throws Exception {
+    writePods(20_000);
+    load(
+        "g",
+        "interval: 10s",
+        "{alert: NotReady, expr: pod_ready == 0, labels: {severity: page}, annotations: {summary: A pod has not been ready for a quarter of an hour.,"
+            + " description: 'Pod {{ $labels.namespace }}/{{ $labels.pod }} has not been ready for longer than 15 minutes.'}}");
+
+    until(
+        "all alerts",
+        () -> sent("NotReady").stream().map(Sent::labels).distinct().count() == 20_000);
+    until("their series", () -> value("count(ALERTS)") == 20_000);
+    assertThat(rules()).doesNotContain("lastError");
+  }
+
+  @Test
+  void aRenamedGroupKeepsItsAlertsAndItsSeries() throws Exception {
+    String[] rules = {"{record: one, expr: vector(1)}", "{alert: Kept, expr: one, for: 1s}"};
+    load("old", "interval: 2s", rules);
+    until("it fires", () -> !sent("Kept").isEmpty());
+    long sinceMs = nowMs();
+    String firing = nodes.get(0, "/api/v1/alerts").body();
+
+    assertThat(nodes.delete(0, NAMESPACE).statusCode()).isEqualTo(202);
+    load("new", "interval: 2s", rules);
+    until(
+        "the old state is gone",
+        () -> nodes.replica(0).orElseThrow().storage().keyValues("rule-slots/ns/old").isEmpty());
+
+    assertThat(nodes.get(0, "/api/v1/alerts").body()).isEqualTo(firing);
+    String range = "[" + (nowMs() - sinceMs) + "ms:1ms]";
+    assertThat(
+            value(
+                "min_over_time((count(one or ALERTS{alertstate='firing'}) or vector(0))"
+                    + range
+                    + ")"))
+        .isEqualTo(2);
+  }
+
+  @Test
+  void aNewHourlyGroupStartsWithThePresent() throws Exception {
+    long startMs = nowMs();
+    for (int i = 0; i < 4; i++) {
+      load("g" + i, "interval: 1h", "{record: at, expr: time(), labels: {g: '" + i + "'}}");
+    }
+
+    until("all are evaluated", () -> value("count(last_over_time(at[2h]))") == 4);
+    assertThat(value("min(last_over_time(at[2h]))") * 1000).isGreaterThan(startMs - 60_001.0);
+  }
+
+  @Test
+  void seriesThatVanishWhileTheirRuleFailsEndAfterwards() throws Exception {
+    write("a", nowMs(), 1);
+    load(
+        "g",
+        "interval: 200ms, limit: 1",
+        "{record: r, expr: 'label_replace({__name__=~\"a|b\"} > 0, \"of\", \"$1\", \"__name__\", \"(.*)\")'}");
+    until("the first series", () -> value("count(r{of='a'})") == 1);
+    write("b", nowMs(), 1);
+    until("the rule fails", () -> rules().contains("exceeded limit"));
+
+    write("a", nowMs(), 0);
+
+    until("the second series", () -> value("count(r{of='b'})") == 1);
+    until("the first has ended", () -> value("count(r)") == 1);
+  }
+
+  @Test
+  void anAlertResumesFromAPrometheusWithExternalLabels() throws Exception {
+    set("external_labels=cluster%3Dshop");
+    long sinceSeconds = nowMs() / 1000 - 3000;
+    writeText(
+        "ALERTS_FOR_STATE{alertname=\"Moved\",cluster=\"shop\"} "
+            + sinceSeconds
+            + " "
+            + (nowMs() - 120_000)
+            + "\n");
+
+    load("g", "interval: 1s", "{alert: Moved, expr: vector(1), for: 30m}");
+
+    until("it fires", () -> !sent("Moved").isEmpty());
+  }
+
+  @Test
+  void anEpisodeThatHasEndedIsNotResumed() throws Exception {
+    String rule = "{alert: Again, expr: trouble > 0, for: 30m}";
+    write("trouble", nowMs(), 1);
+    load("first", "interval: 200ms", rule);
+    until("the first episode", () -> value("count(ALERTS_FOR_STATE)") == 1);
+    write("trouble", nowMs(), 0);
+    until("its end", () -> Double.isNaN(value("count(ALERTS_FOR_STATE)")));
+    assertThat(nodes.delete(0, NAMESPACE).statusCode()).isEqualTo(202);
+    skip(Duration.ofMinutes(40));
+
+    write("trouble", nowMs() - 1000, 1);
+    load("second", "interval: 200ms", rule);
+
+    until("the second episode", () -> value("count(ALERTS)") == 1);
+    assertThat(value("count(ALERTS{alertstate='pending'})")).isEqualTo(1);
+  }
+
+  private long nowMs() {
+    return System.currentTimeMillis() + ahead.toMillis();
+  }
+
+  private void skip(Duration time) {
+    ahead = ahead.plus(time);
+    nodes.setClock(0, ahead);
+    until("the node agrees", () -> value("vector(time())") * 1000 > nowMs() - 5000);
+  }
+
+  private List<Sent> sent(String name) {
+    return sent.stream().filter(each -> name.equals(each.labels.get("alertname"))).toList();
+  }
+
+  private static void until(String what, Callable<Boolean> condition) {
+    await(what).atMost(NodesInProcess.LIMIT.multipliedBy(2)).until(condition);
+  }
+
+  private void set(String setting) {
+    until(
+        setting,
+        () ->
+            nodes.post(0, "/api/v1/cluster/settings?" + setting, new byte[0]).statusCode() == 200);
+  }
+
+  private void write(String metric, long timeMs, int value) {
+    writeText(metric + " " + value + " " + timeMs + "\n");
+  }
+
+  private void writePods(int count) {
+    IntFunction<String> line =
+        i ->
+            "pod_ready{cluster=\"production\",namespace=\"team-%d\",pod=\"checkout-%08x\"} 0 %d\n"
+                .formatted(i % 200, i * 0x9E3779B9, nowMs() - 15_000);
+    StringBuilder text = new StringBuilder();
+    for (int i = 0; i < count; i++) {
+      text.append(line.apply(i));
+    }
+    writeText(text.toString());
+  }
+
+  private void writeText(String text) {
+    until(
+        "a write",
+        () -> nodes.post(0, "/api/v1/import/prometheus", text.getBytes(UTF_8)).statusCode() == 204);
+  }
+
+  private void load(String name, String fields, String... rules) throws Exception {
+    String group =
+        "{name: %s, %s, query_offset: 0s, rules: [%s]}"
+            .formatted(name, fields, String.join(", ", rules));
+    HttpResponse<String> answer = nodes.post(0, NAMESPACE, group.getBytes(UTF_8));
+    assertThat(answer.statusCode()).as(answer.body()).isEqualTo(202);
+  }
+
+  private String rules() throws Exception {
+    return nodes.get(0, "/api/v1/rules?exclude_alerts=true").body();
+  }
+
+  /** The value of the first result; NaN without one. */
+  private double value(String expr) throws Exception {
+    String body = nodes.get(0, "/api/v1/query?query=" + URLEncoder.encode(expr, UTF_8)).body();
+    return body.contains("\"value\"")
+        ? Double.parseDouble(body.replaceAll("(?s).*?\"value\":\\[[^,]*,\"([^\"]*)\".*", "$1"))
+        : Double.NaN;
+  }
+}
