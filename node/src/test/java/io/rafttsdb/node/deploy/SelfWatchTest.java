@@ -89,7 +89,9 @@ final class SelfWatchTest {
             () -> assertThat(values("ALERTS{" + NOT_OF_THE_MACHINE + "}", "alertname")).isEmpty());
     String fired = "count_over_time(ALERTS{alertstate='firing'," + NOT_OF_THE_MACHINE + "}[1h])";
     assertThat(values(fired, "alertname")).isEmpty();
-    assertThat(nodes.get(0, "/api/v1/rules").body()).doesNotContain("lastError");
+    assertThat(nodes.get(0, "/api/v1/rules").body())
+        .contains("lastSeriesFetched")
+        .doesNotContain("\"lastSeriesFetched\":0", "lastError");
     assertThat(values("{__name__=~'node_.*'}", "__name__")).isEmpty();
     assertThat(values("raft_tsdb_disk_free_bytes <= raft_tsdb_disk_size_bytes", "instance"))
         .hasSize(3);
