@@ -1,0 +1,90 @@
+package io.rafttsdb.node.rules;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rafttsdb.node.rules.Carryover.Gap;
+import io.rafttsdb.node.rules.RuleStore.GroupKey;
+import java.util.List;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+
+/** What a group that has fallen behind evaluates next, and what it records meanwhile. */
+final class SlotChoiceTest {
+
+  private static final long MINUTE_MS = 60_000;
+  private static final SlotPlan PLAN =
+      new SlotPlan(new GroupKey("ns", "g"), 10_000, 0, 60 * MINUTE_MS);
+  private static final long LAST_MS = PLAN.lastMs(1_800_000_000_000L);
+
+  private static GroupStatus status(long slotMs, int slowSlots) {
+    return new GroupStatus(
+        slotMs,
+        slotMs,
+        "a",
+        slotMs,
+        0,
+        0,
+        List.of(),
+        List.of(),
+        Carryover.NONE.withSlowSlots(slowSlots));
+  }
+
+  @Test
+  void itCatchesUpInOrderWhileItMay() {
+    assertThat(SlotChoice.next(PLAN, status(LAST_MS, 0), LAST_MS + 35_000, true))
+        .isEqualTo(new SlotChoice(LAST_MS + 10_000, 0, null, false, false));
+  }
+
+  @Test
+  void thenItLeavesAGap() {
+    assertThat(SlotChoice.next(PLAN, status(LAST_MS, 0), LAST_MS + 95_000, false))
+        .isEqualTo(
+            new SlotChoice(
+                LAST_MS + 90_000, 0, new Gap(LAST_MS + 10_000, LAST_MS + 80_000), true, true));
+  }
+
+  @Test
+  void aSlowGroupSkipsAndCounts() {
+    assertThat(SlotChoice.next(PLAN, status(LAST_MS, 2), LAST_MS + 35_000, true))
+        .isEqualTo(new SlotChoice(LAST_MS + 30_000, 2, null, false, true));
+  }
+
+  @Test
+  void anHourlyGroupDoesNotAlertForTheSlotThatItMissed() {
+    SlotPlan hourly = new SlotPlan(PLAN.key(), 60 * MINUTE_MS, 0, 60 * MINUTE_MS);
+    long lastMs = hourly.lastMs(LAST_MS);
+    long missedMs = lastMs + 60 * MINUTE_MS;
+    long nowMs = missedMs + 20 * MINUTE_MS;
+
+    assertThat(SlotChoice.next(hourly, status(lastMs, 0), nowMs, true))
+        .isEqualTo(new SlotChoice(nowMs, 0, new Gap(missedMs, missedMs), true, true));
+  }
+
+  @Test
+  void theWaitForABacklogEndsWhenNoOldSamplesCome() {
+    Backlog backlog = new Backlog();
+    backlog.saw(LAST_MS - 5 * MINUTE_MS, LAST_MS + 50_000);
+    backlog.saw(LAST_MS + 95_000, LAST_MS + 100_000);
+
+    assertThat(backlog.isExpected(LAST_MS, LAST_MS + 109_000)).isTrue();
+    assertThat(backlog.isExpected(LAST_MS, LAST_MS + 110_000)).isFalse();
+    backlog.saw(LAST_MS, LAST_MS + 10 * MINUTE_MS);
+    assertThat(backlog.isExpected(LAST_MS, LAST_MS + 10 * MINUTE_MS)).isFalse();
+  }
+
+  @Test
+  void alertsNeedWhatTheyReadThroughOtherRules() {
+    Rule first = rule(false, "a:1", "rate(x{job='j'}[5m])");
+    Rule second = rule(false, "a:2", "sum(a:1)");
+    Rule unread = rule(false, "a:22", "a:2");
+
+    assertThat(AlertInputs.find(List.of(first, second, unread, rule(true, "A", "a:2 > 1"))))
+        .containsExactlyInAnyOrder("a:1", "a:2");
+    assertThat(AlertInputs.find(List.of(first, unread, rule(true, "A", "up or {job='j'}"))))
+        .containsExactlyInAnyOrder("a:1", "a:22");
+  }
+
+  private static Rule rule(boolean isAlert, String name, String expr) {
+    return new Rule(isAlert, name, expr, 0, 0, new TreeMap<>(), new TreeMap<>());
+  }
+}
