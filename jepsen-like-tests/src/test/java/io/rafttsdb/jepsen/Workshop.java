@@ -21,18 +21,22 @@ import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 final class Workshop
     implements BeforeEachCallback, AfterEachCallback, TestExecutionExceptionHandler {
 
+  /**
+   * Processes that run the same test at once, as with and without a mutant, each need their own.
+   */
+  private static final String ROOT = System.getProperty("rafttsdb.workshop", "target/jepsen");
+
   private final LoopbackPorts ports = new LoopbackPorts(new SplittableRandom());
   private final Deque<AutoCloseable> running = new ArrayDeque<>();
   private final Deque<ServerProcess> processes = new ArrayDeque<>();
   private final Thread atExit = new Thread(this::killAll);
-  private Path directory = Path.of("target", "jepsen");
+  private Path directory = Path.of(ROOT);
 
   @Override
   public void beforeEach(ExtensionContext context) throws IOException {
     directory =
         Path.of(
-                "target",
-                "jepsen",
+                ROOT,
                 context.getRequiredTestClass().getSimpleName(),
                 context.getRequiredTestMethod().getName())
             .toAbsolutePath();

@@ -61,6 +61,7 @@ final class DetectorProcess {
                 "--enable-native-access=ALL-UNNAMED",
                 "--sun-misc-unsafe-memory-access=allow",
                 "-Djava.io.tmpdir=" + files,
+                "-Drafttsdb.workshop=" + files,
                 "-Drafttsdb.test.fork=" + address));
     detector.properties().forEach(property -> command.add("-D" + property));
     command.addAll(

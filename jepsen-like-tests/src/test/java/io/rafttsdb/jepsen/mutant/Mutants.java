@@ -2,7 +2,10 @@ package io.rafttsdb.jepsen.mutant;
 
 import java.util.List;
 
-/** All mutants, in the order of a sample's way: log, apply, snapshots, blocks, reads, members. */
+/**
+ * All mutants, in the order of a sample's way: log, apply, snapshots, blocks, reads, rules,
+ * members.
+ */
 final class Mutants {
 
   private static final String REPLICA = "raft-statemachine";
@@ -282,6 +285,19 @@ final class Mutants {
               Detector.of(
                   "io.rafttsdb.raft.ReadBarrierTest"
                       + "#whoComesMeanwhileSharesTheNextOneAndNotThePresent")),
+          new Mutant(
+              "held-alerts",
+              "a rule group sends no alerts while it is late",
+              new SourceEdit(
+                  NODE,
+                  "io.rafttsdb.node.rules.GroupEvaluator",
+                  "!isPast && each.isToBeSent(",
+                  "(earlier == null || nowMs - earlier.slotMs() < 2 * plan.intervalMs())"
+                      + " && each.isToBeSent("),
+              Detector.of(
+                      "io.rafttsdb.jepsen.LateAlertsTest"
+                          + "#aGroupThatIsSlowerThanItsIntervalSendsItsAlerts")
+                  .with("rafttsdb.longer=true")),
           new Mutant(
               "wiped-voter",
               "a node with an empty disk goes on voting in the name of the one before",
