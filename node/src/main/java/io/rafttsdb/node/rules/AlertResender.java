@@ -44,7 +44,7 @@ final class AlertResender {
       return false;
     }
     SlotPlan plan = group.plan(context.store().settings());
-    long dueMs = plan.lastMs(last.status().slotMs()) + plan.intervalMs();
+    long dueMs = plan.dueMs(last.status());
     return context.clock().millis() - dueMs >= OVERDUE_MS
         && context.state().alerts(group.key()).length() > 0;
   }

@@ -32,9 +32,19 @@ final class AlertRoom {
     this.usedSize = activeSize(before);
   }
 
-  /** The room of a group on a node with so much memory for reads. */
-  static long sizeMax(long memoryBytes) {
-    return Math.min(SIZE_MAX, memoryBytes / MEMORY_SHARE);
+  /**
+   * The room of a group with these alerts. The memory for reads shrinks as the Head grows, not
+   * least by a storm's own series, and that should not displace alerts that fire.
+   */
+  static long sizeMax(long memoryBytes, List<Alert> alerts) {
+    long usual = memoryBytes / MEMORY_SHARE;
+    return Math.min(SIZE_MAX, Math.clamp(activeSize(alerts), usual, usual + usual / 4));
+  }
+
+  /** The room to try after a rule's alerts found no memory: first what it had, then ever less. */
+  static long less(long sizeMax, List<Alert> before) {
+    long had = activeSize(before);
+    return had < sizeMax ? Math.max(had, sizeMax / 4) : sizeMax / 4;
   }
 
   /** The room of the rule that had these alerts. If the group's has shrunk, all rules give way. */

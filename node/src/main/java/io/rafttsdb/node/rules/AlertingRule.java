@@ -44,8 +44,8 @@ final class AlertingRule {
    *
    * @param since gives the activation time of a new alert, by its labels
    * @param sizeMax limit on the {@link Alert#size} of the rule's active alerts
-   * @param holdsAlerts whether alerts stay although their condition is not found, because samples
-   *     may be missing
+   * @param outageMs the end of an outage whose backlog is still expected; otherwise 0. Samples may
+   *     be missing, so alerts that fire or began before it stay even if they are not found.
    * @param budget stays charged with the alerts that are returned
    * @param halveTimeLeft shortens the budget's deadline until its result is run
    */
@@ -55,7 +55,7 @@ final class AlertingRule {
       TemplateQueries queries,
       ToLongFunction<SortedMap<String, String>> since,
       long sizeMax,
-      boolean holdsAlerts,
+      long outageMs,
       RequestBudget budget,
       Supplier<Runnable> halveTimeLeft) {}
 
@@ -113,6 +113,12 @@ final class AlertingRule {
 
   private int omitted;
 
+  /**
+   * Since when results have been omitted. They have no times of their own, so one that gets room
+   * takes this, or the pager would fall silent for the whole of "for".
+   */
+  private long omittedSinceMs = Long.MAX_VALUE;
+
   /** {@code id} is the rule's in {@link RuleGroup#ruleIds}. */
   AlertingRule(RuleGroup group, Rule rule, String id, Context context) {
     this.group = group;
@@ -136,6 +142,11 @@ final class AlertingRule {
   List<Alert> next(List<Alert> before, List<Element> found) throws RuleFailure {
     checkLimit(found.size()); // each result is an active alert
     before.stream().filter(Alert::isActive).forEach(each -> known.put(each.labels(), each));
+    for (Alert each : known.values()) {
+      if (each.labels().containsKey(Alert.OMITTED_LABEL)) {
+        omittedSinceMs = Math.min(omittedSinceMs, each.activeMs());
+      }
+    }
     Map<SortedMap<String, String>, Alert> present = pending(found);
     List<Alert> next = new ArrayList<>();
     for (Alert each : before) {
@@ -148,7 +159,7 @@ final class AlertingRule {
     for (Alert each : present.values()) {
       next.add(each.holds(each, context.slotMs, rule.forMs()));
     }
-    if (!context.holdsAlerts) {
+    if (context.outageMs == 0) {
       checkLimit(next.stream().filter(Alert::isActive).count());
     }
     return next;
@@ -159,10 +170,10 @@ final class AlertingRule {
     if (displaced.contains(alert.labels())) {
       return null;
     }
-    Alert now =
-        context.holdsAlerts && alert.isActive()
-            ? alert
-            : alert.ends(context.slotMs, rule.keepFiringForMs());
+    if (isHeld(alert)) {
+      return alert;
+    }
+    Alert now = alert.ends(context.slotMs, rule.keepFiringForMs());
     if (now == null || !now.isActive()) {
       return now;
     }
@@ -171,6 +182,14 @@ final class AlertingRule {
     }
     size += now.size();
     return now;
+  }
+
+  private boolean isHeld(Alert alert) {
+    return switch (alert.state()) {
+      case FIRING -> context.outageMs != 0;
+      case PENDING -> alert.activeMs() < context.outageMs;
+      case INACTIVE -> false;
+    };
   }
 
   private void checkLimit(long active) throws RuleFailure {
@@ -232,7 +251,7 @@ final class AlertingRule {
       }
       Draft draft =
           same == null
-              ? new Draft(each, labels, context.since.applyAsLong(labels))
+              ? new Draft(each, labels, Math.min(omittedSinceMs, context.since.applyAsLong(labels)))
               : new Draft(each, same.labels(), same.activeMs());
       if (!taken.add(draft.labels)) {
         throw new RuleFailure(
@@ -243,7 +262,12 @@ final class AlertingRule {
         drafts.add(draft);
       }
     }
-    drafts.sort(Comparator.comparingLong(draft -> draft.sinceMs));
+    for (Alert each : known.values()) {
+      size += isHeld(each) && !taken.contains(each.labels()) ? each.size() : 0;
+    }
+    drafts.sort(
+        Comparator.comparing((Draft draft) -> !known.containsKey(draft.labels))
+            .thenComparingLong(draft -> draft.sinceMs));
     omitNewest(drafts);
     return drafts;
   }
@@ -270,7 +294,7 @@ final class AlertingRule {
   }
 
   private void omitNewest(List<Draft> drafts) {
-    while (size > context.sizeMax) {
+    while (size > context.sizeMax && !drafts.isEmpty()) {
       omit(drafts.removeLast());
     }
   }
@@ -281,6 +305,7 @@ final class AlertingRule {
     omitted++;
     if (known.containsKey(draft.labels)) {
       displaced.add(draft.labels);
+      omittedSinceMs = Math.min(omittedSinceMs, draft.sinceMs);
     }
   }
 
@@ -292,12 +317,7 @@ final class AlertingRule {
     SortedMap<String, String> labels = shared == null ? new TreeMap<>() : shared;
     labels.put(Alert.NAME, rule.name());
     labels.put(Alert.OMITTED_LABEL, "true");
-    long sinceMs =
-        known.values().stream()
-            .filter(each -> each.labels().containsKey(Alert.OMITTED_LABEL))
-            .mapToLong(Alert::activeMs)
-            .min()
-            .orElse(context.slotMs);
+    long sinceMs = Math.min(omittedSinceMs, context.slotMs);
     SortedMap<String, String> annotations = new TreeMap<>();
     annotations.put("summary", omitted + " more alerts of " + rule.name() + " are active");
     annotations.put(

@@ -1,5 +1,7 @@
 package io.rafttsdb.node.rules;
 
+import java.util.concurrent.atomic.AtomicLong;
+
 /** Tells whether senders are still delivering what they buffered during an outage. Thread-safe. */
 final class Backlog {
 
@@ -12,7 +14,35 @@ final class Backlog {
   /** Some senders always send old samples. */
   private static final long WAIT_MAX_MS = 10 * 60_000;
 
+  /** A failover takes less. */
+  private static final long UNAVAILABLE_MS = 8_000;
+
+  private final AtomicLong outageMs = new AtomicLong();
   private volatile long lastOldMs;
+  private volatile long availableMs;
+  private volatile long resumedMs;
+
+  /** Notes that this node is ready and has a leader. */
+  void available(long nowMs) {
+    if (nowMs - availableMs >= UNAVAILABLE_MS) {
+      resumedMs = nowMs;
+    }
+    availableMs = nowMs;
+  }
+
+  /** When this node last came back from being down or cut off. */
+  long resumedMs(long nowMs) {
+    return nowMs - availableMs >= UNAVAILABLE_MS ? nowMs : resumedMs;
+  }
+
+  /** Notes when a group resumed after an outage. That concerns all groups. */
+  void outageEnded(long timeMs) {
+    outageMs.accumulateAndGet(timeMs, Math::max);
+  }
+
+  long outageMs() {
+    return outageMs.get();
+  }
 
   /** Notes the oldest timestamp that has just been written. */
   void saw(long timestampMs, long nowMs) {
@@ -21,8 +51,10 @@ final class Backlog {
     }
   }
 
-  /** {@code outageMs} is when the outage ended, or 0 if there was none. */
-  boolean isExpected(long outageMs, long nowMs) {
-    return nowMs - outageMs < WAIT_MAX_MS && nowMs - Math.max(outageMs, lastOldMs) < QUIET_MS;
+  boolean isExpected(long nowMs) {
+    long sinceMs = outageMs.get();
+    return sinceMs - nowMs < QUIET_MS // else it was noted by a clock that was ahead
+        && nowMs - sinceMs < WAIT_MAX_MS
+        && nowMs - Math.max(sinceMs, lastOldMs) < QUIET_MS;
   }
 }

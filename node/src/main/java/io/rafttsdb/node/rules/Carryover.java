@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * What a slot leaves for later slots to do. It is replicated with the group's status.
  *
  * @param slowSlots how many slots in a row took longer than the interval
- * @param outageMs when the group resumed after an outage, while it expects the senders' backlog;
- *     otherwise 0
+ * @param outageMs when the group resumed after an outage, while it waits for the senders' backlog
+ *     or for its gap to be filled; otherwise 0
  * @param gap slots whose samples are still to be recorded
  * @param isWriting the slot's samples take several entries, which are not all committed yet
  * @param unmarked for each metric whose rule is failing, the timestamp of its last samples

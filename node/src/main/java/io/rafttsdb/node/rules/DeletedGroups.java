@@ -14,6 +14,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -106,10 +107,28 @@ final class DeletedGroups {
     long untilMs = Math.max(lastMs, context.clock().millis());
     Recorded ends = new Recorded(lastMs + 1, context.state().shards());
     Set<String> metrics = context.store().ownMetrics(key, status.records(), lastMs);
+    for (StoredGroup other : context.store().applied()) {
+      Slot slot = context.state().slot(other.key());
+      if (slot != null) { // a successor whose rule fails ends these series when it works again
+        slot.status()
+            .carryover()
+            .unmarked()
+            .forEach((metric, ms) -> {
+              if (ms == status.carryover().unmarked().getOrDefault(metric, lastMs).longValue()) {
+                metrics.remove(metric);
+              }
+            });
+      }
+    }
     try {
-      ends.end(
-          storage.seriesAt(metrics, lastMs, untilMs, (_, samples) -> !samples.next()),
-          storage.budget());
+      for (String metric : metrics) {
+        long recordedMs = status.carryover().unmarked().getOrDefault(metric, lastMs);
+        for (long timeMs : new TreeSet<>(List.of(recordedMs, lastMs))) {
+          ends.end(
+              storage.seriesAt(List.of(metric), timeMs, untilMs, (_, samples) -> !samples.next()),
+              storage.budget());
+        }
+      }
       Set<Labels> ofAlerts = new HashSet<>();
       alerts.forEach(each -> ofAlerts.addAll(each.series()));
       if (!ofAlerts.isEmpty()) {

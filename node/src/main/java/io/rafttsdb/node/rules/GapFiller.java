@@ -9,6 +9,7 @@ import io.rafttsdb.node.rules.RuleStore.GroupKey;
 import io.rafttsdb.node.rules.RuleStore.StoredGroup;
 import io.rafttsdb.node.rules.SlotStore.Slot;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -37,30 +38,34 @@ final class GapFiller {
     this.backlog = backlog;
   }
 
-  private record Due(StoredGroup group, Gap gap) {}
+  private record Due(StoredGroup group, Gap gap, boolean isSlow) {}
+
+  /** A slow group comes last, since all others would have to keep its pace. */
+  private static final Comparator<Due> ORDER =
+      Comparator.comparing(Due::isSlow).thenComparingLong(due -> due.gap.firstMs());
 
   boolean isDue(List<StoredGroup> groups, Map<GroupKey, Slot> slots) {
     return oldest(groups, slots) != null;
   }
 
-  /** Null without gaps, and while a group expects the senders' backlog. */
+  /** Null without gaps, and while the senders' backlog is expected. */
   private @Nullable Due oldest(List<StoredGroup> groups, Map<GroupKey, Slot> slots) {
     Due oldest = null;
-    long nowMs = context.clock().millis();
+    if (backlog.isExpected(context.clock().millis())) {
+      return null;
+    }
     for (StoredGroup group : groups) {
       Slot slot = slots.get(group.key());
       Carryover carryover = slot == null ? Carryover.NONE : slot.status().carryover();
       if (carryover.gap() == null) {
         continue;
       }
-      if (backlog.isExpected(carryover.outageMs(), nowMs)) {
-        return null;
-      }
       Gap gap =
           carryover.gapAfter(
               context.state().filledMs(group.key()), group.plan(context.store().settings()));
-      if (gap != null && (oldest == null || gap.firstMs() < oldest.gap.firstMs())) {
-        oldest = new Due(group, gap);
+      Due due = gap == null ? null : new Due(group, gap, carryover.isSlow());
+      if (due != null && (oldest == null || ORDER.compare(due, oldest) < 0)) {
+        oldest = due;
       }
     }
     return oldest;
@@ -106,9 +111,8 @@ final class GapFiller {
                 slotMs,
                 plan.sampleMs(slotMs),
                 rule -> !rule.isAlert(),
-                source -> source,
                 System.nanoTime() - sinceNanos < STORAGE_WAIT.toNanos()),
-            new GroupEvaluation.Past(List.of(), Map.of(previousMs, own), false, false, 0));
+            new GroupEvaluation.Past(List.of(), Map.of(previousMs, own), false, 0, 0));
     List<RuleStatus> rules = evaluation.evaluate();
     if (!evaluation.lacksStorage()) {
       waitingSinceNanos = null;

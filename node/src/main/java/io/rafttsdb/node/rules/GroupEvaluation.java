@@ -46,6 +46,9 @@ final class GroupEvaluation {
   /** An entry of a map from labels to a time, without the labels' bytes. */
   private static final long RESTORED_BYTES = 128;
 
+  /** If so few alerts find no memory, their rule fails. */
+  private static final long ALERT_ROOM_MIN = 64 << 10;
+
   /** How long an alert may go unevaluated and still keep its time when its group moves here. */
   private static final Duration RESTORED_WITHIN = Duration.ofHours(1);
 
@@ -55,15 +58,9 @@ final class GroupEvaluation {
    * @param slotMs the time that drives alert states
    * @param sampleMs the time at which rules query and record
    * @param takes the rules to evaluate; the others record nothing
-   * @param watched wraps the storage to observe what is read
    * @param mayWait whether an unavailable storage makes the group retry; otherwise the rule fails
    */
-  record Slot(
-      long slotMs,
-      long sampleMs,
-      Predicate<Rule> takes,
-      UnaryOperator<SeriesSource> watched,
-      boolean mayWait) {}
+  record Slot(long slotMs, long sampleMs, Predicate<Rule> takes, boolean mayWait) {}
 
   /**
    * What the group did before.
@@ -71,14 +68,14 @@ final class GroupEvaluation {
    * @param recordedAt by timestamp, the metrics whose series at that time belong to this group;
    *     those that have disappeared get stale markers
    * @param isNew whether alerts take their time from ALERTS_FOR_STATE
-   * @param holdsAlerts whether alerts stay although their condition is not found
+   * @param outageMs the end of an outage whose backlog is still expected; otherwise 0
    * @param alertRoom limit on the {@link Alert#size} of the group's alerts
    */
   record Past(
       List<Alert> alerts,
       Map<Long, Set<String>> recordedAt,
       boolean isNew,
-      boolean holdsAlerts,
+      long outageMs,
       long alertRoom) {}
 
   private final View storage;
@@ -278,7 +275,7 @@ final class GroupEvaluation {
       String expr, Duration lookback, UnaryOperator<SeriesSource> seen, RequestBudget holder)
       throws ApiError, RuleFailure {
     UnaryOperator<SeriesSource> overlay =
-        source -> seen.apply(recorded.over(slot.watched.apply(source), storage.budget()));
+        source -> seen.apply(recorded.over(source, storage.budget()));
     QueryResult result = storage.instant(expr, slot.sampleMs, lookback, overlay, holder);
     return switch (result.value()) {
       case Value.Vector(long _, List<Element> elements) -> elements;
@@ -298,22 +295,31 @@ final class GroupEvaluation {
       throws RuleFailure {
     Rule rule = group.rules().get(place);
     long sizeMax = room.of(before);
-    List<Alert> next;
-    int omitted;
-    try (TemplateQueries queries = new TemplateQueries(this::value, storage.budget())) {
-      Context context =
-          new Context(
-              settings,
-              slot.slotMs,
-              queries,
-              labels -> activeSinceMs(labels, since),
-              sizeMax,
-              past.holdsAlerts,
-              budget,
-              storage::halveTimeLeft);
-      AlertingRule alerting = new AlertingRule(group, rule, id, context);
-      next = alerting.next(before, elements);
-      omitted = alerting.omitted();
+    List<Alert> next = null;
+    int omitted = 0;
+    while (next == null) {
+      try (ScopedBudget attempt = new ScopedBudget(budget);
+          TemplateQueries queries = new TemplateQueries(this::value, storage.budget())) {
+        Context context =
+            new Context(
+                settings,
+                slot.slotMs,
+                queries,
+                labels -> activeSinceMs(labels, since),
+                sizeMax,
+                past.outageMs,
+                attempt,
+                storage::halveTimeLeft);
+        AlertingRule alerting = new AlertingRule(group, rule, id, context);
+        next = alerting.next(before, elements);
+        omitted = alerting.omitted();
+        attempt.keep();
+      } catch (MemoryRefused e) {
+        if (sizeMax < ALERT_ROOM_MIN || (slot.mayWait && isUnavailable(e))) {
+          throw e;
+        }
+        sizeMax = AlertRoom.less(sizeMax, before); // some alerts are better than none
+      }
     }
     String problem = recordSeries(place, next, budget);
     alerts.addAll(next);

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -32,13 +33,22 @@ final class GroupEvaluator {
   private static final Logger log = LoggerFactory.getLogger(GroupEvaluator.class);
 
   /**
-   * How long a group may hold its alerts up with past slots, or by waiting for its inputs or for
-   * the storage. Then it evaluates the present with what there is.
+   * How long a group may hold its alerts up with past slots, or by waiting for the storage. Then it
+   * evaluates the present with what there is.
    */
   private static final Duration DELAY_MAX = Duration.ofSeconds(10);
 
+  /** After an outage, so that absent() does not fire before Prometheus has retried. */
+  private static final Duration SENDERS_WAIT = Duration.ofSeconds(6);
+
+  /** How long after an outage results may be put off until the gap before them is filled. */
+  private static final Duration DEFERRAL_MAX = Duration.ofMinutes(15);
+
   /** A delay that this node has not worked on for so long was ended by another node. */
   private static final Duration DELAY_FORGOTTEN = Duration.ofSeconds(20);
+
+  /** Groups with more alerts run one at a time, since each may need most of the memory. */
+  private static final long STORM_BYTES = 8 << 20;
 
   /** After alerts did not fit into the store, their room leaves this margin. */
   private static final double ROOM_MARGIN = 0.9;
@@ -68,6 +78,7 @@ final class GroupEvaluator {
   private final SlotStore state;
   private final Notifier notifier;
   private final Backlog backlog;
+  private final Semaphore storms = new Semaphore(1, true);
   private final AlertInputs alertInputs = new AlertInputs();
   private final Map<GroupKey, Memory> memories = new ConcurrentHashMap<>();
 
@@ -93,9 +104,22 @@ final class GroupEvaluator {
       throws ApiError, InterruptedException {
     long nowMs = context.clock().millis(); // before the view, which then has all that is due
     Slot known = state.slot(group.key());
-    if (known != null && assignment.plan.next(known.status().slotMs(), nowMs).slotMs() > nowMs) {
+    if (known != null && assignment.plan.dueMs(known.status()) > nowMs) {
       return false;
     }
+    if (state.alerts(group.key()).parsedBytes() < STORM_BYTES) {
+      return attempt(group, assignment, nowMs);
+    }
+    storms.acquire();
+    try {
+      return attempt(group, assignment, context.clock().millis());
+    } finally {
+      storms.release();
+    }
+  }
+
+  private boolean attempt(StoredGroup group, Assignment assignment, long nowMs)
+      throws ApiError, InterruptedException {
     Memory memory = memories.computeIfAbsent(group.key(), _ -> new Memory());
     return context.run(
         group,
@@ -129,6 +153,12 @@ final class GroupEvaluator {
     private final @Nullable GroupStatus earlier;
     private final Carryover carried;
 
+    /** The slots before this one whose samples are missing. */
+    private @Nullable Gap openGap;
+
+    /** As in {@link Carryover}; a new group's come from its predecessors. */
+    private Map<String, Long> unmarked;
+
     Attempt(View storage, StoredGroup group, Assignment assignment, Memory memory, long nowMs) {
       this.storage = storage;
       this.group = group;
@@ -140,16 +170,27 @@ final class GroupEvaluator {
       this.before = state.slot(key); // at least as new as the storage view
       this.earlier = before == null ? null : before.status();
       this.carried = earlier == null ? Carryover.NONE : earlier.carryover();
+      this.unmarked = carried.unmarked();
+      this.openGap = carried.gapAfter(state.filledMs(key), plan);
     }
 
     boolean run() throws ApiError, StoreUnavailable, InterruptedException {
       boolean mayWait = memory.mayWait(beginNanos);
-      SlotChoice choice = SlotChoice.next(plan, earlier, nowMs, mayWait);
+      long resumedMs = backlog.resumedMs(nowMs);
+      SlotChoice choice = SlotChoice.next(plan, earlier, nowMs, resumedMs, mayWait);
+      if (choice.isAfterOutage()) {
+        if (mayWait && nowMs - resumedMs < SENDERS_WAIT.toMillis()) {
+          throw new ApiError(ApiError.Type.UNAVAILABLE, "waiting for the senders after an outage");
+        }
+        backlog.outageEnded(resumedMs);
+      }
       // Read after the slot: if the alerts are newer, so is the stored slot, and the commit fails.
       List<Alert> alerts = state.alerts(key).parse();
       if (earlier == null) {
         Predecessors predecessors = Predecessors.of(group, context, storage.budget());
         alerts = predecessors.alerts();
+        openGap = predecessors.gap();
+        unmarked = predecessors.unmarked();
         if (choice.slotMs() <= predecessors.slotMs()) {
           choice = choice.at(Math.max(nowMs, predecessors.slotMs() + 1));
         }
@@ -164,13 +205,20 @@ final class GroupEvaluator {
 
     private boolean evaluate(SlotChoice choice, List<Alert> alerts, boolean mayWait)
         throws ApiError, StoreUnavailable, InterruptedException {
-      long outageMs = choice.isAfterOutage() && choice.isPresent() ? nowMs : carried.outageMs();
-      boolean expectsBacklog = backlog.isExpected(outageMs, nowMs);
+      backlog.outageEnded(carried.outageMs());
+      long outageMs = backlog.outageMs();
+      boolean expectsBacklog = backlog.isExpected(nowMs);
       // Results from incomplete inputs would stay wrong, so only those that alerts need are stored.
-      Set<String> urgent = expectsBacklog ? alertInputs.of(context.store().applied()) : Set.of();
-      boolean isPast = choice.isAfterOutage() && !choice.isPresent();
-      LateInputs inputs = new LateInputs(Set.copyOf(group.group().records()), nowMs);
-      long room = Math.min(memory.alertRoom, AlertRoom.sizeMax(storage.memoryBytesMax()));
+      // The group's own gap is such an input too.
+      boolean defers =
+          state.hasSecondFormat()
+              && (expectsBacklog
+                  || (carried.outageMs() != 0
+                      && openGap != null
+                      && !carried.isSlow()
+                      && nowMs - outageMs < DEFERRAL_MAX.toMillis()));
+      Set<String> urgent = defers ? alertInputs.of(context.store().applied()) : Set.of();
+      long room = Math.min(memory.alertRoom, AlertRoom.sizeMax(storage.memoryBytesMax(), alerts));
       GroupEvaluation evaluation =
           new GroupEvaluation(
               storage,
@@ -179,24 +227,19 @@ final class GroupEvaluator {
               new GroupEvaluation.Slot(
                   choice.slotMs(),
                   plan.sampleMs(choice.slotMs()),
-                  rule -> !expectsBacklog || rule.isAlert() || urgent.contains(rule.name()),
-                  isPast ? inputs::over : source -> source,
+                  rule -> !defers || rule.isAlert() || urgent.contains(rule.name()),
                   mayWait),
               new GroupEvaluation.Past(
                   alerts,
-                  expectsBacklog ? Map.of() : recordedAt(),
+                  recordedAt(defers),
                   earlier == null,
-                  expectsBacklog,
+                  expectsBacklog ? outageMs : 0,
                   room));
       List<RuleStatus> rules = evaluation.evaluate();
-      if (inputs.areMissing()) {
-        throw new ApiError(ApiError.Type.UNAVAILABLE, "waiting for the senders' backlog");
-      }
-      GroupStatus status = status(choice, rules, evaluation, expectsBacklog ? outageMs : 0);
-      // If another node evaluated the previous slot, it may have failed before sending. Slots of an
-      // outage send nothing: only the final state matters.
+      GroupStatus status = status(choice, rules, evaluation, defers ? outageMs : 0);
+      // If another node evaluated the previous slot, it may have failed before sending.
       boolean forceResend = earlier == null || memory.notifiedMs != earlier.slotMs();
-      Predicate<Alert> isSent = each -> !isPast && each.isToBeSent(choice.slotMs(), forceResend);
+      Predicate<Alert> isSent = each -> each.isToBeSent(choice.slotMs(), forceResend);
       StoredAlerts stored = stored(evaluation.alerts(), isSent, choice.slotMs(), room);
       if (stored == null) {
         return true;
@@ -212,21 +255,22 @@ final class GroupEvaluator {
       }
       List<Alert> toSend = evaluation.alerts().stream().filter(isSent).toList();
       notifier.send(group.group(), toSend, context.store().settings(), plan.intervalMs());
-      memory.notifiedMs = isPast ? 0 : choice.slotMs();
+      memory.notifiedMs = choice.slotMs();
       context.counters().missed.add(status.missed() - (earlier == null ? 0 : earlier.missed()));
       finish(done, evaluation.recorded());
       return true;
     }
 
     /** By timestamp, the metrics whose series this group may have to end. */
-    private Map<Long, Set<String>> recordedAt() {
+    private Map<Long, Set<String>> recordedAt(boolean defers) {
       Map<Long, Set<String>> all = new HashMap<>();
-      if (earlier != null) {
+      // A series from before an outage may only lack its backlog.
+      if (earlier != null && (!defers || carried.outageMs() != 0)) {
         all.put(earlier.sampleMs(), new HashSet<>(earlier.records()));
       }
-      carried
-          .unmarked()
-          .forEach((metric, ms) -> all.computeIfAbsent(ms, _ -> new HashSet<>()).add(metric));
+      if (!defers) {
+        unmarked.forEach((metric, ms) -> all.computeIfAbsent(ms, _ -> new HashSet<>()).add(metric));
+      }
       all.replaceAll((ms, metrics) -> context.store().ownMetrics(key, metrics, ms));
       return all;
     }
@@ -235,16 +279,21 @@ final class GroupEvaluator {
         SlotChoice choice, List<RuleStatus> rules, GroupEvaluation evaluation, long outageMs) {
       long nanos = System.nanoTime() - beginNanos;
       List<String> records = group.group().records();
-      Map<String, Long> unmarked = new HashMap<>();
+      Map<String, Long> stillUnmarked = new HashMap<>();
       for (String metric : records) {
-        if (earlier != null && (outageMs != 0 || evaluation.lacks(metric))) {
-          unmarked.put(metric, carried.unmarked().getOrDefault(metric, earlier.sampleMs()));
+        if (outageMs != 0 || evaluation.lacks(metric)) {
+          Long lastMs = unmarked.get(metric);
+          if (lastMs != null) {
+            stillUnmarked.put(metric, lastMs);
+          } else if (earlier != null) {
+            stillUnmarked.put(metric, earlier.sampleMs());
+          }
         }
       }
-      // The first slot after the backlog belongs to the gap too, for its stale markers.
-      Gap gap = gap(choice, outageMs != 0 || carried.outageMs() != 0 || evaluation.lacksStorage());
+      boolean isExtra = plan.lastMs(choice.slotMs()) != choice.slotMs();
+      Gap gap = gap(choice, (outageMs != 0 && !isExtra) || evaluation.lacksStorage());
       long missed = choice.missed() + (earlier == null ? 0 : earlier.missed());
-      if (gap != null && (carried.isSlow() || !state.hasSecondFormat())) {
+      if (gap != null && !state.hasSecondFormat()) {
         missed += plan.count(gap.firstMs(), gap.lastMs());
         gap = null;
       }
@@ -257,7 +306,7 @@ final class GroupEvaluator {
           missed,
           records,
           withEarlierRefusals(rules),
-          new Carryover(slowSlots(nanos), outageMs, gap, false, unmarked));
+          new Carryover(slowSlots(nanos), outageMs, gap, false, stillUnmarked));
     }
 
     private int slowSlots(long nanos) {
@@ -270,7 +319,7 @@ final class GroupEvaluator {
       if (group.group().records().isEmpty()) {
         return null;
       }
-      Gap gap = carried.gapAfter(state.filledMs(key), plan);
+      Gap gap = openGap;
       if (earlier != null && carried.isWriting()) { // its node failed before it had written all
         gap = new Gap(earlier.slotMs(), earlier.slotMs()).after(gap);
       }

@@ -80,7 +80,7 @@ final class GroupHealth implements MetricSource {
           : new Verdict(Health.UNKNOWN, "", false);
     }
     SlotPlan plan = group.plan(store.settings());
-    long dueMs = Math.max(plan.lastMs(status.slotMs()) + plan.intervalMs(), status.finishedMs());
+    long dueMs = Math.max(plan.dueMs(status), status.finishedMs());
     if (nowMs - dueMs >= OVERDUE_MS + status.nanos() / 1_000_000) {
       String late = "the group is " + seconds(nowMs - dueMs) + " late: ";
       return failure != null && failure.lastMs >= dueMs

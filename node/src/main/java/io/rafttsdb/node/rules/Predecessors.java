@@ -2,25 +2,31 @@ package io.rafttsdb.node.rules;
 
 import io.rafttsdb.node.monitor.MemoryPool.MemoryRefused;
 import io.rafttsdb.node.monitor.ScopedBudget;
+import io.rafttsdb.node.rules.Carryover.Gap;
 import io.rafttsdb.node.rules.RuleStore.GroupKey;
 import io.rafttsdb.node.rules.RuleStore.StoredGroup;
 import io.rafttsdb.node.rules.SlotStore.Slot;
 import io.rafttsdb.storage.model.RequestBudget;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a new group takes over from the groups that it may be a renamed copy of: deleted ones, and
  * those that have some of the same rules and may be deleted next.
  *
  * @param slotMs the last slot of any of them; 0 if there is none
+ * @param gap what they have still to record of the same metrics
+ * @param unmarked for those metrics, the timestamp of a deleted group's last samples
  */
-record Predecessors(List<Alert> alerts, long slotMs) {
+record Predecessors(
+    List<Alert> alerts, long slotMs, @Nullable Gap gap, Map<String, Long> unmarked) {
 
   static Predecessors of(StoredGroup group, RuleContext context, RequestBudget budget) {
     Map<GroupKey, RuleGroup> live = new HashMap<>();
@@ -28,6 +34,10 @@ record Predecessors(List<Alert> alerts, long slotMs) {
     Map<Rule, String> own = alertIds(group.group());
     Map<List<Object>, Alert> taken = new HashMap<>();
     long slotMs = 0;
+    Gap gap = null;
+    Map<String, Long> unmarked = new HashMap<>();
+    Set<String> records = Set.copyOf(group.group().records());
+    SlotPlan plan = group.plan(context.store().settings());
     // The latest state of an alert wins.
     List<Map.Entry<GroupKey, Slot>> slots = new ArrayList<>(context.state().slots().entrySet());
     slots.sort(Comparator.comparingLong(each -> each.getValue().status().slotMs()));
@@ -38,13 +48,24 @@ record Predecessors(List<Alert> alerts, long slotMs) {
       if (other == null || !ids.isEmpty()) {
         slotMs = each.getValue().status().slotMs();
       }
+      GroupStatus status = each.getValue().status();
+      for (String metric : other == null ? status.records() : List.<String>of()) {
+        if (records.contains(metric)) {
+          unmarked.put(
+              metric, status.carryover().unmarked().getOrDefault(metric, status.sampleMs()));
+        }
+      }
+      if (status.carryover().gap() != null && !Collections.disjoint(records, status.records())) {
+        Gap open = status.carryover().gapAfter(context.state().filledMs(each.getKey()), plan);
+        gap = open == null ? gap : open.after(gap);
+      }
       if (!ids.isEmpty()) {
         for (Alert alert : alerts(context.state().alerts(each.getKey()), ids, budget)) {
           taken.put(List.of(alert.rule(), alert.labels()), alert);
         }
       }
     }
-    return new Predecessors(List.copyOf(taken.values()), slotMs);
+    return new Predecessors(List.copyOf(taken.values()), slotMs, gap, unmarked);
   }
 
   /** Without the memory for them, the new group starts from ALERTS_FOR_STATE. */

@@ -105,6 +105,9 @@ final class RuleScheduler implements AutoCloseable {
           || !slot.notReadyReason().isEmpty()) {
         return;
       }
+      if (home.leader() != null) {
+        backlog.available(clock.millis());
+      }
       slot.shards().forEach(each -> backlog.saw(each.takeOldestWrittenMs(), clock.millis()));
       List<String> voters =
           home.membership().present().voters().stream().map(Member::name).toList();
@@ -119,6 +122,7 @@ final class RuleScheduler implements AutoCloseable {
 
   private void poll(List<String> voters, String self, boolean isLeading) {
     Map<GroupKey, Slot> last = state.slots();
+    last.values().forEach(each -> backlog.outageEnded(each.status().carryover().outageMs()));
     List<StoredGroup> groups = store.applied();
     Set<GroupKey> keys = groups.stream().map(StoredGroup::key).collect(Collectors.toSet());
     for (StoredGroup group : groups) {
@@ -179,7 +183,7 @@ final class RuleScheduler implements AutoCloseable {
       StoredGroup group, @Nullable Slot before, List<String> voters, String self) {
     long nowMs = clock.millis();
     SlotPlan plan = group.plan(store.settings());
-    long slotMs = plan.next(before == null ? null : before.status().slotMs(), nowMs).slotMs();
+    long slotMs = before == null ? nowMs : plan.dueMs(before.status());
     if (slotMs > nowMs) {
       return false;
     }

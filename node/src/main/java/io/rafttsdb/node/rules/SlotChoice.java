@@ -15,32 +15,44 @@ import org.jspecify.annotations.Nullable;
 record SlotChoice(
     long slotMs, long missed, @Nullable Gap skipped, boolean isAfterOutage, boolean isPresent) {
 
-  /** A failover takes less. */
-  private static final long OUTAGE_MS = SlotPlan.PRESENT_MS;
+  /** After a shorter outage, the senders' retries arrive about as soon as the rules run. */
+  private static final long OUTAGE_MS = 30_000;
 
   /**
    * The choice; its slot may not be due yet.
    *
    * @param earlier null for a new group
+   * @param resumedMs when the cluster last came back; a group that is late otherwise is overloaded
    * @param mayCatchUp whether the group may still spend time on past slots
    */
   static SlotChoice next(
-      SlotPlan plan, @Nullable GroupStatus earlier, long nowMs, boolean mayCatchUp) {
-    Next due = plan.next(earlier == null ? null : earlier.slotMs(), nowMs);
+      SlotPlan plan,
+      @Nullable GroupStatus earlier,
+      long nowMs,
+      long resumedMs,
+      boolean mayCatchUp) {
+    if (earlier == null) {
+      return new SlotChoice(plan.presentMs(nowMs), 0, null, false, true);
+    }
+    Next due = plan.next(earlier.slotMs(), nowMs);
     long presentMs = plan.presentMs(nowMs);
-    if (earlier == null || due.slotMs() >= presentMs) {
-      return new SlotChoice(due.slotMs(), due.missed(), null, due.missed() > 0, true);
+    if (due.slotMs() > nowMs) { // an extra slot, if any
+      return new SlotChoice(
+          plan.dueMs(earlier) <= nowMs ? nowMs : due.slotMs(), 0, null, false, true);
+    }
+    long dueMs = Math.max(plan.dueMs(earlier), earlier.finishedMs());
+    boolean isAfterOutage = resumedMs > dueMs && nowMs - dueMs >= OUTAGE_MS;
+    if (due.slotMs() >= presentMs) {
+      return new SlotChoice(due.slotMs(), due.missed(), null, isAfterOutage, true);
     }
     Gap skipped = new Gap(due.slotMs(), plan.lastMs(presentMs - 1));
-    if (earlier.carryover().isSlow()) { // it could never fill them
+    if (earlier.carryover().isSlow() && !isAfterOutage) { // it could never fill them
       long missed = due.missed() + plan.count(skipped.firstMs(), skipped.lastMs());
-      boolean isAfterOutage = nowMs - Math.max(due.slotMs(), earlier.finishedMs()) >= OUTAGE_MS;
-      return new SlotChoice(presentMs, missed, null, isAfterOutage, true);
+      return new SlotChoice(presentMs, missed, null, false, true);
     }
-    boolean isAfterOutage = nowMs - due.slotMs() >= OUTAGE_MS;
-    // With a long interval there may be no slot to catch up with, and the late one is the past.
-    return mayCatchUp && due.slotMs() < plan.lastMs(nowMs) && presentMs == plan.lastMs(nowMs)
-        ? new SlotChoice(due.slotMs(), due.missed(), null, isAfterOutage, false)
+    // With a long interval, even the last slot may be the past.
+    return mayCatchUp && !isAfterOutage && presentMs == plan.lastMs(nowMs)
+        ? new SlotChoice(due.slotMs(), due.missed(), null, false, false)
         : new SlotChoice(presentMs, due.missed(), skipped, isAfterOutage, true);
   }
 

@@ -23,6 +23,9 @@ record SlotPlan(GroupKey key, long intervalMs, long offsetMs, long catchUpMs) {
   /** A slot that is this old no longer stands for the present. */
   static final long PRESENT_MS = 60_000;
 
+  /** While a backlog arrives, a long interval must not put off the alerts that it brings. */
+  private static final long BACKLOG_INTERVAL_MS = 30_000;
+
   static SlotPlan of(GroupKey key, RuleGroup group, RuleSettings settings) {
     return new SlotPlan(
         key,
@@ -63,6 +66,14 @@ record SlotPlan(GroupKey key, long intervalMs, long offsetMs, long catchUpMs) {
    */
   long presentMs(long nowMs) {
     return nowMs - lastMs(nowMs) < PRESENT_MS ? lastMs(nowMs) : nowMs;
+  }
+
+  /** When the slot after this one is due. */
+  long dueMs(GroupStatus last) {
+    long followingMs = lastMs(last.slotMs()) + intervalMs;
+    return last.carryover().outageMs() == 0
+        ? followingMs
+        : Math.min(followingMs, last.slotMs() + BACKLOG_INTERVAL_MS);
   }
 
   /** The number of slots from one to another, both included. */

@@ -56,6 +56,15 @@ final class AlertingRuleTest {
 
   private static AlertingRule rule(
       RuleGroup group, long minute, TemplateQueries.Source source, RequestBudget budget) {
+    return rule(group, minute, source, budget, 0);
+  }
+
+  private static AlertingRule rule(
+      RuleGroup group,
+      long minute,
+      TemplateQueries.Source source,
+      RequestBudget budget,
+      long outageMs) {
     long slotMs = minute * MINUTE_MS;
     TemplateQueries queries = new TemplateQueries(source, budget);
     return new AlertingRule(
@@ -68,7 +77,7 @@ final class AlertingRuleTest {
             queries,
             _ -> slotMs,
             ROOM,
-            false,
+            outageMs,
             budget,
             () -> () -> {}));
   }
@@ -144,6 +153,38 @@ final class AlertingRuleTest {
     List<Alert> after =
         rule(group, 3, none, RequestBudget.UNLIMITED).next(alerts, found.subList(900, 1000));
     assertThat(after).filteredOn(Alert::isActive).hasSize(100);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, 1, 1", "0, 11, 1", "30, 1, 1", "30, 11, 0"})
+  void whileABacklogIsExpectedOnlyPendingAlertsFromAfterTheOutageEnd(
+      int forMinutes, int beginMinute, int active) throws RuleFailure {
+    RuleGroup group = group(forMinutes, 0);
+    List<Alert> before = next(group, List.of(), beginMinute, 0);
+
+    AlertingRule rule =
+        rule(group, 12, (_, _) -> List.of(), RequestBudget.UNLIMITED, 10 * MINUTE_MS);
+
+    assertThat(rule.next(before, List.of())).filteredOn(Alert::isActive).hasSize(active);
+  }
+
+  @Test
+  void omittedAlertsFireAtOnceWhenTheyGetRoom() throws Exception {
+    TreeMap<String, String> annotations = new TreeMap<>(Map.of("a", "x".repeat(10_000)));
+    Rule rule = new Rule(true, "A", "m", 5 * MINUTE_MS, 0, new TreeMap<>(), annotations);
+    RuleGroup group = new RuleGroup("g", 0, -1, 0, new TreeMap<>(), List.of(rule));
+    List<Element> found = results(300, new AtomicInteger());
+    List<Alert> alerts = List.of();
+    for (int minute : new int[] {1, 6}) {
+      alerts =
+          rule(group, minute, (_, _) -> List.of(), RequestBudget.UNLIMITED).next(alerts, found);
+    }
+
+    alerts =
+        rule(group, 7, (_, _) -> List.of(), RequestBudget.UNLIMITED)
+            .next(alerts, found.subList(290, 300));
+
+    assertThat(alerts).filteredOn(each -> each.state() == Alert.State.FIRING).hasSize(10);
   }
 
   @Test

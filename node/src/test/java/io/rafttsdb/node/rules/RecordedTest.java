@@ -18,10 +18,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** What a group has recorded, over what is stored; and whether what it reads has come. */
+/** What a group has recorded, over what is stored. */
 final class RecordedTest {
 
   private static final Labels M = Labels.of("__name__", "m");
@@ -127,28 +126,5 @@ final class RecordedTest {
     SampleBatch batch = Objects.requireNonNull(recorded.byShard().parts().get(0));
     assertThat(batch.valueBits(0)).isEqualTo(7);
     assertThat(batch.valueBits(1)).isEqualTo(Samples.STALE);
-  }
-
-  @Test
-  void inputsAreMissingWhereSomethingStoppedBeforeTheSlot() {
-    assertThat(areMissing("x", 10, 30)).isFalse();
-    assertThat(areMissing("x", 10)).isTrue();
-    assertThat(areMissing("x")).isFalse(); // it has never been there
-    assertThat(areMissing("m", 10)).isFalse(); // the group itself records it next
-  }
-
-  private static boolean areMissing(String own, long... storedMs) {
-    LateInputs inputs = new LateInputs(Set.of(own), 100);
-    SeriesSource storage =
-        asked ->
-            asked.stream()
-                .map(each ->
-                    LongStream.of(storedMs)
-                            .anyMatch(time -> time >= each.minMs() && time <= each.maxMs())
-                        ? List.<SeriesView>of(new Stored(M, storedMs))
-                        : List.<SeriesView>of())
-                .toList();
-    assertThat(inputs.over(storage).select(List.of(of("m", 0, 20)))).hasSize(1);
-    return inputs.areMissing();
   }
 }

@@ -78,9 +78,10 @@ final class RuleFileLimitsTest {
   @Test
   void theErrorsOfTheMostRulesStillFitIntoTheStore() {
     RuleStatus failed =
-        new RuleStatus("\ud83d\ude00".repeat(1000), 1_800_000_000_000L, 1000, 0, -1);
+        new RuleStatus("\ud83d\ude00".repeat(1000), 1_800_000_000_000L, 1000, 0, -1, 0, "");
     List<RuleStatus> rules = Collections.nCopies(RuleFile.RULES_MAX - 200, failed);
-    String json = new GroupStatus(0, 0, "n", 0, 0, 0, List.of(), rules).json().toLine();
+    String json =
+        new GroupStatus(0, 0, "n", 0, 0, 0, List.of(), rules, Carryover.NONE).json().toLine();
 
     assertThat(json.length()).isLessThan(2 << 20);
     assertThat(UTF_8.newEncoder().canEncode(json)).isTrue();

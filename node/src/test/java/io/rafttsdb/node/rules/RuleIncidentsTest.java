@@ -75,13 +75,13 @@ final class RuleIncidentsTest {
     long startMs = nowMs();
     write("nightly", startMs - 1000, 1);
     write("burning", startMs - 1000, 1);
-    load(
-        "g",
-        "interval: 2s",
-        "{record: copy, expr: input}",
-        "{alert: Old, expr: burning}",
-        "{alert: New, expr: trouble}",
-        "{alert: Nightly, expr: 'last_over_time(nightly[1d]) > 1'}");
+    String[] rules = {
+      "{record: copy, expr: input}",
+      "{alert: Old, expr: burning}",
+      "{alert: New, expr: trouble}",
+      "{alert: Nightly, expr: 'last_over_time(nightly[1d]) > 1'}"
+    };
+    load("g", "interval: 2s", rules);
     until("the old alert", () -> !sent("Old").isEmpty());
 
     skip(Duration.ofMinutes(8));
@@ -98,7 +98,14 @@ final class RuleIncidentsTest {
     write("input", startMs + 300_000, 7);
     until(
         "the backlog is noticed", () -> value("count_over_time(ALERTS{alertname='New'}[1m])") >= 3);
-    skip(Duration.ofSeconds(59));
+    assertThat(nodes.delete(0, NAMESPACE).statusCode()).isEqualTo(202);
+    load("renamed", "interval: 2s", rules);
+    until("it has the gap", () -> rules().contains("senders have delivered their backlog"));
+    for (int i = 0; i < 12; i++) { // in steps that are no outage
+      skip(Duration.ofSeconds(5));
+      long sinceMs = nowMs();
+      until("a slot", () -> value("timestamp(ALERTS{alertname='New'})") * 1000 > sinceMs - 2000);
+    }
 
     until("the gap is filled", () -> !rules().contains("\"health\":\"late\""));
     assertThat(value("count_over_time(copy[6m] @ " + (startMs + 480_000) / 1000.0 + ")"))

@@ -31,21 +31,43 @@ final class SlotChoiceTest {
 
   @Test
   void itCatchesUpInOrderWhileItMay() {
-    assertThat(SlotChoice.next(PLAN, status(LAST_MS, 0), LAST_MS + 35_000, true))
+    assertThat(SlotChoice.next(PLAN, status(LAST_MS, 0), LAST_MS + 35_000, 0, true))
         .isEqualTo(new SlotChoice(LAST_MS + 10_000, 0, null, false, false));
   }
 
   @Test
   void thenItLeavesAGap() {
-    assertThat(SlotChoice.next(PLAN, status(LAST_MS, 0), LAST_MS + 95_000, false))
+    assertThat(SlotChoice.next(PLAN, status(LAST_MS, 0), LAST_MS + 95_000, 0, false))
         .isEqualTo(
             new SlotChoice(
-                LAST_MS + 90_000, 0, new Gap(LAST_MS + 10_000, LAST_MS + 80_000), true, true));
+                LAST_MS + 90_000, 0, new Gap(LAST_MS + 10_000, LAST_MS + 80_000), false, true));
+  }
+
+  @Test
+  void afterAnOutageThePastWaitsForAllSenders() {
+    long nowMs = LAST_MS + 45_000;
+
+    assertThat(SlotChoice.next(PLAN, status(LAST_MS, 0), nowMs, nowMs, true))
+        .isEqualTo(
+            new SlotChoice(
+                LAST_MS + 40_000, 0, new Gap(LAST_MS + 10_000, LAST_MS + 30_000), true, true));
+  }
+
+  @Test
+  void aLongIntervalHasExtraSlotsWhileABacklogArrives() {
+    SlotPlan hourly = new SlotPlan(PLAN.key(), 60 * MINUTE_MS, 0, 60 * MINUTE_MS);
+    long lastMs = hourly.lastMs(LAST_MS);
+    GroupStatus waiting =
+        status(lastMs, 0).with(new Carryover(0, lastMs, null, false, new TreeMap<>()));
+
+    assertThat(SlotChoice.next(hourly, waiting, lastMs + 31_000, 0, true).slotMs())
+        .isEqualTo(lastMs + 31_000);
+    assertThat(hourly.dueMs(status(lastMs, 0))).isEqualTo(lastMs + 60 * MINUTE_MS);
   }
 
   @Test
   void aSlowGroupSkipsAndCounts() {
-    assertThat(SlotChoice.next(PLAN, status(LAST_MS, 2), LAST_MS + 35_000, true))
+    assertThat(SlotChoice.next(PLAN, status(LAST_MS, 2), LAST_MS + 35_000, 0, true))
         .isEqualTo(new SlotChoice(LAST_MS + 30_000, 2, null, false, true));
   }
 
@@ -56,20 +78,21 @@ final class SlotChoiceTest {
     long missedMs = lastMs + 60 * MINUTE_MS;
     long nowMs = missedMs + 20 * MINUTE_MS;
 
-    assertThat(SlotChoice.next(hourly, status(lastMs, 0), nowMs, true))
+    assertThat(SlotChoice.next(hourly, status(lastMs, 0), nowMs, nowMs, true))
         .isEqualTo(new SlotChoice(nowMs, 0, new Gap(missedMs, missedMs), true, true));
   }
 
   @Test
   void theWaitForABacklogEndsWhenNoOldSamplesCome() {
     Backlog backlog = new Backlog();
+    backlog.outageEnded(LAST_MS);
     backlog.saw(LAST_MS - 5 * MINUTE_MS, LAST_MS + 50_000);
     backlog.saw(LAST_MS + 95_000, LAST_MS + 100_000);
 
-    assertThat(backlog.isExpected(LAST_MS, LAST_MS + 109_000)).isTrue();
-    assertThat(backlog.isExpected(LAST_MS, LAST_MS + 110_000)).isFalse();
+    assertThat(backlog.isExpected(LAST_MS + 109_000)).isTrue();
+    assertThat(backlog.isExpected(LAST_MS + 110_000)).isFalse();
     backlog.saw(LAST_MS, LAST_MS + 10 * MINUTE_MS);
-    assertThat(backlog.isExpected(LAST_MS, LAST_MS + 10 * MINUTE_MS)).isFalse();
+    assertThat(backlog.isExpected(LAST_MS + 10 * MINUTE_MS)).isFalse();
   }
 
   @Test
