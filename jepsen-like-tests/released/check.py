@@ -74,6 +74,8 @@ def plain(kind, data):
     if kind == "rules":
         return {g["file"] + "/" + g["name"]: [g["interval"]] + [[r["name"], r["query"], r.get("labels"), r.get("duration")] for r in g["rules"]]
                 for g in data["groups"]}
+    if kind == "alerts":
+        return digest(sorted([labels(a["labels"]), a["annotations"], a["state"], a["activeAt"]] for a in data["alerts"]))
     if kind == "exemplars":
         return {labels(x["seriesLabels"]): sorted(
             [[e["timestamp"], e["value"], labels(e["labels"])] for e in x["exemplars"]]) for x in data}
