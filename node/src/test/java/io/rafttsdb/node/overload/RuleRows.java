@@ -169,15 +169,18 @@ final class RuleRows {
     if (stored.kind() != Outcome.Kind.ANSWERED) {
       return stored;
     }
+    String target = "/api/v1/rules?file%5B%5D=" + namespace;
     AtomicReference<String> listing = new AtomicReference<>("");
     node.waitUntil(
         "the rule is evaluated",
         () -> {
-          listing.set(node.send(Request.get("/api/v1/rules?file%5B%5D=" + namespace)).text());
+          listing.set(node.send(Request.get(target + "&exclude_alerts=true")).text());
           return listing.get().matches("(?s).*\"health\":\"(ok|err)\".*");
         });
+    // Only the start of a long reply is kept, and a rule's alerts come before its health.
+    String withAlerts = node.send(Request.get(target)).text();
     node.require(Request.of("DELETE", path));
-    Matcher error = ERROR.matcher(listing.get());
+    Matcher error = ERROR.matcher(listing.get() + "\n" + withAlerts);
     return error.find()
         ? Outcome.ofError(error.group().replaceFirst("\",\".*", ""))
         : Outcome.answered("ok");
