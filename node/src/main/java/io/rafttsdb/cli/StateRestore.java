@@ -8,6 +8,7 @@ import io.rafttsdb.node.backup.BackupState;
 import io.rafttsdb.node.cluster.Pause;
 import io.rafttsdb.node.config.RuleSettings;
 import io.rafttsdb.node.config.SettingsText;
+import io.rafttsdb.node.relabel.StoredRelabeling;
 import io.rafttsdb.node.rules.RuleFile;
 import io.rafttsdb.node.rules.RuleGroup;
 import io.rafttsdb.node.text.JsonObject;
@@ -48,6 +49,7 @@ final class StateRestore {
 
   private final ClusterOptions cluster;
   private final BackupState state;
+  private final Map<String, String> wanted;
   private final Map<String, String> present;
   private final List<String> explicit;
   private final List<String> omissions = new ArrayList<>();
@@ -56,6 +58,7 @@ final class StateRestore {
   StateRestore(ClusterOptions cluster, BackupState state) throws IOException, InterruptedException {
     this.cluster = cluster;
     this.state = state;
+    this.wanted = state.settingsToSet();
     JsonObject answer = cluster.request("GET", ClusterOptions.SETTINGS).json();
     this.present = answer.object("settings").texts();
     this.explicit = answer.has("explicit") ? answer.texts("explicit") : List.of();
@@ -69,7 +72,7 @@ final class StateRestore {
   }
 
   private Map<String, String> changes() {
-    Map<String, String> changes = new LinkedHashMap<>(state.settings());
+    Map<String, String> changes = new LinkedHashMap<>(wanted);
     changes.keySet().removeIf(name -> !differs(name) || !isUntouched(name));
     changes.remove(BLOCK_RANGE);
     changes.remove(ALERTMANAGERS);
@@ -77,7 +80,7 @@ final class StateRestore {
   }
 
   private boolean differs(String name) {
-    return !Objects.equals(state.settings().get(name), present.get(name));
+    return !Objects.equals(wanted.get(name), present.get(name));
   }
 
   /** A value other than the default was set by someone, even if this node has no record of it. */
@@ -94,11 +97,17 @@ final class StateRestore {
   void restoreSettings(int shards) throws IOException, InterruptedException {
     Map<String, String> changes = changes();
     set(changes);
-    for (String name : state.settings().keySet()) {
+    for (String name : wanted.keySet()) {
       if (!present.containsKey(name)) {
         omit("setting " + name, "this cluster's release does not have it");
       } else if (differs(name) && !changes.containsKey(name) && !name.equals(ALERTMANAGERS)) {
         sayKept(name);
+      }
+    }
+    for (String name : RuleSettings.RELABELING) {
+      if (changes.containsKey(name)
+          && StoredRelabeling.needsEarlierReader(state.settings().getOrDefault(name, ""))) {
+        cluster.say("setting " + name + ": rewritten to keep the meaning of an earlier release");
       }
     }
     awaitShards(shards);
@@ -107,7 +116,7 @@ final class StateRestore {
   private void sayKept(String name) {
     cluster.say(
         ("setting " + name + ": kept this cluster's " + shown(present.get(name)))
-            + ("; the backup has " + shown(state.settings().get(name))));
+            + ("; the backup has " + shown(wanted.get(name))));
   }
 
   private void set(Map<String, String> changes) throws IOException, InterruptedException {
@@ -143,12 +152,12 @@ final class StateRestore {
 
   /** A shard that still had the earlier retention would drop the blocks that it is given. */
   private void awaitShards(int shards) throws IOException, InterruptedException {
-    Settings wanted = SettingsText.ofBlocks(plannedSettings());
+    Settings planned = SettingsText.ofBlocks(plannedSettings());
     long deadline = System.nanoTime() + WAIT_MAX.toNanos();
     for (int shard = 0; shard < shards; ) {
       Request request = cluster.request("GET", ClusterOptions.SETTINGS).with("shard", shard);
       JsonObject answer = JsonObject.parse(send(request).getBytes(UTF_8));
-      if (SettingsText.ofBlocks(answer.object("settings").texts()).equals(wanted)) {
+      if (SettingsText.ofBlocks(answer.object("settings").texts()).equals(planned)) {
         shard++;
       } else if (System.nanoTime() - deadline < 0) {
         Pause.of(PAUSE);
@@ -226,7 +235,7 @@ final class StateRestore {
 
   /** Restores the Alertmanagers if asked to, and says in any case where alerts go now. */
   void restoreAlertmanagers(boolean isWanted) throws IOException, InterruptedException {
-    String saved = state.settings().getOrDefault(ALERTMANAGERS, "");
+    String saved = wanted.getOrDefault(ALERTMANAGERS, "");
     String own = present.getOrDefault(ALERTMANAGERS, "");
     if (!own.isEmpty()) {
       cluster.say("alerts are sent to " + own + ", as already set in this cluster");

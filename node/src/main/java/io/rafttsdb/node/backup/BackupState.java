@@ -1,10 +1,13 @@
 package io.rafttsdb.node.backup;
 
 import io.rafttsdb.node.cluster.SettingsEndpoint;
+import io.rafttsdb.node.config.RuleSettings;
 import io.rafttsdb.node.config.SettingsText;
+import io.rafttsdb.node.relabel.StoredRelabeling;
 import io.rafttsdb.node.rules.RuleNamespaces;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.ShardSnapshot;
+import io.rafttsdb.storage.model.IngestSettings;
 import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.MetricMetadata.MetricType;
 import io.rafttsdb.storage.model.Settings;
@@ -21,7 +24,8 @@ import java.util.stream.Stream;
  * What a backup holds besides samples, in the forms that users give and see, so that any later
  * release can take it in through its API.
  *
- * @param settings by name, as {@code raft-tsdb settings} shows them
+ * @param settings by name, as {@code raft-tsdb settings} shows them, but relabeling rules in their
+ *     stored form, which says how they are read
  * @param rules a Prometheus rule file for each namespace
  */
 public record BackupState(
@@ -43,11 +47,23 @@ public record BackupState(
     Settings settings = firstShard.settings();
     if (settings != null) {
       texts.putAll(SettingsText.of(settings));
+      texts.put(IngestSettings.RELABEL_CONFIGS, settings.ingest().relabelConfigs());
     }
-    texts.putAll(
-        SettingsEndpoint.ruleSettings(firstShard.keyValues(SettingsEndpoint.RULES)).texts());
+    RuleSettings ofRules =
+        SettingsEndpoint.ruleSettings(firstShard.keyValues(SettingsEndpoint.RULES));
+    texts.putAll(ofRules.texts());
+    texts.put(RuleSettings.ALERT_RELABEL_CONFIGS, ofRules.alertRelabeling().text());
     return new BackupState(
         texts, RuleNamespaces.storedFiles(firstShard::keyValues), firstShard.metadata());
+  }
+
+  /** The settings as the API must be given them to mean what they meant. */
+  public Map<String, String> settingsToSet() {
+    Map<String, String> texts = new LinkedHashMap<>(settings);
+    for (String name : RuleSettings.RELABELING) {
+      texts.computeIfPresent(name, (_, stored) -> StoredRelabeling.toSetAgain(stored));
+    }
+    return texts;
   }
 
   void addTo(JsonObject description) {

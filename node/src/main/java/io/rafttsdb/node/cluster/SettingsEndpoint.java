@@ -120,11 +120,11 @@ public record SettingsEndpoint(
     try {
       SettingsChange change =
           others.isEmpty() && !ofRules.isEmpty() ? SettingsChange.NONE : SettingsText.parse(others);
-      RuleSettings.check(ofRules);
-      requireReadableByAll(ofRules);
+      Map<String, String> stored = RuleSettings.toStore(ofRules);
+      requireReadableByAll(stored);
       requireReadableByAll(change.ingest());
       if (!ofRules.isEmpty()) {
-        changeRules(ofRules);
+        changeRules(stored);
       }
       if (change.equals(SettingsChange.NONE)) {
         return present(request);
@@ -143,14 +143,9 @@ public record SettingsEndpoint(
 
   /** Parses the rule settings from the key-values under {@link #RULES}. */
   public static RuleSettings ruleSettings(List<KeyValue> values) {
-    return ruleSettings(values, ClusterVersions.KNOWN);
-  }
-
-  /** The same, as all members of a cluster of this version read them. */
-  public static RuleSettings ruleSettings(List<KeyValue> values, int clusterVersion) {
     Map<String, String> texts = new TreeMap<>();
     values.forEach(each -> texts.put(each.key().substring(RULES.length()), each.value()));
-    return RuleSettings.DEFAULT.with(texts, clusterVersion);
+    return RuleSettings.DEFAULT.with(texts);
   }
 
   private void requireReadableByAll(Map<String, String> texts) throws StoreUnavailable {

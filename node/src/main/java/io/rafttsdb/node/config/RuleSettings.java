@@ -1,6 +1,7 @@
 package io.rafttsdb.node.config;
 
 import io.rafttsdb.node.relabel.RelabelRules;
+import io.rafttsdb.node.relabel.StoredRelabeling;
 import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.IngestSettings;
 import java.net.URI;
@@ -45,11 +46,15 @@ public record RuleSettings(
   private static final String CATCH_UP = "rules_catch_up";
   private static final String EXTERNAL_URL = "external_url";
   private static final String EXTERNAL_LABELS = "external_labels";
-  private static final String ALERT_RELABEL_CONFIGS = "alert_relabel_configs";
+  public static final String ALERT_RELABEL_CONFIGS = "alert_relabel_configs";
   private static final String ALERTMANAGERS = "alertmanagers";
 
   /** Can be set from cluster version 7 on; older members would ignore it. */
   public static final String LOOKBACK = "rule_lookback_delta";
+
+  /** The settings that hold relabeling rules, those of ingestion included. */
+  public static final List<String> RELABELING =
+      List.of(ALERT_RELABEL_CONFIGS, IngestSettings.RELABEL_CONFIGS);
 
   public static final Set<String> NAMES =
       Set.of(
@@ -86,17 +91,15 @@ public record RuleSettings(
     alertmanagers = List.copyOf(alertmanagers);
   }
 
-  /** Throws IllegalArgumentException unless a user may set these values. */
-  public static void check(Map<String, String> texts) {
-    var _ =
-        SettingsText.value(
-            texts,
-            ALERT_RELABEL_CONFIGS,
-            yaml -> {
-              RelabelRules.check(yaml);
-              return yaml;
-            });
-    RuleSettings _ = DEFAULT.with(texts);
+  /** What to store for these values; throws IllegalArgumentException unless a user may set them. */
+  public static Map<String, String> toStore(Map<String, String> texts) {
+    Map<String, String> stored = new TreeMap<>(texts);
+    String rules = SettingsText.value(texts, ALERT_RELABEL_CONFIGS, SettingsText::rules);
+    if (rules != null) {
+      stored.put(ALERT_RELABEL_CONFIGS, rules);
+    }
+    RuleSettings _ = DEFAULT.with(stored);
+    return stored;
   }
 
   /**
@@ -104,7 +107,7 @@ public record RuleSettings(
    * if they can. Each member parses the stored texts itself.
    */
   public static String unknownToEarlierReleases(Map<String, String> texts) {
-    for (String name : List.of(ALERT_RELABEL_CONFIGS, IngestSettings.RELABEL_CONFIGS)) {
+    for (String name : RELABELING) {
       if (!RelabelRules.isReadAlikeByEarlierReleases(texts.getOrDefault(name, ""))) {
         return name
             + ": older releases would refuse these rules or read them differently (avoid that with"
@@ -120,13 +123,8 @@ public record RuleSettings(
         : "";
   }
 
-  /** A copy with the named settings replaced by values parsed from text. */
+  /** A copy with the named settings replaced by values parsed from stored text. */
   public RuleSettings with(Map<String, String> texts) {
-    return with(texts, ClusterVersions.KNOWN);
-  }
-
-  /** The same, as all members of a cluster of this version read them. */
-  public RuleSettings with(Map<String, String> texts, int clusterVersion) {
     return new RuleSettings(
         value(texts, INTERVAL, PrometheusDuration::parse, interval),
         value(texts, QUERY_OFFSET, PrometheusDuration::parse, queryOffset),
@@ -134,11 +132,7 @@ public record RuleSettings(
         value(texts, LOOKBACK, PrometheusDuration::parse, lookback),
         value(texts, EXTERNAL_URL, url -> url.isBlank() ? "" : "" + address(url), externalUrl),
         value(texts, EXTERNAL_LABELS, RuleSettings::labels, externalLabels),
-        value(
-            texts,
-            ALERT_RELABEL_CONFIGS,
-            yaml -> RelabelRules.parse(yaml, clusterVersion),
-            alertRelabeling),
+        value(texts, ALERT_RELABEL_CONFIGS, RelabelRules::parse, alertRelabeling),
         value(texts, ALERTMANAGERS, RuleSettings::addresses, alertmanagers));
   }
 
@@ -202,7 +196,7 @@ public record RuleSettings(
         externalLabels.entrySet().stream()
             .map(each -> each.getKey() + "=" + each.getValue())
             .collect(Collectors.joining(", ")));
-    texts.put(ALERT_RELABEL_CONFIGS, alertRelabeling.text());
+    texts.put(ALERT_RELABEL_CONFIGS, StoredRelabeling.typed(alertRelabeling.text()));
     texts.put(
         ALERTMANAGERS, alertmanagers.stream().map(URI::toString).collect(Collectors.joining(", ")));
     return texts;

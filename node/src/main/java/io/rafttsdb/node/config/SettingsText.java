@@ -10,6 +10,7 @@ import static io.rafttsdb.storage.model.IngestSettings.SERIES_OF_METRIC_MAX;
 
 import io.rafttsdb.node.config.ConfigText.PrometheusSize;
 import io.rafttsdb.node.relabel.RelabelRules;
+import io.rafttsdb.node.relabel.StoredRelabeling;
 import io.rafttsdb.storage.model.IngestSettings;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Settings.SettingsChange;
@@ -108,9 +109,10 @@ public final class SettingsText {
     return changed;
   }
 
-  private static String rules(String yaml) {
+  /** Checks relabeling rules, and returns their stored form. */
+  static String rules(String yaml) {
     RelabelRules.check(yaml);
-    return yaml;
+    return StoredRelabeling.of(yaml);
   }
 
   /** A series limit; stored as 0 if there is none. */
@@ -162,7 +164,7 @@ public final class SettingsText {
     texts.put(CLUSTER_LABEL, ingest.clusterLabel());
     texts.put(FAILOVER_TIMEOUT, duration(ingest.failoverTimeoutMs()));
     texts.put(CLUSTERS_MAX, Integer.toString(ingest.clustersMax()));
-    texts.put(RELABEL_CONFIGS, ingest.relabelConfigs());
+    texts.put(RELABEL_CONFIGS, StoredRelabeling.typed(ingest.relabelConfigs()));
     texts.put(SERIES_MAX, limit(ingest.seriesMax()));
     texts.put(SERIES_OF_METRIC_MAX, limit(ingest.seriesOfMetricMax()));
     return texts;

@@ -15,6 +15,7 @@ import io.rafttsdb.node.monitor.HeadGauge;
 import io.rafttsdb.node.monitor.HeapPlan;
 import io.rafttsdb.node.monitor.Instruments;
 import io.rafttsdb.node.query.ReadToken;
+import io.rafttsdb.node.relabel.EarlierReadingWarning;
 import io.rafttsdb.node.relabel.RelabelRules;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaFailure;
@@ -88,10 +89,10 @@ public final class ShardWriter {
   private final AtomicLong rewrittenBytes = new AtomicLong();
 
   /** The rules last used, which all rewriters share. */
-  private volatile ParsedRules parsedRules = new ParsedRules(RelabelRules.NONE, 0);
+  private volatile RelabelRules parsedRules = RelabelRules.NONE;
 
-  /** How a text is read depends on the cluster version. */
-  private record ParsedRules(RelabelRules rules, int clusterVersion) {}
+  private final EarlierReadingWarning earlierReading =
+      new EarlierReadingWarning(IngestSettings.RELABEL_CONFIGS);
 
   /** Keyed by the user's enforced label, if any. */
   private final ConcurrentMap<Optional<UserLabel>, LabelRewriter> rewriters =
@@ -382,21 +383,21 @@ public final class ShardWriter {
     if (rules.isEmpty() && user == null) {
       return null;
     }
-    int version = shards.isEmpty() ? 0 : shards.getFirst().storage().clusterVersion();
-    ParsedRules parsed = parsedRules;
-    if (!parsed.rules.text().equals(rules) || parsed.clusterVersion != version) {
-      parsed = new ParsedRules(RelabelRules.parse(rules, version), version);
+    RelabelRules parsed = parsedRules;
+    if (!parsed.text().equals(rules)) {
+      parsed = RelabelRules.parse(rules);
+      earlierReading.check(parsed);
       parsedRules = parsed;
     }
     LabelRewriter known = rewriters.get(Optional.ofNullable(user));
-    if (known != null && known.applies(parsed.rules)) {
+    if (known != null && known.applies(parsed)) {
       return known;
     }
     if (rewriters.size() >= REWRITERS_MAX) { // users may have gone
       rewriters.values().forEach(LabelRewriter::forget);
       rewriters.clear();
     }
-    LabelRewriter present = new LabelRewriter(parsed.rules, user, rewrittenBytes);
+    LabelRewriter present = new LabelRewriter(parsed, user, rewrittenBytes);
     LabelRewriter before = rewriters.put(Optional.ofNullable(user), present);
     if (before != null) {
       before.forget();

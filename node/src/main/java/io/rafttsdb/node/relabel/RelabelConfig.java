@@ -5,6 +5,7 @@ import io.rafttsdb.storage.model.RequestBudget;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -12,6 +13,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.yaml.snakeyaml.DumperOptions;
 import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.constructor.SafeConstructor;
@@ -99,6 +101,27 @@ record RelabelConfig(
           }
           return of(fields);
         });
+  }
+
+  /** YAML that both readers read as these rules. */
+  static String write(List<RelabelConfig> rules) {
+    DumperOptions options = new DumperOptions();
+    options.setNonPrintableStyle(DumperOptions.NonPrintableStyle.ESCAPE);
+    options.setSplitLines(false);
+    return new Yaml(options).dump(rules.stream().map(RelabelConfig::writtenValues).toList());
+  }
+
+  private Map<String, Object> writtenValues() {
+    Map<String, Object> values = new LinkedHashMap<>();
+    values.put("source_labels", new ArrayList<>(sources));
+    values.put("separator", separator);
+    values.put("regex", regex);
+    values.put("modulus", modulus);
+    values.put("target_label", target);
+    values.put("replacement", replacement);
+    values.put("action", action);
+    values.keySet().retainAll(written);
+    return values;
   }
 
   private static <T> List<RelabelConfig> each(

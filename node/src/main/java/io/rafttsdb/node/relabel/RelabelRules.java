@@ -113,27 +113,22 @@ public final class RelabelRules {
   }
 
   /**
-   * Reads a list of {@code relabel_config}, in YAML, that is stored or has passed {@link #check}.
+   * Reads a list of {@code relabel_config} in its {@link StoredRelabeling stored form}, which
+   * chooses the reader. The other reader steps in for a text that only it takes.
    *
    * @throws IllegalArgumentException which says which rule is wrong, and how
    */
-  public static RelabelRules parse(String yaml) {
-    return parse(yaml, ClusterVersions.KNOWN);
-  }
-
-  /**
-   * Like {@link #parse(String)}, but as earlier releases read it while members may run them: all
-   * must relabel alike. The other reader steps in for a stored text that only it takes.
-   */
-  public static RelabelRules parse(String yaml, int clusterVersion) {
+  public static RelabelRules parse(String stored) {
     Map<String, Pattern> patterns = new HashMap<>(); // an alias may repeat a long one
     Function<String, Pattern> compiler =
         regex -> patterns.computeIfAbsent(regex, RelabelRules::compile);
-    boolean isEarlier = clusterVersion < ClusterVersions.ALERTING;
+    Function<String, List<RelabelConfig>> asWritten =
+        text -> RelabelConfig.read(StoredRelabeling.typed(text));
+    boolean isEarlier = !StoredRelabeling.isMarked(stored);
     try {
-      return parse(yaml, isEarlier ? RelabelConfig::readAsEarlier : RelabelConfig::read, compiler);
+      return parse(stored, isEarlier ? RelabelConfig::readAsEarlier : asWritten, compiler);
     } catch (IllegalArgumentException e) {
-      return parse(yaml, isEarlier ? RelabelConfig::read : RelabelConfig::readAsEarlier, compiler);
+      return parse(stored, isEarlier ? asWritten : RelabelConfig::readAsEarlier, compiler);
     }
   }
 
@@ -207,7 +202,7 @@ public final class RelabelRules {
     }
   }
 
-  /** The YAML that the rules were parsed from. */
+  /** The stored form that the rules were parsed from. */
   public String text() {
     return text;
   }

@@ -9,6 +9,7 @@ import io.rafttsdb.node.config.RuleSettings;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.monitor.ScopedBudget;
+import io.rafttsdb.node.relabel.EarlierReadingWarning;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.Transaction;
 import io.rafttsdb.storage.model.Transaction.Change;
@@ -67,13 +68,15 @@ final class RuleStore implements MetricSource {
     }
   }
 
-  private record KnownSettings(List<KeyValue> values, int clusterVersion, RuleSettings read) {}
+  private record KnownSettings(List<KeyValue> values, RuleSettings read) {}
 
   private final ClusterStore store;
   private final long memoryBytesMax;
   private final Parsed<Namespace> parsed = new Parsed<>(Namespace::of);
+  private final EarlierReadingWarning earlierReading =
+      new EarlierReadingWarning(RuleSettings.ALERT_RELABEL_CONFIGS);
 
-  private volatile KnownSettings settings = new KnownSettings(List.of(), 0, RuleSettings.DEFAULT);
+  private volatile KnownSettings settings = new KnownSettings(List.of(), RuleSettings.DEFAULT);
 
   /** {@code memoryBytesMax} limits all parsed rules together, which every node keeps. */
   RuleStore(ClusterStore store, long memoryBytesMax) {
@@ -178,9 +181,9 @@ final class RuleStore implements MetricSource {
   RuleSettings settings() {
     List<KeyValue> values = store.applied(SettingsEndpoint.RULES);
     KnownSettings known = settings;
-    int version = store.clusterVersion();
-    if (!known.values.equals(values) || known.clusterVersion != version) {
-      known = new KnownSettings(values, version, SettingsEndpoint.ruleSettings(values, version));
+    if (!known.values.equals(values)) {
+      known = new KnownSettings(values, SettingsEndpoint.ruleSettings(values));
+      earlierReading.check(known.read.alertRelabeling());
       settings = known;
     }
     return known.read;

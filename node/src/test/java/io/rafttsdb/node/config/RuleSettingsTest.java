@@ -21,14 +21,14 @@ final class RuleSettingsTest {
           receive_relabel_configs | - {regex: 1.10, action: keep} | - {regex: 1.1, action: keep}
           """)
   void whatOnlyThisReleaseReadsIsNamed(String name, String newer, String older) {
-    RuleSettings.check(Map.of(name, newer));
-    assertThat(RuleSettings.unknownToEarlierReleases(Map.of(name, newer))).startsWith(name);
+    Map<String, String> stored = RuleSettings.toStore(Map.of(name, newer));
+    assertThat(RuleSettings.unknownToEarlierReleases(stored)).startsWith(name);
     assertThat(RuleSettings.unknownToEarlierReleases(Map.of(name, older))).isEmpty();
   }
 
   @Test
   void anUnderscoreHidesNoCredentials() {
-    assertThatThrownBy(() -> RuleSettings.check(Map.of("alertmanagers", "http://u:p@a_b:9093")))
+    assertThatThrownBy(() -> RuleSettings.toStore(Map.of("alertmanagers", "http://u:p@a_b:9093")))
         .hasMessageContaining("expected an address");
   }
 }

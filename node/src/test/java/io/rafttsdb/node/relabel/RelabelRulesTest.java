@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.node.ingest.CountingBudget;
-import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.RequestBudget;
 import java.util.List;
@@ -23,7 +22,7 @@ final class RelabelRulesTest {
       String[] pair = label.split("=", 2);
       from.set(pair[0], pair[1]);
     }
-    Labels to = RelabelRules.parse(rules).apply(from.build());
+    Labels to = RelabelRules.parse(StoredRelabeling.of(rules)).apply(from.build());
     if (to == null) {
       return "dropped";
     }
@@ -96,13 +95,12 @@ final class RelabelRulesTest {
   }
 
   @Test
-  void aStoredTextKeepsItsMeaningUntilAllMembersReadItAsWritten() {
+  void aStoredTextKeepsItsMeaningUntilItIsSetAgain() {
     String rules = "- {target_label: a, replacement: NO}";
     Labels labels = Labels.of("a", "b");
 
-    assertThat(RelabelRules.parse(rules, ClusterVersions.RECOVERY).apply(labels))
-        .isEqualTo(Labels.of("a", "false"));
-    assertThat(RelabelRules.parse(rules, ClusterVersions.ALERTING).apply(labels))
+    assertThat(RelabelRules.parse(rules).apply(labels)).isEqualTo(Labels.of("a", "false"));
+    assertThat(RelabelRules.parse(StoredRelabeling.of(rules)).apply(labels))
         .isEqualTo(Labels.of("a", "NO"));
     assertThat(RelabelRules.isReadAlikeByEarlierReleases(rules.replace("NO", "'NO'"))).isTrue();
     assertThat(

@@ -1,0 +1,85 @@
+package io.rafttsdb.node.relabel;
+
+import static io.rafttsdb.storage.model.IngestSettings.RELABEL_CONFIGS;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.rafttsdb.node.backup.BackupState;
+import io.rafttsdb.node.config.RuleSettings;
+import io.rafttsdb.node.config.SettingsText;
+import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.Settings;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+
+final class StoredRelabelingTest {
+
+  private static final String ALERTS = RuleSettings.ALERT_RELABEL_CONFIGS;
+  private static final String RULES =
+      """
+      - {source_labels: [keep], regex: True, action: keep}
+      - {target_label: prod, replacement: yes}
+      - {target_label: zero, modulus: 1, action: hashmod}
+      """;
+
+  private static void assertEarlierMeaning(RelabelRules rules) {
+    assertThat(rules.apply(Labels.of("keep", "true")))
+        .isEqualTo(Labels.of("keep", "true", "prod", "true", "zero", "0"));
+  }
+
+  private static void assertReadAsWritten(RelabelRules rules) {
+    assertThat(rules.apply(Labels.of("keep", "True")))
+        .isEqualTo(Labels.of("keep", "True", "prod", "yes", "zero", "0"));
+  }
+
+  @Test
+  void whatAnEarlierReleaseStoredKeepsItsMeaning() {
+    assertEarlierMeaning(RelabelRules.parse(RULES));
+    assertEarlierMeaning(RuleSettings.DEFAULT.with(Map.of(ALERTS, RULES)).alertRelabeling());
+    assertThat(StoredRelabeling.needsEarlierReader(RULES)).isTrue();
+  }
+
+  @Test
+  void whatIsSetNowIsReadAsWrittenAndShownAsTyped() {
+    Settings settings =
+        SettingsText.parse(Map.of(RELABEL_CONFIGS, List.of(RULES)))
+            .over(new Settings(Settings.BLOCK_RANGE_DEFAULT_MS, 0));
+    String stored = settings.ingest().relabelConfigs();
+    assertThat(stored).isEqualTo("# raft-tsdb: values as written\n" + RULES);
+    assertThat(StoredRelabeling.needsEarlierReader(stored)).isFalse();
+    assertReadAsWritten(RelabelRules.parse(stored));
+    assertThat(SettingsText.of(settings)).containsEntry(RELABEL_CONFIGS, RULES);
+
+    RuleSettings ofRules = RuleSettings.DEFAULT.with(RuleSettings.toStore(Map.of(ALERTS, RULES)));
+    assertReadAsWritten(ofRules.alertRelabeling());
+    assertThat(ofRules.texts()).containsEntry(ALERTS, RULES);
+  }
+
+  @Test
+  void aRestoreKeepsEitherMeaning() {
+    for (String name : RuleSettings.RELABELING) {
+      assertEarlierMeaning(restored(name, RULES));
+      assertReadAsWritten(restored(name, StoredRelabeling.of(RULES)));
+    }
+  }
+
+  private static RelabelRules restored(String name, String stored) {
+    BackupState backup = new BackupState(Map.of(name, stored), new TreeMap<>(), List.of());
+    String text = Objects.requireNonNull(backup.settingsToSet().get(name));
+    RelabelRules.check(text);
+    return RelabelRules.parse(StoredRelabeling.of(text));
+  }
+
+  @Test
+  void onlyATextThatNeedsTheMarkMustLeaveRoomForIt() {
+    String alike = "- {regex: 'no', action: keep} #";
+    String padding = "x".repeat(RelabelRules.TEXT_MAX - alike.length());
+    assertThat(StoredRelabeling.of(alike + padding)).isEqualTo(alike + padding);
+    assertThat(StoredRelabeling.needsEarlierReader(alike)).isFalse();
+    assertThatThrownBy(() -> StoredRelabeling.of(alike.replace("'", "") + padding))
+        .hasMessageContaining("expected at most 65505 characters");
+  }
+}
