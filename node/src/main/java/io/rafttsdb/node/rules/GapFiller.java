@@ -16,6 +16,8 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Records the slots that groups skipped on their way to the present. One node fills one slot at a
@@ -23,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * other groups recorded before it. {@link #fill} is for one thread at a time.
  */
 final class GapFiller {
+  private static final Logger log = LoggerFactory.getLogger(GapFiller.class);
 
   /** How long filling stands still for an unavailable storage; then rules that need it fail. */
   private static final Duration STORAGE_WAIT = Duration.ofMinutes(1);
@@ -120,6 +123,18 @@ final class GapFiller {
     Refusals refusals = context.state().write(evaluation.recorded());
     context.state().filled(due.group, slotMs);
     context.counters().slot(rules);
+    rules.stream()
+        .filter(rule -> !rule.isOk())
+        .findFirst()
+        .ifPresent(rule -> {
+          context.counters().missed.increment();
+          if (slotMs == due.gap.lastMs()) {
+            log.warn(
+                "{}: missed evaluations could not be recorded in full: {}",
+                due.group.key(),
+                rule.problem());
+          }
+        });
     if (refusals.leaveHoles()) {
       context.counters().resultsRefused.add(refusals.samples());
     }

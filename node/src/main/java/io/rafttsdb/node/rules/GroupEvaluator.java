@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
@@ -44,9 +45,6 @@ final class GroupEvaluator {
   /** How long after an outage results may be put off until the gap before them is filled. */
   private static final Duration DEFERRAL_MAX = Duration.ofMinutes(15);
 
-  /** A delay that this node has not worked on for so long was ended by another node. */
-  private static final Duration DELAY_FORGOTTEN = Duration.ofSeconds(20);
-
   /** Groups with more alerts run one at a time, since each may need most of the memory. */
   private static final long STORM_BYTES = 8 << 20;
 
@@ -55,10 +53,8 @@ final class GroupEvaluator {
 
   /** What this node remembers of a group. It can do without, so it is not replicated. */
   private static final class Memory {
-    /** From System.nanoTime: the first and the last attempt since the group was at the present. */
-    @Nullable Long delayedSinceNanos;
-
-    long triedNanos;
+    /** From System.nanoTime: the first attempt since the group last had no slot due. */
+    volatile @Nullable Long delayedSinceNanos;
 
     /** The last slot for which this node notified the Alertmanagers. */
     long notifiedMs;
@@ -67,10 +63,9 @@ final class GroupEvaluator {
     long alertRoom = Long.MAX_VALUE;
 
     boolean mayWait(long nowNanos) {
-      if (delayedSinceNanos == null || nowNanos - triedNanos > DELAY_FORGOTTEN.toNanos()) {
-        delayedSinceNanos = nowNanos;
-      }
-      return nowNanos - delayedSinceNanos < DELAY_MAX.toNanos();
+      long sinceNanos = Objects.requireNonNullElse(delayedSinceNanos, nowNanos);
+      delayedSinceNanos = sinceNanos;
+      return nowNanos - sinceNanos < DELAY_MAX.toNanos();
     }
   }
 
@@ -105,6 +100,7 @@ final class GroupEvaluator {
     long nowMs = context.clock().millis(); // before the view, which then has all that is due
     Slot known = state.slot(group.key());
     if (known != null && assignment.plan.dueMs(known.status()) > nowMs) {
+      caughtUp(group.key());
       return false;
     }
     if (state.alerts(group.key()).parsedBytes() < STORM_BYTES) {
@@ -124,13 +120,15 @@ final class GroupEvaluator {
     return context.run(
         group,
         () -> state.alerts(group.key()).parsedBytes(),
-        storage -> {
-          try {
-            return new Attempt(storage, group, assignment, memory, nowMs).run();
-          } finally {
-            memory.triedNanos = System.nanoTime();
-          }
-        });
+        storage -> new Attempt(storage, group, assignment, memory, nowMs).run());
+  }
+
+  /** Notes that a group has no slot due, whichever node evaluated the last one. */
+  void caughtUp(GroupKey key) {
+    Memory memory = memories.get(key);
+    if (memory != null) {
+      memory.delayedSinceNanos = null;
+    }
   }
 
   /** Drops the state of all other groups. */
@@ -196,7 +194,6 @@ final class GroupEvaluator {
         }
       }
       if (choice.slotMs() > nowMs) {
-        memory.delayedSinceNanos = null;
         return false;
       }
       state.deliverLast(key);
@@ -247,9 +244,6 @@ final class GroupEvaluator {
       Done done =
           state.commit(
               group, before, new Evaluated(status, stored, evaluation.recorded(), assignment.self));
-      if (done == null || choice.isPresent()) {
-        memory.delayedSinceNanos = null;
-      }
       if (done == null) {
         return false;
       }
@@ -291,7 +285,11 @@ final class GroupEvaluator {
         }
       }
       boolean isExtra = plan.lastMs(choice.slotMs()) != choice.slotMs();
-      Gap gap = gap(choice, (outageMs != 0 && !isExtra) || evaluation.lacksStorage());
+      // The slot after skipped ones is recorded again, to end the series that began in them.
+      Gap gap =
+          gap(
+              choice,
+              (outageMs != 0 ? !isExtra : choice.skipped() != null) || evaluation.lacksStorage());
       long missed = choice.missed() + (earlier == null ? 0 : earlier.missed());
       if (gap != null && !state.hasSecondFormat()) {
         missed += plan.count(gap.firstMs(), gap.lastMs());

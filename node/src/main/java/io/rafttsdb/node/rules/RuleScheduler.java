@@ -2,6 +2,8 @@ package io.rafttsdb.node.rules;
 
 import io.rafttsdb.node.cluster.Pause;
 import io.rafttsdb.node.cluster.ReplicaSlot;
+import io.rafttsdb.node.monitor.ClockGauge;
+import io.rafttsdb.node.monitor.ClockGauge.ClockVerdict;
 import io.rafttsdb.node.query.ApiError;
 import io.rafttsdb.node.rules.GroupEvaluator.Assignment;
 import io.rafttsdb.node.rules.RuleStore.GroupKey;
@@ -55,6 +57,7 @@ final class RuleScheduler implements AutoCloseable {
   private final RuleStore store;
   private final SlotStore state;
   private final InstantSource clock;
+  private final ClockGauge clockGauge;
   private final Jobs jobs;
   private final Backlog backlog;
   private final GroupHealth health;
@@ -77,6 +80,7 @@ final class RuleScheduler implements AutoCloseable {
   RuleScheduler(
       ReplicaSlot slot,
       RuleContext context,
+      ClockGauge clockGauge,
       Jobs jobs,
       Backlog backlog,
       GroupHealth health,
@@ -85,6 +89,7 @@ final class RuleScheduler implements AutoCloseable {
     this.store = context.store();
     this.state = context.state();
     this.clock = context.clock();
+    this.clockGauge = clockGauge;
     this.jobs = jobs;
     this.backlog = backlog;
     this.health = health;
@@ -185,6 +190,13 @@ final class RuleScheduler implements AutoCloseable {
     SlotPlan plan = group.plan(store.settings());
     long slotMs = before == null ? nowMs : plan.dueMs(before.status());
     if (slotMs > nowMs) {
+      jobs.evaluator.caughtUp(group.key());
+      return false;
+    }
+    // If this clock is the one that is ahead, its slot would stop the group until that time.
+    if (clockGauge.verdict().kind() == ClockVerdict.Kind.DISPUTED
+        && (before == null || nowMs - slotMs >= ClockVerdict.OFFSET_MAX.toMillis())) {
+      health.failed(group.key(), "the members' clocks disagree: set the wrong ones right");
       return false;
     }
     List<String> order = new ArrayList<>(plan.order(voters));

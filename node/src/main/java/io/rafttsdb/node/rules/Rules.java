@@ -65,7 +65,7 @@ public final class Rules implements MetricSource, AutoCloseable {
             new AlertResender(context, notifier),
             new GapFiller(context, backlog),
             new DeletedGroups(context));
-    this.scheduler = new RuleScheduler(slot, context, jobs, backlog, health, reachable);
+    this.scheduler = new RuleScheduler(slot, context, clockGauge, jobs, backlog, health, reachable);
     this.files = new RuleFileLoader(rules, places);
     this.endpoints =
         new RuleEndpoints(rules, queries, new RuleListing(rules, state, health, queries, engine));

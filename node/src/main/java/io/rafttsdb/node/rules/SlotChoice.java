@@ -10,10 +10,8 @@ import org.jspecify.annotations.Nullable;
  * @param missed slots before it that nobody will evaluate
  * @param skipped slots before it that are left to the {@link GapFiller}
  * @param isAfterOutage the group stood still for so long that senders may have a backlog
- * @param isPresent no later slot is needed to reach the present
  */
-record SlotChoice(
-    long slotMs, long missed, @Nullable Gap skipped, boolean isAfterOutage, boolean isPresent) {
+record SlotChoice(long slotMs, long missed, @Nullable Gap skipped, boolean isAfterOutage) {
 
   /** After a shorter outage, the senders' retries arrive about as soon as the rules run. */
   private static final long OUTAGE_MS = 30_000;
@@ -32,32 +30,32 @@ record SlotChoice(
       long resumedMs,
       boolean mayCatchUp) {
     if (earlier == null) {
-      return new SlotChoice(plan.presentMs(nowMs), 0, null, false, true);
+      return new SlotChoice(plan.presentMs(nowMs), 0, null, false);
     }
     Next due = plan.next(earlier.slotMs(), nowMs);
     long presentMs = plan.presentMs(nowMs);
     if (due.slotMs() > nowMs) { // an extra slot, if any
-      return new SlotChoice(
-          plan.dueMs(earlier) <= nowMs ? nowMs : due.slotMs(), 0, null, false, true);
+      return new SlotChoice(plan.dueMs(earlier) <= nowMs ? nowMs : due.slotMs(), 0, null, false);
     }
     long dueMs = Math.max(plan.dueMs(earlier), earlier.finishedMs());
-    boolean isAfterOutage = resumedMs > dueMs && nowMs - dueMs >= OUTAGE_MS;
+    long runningMs = 2 * earlier.nanos() / 1_000_000; // another member may still be at the slot
+    boolean isAfterOutage = resumedMs > dueMs && nowMs - dueMs >= OUTAGE_MS + runningMs;
     if (due.slotMs() >= presentMs) {
-      return new SlotChoice(due.slotMs(), due.missed(), null, isAfterOutage, true);
+      return new SlotChoice(due.slotMs(), due.missed(), null, isAfterOutage);
     }
     Gap skipped = new Gap(due.slotMs(), plan.lastMs(presentMs - 1));
     if (earlier.carryover().isSlow() && !isAfterOutage) { // it could never fill them
       long missed = due.missed() + plan.count(skipped.firstMs(), skipped.lastMs());
-      return new SlotChoice(presentMs, missed, null, false, true);
+      return new SlotChoice(presentMs, missed, null, false);
     }
     // With a long interval, even the last slot may be the past.
     return mayCatchUp && !isAfterOutage && presentMs == plan.lastMs(nowMs)
-        ? new SlotChoice(due.slotMs(), due.missed(), null, false, false)
-        : new SlotChoice(presentMs, due.missed(), skipped, isAfterOutage, true);
+        ? new SlotChoice(due.slotMs(), due.missed(), null, false)
+        : new SlotChoice(presentMs, due.missed(), skipped, isAfterOutage);
   }
 
   /** The same choice at a later time. */
   SlotChoice at(long laterMs) {
-    return new SlotChoice(laterMs, missed, skipped, isAfterOutage, isPresent);
+    return new SlotChoice(laterMs, missed, skipped, isAfterOutage);
   }
 }

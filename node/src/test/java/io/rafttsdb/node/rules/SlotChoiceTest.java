@@ -32,7 +32,7 @@ final class SlotChoiceTest {
   @Test
   void itCatchesUpInOrderWhileItMay() {
     assertThat(SlotChoice.next(PLAN, status(LAST_MS, 0), LAST_MS + 35_000, 0, true))
-        .isEqualTo(new SlotChoice(LAST_MS + 10_000, 0, null, false, false));
+        .isEqualTo(new SlotChoice(LAST_MS + 10_000, 0, null, false));
   }
 
   @Test
@@ -40,7 +40,7 @@ final class SlotChoiceTest {
     assertThat(SlotChoice.next(PLAN, status(LAST_MS, 0), LAST_MS + 95_000, 0, false))
         .isEqualTo(
             new SlotChoice(
-                LAST_MS + 90_000, 0, new Gap(LAST_MS + 10_000, LAST_MS + 80_000), false, true));
+                LAST_MS + 90_000, 0, new Gap(LAST_MS + 10_000, LAST_MS + 80_000), false));
   }
 
   @Test
@@ -49,8 +49,7 @@ final class SlotChoiceTest {
 
     assertThat(SlotChoice.next(PLAN, status(LAST_MS, 0), nowMs, nowMs, true))
         .isEqualTo(
-            new SlotChoice(
-                LAST_MS + 40_000, 0, new Gap(LAST_MS + 10_000, LAST_MS + 30_000), true, true));
+            new SlotChoice(LAST_MS + 40_000, 0, new Gap(LAST_MS + 10_000, LAST_MS + 30_000), true));
   }
 
   @Test
@@ -68,7 +67,7 @@ final class SlotChoiceTest {
   @Test
   void aSlowGroupSkipsAndCounts() {
     assertThat(SlotChoice.next(PLAN, status(LAST_MS, 2), LAST_MS + 35_000, 0, true))
-        .isEqualTo(new SlotChoice(LAST_MS + 30_000, 2, null, false, true));
+        .isEqualTo(new SlotChoice(LAST_MS + 30_000, 2, null, false));
   }
 
   @Test
@@ -79,7 +78,7 @@ final class SlotChoiceTest {
     long nowMs = missedMs + 20 * MINUTE_MS;
 
     assertThat(SlotChoice.next(hourly, status(lastMs, 0), nowMs, nowMs, true))
-        .isEqualTo(new SlotChoice(nowMs, 0, new Gap(missedMs, missedMs), true, true));
+        .isEqualTo(new SlotChoice(nowMs, 0, new Gap(missedMs, missedMs), true));
   }
 
   @Test
