@@ -213,6 +213,11 @@ public final class NodesInProcess implements AutoCloseable {
         headers);
   }
 
+  public HttpResponse<String> put(int node, String path, byte[] body) throws Exception {
+    return send(
+        HttpRequest.newBuilder(uri(node, path)).PUT(HttpRequest.BodyPublishers.ofByteArray(body)));
+  }
+
   public HttpResponse<String> delete(int node, String path) throws Exception {
     return send(HttpRequest.newBuilder(uri(node, path)).DELETE());
   }

@@ -33,6 +33,13 @@ record Predecessors(
     context.store().applied().forEach(each -> live.put(each.key(), each.group()));
     Map<Rule, String> own = alertIds(group.group());
     Map<List<Object>, Alert> taken = new HashMap<>();
+    // Of two groups with the same rule id, each would resolve the alerts that the other continues.
+    Set<String> unique = new HashSet<>(own.values());
+    live.forEach((key, other) -> {
+      if (!unique.isEmpty() && !key.equals(group.key())) {
+        alertIds(other).values().forEach(unique::remove);
+      }
+    });
     long slotMs = 0;
     Gap gap = null;
     Map<String, Long> unmarked = new HashMap<>();
@@ -43,8 +50,7 @@ record Predecessors(
     slots.sort(Comparator.comparingLong(each -> each.getValue().status().slotMs()));
     for (Map.Entry<GroupKey, Slot> each : slots) {
       RuleGroup other = live.get(each.getKey());
-      Set<String> ids =
-          other == null ? Set.copyOf(own.values()) : sameIds(own, group.group(), other);
+      Set<String> ids = other == null ? unique : sameIds(own, group.group(), other);
       if (other == null || !ids.isEmpty()) {
         slotMs = each.getValue().status().slotMs();
       }

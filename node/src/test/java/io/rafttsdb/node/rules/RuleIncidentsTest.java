@@ -169,6 +169,23 @@ final class RuleIncidentsTest {
   }
 
   @Test
+  void groupsThatReplaceOneDoNotResolveEachOthersAlerts() throws Exception {
+    write("a", nowMs() - 2000, 1);
+    load("both", "interval: 1s", "{alert: Split, expr: a or b}");
+    until("it fires", () -> !sent("Split").isEmpty());
+
+    String file =
+        "groups: [{name: a, interval: 1s, query_offset: 0s, rules: [{alert: Split, expr: a}]},"
+            + " {name: b, interval: 1s, query_offset: 0s, rules: [{alert: Split, expr: b}]}]";
+    assertThat(nodes.put(0, NAMESPACE, file.getBytes(UTF_8)).statusCode()).isEqualTo(202);
+    until(
+        "the old state is gone",
+        () -> nodes.replica(0).orElseThrow().storage().keyValues("rule-slots/ns/both").isEmpty());
+
+    assertThat(sent("Split")).allMatch(each -> each.endsMs > nowMs());
+  }
+
+  @Test
   void aNewHourlyGroupStartsWithThePresent() throws Exception {
     long startMs = nowMs();
     for (int i = 0; i < 4; i++) {
