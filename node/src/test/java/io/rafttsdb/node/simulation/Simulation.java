@@ -56,7 +56,9 @@ final class Simulation implements Closeable {
   /** Returns the last state hash of each shard. */
   List<String> run(int steps) throws IOException, InterruptedException, BadRequest {
     int first =
-        chance.uses(Feature.UPGRADE) ? chance.below(ClusterVersions.KNOWN) : ClusterVersions.KNOWN;
+        chance.uses(Feature.UPGRADE)
+            ? chance.below(ClusterVersions.RECOVERY)
+            : ClusterVersions.KNOWN;
     while (version < first) {
       raiseVersion();
     }
@@ -111,6 +113,9 @@ final class Simulation implements Closeable {
 
   private void raiseVersion() {
     commitToAll(new LogCommand.ClusterVersion(++version));
+    if (version + 1 == ClusterVersions.ALERTING) { // apply decides the same in both
+      raiseVersion();
+    }
   }
 
   private void configure() {
