@@ -163,6 +163,8 @@ final class RulesCommandTest {
               .matcher(recorded)
               .results()
               .map(each -> Double.valueOf(each.group(1)))
+              // The group's first evaluation is at once, less the offset, and not in step.
+              .filter(seconds -> seconds * 1000 < hourAgo + 3_600_000 - 11_000)
               .toList();
       assertThat(times).hasSizeBetween(5, 6);
       for (int i = 1; i < times.size(); i++) { // as the cluster itself goes on
