@@ -84,7 +84,8 @@ class CommandLineTest {
 
   private static long healthyRules(URI node) throws IOException {
     try (InputStream in = node.resolve("/api/v1/rules").toURL().openStream()) {
-      return Pattern.compile("\"health\":\"ok\"")
+      // A group's own health follows its limit.
+      return Pattern.compile("(?<!\"limit\":0,)\"health\":\"ok\"")
           .matcher(new String(in.readAllBytes(), StandardCharsets.UTF_8))
           .results()
           .count();

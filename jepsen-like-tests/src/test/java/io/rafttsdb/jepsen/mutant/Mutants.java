@@ -291,7 +291,7 @@ final class Mutants {
               new SourceEdit(
                   NODE,
                   "io.rafttsdb.node.rules.GroupEvaluator",
-                  "!isPast && each.isToBeSent(",
+                  "each.isToBeSent(",
                   "(earlier == null || nowMs - earlier.slotMs() < 2 * plan.intervalMs())"
                       + " && each.isToBeSent("),
               Detector.of(
