@@ -166,7 +166,7 @@ record Operator(
     Transaction transaction =
         new Transaction(
             List.of(new Condition(key, chance.oneIn(5) ? revision + 1 : revision)),
-            withRuleLookback(shard, new Change(key, chance.oneIn(5) ? null : "at " + timestampMs)),
+            withNewerState(shard, new Change(key, chance.oneIn(5) ? null : "at " + timestampMs)),
             batch);
     if (shard.commit(new LogCommand.Commit(transaction)).command()
         instanceof CommandResult.Committed(Outcome.Taken taken)) {
@@ -176,14 +176,19 @@ record Operator(
     }
   }
 
-  /** The setting is a key-value of the first shard. */
-  private List<Change> withRuleLookback(TwinShard shard, Change change) {
-    if (!shard.equals(shards.getFirst())
-        || shard.leader().clusterVersion() < ClusterVersions.RECOVERY) {
-      return List.of(change);
+  /** Adds the key-values of the first shard that came with later cluster versions. */
+  private List<Change> withNewerState(TwinShard shard, Change change) {
+    List<Change> changes = new ArrayList<>(List.of(change));
+    int version = shard.equals(shards.getFirst()) ? shard.leader().clusterVersion() : 0;
+    int second = Math.floorMod(scrapers.nowMs() / 1000, 60);
+    if (version >= ClusterVersions.RECOVERY) {
+      changes.add(new Change(SettingsEndpoint.RULES + RuleSettings.LOOKBACK, (1 + second) + "m"));
+      changes.add(new Change("explicit-settings/retention", "yes"));
     }
-    String lookback = (1 + Math.floorMod(scrapers.nowMs() / 1000, 60)) + "m";
-    return List.of(change, new Change(SettingsEndpoint.RULES + RuleSettings.LOOKBACK, lookback));
+    if (version >= ClusterVersions.ALERTING) {
+      changes.add(new Change("rule-fills/ns/g", second < 20 ? null : "" + scrapers.nowMs()));
+    }
+    return changes;
   }
 
   /** Repeats an earlier command about blocks or versions, which must not change any answer. */
