@@ -4,13 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.sun.net.httpserver.HttpServer;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.model.Transaction;
 import io.rafttsdb.storage.model.Transaction.Change;
 import io.rafttsdb.storage.model.Transaction.Outcome;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.URLEncoder;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
@@ -19,9 +16,6 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Random;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -36,7 +30,6 @@ import org.junit.jupiter.api.io.TempDir;
 final class RuleLimitsTest {
 
   private static final String NAMESPACE = "/config/v1/rules/ns";
-  private static final Pattern ALERT_NAME = Pattern.compile("\"alertname\":\"(\\w+)\"");
 
   /** An expression with 60 results. */
   private static final String MANY =
@@ -44,26 +37,16 @@ final class RuleLimitsTest {
           .mapToObj(i -> "label_replace(vector(1), \"i\", \"" + i + "\", \"\", \"\")")
           .collect(Collectors.joining(" or "));
 
-  private final Set<String> sent = ConcurrentHashMap.newKeySet();
   private final List<String> fillers = new ArrayList<>();
-  private HttpServer alertmanager;
+  private RecordingAlertmanager alertmanager;
   private NodesInProcess nodes;
 
   @BeforeAll
   void start(@TempDir Path directory) throws Exception {
-    alertmanager = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-    alertmanager.createContext(
-        "/",
-        exchange -> {
-          String body = new String(exchange.getRequestBody().readAllBytes(), UTF_8);
-          ALERT_NAME.matcher(body).results().forEach(name -> sent.add(name.group(1)));
-          exchange.sendResponseHeaders(200, -1);
-          exchange.close();
-        });
-    alertmanager.start();
+    alertmanager = new RecordingAlertmanager();
     nodes = new NodesInProcess(directory, 1, "shards = 2");
     nodes.startAll();
-    set("alertmanagers=http://127.0.0.1:" + alertmanager.getAddress().getPort());
+    set("alertmanagers=" + alertmanager.url());
   }
 
   @AfterEach
@@ -78,7 +61,7 @@ final class RuleLimitsTest {
   @AfterAll
   void stop() {
     nodes.close();
-    alertmanager.stop(0);
+    alertmanager.close();
   }
 
   @Test
@@ -234,8 +217,10 @@ final class RuleLimitsTest {
   private void awaitSent(String alert) {
     await()
         .atMost(NodesInProcess.LIMIT)
-        .untilAsserted(
-            () -> assertThat(sent).as("sent, with the errors %s", errors()).contains(alert));
+        .untilAsserted(() ->
+            assertThat(alertmanager.sent(alert))
+                .as("sent, with the errors %s", errors())
+                .isNotEmpty());
   }
 
   private String query(String expr) throws Exception {

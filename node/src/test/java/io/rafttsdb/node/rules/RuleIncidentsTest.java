@@ -4,22 +4,16 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.sun.net.httpserver.HttpServer;
 import io.rafttsdb.node.NodesInProcess;
+import io.rafttsdb.node.RecordingAlertmanager;
+import io.rafttsdb.node.RecordingAlertmanager.Sent;
 import io.rafttsdb.node.Slow;
-import io.rafttsdb.node.text.JsonObject;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.URLEncoder;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
-import java.util.Map;
-import java.util.Queue;
 import java.util.concurrent.Callable;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -32,42 +26,22 @@ final class RuleIncidentsTest {
 
   private static final String NAMESPACE = "/config/v1/rules/ns";
 
-  private record Sent(Map<String, String> labels, long endsMs) {}
-
-  private final Queue<Sent> sent = new ConcurrentLinkedQueue<>();
   private Duration ahead = Duration.ZERO;
-  private HttpServer alertmanager;
+  private RecordingAlertmanager alertmanager;
   private NodesInProcess nodes;
 
   @BeforeEach
   void start(@TempDir Path directory) throws Exception {
-    alertmanager = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-    alertmanager.createContext(
-        "/",
-        exchange -> {
-          String all =
-              "{\"all\":" + new String(exchange.getRequestBody().readAllBytes(), UTF_8) + "}";
-          sent.addAll(
-              JsonObject.parse(all.getBytes(UTF_8))
-                  .list(
-                      "all",
-                      each ->
-                          new Sent(
-                              each.object("labels").texts(),
-                              Instant.parse(each.text("endsAt")).toEpochMilli())));
-          exchange.sendResponseHeaders(200, -1);
-          exchange.close();
-        });
-    alertmanager.start();
+    alertmanager = new RecordingAlertmanager();
     nodes = new NodesInProcess(directory, 1, "shards = 2");
     nodes.startAll();
-    set("alertmanagers=http://127.0.0.1:" + alertmanager.getAddress().getPort());
+    set("alertmanagers=" + alertmanager.url());
   }
 
   @AfterEach
   void stop() {
     nodes.close();
-    alertmanager.stop(0);
+    alertmanager.close();
   }
 
   @Test
@@ -87,7 +61,7 @@ final class RuleIncidentsTest {
     skip(Duration.ofMinutes(8));
     write("trouble", nowMs(), 1);
 
-    until("the old alert again", () -> sent("Old").getLast().endsMs > nowMs());
+    until("the old alert again", () -> sent("Old").getLast().endsMs() > nowMs());
     until("the new alert", () -> !sent("New").isEmpty());
     assertThat(rules()).contains("\"health\":\"late\"", "senders have delivered their backlog");
     assertThat(nodes.get(0, "/api/v1/alerts").body())
@@ -110,7 +84,7 @@ final class RuleIncidentsTest {
     until("the gap is filled", () -> !rules().contains("\"health\":\"late\""));
     assertThat(value("count_over_time(copy[6m] @ " + (startMs + 480_000) / 1000.0 + ")"))
         .isEqualTo(180);
-    until("the old alert ends", () -> sent("Old").getLast().endsMs <= nowMs());
+    until("the old alert ends", () -> sent("Old").getLast().endsMs() <= nowMs());
   }
 
   @Test
@@ -182,7 +156,7 @@ final class RuleIncidentsTest {
         "the old state is gone",
         () -> nodes.replica(0).orElseThrow().storage().keyValues("rule-slots/ns/both").isEmpty());
 
-    assertThat(sent("Split")).allMatch(each -> each.endsMs > nowMs());
+    assertThat(sent("Split")).allMatch(each -> each.endsMs() > nowMs());
   }
 
   @Test
@@ -258,7 +232,7 @@ final class RuleIncidentsTest {
   }
 
   private List<Sent> sent(String name) {
-    return sent.stream().filter(each -> name.equals(each.labels.get("alertname"))).toList();
+    return alertmanager.sent(name);
   }
 
   private static void until(String what, Callable<Boolean> condition) {
