@@ -111,7 +111,8 @@ public record RuleSettings(
       if (!RelabelRules.isReadAlikeByEarlierReleases(texts.getOrDefault(name, ""))) {
         return name
             + ": older releases would refuse these rules or read them differently (avoid that with"
-            + " quotes around values, no tabs, no closing --- and no needless fields), so this text";
+            + " quotes around values, no tabs, no closing ---, no needless fields and escaped"
+            + " literal braces in a regex), so this text";
       }
     }
     RuleSettings read = DEFAULT.with(texts);

@@ -37,6 +37,8 @@ public final class RelabelRules {
 
   private static final int ALERT_CHARACTERS = 4 << 10;
 
+  private static final Pattern CODE_LIKE_A_COUNT = Pattern.compile("\\\\x\\{[1-9][0-9]*\\}");
+
   public static final RelabelRules NONE = new RelabelRules("", List.of());
 
   /** Written in lower case in the configuration. */
@@ -106,8 +108,22 @@ public final class RelabelRules {
       return !yaml.contains("\t")
           && earlier.equals(RelabelConfig.read(yaml))
           && earlier.stream()
-              .allMatch(rule -> action(rule.action()).fields().containsAll(rule.written()));
+              .allMatch(rule -> action(rule.action()).fields().containsAll(rule.written()))
+          && earlier.stream()
+              .map(RelabelConfig::regex)
+              .distinct()
+              .allMatch(RelabelRules::isCompiledByEarlierReleases);
     } catch (IllegalArgumentException | YAMLException e) {
+      return false;
+    }
+  }
+
+  /** They lack {@link RegexSyntax}, and take a character's code for a repeat count. */
+  private static boolean isCompiledByEarlierReleases(String regex) {
+    try {
+      Pattern _ = Pattern.compile("^(?s:" + regex + ")$");
+      return !CODE_LIKE_A_COUNT.matcher(regex).find();
+    } catch (PatternSyntaxException e) {
       return false;
     }
   }

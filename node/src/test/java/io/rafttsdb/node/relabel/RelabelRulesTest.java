@@ -87,6 +87,10 @@ final class RelabelRulesTest {
           - {target_label: a, replacement: 2026-01-15} => a=b => a=2026-01-15
           - {separator: ;, regex: b, replacement: $1, action: labeldrop} => a=1 b=2 => a=1
           - {target_label: a,\treplacement: c} => a=b => a=c
+          - {source_labels: [a], regex: 'a{+', action: drop} => a=a{{ => dropped
+          - {source_labels: [a], regex: '\\Qb.c', action: drop} => a=b.c => dropped
+          - {source_labels: [a], regex: '(?P<n>b)|(?P<n>c)', action: drop} => a=c => dropped
+          - {source_labels: [a], regex: '.*\\x{2026}', action: drop} => a=b… => dropped
           """)
   void whatEarlierReleasesMisreadIsReadAsWritten(String rules, String labels, String expected) {
     RelabelRules.check(rules);
