@@ -7,15 +7,16 @@ import io.rafttsdb.node.rules.AlertmanagerClient.Answer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.URI;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.SequencedMap;
 import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -54,7 +55,7 @@ final class Alertmanager implements AutoCloseable {
   private final Thread thread;
 
   // Guarded by this.
-  private final SequencedMap<ByteBuffer, Notification> waiting = new LinkedHashMap<>();
+  private final SequencedMap<Place, Place> waiting = new LinkedHashMap<>();
   private long waitingBytes;
   private boolean isClosed;
 
@@ -83,10 +84,15 @@ final class Alertmanager implements AutoCloseable {
     int lost = 0;
     for (Notification each : notifications) {
       // A newer state keeps the older one's place, or resends could keep the last waiting for ever.
-      Notification replaced = waiting.put(each.key(), each);
-      waitingBytes += each.memoryBytes() - (replaced == null ? 0 : replaced.memoryBytes());
+      Place place = new Place(each);
+      Place taken = waiting.putIfAbsent(place, place);
+      waitingBytes += each.memoryBytes();
+      if (taken != null) {
+        waitingBytes -= taken.newest.memoryBytes();
+        taken.newest = each;
+      }
       for (; waitingBytes > queueBytesMax; lost++) {
-        waitingBytes -= waiting.pollFirstEntry().getValue().memoryBytes();
+        waitingBytes -= waiting.pollFirstEntry().getValue().newest.memoryBytes();
       }
     }
     if (lost > 0) {
@@ -130,9 +136,9 @@ final class Alertmanager implements AutoCloseable {
     List<Notification> batch = new ArrayList<>();
     long nowMs = clock.millis();
     long length = 0;
-    Iterator<Notification> all = waiting.values().iterator();
+    Iterator<Place> all = waiting.values().iterator();
     while (all.hasNext() && batch.size() < ALERTS_PER_REQUEST && length < REQUEST_LENGTH) {
-      Notification each = all.next();
+      Notification each = all.next().newest;
       if (each.validMs() <= nowMs) {
         all.remove();
         waitingBytes -= each.memoryBytes();
@@ -147,7 +153,7 @@ final class Alertmanager implements AutoCloseable {
 
   private synchronized void remove(List<Notification> batch) {
     for (Notification each : batch) {
-      if (waiting.remove(each.key(), each)) {
+      if (takeUnlessReplaced(each) != null) {
         waitingBytes -= each.memoryBytes();
       }
     }
@@ -156,10 +162,16 @@ final class Alertmanager implements AutoCloseable {
   /** Lets the others go first, in case the failure is due to this batch. */
   private synchronized void postpone(List<Notification> batch) {
     for (Notification each : batch) {
-      if (waiting.remove(each.key(), each)) {
-        waiting.put(each.key(), each);
+      Place place = takeUnlessReplaced(each);
+      if (place != null) {
+        waiting.put(place, place);
       }
     }
+  }
+
+  private synchronized @Nullable Place takeUnlessReplaced(Notification state) {
+    Place place = waiting.get(new Place(state));
+    return place != null && place.newest.equals(state) ? waiting.remove(place) : null;
   }
 
   /** Returns false if the batch must be sent again. */
@@ -217,6 +229,28 @@ final class Alertmanager implements AutoCloseable {
     isClosed = true;
     notifyAll();
     thread.interrupt();
+  }
+
+  /**
+   * An alert's place in the queue, equal for all its states. A map keeps its first key, so the
+   * labels themselves as a key would stay in memory beside those of the newest state.
+   */
+  private static final class Place {
+    private Notification newest;
+
+    Place(Notification newest) {
+      this.newest = newest;
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+      return other instanceof Place place && Arrays.equals(newest.labels(), place.newest.labels());
+    }
+
+    @Override
+    public int hashCode() {
+      return Arrays.hashCode(newest.labels());
+    }
   }
 
   /** One kind of trouble, logged at most once per {@link #WARNING_PAUSE}. */

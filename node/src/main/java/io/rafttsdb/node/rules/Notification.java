@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.rafttsdb.node.text.JsonObject;
 import java.io.ByteArrayOutputStream;
 import java.net.URLEncoder;
-import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.SortedMap;
 
@@ -47,9 +46,9 @@ final class Notification {
     this.validMs = validMs;
   }
 
-  /** Equal for all states of an alert. */
-  ByteBuffer key() {
-    return ByteBuffer.wrap(labels);
+  /** Equal in content for all states of an alert. Not to be modified. */
+  byte[] labels() {
+    return labels;
   }
 
   long validMs() {

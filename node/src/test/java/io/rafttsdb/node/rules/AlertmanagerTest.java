@@ -9,6 +9,7 @@ import io.rafttsdb.node.LoggedLines;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.config.NodeConfig.AlertmanagerAccess;
 import java.io.IOException;
+import java.lang.ref.WeakReference;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -138,6 +139,35 @@ final class AlertmanagerTest {
         .contains("{\"pod\":\"1\"},\"annotations\":{\"a\":\"old\"}")
         .containsOnlyOnce("old");
     assertThat(log.all()).as("two failures").hasSize(1);
+  }
+
+  @Test
+  void aReplacedStateLeavesNothingUncountedInTheQueue() {
+    Semaphore answers = new Semaphore(0);
+    try (Alertmanager queue =
+        answering(
+            HEAP_BYTES,
+            body -> {
+              bodies.add(body);
+              answers.acquireUninterruptibly();
+              return 200;
+            })) {
+      queue.enqueue(alerts(0, 1, "holds up the others"));
+      await().atMost(NodesInProcess.LIMIT).until(() -> !bodies.isEmpty());
+      WeakReference<byte[]> oldLabels = labelsOfEnqueued(queue, alerts(1, 2, "old"));
+      queue.enqueue(alerts(1, 2, "new"));
+      System.gc();
+      assertThat(oldLabels.get()).isNull();
+      assertThat(queue.queueLength()).isEqualTo(2);
+    } finally {
+      answers.release(Integer.MAX_VALUE);
+    }
+  }
+
+  private static WeakReference<byte[]> labelsOfEnqueued(
+      Alertmanager queue, List<Notification> alerts) {
+    queue.enqueue(alerts);
+    return new WeakReference<>(alerts.getFirst().labels());
   }
 
   @Test
