@@ -109,6 +109,9 @@ final class DeletedGroups {
     Set<String> metrics = context.store().ownMetrics(key, status.records(), lastMs);
     for (StoredGroup other : context.store().applied()) {
       Slot slot = context.state().slot(other.key());
+      if (slot != null && slot.status().sampleMs() == lastMs) { // extra slots begin together
+        slot.status().records().forEach(metrics::remove);
+      }
       if (slot != null) { // a successor whose rule fails ends these series when it works again
         slot.status()
             .carryover()

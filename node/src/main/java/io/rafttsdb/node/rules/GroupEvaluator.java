@@ -265,7 +265,12 @@ final class GroupEvaluator {
       if (!defers) {
         unmarked.forEach((metric, ms) -> all.computeIfAbsent(ms, _ -> new HashSet<>()).add(metric));
       }
-      all.replaceAll((ms, metrics) -> context.store().ownMetrics(key, metrics, ms));
+      // A time outside the schedule may be another group's as well: extra slots begin together, and
+      // a predecessor may have had other successors.
+      all.replaceAll((ms, metrics) ->
+          plan.recordsAt(ms)
+              ? context.store().ownMetrics(key, metrics, ms)
+              : context.store().unsharedMetrics(key, metrics));
       return all;
     }
 

@@ -31,6 +31,7 @@ import java.util.TreeMap;
 import java.util.WeakHashMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * The cluster's rule groups and their settings, kept in the replicated key-value store. A namespace
@@ -195,13 +196,23 @@ final class RuleStore implements MetricSource {
    * next sample.
    */
   Set<String> ownMetrics(GroupKey key, Collection<String> metrics, long sampleMs) {
+    RuleSettings present = settings();
+    return without(key, metrics, other -> other.plan(present).recordsAt(sampleMs));
+  }
+
+  /** Those of a group's metrics that no other group records at all. */
+  Set<String> unsharedMetrics(GroupKey key, Collection<String> metrics) {
+    return without(key, metrics, _ -> true);
+  }
+
+  private Set<String> without(
+      GroupKey key, Collection<String> metrics, Predicate<StoredGroup> counts) {
     Set<String> own = new HashSet<>(metrics);
     if (own.isEmpty()) {
       return own;
     }
-    RuleSettings present = settings();
     for (StoredGroup other : applied()) {
-      if (!other.key().equals(key) && other.plan(present).recordsAt(sampleMs)) {
+      if (!other.key().equals(key) && counts.test(other)) {
         other.group().records().forEach(own::remove);
       }
     }

@@ -13,8 +13,10 @@ import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.StringJoiner;
 import java.util.concurrent.Callable;
 import java.util.function.IntFunction;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -25,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class RuleIncidentsTest {
 
   private static final String NAMESPACE = "/config/v1/rules/ns";
+  private static final int TEAMS = 6;
 
   private Duration ahead = Duration.ZERO;
   private RecordingAlertmanager alertmanager;
@@ -157,6 +160,63 @@ final class RuleIncidentsTest {
         () -> nodes.replica(0).orElseThrow().storage().keyValues("rule-slots/ns/both").isEmpty());
 
     assertThat(sent("Split")).allMatch(each -> each.endsMs() > nowMs());
+  }
+
+  @Test
+  void renamedGroupsThatRecordOneMetricDoNotEndEachOthersSeries() throws Exception {
+    loadTeams("2s", names("old"));
+    until("all are recorded", () -> value("count(shared)") == TEAMS);
+    long sinceMs = nowMs();
+
+    loadTeams("2s", names("new"));
+    until(
+        "the old state is gone",
+        () -> nodes.replica(0).orElseThrow().storage().keyValues("rule-slots/ns/old").isEmpty());
+
+    assertThat(leastSharedSince(sinceMs)).isEqualTo(TEAMS);
+  }
+
+  @Test
+  void newGroupsThatRecordOneMetricDoNotEndEachOthersSeries() throws Exception {
+    long dueMs = nowMs() + 5000;
+    // Their last slots are old, so they begin together with an extra one. The next is due soon.
+    loadTeams(
+        "4m",
+        names("g")
+            .filter(name -> {
+              SlotPlan plan = new SlotPlan(new GroupKey("ns", name), 240_000, 0, 0);
+              return plan.lastMs(dueMs + 2000) > dueMs;
+            }));
+    until("all are recorded", () -> value("count(count_over_time(shared[1h]))") == TEAMS);
+    long sinceMs = nowMs();
+
+    until(
+        "their next slots",
+        () ->
+            value("min(timestamp(shared))") * 1000 > dueMs
+                && nowMs() > Math.max(dueMs, sinceMs) + 3000);
+
+    assertThat(leastSharedSince(sinceMs)).isEqualTo(TEAMS);
+  }
+
+  private static Stream<String> names(String prefix) {
+    return Stream.iterate(0, i -> i + 1).map(i -> prefix + i);
+  }
+
+  private void loadTeams(String interval, Stream<String> names) throws Exception {
+    List<String> groups = names.limit(TEAMS).toList();
+    StringJoiner file = new StringJoiner(", ", "groups: [", "]");
+    for (int team = 0; team < TEAMS; team++) {
+      file.add(
+          "{name: %s, interval: %s, query_offset: 0s, rules: [{record: shared, expr: vector(1), labels: {team: t%d}}]}"
+              .formatted(groups.get(team), interval, team));
+    }
+    assertThat(nodes.put(0, NAMESPACE, file.toString().getBytes(UTF_8)).statusCode())
+        .isEqualTo(202);
+  }
+
+  private double leastSharedSince(long sinceMs) throws Exception {
+    return value("min_over_time((count(shared) or vector(0))[" + (nowMs() - sinceMs) + "ms:50ms])");
   }
 
   @Test
