@@ -24,7 +24,7 @@ final class Backlog {
 
   /** Notes that this node is ready and has a leader. */
   void available(long nowMs) {
-    if (nowMs - availableMs >= UNAVAILABLE_MS) {
+    if (Math.abs(nowMs - availableMs) >= UNAVAILABLE_MS) { // the clock may have been set back
       resumedMs = nowMs;
     }
     availableMs = nowMs;

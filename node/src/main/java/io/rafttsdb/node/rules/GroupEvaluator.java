@@ -76,6 +76,7 @@ final class GroupEvaluator {
   private final Semaphore storms = new Semaphore(1, true);
   private final AlertInputs alertInputs = new AlertInputs();
   private final Map<GroupKey, Memory> memories = new ConcurrentHashMap<>();
+  private long examinedResumedMs; // guarded by this
 
   GroupEvaluator(RuleContext context, Notifier notifier, Backlog backlog) {
     this.context = context;
@@ -121,6 +122,27 @@ final class GroupEvaluator {
         group,
         () -> state.alerts(group.key()).parsedBytes(),
         storage -> new Attempt(storage, group, assignment, memory, nowMs).run());
+  }
+
+  /**
+   * Looks at all groups, once each time this node has come back: one that an outage has hardly
+   * delayed lacks the same samples as the others, and may be the first to run. The caller has a
+   * view, so the slots are up to date.
+   */
+  private synchronized void lookForOutage(long resumedMs, long nowMs) {
+    if (resumedMs == examinedResumedMs || nowMs < resumedMs) {
+      return;
+    }
+    examinedResumedMs = resumedMs;
+    Map<GroupKey, Slot> slots = state.slots();
+    for (StoredGroup each : context.store().applied()) {
+      Slot last = slots.get(each.key());
+      SlotPlan plan = each.plan(context.store().settings());
+      if (last != null
+          && SlotChoice.next(plan, last.status(), nowMs, resumedMs, true).isAfterOutage()) {
+        backlog.outageEnded(resumedMs);
+      }
+    }
   }
 
   /** Notes that a group has no slot due, whichever node evaluated the last one. */
@@ -176,11 +198,14 @@ final class GroupEvaluator {
       boolean mayWait = memory.mayWait(beginNanos);
       long resumedMs = backlog.resumedMs(nowMs);
       SlotChoice choice = SlotChoice.next(plan, earlier, nowMs, resumedMs, mayWait);
+      lookForOutage(resumedMs, nowMs);
       if (choice.isAfterOutage()) {
-        if (mayWait && nowMs - resumedMs < SENDERS_WAIT.toMillis()) {
-          throw new ApiError(ApiError.Type.UNAVAILABLE, "waiting for the senders after an outage");
-        }
         backlog.outageEnded(resumedMs);
+      }
+      if (mayWait
+          && backlog.outageMs() >= resumedMs
+          && nowMs - resumedMs < SENDERS_WAIT.toMillis()) {
+        throw new ApiError(ApiError.Type.UNAVAILABLE, "waiting for the senders after an outage");
       }
       // Read after the slot: if the alerts are newer, so is the stored slot, and the commit fails.
       List<Alert> alerts = state.alerts(key).parse();

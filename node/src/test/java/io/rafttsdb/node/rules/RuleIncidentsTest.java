@@ -8,6 +8,7 @@ import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.RecordingAlertmanager;
 import io.rafttsdb.node.RecordingAlertmanager.Sent;
 import io.rafttsdb.node.Slow;
+import io.rafttsdb.node.rules.RuleStore.GroupKey;
 import java.net.URLEncoder;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
@@ -88,6 +89,23 @@ final class RuleIncidentsTest {
     assertThat(value("count_over_time(copy[6m] @ " + (startMs + 480_000) / 1000.0 + ")"))
         .isEqualTo(180);
     until("the old alert ends", () -> sent("Old").getLast().endsMs() <= nowMs());
+  }
+
+  @Test
+  void anOutageAlsoHoldsTheAlertsOfAGroupThatItHardlyDelayed() throws Exception {
+    long hourMs = Duration.ofHours(1).toMillis();
+    long dueMs =
+        new SlotPlan(new GroupKey("ns", "hourly"), hourMs, 0, 0).lastMs(nowMs()) + 2 * hourMs;
+    skip(Duration.ofMillis(dueMs - nowMs()).minusMinutes(10));
+    write("burning", nowMs() - 5000, 1);
+    load("frequent", "interval: 2s", "{record: one, expr: vector(1)}");
+    load("hourly", "interval: 1h", "{alert: Old, expr: burning}");
+    until("both are evaluated", () -> !sent("Old").isEmpty() && value("one") == 1);
+
+    skip(Duration.ofMillis(dueMs - nowMs()));
+
+    until("its next slot", () -> sent("Old").size() > 1);
+    assertThat(sent("Old")).allMatch(each -> each.endsMs() > nowMs());
   }
 
   @Test
