@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -133,6 +134,22 @@ record Alert(
 
   Alert sent(long slotMs) {
     return with(state, keptMs, resolvedMs, slotMs);
+  }
+
+  /** After the clock was set back: the times that now lie in the future move with the slot. */
+  Alert movedBack(long fromSlotMs, long toSlotMs) {
+    LongUnaryOperator moved = ms -> ms > toSlotMs ? ms - (fromSlotMs - toSlotMs) : ms;
+    return new Alert(
+        rule,
+        labels,
+        annotations,
+        state,
+        value,
+        moved.applyAsLong(activeMs),
+        moved.applyAsLong(firedMs),
+        moved.applyAsLong(keptMs),
+        moved.applyAsLong(resolvedMs),
+        moved.applyAsLong(sentMs));
   }
 
   private Alert with(State nextState, long nextKeptMs, long nextResolvedMs, long nextSentMs) {

@@ -90,8 +90,15 @@ final class GroupEvaluator {
    *
    * @param self name of this member
    * @param next name of the member that is to evaluate the following slot
+   * @param mayGoBack whether the clock is trusted more than a last slot that lies in the future
    */
-  record Assignment(SlotPlan plan, String self, String next) {}
+  record Assignment(SlotPlan plan, String self, String next, boolean mayGoBack) {}
+
+  private boolean goesBack(@Nullable Slot last, Assignment assignment) {
+    return assignment.mayGoBack
+        && last != null
+        && last.status().isAheadOf(context.clock().millis());
+  }
 
   /**
    * Evaluates the next slot if it is due; returns whether this node should go on with the group.
@@ -100,7 +107,9 @@ final class GroupEvaluator {
       throws ApiError, InterruptedException {
     long nowMs = context.clock().millis(); // before the view, which then has all that is due
     Slot known = state.slot(group.key());
-    if (known != null && assignment.plan.dueMs(known.status()) > nowMs) {
+    if (known != null
+        && assignment.plan.dueMs(known.status()) > nowMs
+        && !goesBack(known, assignment)) {
       caughtUp(group.key());
       return false;
     }
@@ -170,7 +179,10 @@ final class GroupEvaluator {
     private final long nowMs;
     private final long beginNanos = System.nanoTime();
     private final @Nullable Slot before;
+
+    /** Null if the group is new, or starts afresh because its last slot lies in the future. */
     private final @Nullable GroupStatus earlier;
+
     private final Carryover carried;
 
     /** The slots before this one whose samples are missing. */
@@ -188,7 +200,7 @@ final class GroupEvaluator {
       this.memory = memory;
       this.nowMs = nowMs;
       this.before = state.slot(key); // at least as new as the storage view
-      this.earlier = before == null ? null : before.status();
+      this.earlier = before == null || goesBack(before, assignment) ? null : before.status();
       this.carried = earlier == null ? Carryover.NONE : earlier.carryover();
       this.unmarked = carried.unmarked();
       this.openGap = carried.gapAfter(state.filledMs(key), plan);
@@ -209,7 +221,15 @@ final class GroupEvaluator {
       }
       // Read after the slot: if the alerts are newer, so is the stored slot, and the commit fails.
       List<Alert> alerts = state.alerts(key).parse();
-      if (earlier == null) {
+      if (before != null && earlier == null) {
+        long aheadMs = before.status().slotMs();
+        long presentMs = choice.slotMs();
+        log.warn("{}: its last evaluation lies in the future; it goes back to the present", key);
+        alerts = alerts.stream().map(each -> each.movedBack(aheadMs, presentMs)).toList();
+        if (state.filledMs(key) > presentMs) { // gaps before that time would count as filled
+          state.filled(group, 0);
+        }
+      } else if (earlier == null) {
         Predecessors predecessors = Predecessors.of(group, context, storage.budget());
         alerts = predecessors.alerts();
         openGap = predecessors.gap();

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.rules;
 
+import io.rafttsdb.node.monitor.ClockGauge.ClockVerdict;
 import io.rafttsdb.node.text.JsonObject;
 import java.io.IOException;
 import java.util.List;
@@ -68,6 +69,11 @@ record GroupStatus(
   GroupStatus with(List<RuleStatus> others, long otherNanos) {
     return new GroupStatus(
         slotMs, sampleMs, next, evaluatedMs, otherNanos, missed, records, others, carryover);
+  }
+
+  /** Whether the last slot lies further in the future than the members' clocks may differ. */
+  boolean isAheadOf(long nowMs) {
+    return slotMs - nowMs > ClockVerdict.OFFSET_MAX.toMillis();
   }
 
   /** When the last slot was done. */

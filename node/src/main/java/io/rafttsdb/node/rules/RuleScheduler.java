@@ -49,6 +49,9 @@ final class RuleScheduler implements AutoCloseable {
   /** Retry interval while the storage is unavailable or inputs are missing. */
   private static final Duration PAUSE = Duration.ofSeconds(1);
 
+  /** A clock that is behind for a moment, as at boot, must not take the groups into the past. */
+  private static final Duration GO_BACK_DELAY = Duration.ofSeconds(10);
+
   /** The kinds of work that the scheduler starts. */
   record Jobs(
       GroupEvaluator evaluator, AlertResender resender, GapFiller filler, DeletedGroups deleted) {}
@@ -68,6 +71,9 @@ final class RuleScheduler implements AutoCloseable {
 
   /** When this node first saw each group that was never evaluated. Owned by the polling thread. */
   private final Map<GroupKey, Long> newSinceMs = new HashMap<>();
+
+  /** From System.nanoTime: since when last slots lie in the future. Owned by the polling thread. */
+  private final Map<GroupKey, Long> aheadSinceNanos = new HashMap<>();
 
   private final ScheduledExecutorService thread =
       Executors.newSingleThreadScheduledExecutor(
@@ -131,10 +137,12 @@ final class RuleScheduler implements AutoCloseable {
     List<StoredGroup> groups = store.applied();
     Set<GroupKey> keys = groups.stream().map(StoredGroup::key).collect(Collectors.toSet());
     for (StoredGroup group : groups) {
-      if (isDue(group, last.get(group.key()), voters, self)) {
-        start("evaluating", group.key(), () -> evaluate(group, voters, self));
+      boolean goesBack = goesBack(group.key(), last.get(group.key()));
+      if (goesBack || isDue(group, last.get(group.key()), voters, self)) {
+        start("evaluating", group.key(), () -> evaluate(group, voters, self, goesBack));
       }
     }
+    aheadSinceNanos.keySet().retainAll(keys);
     newSinceMs.keySet().removeIf(key -> last.containsKey(key) || !keys.contains(key));
     jobs.evaluator.retain(keys);
     health.retain(keys);
@@ -184,6 +192,22 @@ final class RuleScheduler implements AutoCloseable {
     }
   }
 
+  /**
+   * Whether the group's last slot was evaluated by a clock that was ahead, and the majority now
+   * agrees on the time. The group would otherwise stand still until then, and look healthy.
+   */
+  private boolean goesBack(GroupKey key, @Nullable Slot last) {
+    ClockVerdict.Kind kind = clockGauge.verdict().kind();
+    boolean isAgreed = kind == ClockVerdict.Kind.FIT || kind == ClockVerdict.Kind.UNFIT;
+    if (!isAgreed || last == null || !last.status().isAheadOf(clock.millis())) {
+      aheadSinceNanos.remove(key);
+      return false;
+    }
+    long nowNanos = System.nanoTime();
+    return nowNanos - aheadSinceNanos.computeIfAbsent(key, _ -> nowNanos)
+        >= GO_BACK_DELAY.toNanos();
+  }
+
   private boolean isDue(
       StoredGroup group, @Nullable Slot before, List<String> voters, String self) {
     long nowMs = clock.millis();
@@ -218,7 +242,7 @@ final class RuleScheduler implements AutoCloseable {
   }
 
   /** Evaluates all due slots in order, as long as the group stays with this node. */
-  private void evaluate(StoredGroup group, List<String> voters, String self)
+  private void evaluate(StoredGroup group, List<String> voters, String self, boolean mayGoBack)
       throws ApiError, InterruptedException {
     boolean goesOn = true;
     while (goesOn && !isClosed) {
@@ -226,7 +250,7 @@ final class RuleScheduler implements AutoCloseable {
       String next = nextEvaluator(plan.order(voters), self);
       try {
         goesOn =
-            jobs.evaluator.evaluateNext(group, new Assignment(plan, self, next))
+            jobs.evaluator.evaluateNext(group, new Assignment(plan, self, next, mayGoBack))
                 && next.equals(self);
       } catch (ApiError | RuntimeException e) {
         health.failed(group.key(), String.valueOf(e.getMessage()));

@@ -109,6 +109,25 @@ final class RuleIncidentsTest {
   }
 
   @Test
+  void alertsGoOnAfterAClockThatWasAheadIsSetRight() throws Exception {
+    skip(Duration.ofHours(2));
+    load(
+        "g",
+        "interval: 1s",
+        "{alert: Watchdog, expr: vector(1), for: 1s}",
+        "{alert: New, expr: trouble, for: 1s}");
+    until("a slot in the future", () -> !sent("Watchdog").isEmpty());
+
+    ahead = Duration.ZERO;
+    nodes.setClock(0, ahead);
+    write("trouble", nowMs(), 1);
+
+    until("the new alert", () -> !sent("New").isEmpty());
+    assertThat(sent("Watchdog").getLast().endsMs()).isBetween(nowMs(), nowMs() + 600_000);
+    assertThat(value("count(ALERTS{alertname='Watchdog',alertstate='firing'})")).isEqualTo(1);
+  }
+
+  @Test
   void aGroupSlowerThanItsIntervalSkipsEvaluationsAndStillAlerts() throws Exception {
     load(
         "g",
