@@ -75,6 +75,11 @@ final class RuleScheduler implements AutoCloseable {
   /** From System.nanoTime: since when last slots lie in the future. Owned by the polling thread. */
   private final Map<GroupKey, Long> aheadSinceNanos = new HashMap<>();
 
+  /** When the newest slot was done, and when this node saw that. Owned by the polling thread. */
+  private long newestFinishedMs;
+
+  private long newestSeenNanos;
+
   private final ScheduledExecutorService thread =
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().name("rules").daemon().factory());
@@ -134,6 +139,7 @@ final class RuleScheduler implements AutoCloseable {
   private void poll(List<String> voters, String self, boolean isLeading) {
     Map<GroupKey, Slot> last = state.slots();
     last.values().forEach(each -> backlog.outageEnded(each.status().carryover().outageMs()));
+    noteNewest(last);
     List<StoredGroup> groups = store.applied();
     Set<GroupKey> keys = groups.stream().map(StoredGroup::key).collect(Collectors.toSet());
     for (StoredGroup group : groups) {
@@ -208,6 +214,20 @@ final class RuleScheduler implements AutoCloseable {
         >= GO_BACK_DELAY.toNanos();
   }
 
+  private void noteNewest(Map<GroupKey, Slot> last) {
+    long finishedMs =
+        last.values().stream().mapToLong(each -> each.status().finishedMs()).max().orElse(0);
+    if (finishedMs != newestFinishedMs) {
+      newestFinishedMs = finishedMs;
+      newestSeenNanos = System.nanoTime();
+    }
+  }
+
+  /** A time that has come, whatever this node's wall clock says. */
+  private long reachedMs() {
+    return newestFinishedMs + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - newestSeenNanos);
+  }
+
   private boolean isDue(
       StoredGroup group, @Nullable Slot before, List<String> voters, String self) {
     long nowMs = clock.millis();
@@ -217,9 +237,12 @@ final class RuleScheduler implements AutoCloseable {
       jobs.evaluator.caughtUp(group.key());
       return false;
     }
-    // If this clock is the one that is ahead, its slot would stop the group until that time.
+    // If this clock is the one that is ahead, its slot would find no samples and end the alerts.
+    // With a long interval, such a slot need not look overdue.
     if (clockGauge.verdict().kind() == ClockVerdict.Kind.DISPUTED
-        && (before == null || nowMs - slotMs >= ClockVerdict.OFFSET_MAX.toMillis())) {
+        && (before == null
+            || Math.max(nowMs - slotMs, slotMs - reachedMs())
+                >= ClockVerdict.OFFSET_MAX.toMillis())) {
       health.failed(group.key(), "the members' clocks disagree: set the wrong ones right");
       return false;
     }
