@@ -44,8 +44,8 @@ final class AlertingRule {
    *
    * @param since gives the activation time of a new alert, by its labels
    * @param sizeMax limit on the {@link Alert#size} of the rule's active alerts
-   * @param outageMs the end of an outage whose backlog is still expected; otherwise 0. Samples may
-   *     be missing, so alerts that fire or began before it stay even if they are not found.
+   * @param outageMs the end of an outage whose samples are not all there yet; otherwise 0. Samples
+   *     may be missing, so alerts that fire or began before it stay even if they are not found.
    * @param budget stays charged with the alerts that are returned
    * @param halveTimeLeft shortens the budget's deadline until its result is run
    */

@@ -28,6 +28,8 @@ final class Backlog {
       resumedMs = nowMs;
     }
     availableMs = nowMs;
+    outageMs.updateAndGet(ms -> ms - nowMs < QUIET_MS ? ms : 0); // noted by a clock that was ahead
+    lastOldMs = Math.min(lastOldMs, nowMs);
   }
 
   /** When this node last came back from being down or cut off. */

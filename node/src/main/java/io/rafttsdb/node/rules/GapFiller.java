@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -35,6 +36,9 @@ final class GapFiller {
 
   /** From System.nanoTime: the first attempt after the last one that had all its storage. */
   private volatile @Nullable Long waitingSinceNanos;
+
+  /** The groups whose failure has been logged since the last time without gaps. */
+  private final Set<GroupKey> warned = ConcurrentHashMap.newKeySet();
 
   GapFiller(RuleContext context, Backlog backlog) {
     this.context = context;
@@ -78,6 +82,7 @@ final class GapFiller {
     while (goesOn.getAsBoolean()) {
       Due due = oldest(context.store().applied(), context.state().slots());
       if (due == null) {
+        warned.clear();
         return;
       }
       try {
@@ -128,7 +133,7 @@ final class GapFiller {
         .findFirst()
         .ifPresent(rule -> {
           context.counters().missed.increment();
-          if (slotMs == due.gap.lastMs()) {
+          if (warned.add(due.group.key())) {
             log.warn(
                 "{}: missed evaluations could not be recorded in full: {}",
                 due.group.key(),

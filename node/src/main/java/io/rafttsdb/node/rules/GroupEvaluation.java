@@ -68,7 +68,7 @@ final class GroupEvaluation {
    * @param recordedAt by timestamp, the metrics whose series at that time belong to this group;
    *     those that have disappeared get stale markers
    * @param isNew whether alerts take their time from ALERTS_FOR_STATE
-   * @param outageMs the end of an outage whose backlog is still expected; otherwise 0
+   * @param outageMs the end of an outage whose samples are not all there yet; otherwise 0
    * @param alertRoom limit on the {@link Alert#size} of the group's alerts
    */
   record Past(

@@ -12,6 +12,7 @@ import io.rafttsdb.node.rules.SlotStore.Evaluated;
 import io.rafttsdb.node.rules.SlotStore.Slot;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -259,7 +260,8 @@ final class GroupEvaluator {
                       && openGap != null
                       && !carried.isSlow()
                       && nowMs - outageMs < DEFERRAL_MAX.toMillis()));
-      Set<String> urgent = defers ? alertInputs.of(context.store().applied()) : Set.of();
+      boolean recordsAll = !defers && !isBetweenRecordedSlots(choice);
+      Set<String> urgent = recordsAll ? Set.of() : alertInputs.of(context.store().applied());
       long room = Math.min(memory.alertRoom, AlertRoom.sizeMax(storage.memoryBytesMax(), alerts));
       GroupEvaluation evaluation =
           new GroupEvaluation(
@@ -269,13 +271,13 @@ final class GroupEvaluator {
               new GroupEvaluation.Slot(
                   choice.slotMs(),
                   plan.sampleMs(choice.slotMs()),
-                  rule -> !defers || rule.isAlert() || urgent.contains(rule.name()),
+                  rule -> recordsAll || rule.isAlert() || urgent.contains(rule.name()),
                   mayWait),
               new GroupEvaluation.Past(
                   alerts,
                   recordedAt(defers),
                   earlier == null,
-                  expectsBacklog ? outageMs : 0,
+                  expectsBacklog || alertInputsHaveGap(outageMs) ? outageMs : 0,
                   room));
       List<RuleStatus> rules = evaluation.evaluate();
       GroupStatus status = status(choice, rules, evaluation, defers ? outageMs : 0);
@@ -298,6 +300,34 @@ final class GroupEvaluator {
       context.counters().missed.add(status.missed() - (earlier == null ? 0 : earlier.missed()));
       finish(done, evaluation.recorded());
       return true;
+    }
+
+    /** An extra slot is there for alerts. A sum over time would count its samples on top. */
+    private boolean isBetweenRecordedSlots(SlotChoice choice) {
+      return plan.lastMs(choice.slotMs()) != choice.slotMs()
+          && earlier != null
+          && !carried.isSlow()
+          && state.hasSecondFormat();
+    }
+
+    /** Whether alerts read a recorded metric that still lacks the samples of an outage. */
+    private boolean alertInputsHaveGap(long outageMs) {
+      if (Math.abs(nowMs - outageMs) >= DEFERRAL_MAX.toMillis()) {
+        return false;
+      }
+      List<StoredGroup> groups = context.store().applied();
+      Set<String> inputs = alertInputs.of(groups);
+      for (StoredGroup each : groups) {
+        Slot last = inputs.isEmpty() ? null : state.slot(each.key());
+        Carryover left = last == null ? Carryover.NONE : last.status().carryover();
+        if (left.outageMs() != 0
+            && left.gapAfter(state.filledMs(each.key()), each.plan(context.store().settings()))
+                != null
+            && !Collections.disjoint(inputs, each.group().records())) {
+          return true;
+        }
+      }
+      return false;
     }
 
     /** By timestamp, the metrics whose series this group may have to end. */
@@ -339,7 +369,8 @@ final class GroupEvaluator {
       Gap gap =
           gap(
               choice,
-              (outageMs != 0 ? !isExtra : choice.skipped() != null) || evaluation.lacksStorage());
+              (!isExtra && (outageMs != 0 || choice.skipped() != null))
+                  || evaluation.lacksStorage());
       long missed = choice.missed() + (earlier == null ? 0 : earlier.missed());
       if (gap != null && !state.hasSecondFormat()) {
         missed += plan.count(gap.firstMs(), gap.lastMs());

@@ -79,11 +79,7 @@ final class RuleIncidentsTest {
     assertThat(nodes.delete(0, NAMESPACE).statusCode()).isEqualTo(202);
     load("renamed", "interval: 2s", rules);
     until("it has the gap", () -> rules().contains("senders have delivered their backlog"));
-    for (int i = 0; i < 12; i++) { // in steps that are no outage
-      skip(Duration.ofSeconds(5));
-      long sinceMs = nowMs();
-      until("a slot", () -> value("timestamp(ALERTS{alertname='New'})") * 1000 > sinceMs - 2000);
-    }
+    skipWaitForBacklog("New");
 
     until("the gap is filled", () -> !rules().contains("\"health\":\"late\""));
     assertThat(value("count_over_time(copy[6m] @ " + (startMs + 480_000) / 1000.0 + ")"))
@@ -106,6 +102,44 @@ final class RuleIncidentsTest {
 
     until("its next slot", () -> sent("Old").size() > 1);
     assertThat(sent("Old")).allMatch(each -> each.endsMs() > nowMs());
+  }
+
+  @Test
+  void anAlertThatReadsRecordedHistoryIsHeldUntilTheGapIsFilled() throws Exception {
+    write("one", nowMs() - 130_000, 1);
+    load("records", "interval: 2s", "{record: one, expr: vector(1)}");
+    load("alerts", "interval: 100ms", "{alert: Old, expr: one offset 2m}");
+    until(
+        "both are evaluated",
+        () -> !sent("Old").isEmpty() && value("count_over_time(one[9s])") > 0);
+    String since = "ALERTS_FOR_STATE{alertname='Old'}";
+    double before = value(since);
+
+    skip(Duration.ofMinutes(20));
+    until("it has the gap", () -> rules().contains("senders have delivered their backlog"));
+    skipWaitForBacklog("Old");
+
+    until("the gap is filled", () -> !rules().contains("\"health\":\"late\""));
+    assertThat(value(since)).as("the start of its episode").isEqualTo(before);
+  }
+
+  @Test
+  void aLateHourlyGroupRecordsOneSampleForItsHour() throws Exception {
+    long hourMs = Duration.ofHours(1).toMillis();
+    long dueMs = new SlotPlan(new GroupKey("ns", "g"), hourMs, 0, 0).lastMs(nowMs()) + 2 * hourMs;
+    skip(Duration.ofMillis(dueMs - nowMs()).minusMinutes(30));
+    load(
+        "g", "interval: 1h", "{record: hourly, expr: vector(1)}", "{alert: Beat, expr: vector(1)}");
+    load("pace", "interval: 1s", "{alert: Pace, expr: vector(1)}");
+    until("both are evaluated", () -> !sent("Beat").isEmpty() && !sent("Pace").isEmpty());
+
+    skip(Duration.ofMinutes(35));
+    until("it has the gap", () -> rules().contains("senders have delivered their backlog"));
+    skipWaitForBacklog("Pace");
+    until("the gap is filled", () -> value("count_over_time(hourly[20m])") > 0);
+    skipWaitForBacklog("Pace");
+
+    assertThat(value("count_over_time(hourly[20m])")).isEqualTo(1);
   }
 
   @Test
@@ -326,6 +360,17 @@ final class RuleIncidentsTest {
     ahead = ahead.plus(time);
     nodes.setClock(0, ahead);
     until("the node agrees", () -> value("vector(time())") * 1000 > nowMs() - 5000);
+  }
+
+  /** Lets a minute pass, in steps that are no outage; the alert shows that its group has run. */
+  private void skipWaitForBacklog(String alert) {
+    for (int i = 0; i < 12; i++) {
+      skip(Duration.ofSeconds(5));
+      long sinceMs = nowMs();
+      until(
+          "a slot",
+          () -> value("timestamp(ALERTS{alertname='" + alert + "'})") * 1000 > sinceMs - 2000);
+    }
   }
 
   private List<Sent> sent(String name) {

@@ -95,6 +95,17 @@ final class SlotChoiceTest {
   }
 
   @Test
+  void anOutageThatAClockNotedWhileItWasAheadHidesNoLaterOne() {
+    Backlog backlog = new Backlog();
+    backlog.outageEnded(9_000_000);
+
+    backlog.available(1_000_000);
+    backlog.outageEnded(2_000_000);
+
+    assertThat(backlog.isExpected(2_000_000)).isTrue();
+  }
+
+  @Test
   void alertsNeedWhatTheyReadThroughOtherRules() {
     Rule first = rule(false, "a:1", "rate(x{job='j'}[5m])");
     Rule second = rule(false, "a:2", "sum(a:1)");
