@@ -139,14 +139,15 @@ record Alert(
   /** After the clock was set back: the times that now lie in the future move with the slot. */
   Alert movedBack(long fromSlotMs, long toSlotMs) {
     LongUnaryOperator moved = ms -> ms > toSlotMs ? ms - (fromSlotMs - toSlotMs) : ms;
+    long movedFiredMs = moved.applyAsLong(firedMs); // its start moves too, or it would be pending
     return new Alert(
         rule,
         labels,
         annotations,
         state,
         value,
-        moved.applyAsLong(activeMs),
-        moved.applyAsLong(firedMs),
+        Math.min(moved.applyAsLong(activeMs), activeMs - (firedMs - movedFiredMs)),
+        movedFiredMs,
         moved.applyAsLong(keptMs),
         moved.applyAsLong(resolvedMs),
         moved.applyAsLong(sentMs));

@@ -198,6 +198,16 @@ final class AlertingRuleTest {
   }
 
   @Test
+  void anAlertThatFiredByAClockThatWasAheadKeepsFiring() throws RuleFailure {
+    List<Alert> firing = next(group(30, 0), next(group(30, 0), List.of(), 99, 0), 129, 0);
+
+    Alert back = firing.getFirst().movedBack(160 * MINUTE_MS, 100 * MINUTE_MS);
+
+    assertThat(next(group(30, 0), List.of(back), 100, 0).getFirst().state())
+        .isEqualTo(Alert.State.FIRING);
+  }
+
+  @Test
   void aTemplateQueryRunsOnceForAllAlertsEvenIfItFails() throws Exception {
     List<String> asked = new ArrayList<>();
     TemplateQueries.Source source =
