@@ -43,7 +43,10 @@ final class SettingsClient implements Worker {
           new Setting("block_range_factor", "2", "3"),
           new Setting("evaluation_interval", "2s", "3s"));
 
-  /** The alert fires for ten seconds in every twenty. */
+  /**
+   * The alert fires for ten seconds in every twenty. It reads the recorded metric, which would
+   * otherwise wait after each outage: some clients never stop sending old samples.
+   */
   private static final String RULES =
       """
       groups:
@@ -52,7 +55,7 @@ final class SettingsClient implements Worker {
             - record: %1$s
               expr: %2$s + %3$d
             - alert: JepsenFlapping
-              expr: %2$s %% 20000 < 10000
+              expr: %1$s %% 20000 < 10000
               for: 2s
       """
           .formatted(
