@@ -545,6 +545,60 @@ final class HaPairTest {
     }
   }
 
+  /**
+   * Both servers buffer through outages, and lose that when they restart. Requests that time out
+   * may be stored all the same, and their samples are sent again.
+   */
+  @Test
+  void retriesAfterOutagesDoubleNoScrape() throws Exception {
+    begin(IngestSettings.DEFAULT);
+    for (int seed = 0; seed < 300; seed++) {
+      SplittableRandom random = new SplittableRandom(seed);
+      String name = "retried_" + seed;
+      List<List<Long>> unsent = List.of(new ArrayList<>(), new ArrayList<>());
+      int[] deadUntil = new int[2];
+      int outageUntil = 0;
+      for (int scrape = 0; scrape < 200; scrape++) {
+        if (scrape > 5 && random.nextInt(25) == 0) {
+          outageUntil = scrape + random.nextInt(40);
+        }
+        for (int server = 0; server < 2; server++) {
+          List<Long> own = unsent.get(server);
+          if (scrape > 5 && random.nextInt(40) == 0) {
+            deadUntil[server] = scrape + random.nextInt(16);
+            own.clear();
+          }
+          if (scrape < deadUntil[server]) {
+            continue;
+          }
+          own.add(T0 + scrape * SCRAPE_MS + server * SCRAPE_MS / 2);
+          if (scrape >= outageUntil || random.nextInt(12) == 0) {
+            writeAtOnce(name, new Scrapes(server == 0 ? "a" : "b", own));
+            if (scrape >= outageUntil) {
+              own.clear();
+            }
+          }
+        }
+      }
+      List<Long> times = storedTimes(name, 0, Long.MAX_VALUE);
+      for (int i = 1; i < times.size(); i++) {
+        assertThat(times.get(i) - times.get(i - 1))
+            .as("seed %d, at scrape %d", seed, (times.get(i) - T0) / SCRAPE_MS)
+            .isGreaterThanOrEqualTo(SCRAPE_MS);
+      }
+    }
+  }
+
+  private void writeAtOnce(String name, Scrapes scrapes) throws Exception {
+    RawRequest series =
+        new RawRequest()
+            .raw(
+                RawRequest.labels(
+                    "__name__", name, "__replica__", scrapes.replica, "cluster", "c", "job", "a"));
+    scrapes.timesMs.forEach(each -> series.field(RawRequest.SAMPLE, RawRequest.sample(each, 0)));
+    write(new RawRequest().field(RawRequest.SERIES, series.bytes()));
+  }
+
   /** One request both takes the series back and brings the samples that fill the gap. */
   @ParameterizedTest
   @ValueSource(ints = {2, 3, 8})
@@ -555,13 +609,7 @@ final class HaPairTest {
       long loneMs = writeLoneSamples(name, 1, missed * SCRAPE_MS + SCRAPE_MS / 2);
       long fromMs = T0 + 75_000 + SCRAPE_MS;
       Scrapes backlog = scrapes("a", fromMs, SCRAPE_MS, missed + 1 + scrapesBeyond, null);
-      RawRequest series =
-          new RawRequest()
-              .raw(
-                  RawRequest.labels(
-                      "__name__", name, "__replica__", "a", "cluster", "c", "job", "a"));
-      backlog.timesMs.forEach(each -> series.field(RawRequest.SAMPLE, RawRequest.sample(each, 0)));
-      write(new RawRequest().field(RawRequest.SERIES, series.bytes()));
+      writeAtOnce(name, backlog);
       List<Long> expected = new ArrayList<>(backlog.timesMs);
       expected.set(missed, loneMs); // it stands for the scrapes on both of its sides
       expected.remove(missed - 1);

@@ -72,7 +72,8 @@ final class Deduplicator {
         settings.prefers(replica, timestampMs),
         newestMs,
         () -> oldestMs(series),
-        timestampMs);
+        timestampMs,
+        isLegacy);
   }
 
   /**

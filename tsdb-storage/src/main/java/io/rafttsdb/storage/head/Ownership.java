@@ -82,13 +82,15 @@ record Ownership(
    * @param isReplica tests whether an id is the sender's
    * @param isPreferred whether the sender takes over even if the owner is not late
    * @param oldestMs timestamp before which the series has a hole
+   * @param isLegacy whether to decide as release 0.1.0 does
    */
   ReplicaVerdict judge(
       IntPredicate isReplica,
       boolean isPreferred,
       long newestMs,
       LongSupplier oldestMs,
-      long timestampMs) {
+      long timestampMs,
+      boolean isLegacy) {
     boolean isOwn = isReplica.test(owner);
     if (timestampMs > newestMs) {
       if (isOwn) {
@@ -112,7 +114,9 @@ record Ownership(
       return ReplicaVerdict.DUPLICATE;
     }
     if (isReplica.test(hole.owner)) {
-      return ReplicaVerdict.TAKEN;
+      // A retry brings again what was dropped for being too close to the sample before the gap.
+      return taken(
+          isLegacy || hole.startMs == Long.MIN_VALUE || timestampMs - hole.startMs > scrapeMs());
     }
     long distanceMs = hole.owner == Replicas.NOBODY ? scrapeMs() : lateMs();
     return taken(hole.frontMs == Long.MIN_VALUE || timestampMs - hole.frontMs > distanceMs);
