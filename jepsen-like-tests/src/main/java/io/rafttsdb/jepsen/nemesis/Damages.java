@@ -41,21 +41,34 @@ final class Damages {
   private static Remedy tear(Scene scene, RandomGenerator random) throws IOException {
     NodeProcess node = scene.follower(random);
     node.kill();
-    RaftLogFile.open(node.data()).tearNextRecord();
+    if (hasOpenSegment(node)) {
+      RaftLogFile.open(node.data()).tearNextRecord();
+    }
     return node::start;
   }
 
   private static Remedy leaveHole(Scene scene, RandomGenerator random) throws IOException {
     NodeProcess node = scene.follower(random);
     node.kill();
-    RaftLogFile.open(node.data()).leaveHoleBeforeNextRecord();
+    if (hasOpenSegment(node)) {
+      RaftLogFile.open(node.data()).leaveHoleBeforeNextRecord();
+    }
     return node::start;
+  }
+
+  /** A node that is killed between two segments has none. It must start from that state, too. */
+  private static boolean hasOpenSegment(NodeProcess node) throws IOException {
+    return new RaftLogFiles(node.data())
+        .segments().stream().anyMatch(each -> name(each).startsWith("log_inprogress_"));
   }
 
   /** Committed entries must not be truncated: the node refuses to start and gets a new disk. */
   private static Remedy rotInLog(Scene scene, RandomGenerator random) throws IOException {
     NodeProcess node = scene.follower(random);
     node.kill();
+    if (!hasOpenSegment(node)) {
+      return node::start;
+    }
     long mark = new RaftLogFiles(node.data()).commitMark();
     RaftLogFile log = RaftLogFile.open(node.data());
     Optional<RaftLogFile.LogRecord> committed =
