@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.random.RandomGenerator;
+import java.util.regex.Pattern;
 
 /** Disks that fail, are slow or full. */
 final class DiskFaults {
@@ -21,6 +22,8 @@ final class DiskFaults {
 
   /** Less than half of the smallest reserve that a node has with the settings of a run. */
   private static final long LEFT_BYTES = 16 << 20;
+
+  private static final Pattern LOG_SYNC_FAILED = Pattern.compile("fdatasync.*INJECTED");
 
   private DiskFaults() {}
 
@@ -55,7 +58,8 @@ final class DiskFaults {
 
   /**
    * Linux may report an fsync failure only once and let the next fsync succeed although the data is
-   * lost. So a single failure must stop the node.
+   * lost. So a single failure in the log, which uses fdatasync, must stop the node. One in another
+   * file may only fail its request, such as an import.
    */
   private static Remedy failOneForce(Scene scene, RandomGenerator random) throws Exception {
     NodeProcess node = random.nextBoolean() ? scene.leader() : scene.follower(random);
@@ -81,7 +85,7 @@ final class DiskFaults {
       Scene.await(
           "a forced write of " + node.name() + " fails",
           SEEN_MAX,
-          () -> Files.readString(trace).contains("INJECTED"));
+          () -> !node.isRunning() || LOG_SYNC_FAILED.matcher(Files.readString(trace)).find());
     } finally {
       tracer.destroy();
       tracer.waitFor();
