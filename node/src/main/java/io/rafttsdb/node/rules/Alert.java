@@ -136,18 +136,21 @@ record Alert(
     return with(state, keptMs, resolvedMs, slotMs);
   }
 
-  /** After the clock was set back: the times that now lie in the future move with the slot. */
-  Alert movedBack(long fromSlotMs, long toSlotMs) {
+  /**
+   * After the clock was set back: the times that now lie in the future move with the slot. A firing
+   * alert's start also moves as far as "for" requires, or it would be pending again.
+   */
+  Alert movedBack(long fromSlotMs, long toSlotMs, long forMs) {
     LongUnaryOperator moved = ms -> ms > toSlotMs ? ms - (fromSlotMs - toSlotMs) : ms;
-    long movedFiredMs = moved.applyAsLong(firedMs); // its start moves too, or it would be pending
+    long latestStartMs = state == State.FIRING ? toSlotMs - forMs : toSlotMs;
     return new Alert(
         rule,
         labels,
         annotations,
         state,
         value,
-        Math.min(moved.applyAsLong(activeMs), activeMs - (firedMs - movedFiredMs)),
-        movedFiredMs,
+        Math.min(moved.applyAsLong(activeMs), latestStartMs),
+        moved.applyAsLong(firedMs),
         moved.applyAsLong(keptMs),
         moved.applyAsLong(resolvedMs),
         moved.applyAsLong(sentMs));

@@ -223,10 +223,9 @@ final class GroupEvaluator {
       // Read after the slot: if the alerts are newer, so is the stored slot, and the commit fails.
       List<Alert> alerts = state.alerts(key).parse();
       if (before != null && earlier == null) {
-        long aheadMs = before.status().slotMs();
         long presentMs = choice.slotMs();
         log.warn("{}: its last evaluation lies in the future; it goes back to the present", key);
-        alerts = alerts.stream().map(each -> each.movedBack(aheadMs, presentMs)).toList();
+        alerts = movedBack(alerts, before.status().slotMs(), presentMs);
         if (state.filledMs(key) > presentMs) { // gaps before that time would count as filled
           state.filled(group, 0);
         }
@@ -244,6 +243,17 @@ final class GroupEvaluator {
       }
       state.deliverLast(key);
       return evaluate(choice, alerts, mayWait);
+    }
+
+    private List<Alert> movedBack(List<Alert> alerts, long aheadMs, long presentMs) {
+      List<String> ids = group.group().ruleIds();
+      Map<String, Long> forMs = new HashMap<>();
+      for (int place = 0; place < ids.size(); place++) {
+        forMs.merge(ids.get(place), group.group().rules().get(place).forMs(), Math::max);
+      }
+      return alerts.stream()
+          .map(each -> each.movedBack(aheadMs, presentMs, forMs.getOrDefault(each.rule(), 0L)))
+          .toList();
     }
 
     private boolean evaluate(SlotChoice choice, List<Alert> alerts, boolean mayWait)
@@ -304,7 +314,7 @@ final class GroupEvaluator {
 
     /** An extra slot is there for alerts. A sum over time would count its samples on top. */
     private boolean isBetweenRecordedSlots(SlotChoice choice) {
-      return plan.lastMs(choice.slotMs()) != choice.slotMs()
+      return plan.isExtra(choice.slotMs())
           && earlier != null
           && !carried.isSlow()
           && state.hasSecondFormat();
@@ -364,13 +374,10 @@ final class GroupEvaluator {
           }
         }
       }
-      boolean isExtra = plan.lastMs(choice.slotMs()) != choice.slotMs();
       // The slot after skipped ones is recorded again, to end the series that began in them.
-      Gap gap =
-          gap(
-              choice,
-              (!isExtra && (outageMs != 0 || choice.skipped() != null))
-                  || evaluation.lacksStorage());
+      boolean isRecordedAgain =
+          !plan.isExtra(choice.slotMs()) && (outageMs != 0 || followsSkippedSlot(choice));
+      Gap gap = gap(choice, isRecordedAgain || evaluation.lacksStorage());
       long missed = choice.missed() + (earlier == null ? 0 : earlier.missed());
       if (gap != null && !state.hasSecondFormat()) {
         missed += plan.count(gap.firstMs(), gap.lastMs());
@@ -386,6 +393,15 @@ final class GroupEvaluator {
           records,
           withEarlierRefusals(rules),
           new Carryover(slowSlots(nanos), outageMs, gap, false, stillUnmarked));
+    }
+
+    /** With a long interval, extra slots may lie between the skipped slot and this one. */
+    private boolean followsSkippedSlot(SlotChoice choice) {
+      long skippedMs = openGap == null ? state.filledMs(key) : openGap.lastMs();
+      return choice.skipped() != null
+          || (earlier != null
+              && plan.isExtra(earlier.slotMs())
+              && skippedMs >= plan.lastMs(earlier.slotMs()));
     }
 
     private int slowSlots(long nanos) {

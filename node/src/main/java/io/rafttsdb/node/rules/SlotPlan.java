@@ -60,6 +60,11 @@ record SlotPlan(GroupKey key, long intervalMs, long offsetMs, long catchUpMs) {
     return Math.floorDiv(timeMs - phaseMs(), intervalMs) * intervalMs + phaseMs();
   }
 
+  /** Whether a slot lies outside the schedule. */
+  boolean isExtra(long slotMs) {
+    return lastMs(slotMs) != slotMs;
+  }
+
   /**
    * The time at which to evaluate the present: the last slot, or if that is old, as it can be with
    * a long interval, an extra one right now.

@@ -201,9 +201,20 @@ final class AlertingRuleTest {
   void anAlertThatFiredByAClockThatWasAheadKeepsFiring() throws RuleFailure {
     List<Alert> firing = next(group(30, 0), next(group(30, 0), List.of(), 99, 0), 129, 0);
 
-    Alert back = firing.getFirst().movedBack(160 * MINUTE_MS, 100 * MINUTE_MS);
+    Alert back = firing.getFirst().movedBack(160 * MINUTE_MS, 100 * MINUTE_MS, 30 * MINUTE_MS);
 
     assertThat(next(group(30, 0), List.of(back), 100, 0).getFirst().state())
+        .isEqualTo(Alert.State.FIRING);
+  }
+
+  @Test
+  void anAlertThatWasPendingBeforeTheClockJumpedKeepsItsStart() throws RuleFailure {
+    List<Alert> firing = next(group(5, 0), next(group(5, 0), List.of(), 1000, 0), 1601, 0);
+
+    Alert back = firing.getFirst().movedBack(1610 * MINUTE_MS, 1010 * MINUTE_MS, 5 * MINUTE_MS);
+
+    assertThat(back.activeMs()).isEqualTo(1000 * MINUTE_MS);
+    assertThat(next(group(5, 0), List.of(back), 1010, 0).getFirst().state())
         .isEqualTo(Alert.State.FIRING);
   }
 

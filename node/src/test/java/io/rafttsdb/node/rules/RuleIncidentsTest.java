@@ -143,6 +143,28 @@ final class RuleIncidentsTest {
   }
 
   @Test
+  void aSeriesThatExistsOnlyInALateSlotEndsAtTheNext() throws Exception {
+    long intervalMs = Duration.ofMinutes(4).toMillis();
+    long lateMs =
+        new SlotPlan(new GroupKey("ns", "g"), intervalMs, 0, 0).lastMs(nowMs()) + 2 * intervalMs;
+    skip(Duration.ofMillis(lateMs - intervalMs - nowMs()));
+    load("g", "interval: 4m", "{record: copy, expr: input > 0}", "{alert: Beat, expr: vector(1)}");
+    load("pace", "interval: 1s", "{alert: Pace, expr: vector(1)}");
+    until("both are evaluated", () -> !sent("Beat").isEmpty() && !sent("Pace").isEmpty());
+
+    skip(Duration.ofMillis(lateMs - nowMs()).plusSeconds(70));
+    write("input", lateMs - 1000, 1);
+    write("input", lateMs + 1000, 0);
+    until("it has the gap", () -> rules().contains("senders have delivered their backlog"));
+    while (nowMs() < lateMs + intervalMs) {
+      skipWaitForBacklog("Pace");
+    }
+
+    until("the gap is filled", () -> value("copy @ " + lateMs / 1000.0) == 1);
+    until("it has ended", () -> Double.isNaN(value("copy @ " + (lateMs + intervalMs) / 1000.0)));
+  }
+
+  @Test
   void alertsGoOnAfterAClockThatWasAheadIsSetRight() throws Exception {
     skip(Duration.ofHours(2));
     load(
