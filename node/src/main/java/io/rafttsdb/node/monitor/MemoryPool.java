@@ -18,7 +18,8 @@ import java.util.function.LongSupplier;
  * and start over with the size it needed.
  *
  * <p>Large shares together never hold more than seven eighths of the pool, however they got it, so
- * that small requests and rules go on beside them. Thread-safe.
+ * that small requests and rules go on beside them. Rules in turn leave the last {@link
+ * #RESERVE_BYTES} to small requests. Thread-safe.
  */
 public final class MemoryPool {
 
@@ -32,6 +33,9 @@ public final class MemoryPool {
 
   /** Large shares leave one part in this many of the pool to small ones. */
   private static final int OTHERS_SHARE = 8;
+
+  /** What large and urgent shares together leave free; in a small pool, half of the eighth. */
+  private static final long RESERVE_BYTES = 2 << 20;
 
   private final LongSupplier bytesMax;
   private final ReentrantLock lock = new ReentrantLock();
@@ -104,9 +108,9 @@ public final class MemoryPool {
       while (true) {
         long bytes = Math.min(wantedBytes, oneBytesMax());
         boolean hasTurn = isUrgent || bytes <= smallBytes || ticket.equals(waiters.peek());
-        if (hasTurn && fits(0, bytes, smallBytes)) {
+        if (hasTurn && fits(0, bytes, smallBytes, isUrgent)) {
           resize(0, bytes, smallBytes);
-          return new Share(bytes, smallBytes);
+          return new Share(bytes, smallBytes, isUrgent);
         }
         if (nanos <= 0) {
           throw taken(bytes);
@@ -127,10 +131,12 @@ public final class MemoryPool {
   }
 
   /** Whether a share may grow from one size to another now. */
-  private boolean fits(long fromBytes, long toBytes, long smallBytes) {
-    return taken - fromBytes + toBytes <= bytesMax.getAsLong()
-        && (toBytes <= smallBytes
-            || takenByLarge - ifLarge(fromBytes, smallBytes) + toBytes <= oneBytesMax());
+  private boolean fits(long fromBytes, long toBytes, long smallBytes, boolean isUrgent) {
+    long max = bytesMax.getAsLong();
+    boolean isLarge = toBytes > smallBytes;
+    long reserve = isLarge || isUrgent ? Math.min(RESERVE_BYTES, max / OTHERS_SHARE / 2) : 0;
+    return taken - fromBytes + toBytes <= max - reserve
+        && (!isLarge || takenByLarge - ifLarge(fromBytes, smallBytes) + toBytes <= oneBytesMax());
   }
 
   private void resize(long fromBytes, long toBytes, long smallBytes) {
@@ -176,9 +182,11 @@ public final class MemoryPool {
     private final AtomicLong used = new AtomicLong();
     private final AtomicLong bytes = new AtomicLong(); // at least used; written under the lock
     private final long smallBytes;
+    private final boolean isUrgent;
 
-    private Share(long bytes, long smallBytes) {
+    private Share(long bytes, long smallBytes, boolean isUrgent) {
       this.smallBytes = smallBytes;
+      this.isUrgent = isUrgent;
       this.bytes.set(bytes);
     }
 
@@ -203,8 +211,8 @@ public final class MemoryPool {
           return; // another thread of the request has extended it
         }
         long rounded = held + Math.ceilDiv(needed - held, STEP_BYTES) * STEP_BYTES;
-        long size = fits(held, rounded, smallBytes) ? rounded : needed;
-        if (!fits(held, size, smallBytes)) {
+        long size = fits(held, rounded, smallBytes, isUrgent) ? rounded : needed;
+        if (!fits(held, size, smallBytes, isUrgent)) {
           checkSize(size);
           throw taken(size);
         }

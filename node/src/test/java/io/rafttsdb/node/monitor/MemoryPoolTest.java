@@ -10,7 +10,11 @@ import io.rafttsdb.node.monitor.MemoryPool.MemoryRefused.Kind;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class MemoryPoolTest {
 
@@ -37,19 +41,42 @@ final class MemoryPoolTest {
   }
 
   @Test
-  void anUrgentShareMayUseAllThatLargeOnesLeave() throws Exception {
+  void anUrgentShareMayUseMostOfWhatLargeOnesLeave() throws Exception {
     try (MemoryPool.Share _ = pool.take(Long.MAX_VALUE, LONG)) {
       try (MemoryPool.Share ordinary = pool.take(MIB, Duration.ZERO)) {
         assertThat(refusalOf(() -> ordinary.add(6 * MIB)).kind()).isEqualTo(Kind.TAKEN);
       }
       try (MemoryPool.Share urgent = pool.takeUrgent(6 * MIB, Duration.ZERO)) {
-        urgent.add(12 * MIB);
+        urgent.add(10 * MIB);
         assertThat(refusalOf(() -> urgent.add(MIB)).kind()).isEqualTo(Kind.TAKEN);
       }
     }
     try (MemoryPool.Share again = pool.take(Long.MAX_VALUE, Duration.ZERO)) {
       assertThat(pool.numbers().takenBytes()).isEqualTo(again.bytes());
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {16 * MIB, 88 * MIB, 4096 * MIB})
+  void rulesAndLargeSharesTogetherLeaveRoomForASmallQuery(long poolBytes) throws Exception {
+    max.set(poolBytes);
+    for (boolean rulesFirst : new boolean[] {true, false}) {
+      try (MemoryPool.Share large = pool.take(0, LONG);
+          MemoryPool.Share rule = pool.takeUrgent(0, LONG);
+          MemoryPool.Share otherRule = pool.takeUrgent(0, LONG)) {
+        if (rulesFirst) {
+          rule.add(poolBytes / 8);
+        }
+        Stream.of(large, rule, otherRule).forEach(MemoryPoolTest::fill);
+
+        pool.take(MIB, Duration.ZERO).close();
+      }
+    }
+  }
+
+  private static void fill(MemoryPool.Share share) {
+    assertThatThrownBy(() -> LongStream.generate(() -> MIB / 4).forEach(share::add))
+        .isInstanceOf(MemoryRefused.class);
   }
 
   @Test
