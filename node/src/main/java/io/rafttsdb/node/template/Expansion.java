@@ -47,14 +47,16 @@ final class Expansion {
   private final Template template;
   private final AlertValues alert;
   private final ExpansionMemory memory;
+  private final Regexes regexes;
   private final BoundedText out = new BoundedText();
   private Deque<Binding> variables = new ArrayDeque<>(); // the newest first
   private int steps;
   private int checkedSteps;
   private int depth;
 
-  Expansion(Template template, AlertValues alert, ExpansionMemory memory) {
+  Expansion(Template template, AlertValues alert, ExpansionMemory memory, Regexes regexes) {
     this.template = template;
+    this.regexes = regexes;
     this.memory = memory;
     this.alert = alert;
   }
@@ -288,7 +290,7 @@ final class Expansion {
     List<Object> values = arguments(operands, dot, piped);
     beforeCall(function.offset(), values);
     try {
-      return memory.result(Functions.call(name, new Call(alert, values)));
+      return memory.result(Functions.call(name, new Call(alert, regexes, values)));
     } catch (IllegalArgumentException | EvaluationError e) {
       throw error(function.offset(), name + ": " + e.getMessage());
     }

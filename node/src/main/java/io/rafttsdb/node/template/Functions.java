@@ -5,8 +5,6 @@ import static java.util.Map.entry;
 
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
-import com.google.re2j.PatternSyntaxException;
-import io.rafttsdb.node.monitor.ScopedBudget;
 import io.rafttsdb.node.template.GoTime.GoDuration;
 import io.rafttsdb.node.template.StringFunctions.HostPort;
 import io.rafttsdb.node.template.Template.AlertValues;
@@ -16,8 +14,6 @@ import io.rafttsdb.node.template.Values.Arguments;
 import io.rafttsdb.node.template.Values.Nil;
 import io.rafttsdb.promql.ast.DurationText;
 import io.rafttsdb.storage.model.RegexInput;
-import io.rafttsdb.storage.model.RegexLimits;
-import io.rafttsdb.storage.model.RegexSyntax;
 import io.rafttsdb.storage.model.RegexTemplate;
 import java.net.URI;
 import java.net.URLEncoder;
@@ -103,7 +99,7 @@ final class Functions {
   private record Function(int argumentsMin, int argumentsMax, Body body) {}
 
   /** The arguments of a call, with typed accessors. */
-  record Call(AlertValues alert, List<Object> values) {
+  record Call(AlertValues alert, Regexes regexes, List<Object> values) {
 
     Object any(int index) {
       return values.get(index);
@@ -227,20 +223,9 @@ final class Functions {
         / (negative ? -1000.0 : 1000.0);
   }
 
-  private interface RegexUse {
-    Object apply(Pattern pattern);
-  }
-
-  /** Compiles the call's first argument, which is charged for as long as it is used. */
-  private static Object withRegex(Call call, RegexUse use) {
-    String regex = call.text(0);
-    try (ScopedBudget compiled = new ScopedBudget(call.alert().budget())) {
-      compiled.checkDeadline();
-      compiled.charge(RegexLimits.capturingBytes(regex));
-      return use.apply(RegexSyntax.compile(regex));
-    } catch (PatternSyntaxException e) {
-      throw new IllegalArgumentException("regex " + regex + ": " + e.getDescription(), e);
-    }
+  /** Uses the call's first argument as a regular expression. */
+  private static Object withRegex(Call call, Regexes.Use use) {
+    return call.regexes().with(call.text(0), use);
   }
 
   private static Matcher matcher(Call call, Pattern pattern, int argument) {

@@ -73,8 +73,9 @@ public final class Template {
    */
   public String expand(AlertValues alert) {
     alert.budget().checkDeadline();
-    try (ExpansionMemory memory = new ExpansionMemory(alert.budget())) {
-      return new Expansion(this, alert, memory).expand();
+    try (ExpansionMemory memory = new ExpansionMemory(alert.budget());
+        Regexes regexes = new Regexes(alert.budget())) {
+      return new Expansion(this, alert, memory, regexes).expand();
     }
   }
 
