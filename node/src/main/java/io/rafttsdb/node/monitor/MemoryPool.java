@@ -46,6 +46,7 @@ public final class MemoryPool {
   private long lastTicket;
   private long taken;
   private long takenByLarge;
+  private long takenByLargeOrUrgent;
   private long peak;
   private long refusedTaken;
   private long refusedTooLarge;
@@ -109,7 +110,7 @@ public final class MemoryPool {
         long bytes = Math.min(wantedBytes, oneBytesMax());
         boolean hasTurn = isUrgent || bytes <= smallBytes || ticket.equals(waiters.peek());
         if (hasTurn && fits(0, bytes, smallBytes, isUrgent)) {
-          resize(0, bytes, smallBytes);
+          resize(0, bytes, smallBytes, isUrgent);
           return new Share(bytes, smallBytes, isUrgent);
         }
         if (nanos <= 0) {
@@ -134,14 +135,18 @@ public final class MemoryPool {
   private boolean fits(long fromBytes, long toBytes, long smallBytes, boolean isUrgent) {
     long max = bytesMax.getAsLong();
     boolean isLarge = toBytes > smallBytes;
-    long reserve = isLarge || isUrgent ? Math.min(RESERVE_BYTES, max / OTHERS_SHARE / 2) : 0;
-    return taken - fromBytes + toBytes <= max - reserve
+    long reserve = Math.min(RESERVE_BYTES, max / OTHERS_SHARE / 2);
+    long ofOthers = takenByLargeOrUrgent - (isUrgent ? fromBytes : ifLarge(fromBytes, smallBytes));
+    return taken - fromBytes + toBytes <= max
+        && (!(isLarge || isUrgent) || ofOthers + toBytes <= max - reserve)
         && (!isLarge || takenByLarge - ifLarge(fromBytes, smallBytes) + toBytes <= oneBytesMax());
   }
 
-  private void resize(long fromBytes, long toBytes, long smallBytes) {
+  private void resize(long fromBytes, long toBytes, long smallBytes, boolean isUrgent) {
+    long moreOfLarge = ifLarge(toBytes, smallBytes) - ifLarge(fromBytes, smallBytes);
     taken += toBytes - fromBytes;
-    takenByLarge += ifLarge(toBytes, smallBytes) - ifLarge(fromBytes, smallBytes);
+    takenByLarge += moreOfLarge;
+    takenByLargeOrUrgent += isUrgent ? toBytes - fromBytes : moreOfLarge;
     peak = Math.max(peak, taken);
   }
 
@@ -216,7 +221,7 @@ public final class MemoryPool {
           checkSize(size);
           throw taken(size);
         }
-        resize(held, size, smallBytes);
+        resize(held, size, smallBytes, isUrgent);
         bytes.set(size);
       } finally {
         lock.unlock();
@@ -241,7 +246,7 @@ public final class MemoryPool {
       lock.lock();
       try {
         long size = Math.clamp(used.get(), 0, bytes.get());
-        resize(bytes.getAndSet(size), size, smallBytes);
+        resize(bytes.getAndSet(size), size, smallBytes, isUrgent);
         freed.signalAll();
       } finally {
         lock.unlock();

@@ -74,6 +74,16 @@ final class MemoryPoolTest {
     }
   }
 
+  @Test
+  void smallQueriesInTheReserveDoNotKeepARuleOut() throws Exception {
+    try (MemoryPool.Share _ = pool.take(Long.MAX_VALUE, LONG);
+        MemoryPool.Share _ = pool.take(4 * MIB, LONG);
+        MemoryPool.Share _ = pool.take(4 * MIB, LONG);
+        MemoryPool.Share _ = pool.take(3 * MIB, LONG)) {
+      pool.takeUrgent(MIB, Duration.ZERO).close();
+    }
+  }
+
   private static void fill(MemoryPool.Share share) {
     assertThatThrownBy(() -> LongStream.generate(() -> MIB / 4).forEach(share::add))
         .isInstanceOf(MemoryRefused.class);
