@@ -73,13 +73,8 @@ final class Functions {
           entry("title", new Function(1, 1, call -> StringFunctions.title(call.text(0)))),
           entry("toUpper", new Function(1, 1, call -> StringFunctions.upper(call.text(0)))),
           entry("toLower", new Function(1, 1, call -> StringFunctions.lower(call.text(0)))),
-          entry(
-              "match",
-              new Function(
-                  2, 2, call -> withRegex(call, pattern -> matcher(call, pattern, 1).find()))),
-          entry(
-              "reReplaceAll",
-              new Function(3, 3, call -> withRegex(call, pattern -> replaceAll(call, pattern)))),
+          entry("match", new Function(2, 2, call -> matcher(call, call.regex(0), 1).find())),
+          entry("reReplaceAll", new Function(3, 3, call -> replaceAll(call, call.regex(0)))),
           entry("graphLink", new Function(1, 1, call -> link(call.text(0), 0))),
           entry("tableLink", new Function(1, 1, call -> link(call.text(0), 1))),
           entry("args", new Function(0, ANY, call -> Arguments.of(call.values()))),
@@ -114,6 +109,10 @@ final class Functions {
         return text;
       }
       throw wrong(index, "a string");
+    }
+
+    Pattern regex(int index) {
+      return regexes.of(text(index));
     }
 
     /** A number, a duration in seconds, or a numeric string. */
@@ -221,11 +220,6 @@ final class Functions {
     boolean negative = duration.startsWith("-");
     return DurationText.parseMs(negative ? duration.substring(1) : duration)
         / (negative ? -1000.0 : 1000.0);
-  }
-
-  /** Uses the call's first argument as a regular expression. */
-  private static Object withRegex(Call call, Regexes.Use use) {
-    return call.regexes().with(call.text(0), use);
   }
 
   private static Matcher matcher(Call call, Pattern pattern, int argument) {

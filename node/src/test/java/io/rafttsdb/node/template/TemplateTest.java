@@ -219,6 +219,15 @@ final class TemplateTest {
   }
 
   @Test
+  void aLoopMayUseLargeRegularExpressions() {
+    String hosts = "(web-001.example.com)|".repeat(99) + "(c)";
+    String match = "{{ if match `" + hosts + "` `b` }}x{{ end }}";
+
+    assertThat(expanded("{{ range 30 }}" + match + match.replace("(c)", "(d)") + "{{ end }}ok"))
+        .isEqualTo("ok");
+  }
+
+  @Test
   void intermediateTextsAreChargedUntilTheExpansionEnds() throws Exception {
     MemoryPool.Share memory = new MemoryPool(() -> 4 << 20).take(0, Duration.ZERO);
     AlertValues alert =
