@@ -5,6 +5,7 @@ import io.rafttsdb.node.monitor.Deadline.RequestTimedOut;
 import io.rafttsdb.node.monitor.MemoryPool.MemoryRefused;
 import io.rafttsdb.node.monitor.ScopedBudget;
 import io.rafttsdb.node.rules.Rule.RuleFailure;
+import io.rafttsdb.node.rules.TemplateQueries.QueryUnavailable;
 import io.rafttsdb.node.template.Template;
 import io.rafttsdb.node.template.Template.AlertValues;
 import io.rafttsdb.node.template.Template.TemplateError;
@@ -240,7 +241,7 @@ final class AlertingRule {
       AlertValues values = values(each);
       NavigableMap<String, String> labels = new TreeMap<>(values.labels());
       labels.remove(Labels.METRIC_NAME);
-      boolean isWhole = expand(labelFields, field -> field.text.apply(values), labels);
+      boolean isWhole = expand(labelFields, field -> label(field, values), labels);
       labels.values().removeIf(String::isEmpty);
       labels.put(Alert.NAME, rule.name());
       share(labels);
@@ -354,13 +355,28 @@ final class AlertingRule {
     }
   }
 
+  /**
+   * An error as a label's text makes another alert, and so resolves the one that there is. If the
+   * error is temporary and the rule has alerts, the rule fails instead, and keeps them.
+   */
+  private String label(Field field, AlertValues values) {
+    try {
+      return field.text.apply(values);
+    } catch (QueryUnavailable e) {
+      if (!known.isEmpty()) {
+        throw e;
+      }
+      return shown(e.getMessage());
+    }
+  }
+
   /** An annotation that lacks time or memory shows that as its text, and the alerts still fire. */
   private static String annotation(Field field, AlertValues values) {
     try {
       return field.text.apply(values);
     } catch (RequestTimedOut e) {
       return shown("timed out (--query.timeout)");
-    } catch (MemoryRefused e) {
+    } catch (MemoryRefused | QueryUnavailable e) {
       return shown(e.getMessage());
     }
   }

@@ -40,11 +40,20 @@ final class TemplateQueries implements Queries, AutoCloseable {
     List<Element> value(String expr, RequestBudget budget) throws ApiError, RuleFailure;
   }
 
+  /** A query failed for a reason that may be gone in a moment. Has no stack trace. */
+  static final class QueryUnavailable extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    QueryUnavailable(String message) {
+      super(message, null, false, false);
+    }
+  }
+
   private final class Result {
     final ScopedBudget memory = new ScopedBudget(budget);
     final Map<String, List<Sample>> sortedByLabel = new HashMap<>();
     List<Sample> samples = List.of();
-    @Nullable EvaluationError error;
+    @Nullable RuntimeException error;
     long usedByAlert;
   }
 
@@ -106,10 +115,16 @@ final class TemplateQueries implements Queries, AutoCloseable {
     } catch (ApiError | RuleFailure | MemoryRefused e) {
       result.memory.close();
       budget.checkDeadline(); // a timeout is not an error of this query alone
-      result.error = new EvaluationError(String.valueOf(e.getMessage()));
+      String message = String.valueOf(e.getMessage());
+      result.error = isTemporary(e) ? new QueryUnavailable(message) : new EvaluationError(message);
     }
     result.memory.charge(OBJECT_BYTES + 2L * expr.length());
     return result;
+  }
+
+  private static boolean isTemporary(Exception failure) {
+    return (failure instanceof ApiError error && error.type() == ApiError.Type.UNAVAILABLE)
+        || (failure instanceof MemoryRefused refused && refused.kind() == MemoryRefused.Kind.TAKEN);
   }
 
   private static List<Sample> samples(List<Element> elements, RequestBudget budget) {

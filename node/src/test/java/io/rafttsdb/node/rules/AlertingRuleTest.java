@@ -9,6 +9,7 @@ import io.rafttsdb.node.monitor.Deadline.RequestTimedOut;
 import io.rafttsdb.node.monitor.MemoryPool;
 import io.rafttsdb.node.monitor.MemoryPool.MemoryRefused;
 import io.rafttsdb.node.monitor.PooledBudget;
+import io.rafttsdb.node.query.ApiError;
 import io.rafttsdb.node.rules.AlertingRule.Context;
 import io.rafttsdb.node.rules.Rule.RuleFailure;
 import io.rafttsdb.promql.value.Value.Element;
@@ -19,6 +20,7 @@ import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
@@ -86,6 +88,33 @@ final class AlertingRuleTest {
     Rule rule =
         new Rule(true, "A", "m", 0, 0, new TreeMap<>(), new TreeMap<>(Map.of("a", template)));
     return new RuleGroup("g", 0, -1, limit, new TreeMap<>(), List.of(rule));
+  }
+
+  @Test
+  void aLabelWhoseQueryFailsForTheMomentEndsNoAlert() throws Exception {
+    SortedMap<String, String> team =
+        new TreeMap<>(Map.of("team", "{{ query `owner` | first | label `job` }}"));
+    RuleGroup inLabel =
+        new RuleGroup(
+            "g", 0, -1, 0, new TreeMap<>(), List.of(new Rule(true, "A", "m", 0, 0, team, team)));
+    List<Element> found = List.of(new Element(SERIES, 1));
+    TemplateQueries.Source busy =
+        (_, _) -> {
+          throw new ApiError(ApiError.Type.UNAVAILABLE, "try again later");
+        };
+    List<Alert> firing =
+        rule(inLabel, 0, (_, _) -> found, RequestBudget.UNLIMITED).next(List.of(), found);
+
+    assertThatThrownBy(() -> rule(inLabel, 1, busy, RequestBudget.UNLIMITED).next(firing, found))
+        .isInstanceOf(RuntimeException.class)
+        .hasMessage("try again later");
+    assertThat(rule(inLabel, 1, busy, RequestBudget.UNLIMITED).next(List.of(), found))
+        .as("where no alert can end, one with the error is better than none")
+        .singleElement()
+        .satisfies(alert -> {
+          assertThat(alert.labels().get("team")).contains("try again later");
+          assertThat(alert.annotations().get("team")).contains("try again later");
+        });
   }
 
   /** Results that exist only when they are read; {@code read} counts that. */
