@@ -67,7 +67,8 @@ final class CsvReader {
 
   /**
    * {@code isRecord} says whether cells are certainly a complete record. If it holds for two lines
-   * that a quote joins, the quote counts as unclosed and the lines as separate records.
+   * that a quote joins, the quote counts as unclosed and the lines as separate records, unless all
+   * cells are quoted.
    */
   CsvReader(InputStream in, char separator, Predicate<List<String>> isRecord) {
     this.in = in;
@@ -85,9 +86,11 @@ final class CsvReader {
     }
     List<String> cells = new ArrayList<>();
     int at = 0;
+    boolean areAllQuoted = true;
     try {
       do {
         at = blanks(at);
+        areAllQuoted &= at(at) == '"';
         at = at(at) == '"' ? quoted(at + 1, cells) : plain(at, cells);
       } while (at(at++) == separator);
       at = lineEnd(at - 1);
@@ -96,7 +99,7 @@ final class CsvReader {
       skipFirstLine();
       throw e;
     }
-    if (lines > 1 && isOpenQuote(at)) {
+    if (lines > 1 && !areAllQuoted && isOpenQuote(at)) {
       countReread(at);
       skipFirstLine();
       throw openQuote();

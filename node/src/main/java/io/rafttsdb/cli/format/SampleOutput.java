@@ -82,6 +82,9 @@ public interface SampleOutput {
     private final boolean exact;
     private String series = "";
 
+    /** Around time and value: a record of several lines has all its cells quoted. */
+    private String quote = "";
+
     /**
      * Writes the titles. Unless {@code exact}, labels go through {@link CsvLine#spreadsheetCell}.
      */
@@ -105,6 +108,7 @@ public interface SampleOutput {
       series =
           CsvLine.of(names.stream().map(name -> text(labels.getOrDefault(name, ""))).toList())
               + ",";
+      quote = CsvLine.hasBreak(series) ? "\"" : "";
     }
 
     private String text(String value) {
@@ -114,10 +118,16 @@ public interface SampleOutput {
     @Override
     public void sample(long timestampMs, long valueBits) throws IOException {
       out.write(series);
-      out.write(ExactText.seconds(timestampMs));
+      writeCell(ExactText.seconds(timestampMs));
       out.write(',');
-      out.write(ExactText.ofBits(valueBits));
+      writeCell(ExactText.ofBits(valueBits));
       out.write('\n');
+    }
+
+    private void writeCell(String number) throws IOException {
+      out.write(quote);
+      out.write(number);
+      out.write(quote);
     }
 
     @Override
@@ -278,16 +288,33 @@ public interface SampleOutput {
 
     private CsvLine() {}
 
+    /** A record of several lines has all cells quoted, or it could pass for two stray quotes. */
     public static String of(List<String> cells) {
-      return cells.stream().map(CsvLine::quoted).collect(Collectors.joining(","));
+      boolean hasBreak = cells.stream().anyMatch(CsvLine::hasBreak);
+      return cells.stream()
+          .map(cell -> hasBreak || needsQuotes(cell) ? quoted(cell) : cell)
+          .collect(Collectors.joining(","));
+    }
+
+    static boolean hasBreak(String text) {
+      return hasAny(text, "\r\n");
+    }
+
+    private static boolean needsQuotes(String cell) {
+      return !cell.equals(cell.strip()) || hasAny(cell, ",\""); // readers strip white space
+    }
+
+    private static boolean hasAny(String cell, String characters) {
+      for (int i = 0; i < characters.length(); i++) {
+        if (cell.indexOf(characters.charAt(i)) >= 0) {
+          return true;
+        }
+      }
+      return false;
     }
 
     private static String quoted(String cell) {
-      boolean isPlain = cell.equals(cell.strip()); // readers strip unquoted white space
-      for (int i = 0; i < cell.length() && isPlain; i++) {
-        isPlain = ",\"\r\n".indexOf(cell.charAt(i)) < 0;
-      }
-      return isPlain ? cell : '"' + cell.replace("\"", "\"\"") + '"';
+      return '"' + cell.replace("\"", "\"\"") + '"';
     }
 
     /** Numbers such as {@code -5} and {@code +Inf} are not formulas. */
