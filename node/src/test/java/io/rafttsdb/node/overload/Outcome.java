@@ -25,6 +25,7 @@ record Outcome(Kind kind, String text) {
           "(at most|more than|longer than|limit of|may have|of the) \\d"
               + "|the \\d+ MiB of memory that this node has"
               + "|storage\\.head-bytes-max|query\\.(timeout|max-samples|max-concurrency)"
+              + "|timed out after \\d+ s"
               + "|\\d+ groups of rules run already"
               + "|would load too many samples into memory");
 
