@@ -5,12 +5,9 @@ import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.client.Sample;
 import io.rafttsdb.client.SampleOutcome;
 import io.rafttsdb.client.SampleWriter;
-import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.client.WriterOptions;
 import io.rafttsdb.client.WriterOptions.WhenFull;
 import java.time.Duration;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
 import org.slf4j.LoggerFactory;
 
@@ -51,11 +48,12 @@ final class MetricsWriter implements AutoCloseable {
             new WriterOptions(LANES, BATCH_MAX, LINGER, pendingMax, WhenFull.FAIL, DEADLINE));
   }
 
-  void write(String name, Map<String, String> labels, long timestampMs, double value) {
-    Map<String, String> all = new HashMap<>(labels);
-    all.put(TimeSeries.METRIC_NAME, name);
+  void write(Reading reading, long timestampMs) {
     try {
-      var unused = writer.write(all, Sample.of(timestampMs, value)).thenAccept(this::note);
+      var unused =
+          writer
+              .write(reading.series(), Sample.of(timestampMs, reading.value()))
+              .thenAccept(this::note);
     } catch (BufferFull e) {
       drop(String.valueOf(e.getMessage()));
     } catch (InterruptedException e) {

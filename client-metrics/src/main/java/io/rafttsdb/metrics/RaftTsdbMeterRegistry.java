@@ -34,7 +34,10 @@ import io.micrometer.core.instrument.push.PushRegistryConfig;
 import io.micrometer.core.instrument.util.NamedThreadFactory;
 import io.rafttsdb.client.RaftTsdbClient;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -63,6 +66,7 @@ public final class RaftTsdbMeterRegistry extends PushMeterRegistry {
   private static final String OUTCOMES = "raft.tsdb.client.samples";
 
   private final MetricsWriter writer;
+  private final MeterFailures failures;
 
   /**
    * @param step the publishing interval
@@ -76,6 +80,7 @@ public final class RaftTsdbMeterRegistry extends PushMeterRegistry {
   RaftTsdbMeterRegistry(RaftTsdbClient client, Duration step, Clock clock, int pendingMax) {
     super(new Every(step), clock);
     this.writer = new MetricsWriter(client, pendingMax);
+    this.failures = new MeterFailures(() -> Instant.ofEpochMilli(clock.wallTime()));
     config().namingConvention(new PrometheusNaming());
   }
 
@@ -109,12 +114,23 @@ public final class RaftTsdbMeterRegistry extends PushMeterRegistry {
     registerOutcomes();
     long timestampMs = clock.wallTime();
     forEachMeter(meter -> {
-      Map<String, String> labels =
-          getConventionTags(meter.getId()).stream()
-              .collect(Collectors.toMap(Tag::getKey, Tag::getValue, (first, second) -> second));
-      new MeterSamples(getConventionName(meter.getId()), labels, timestampMs, writer).write(meter);
+      List<Reading> readings =
+          failures.readOrElse(meter.getId().getName(), () -> read(meter), List.of());
+      readings.forEach(reading -> writer.write(reading, timestampMs));
     });
     writer.logLosses();
+  }
+
+  /**
+   * Reads a meter whole before anything is written: a count without its sum would skew averages.
+   */
+  private List<Reading> read(Meter meter) {
+    Map<String, String> labels =
+        getConventionTags(meter.getId()).stream()
+            .collect(Collectors.toMap(Tag::getKey, Tag::getValue, (first, second) -> second));
+    List<Reading> readings = new ArrayList<>();
+    new MeterReader(getConventionName(meter.getId()), labels, readings).read(meter);
+    return readings;
   }
 
   @Override
@@ -141,6 +157,7 @@ public final class RaftTsdbMeterRegistry extends PushMeterRegistry {
           DistributionStatisticConfig.builder()
               .expiry(FOREVER)
               .bufferLength(1)
+              .percentiles() // none: this histogram would report each as 0
               .build()
               .merge(asked),
           true);
@@ -176,7 +193,11 @@ public final class RaftTsdbMeterRegistry extends PushMeterRegistry {
   @Override
   @SuppressWarnings("NullAway") // Micrometer before 1.18 may pass null, which its gauge accepts
   protected <T> Gauge newGauge(Meter.Id id, @Nullable T of, ToDoubleFunction<T> value) {
-    return new DefaultGauge<>(id, of, value);
+    // Micrometer's gauge also gives NaN for a failure, but warns only of the first in the process.
+    return new DefaultGauge<>(
+        id,
+        of,
+        each -> failures.readOrElse(id.getName(), () -> value.applyAsDouble(each), Double.NaN));
   }
 
   @Override
@@ -201,38 +222,37 @@ public final class RaftTsdbMeterRegistry extends PushMeterRegistry {
   }
 
   /**
-   * Writes the samples of one meter at one time.
+   * Adds the values of one meter to a list.
    *
    * @param name in Prometheus's style, without suffixes such as {@code _count}
    */
-  private record MeterSamples(
-      String name, Map<String, String> labels, long timestampMs, MetricsWriter writer) {
+  private record MeterReader(String name, Map<String, String> labels, List<Reading> readings) {
 
     private static final double NANOS_PER_SECOND = 1e9;
 
-    void write(Meter meter) {
+    void read(Meter meter) {
       meter.use(
-          gauge -> write("", gauge.value()),
-          counter -> write("", counter.count()),
+          gauge -> add("", gauge.value()),
+          counter -> add("", counter.count()),
           timer -> distribution(timer.takeSnapshot(), NANOS_PER_SECOND, "_count", "_sum"),
           summary -> distribution(summary.takeSnapshot(), 1, "_count", "_sum"),
           tasks ->
               distribution(
                   tasks.takeSnapshot(), NANOS_PER_SECOND, "_active_count", "_duration_sum"),
-          timeGauge -> write("", timeGauge.value(TimeUnit.SECONDS)),
-          functionCounter -> write("", functionCounter.count()),
+          timeGauge -> add("", timeGauge.value(TimeUnit.SECONDS)),
+          functionCounter -> add("", functionCounter.count()),
           this::functionTimer,
           this::measurements);
     }
 
     private void functionTimer(FunctionTimer timer) {
-      write("_count", timer.count());
-      write("_sum", timer.totalTime(TimeUnit.SECONDS));
+      add("_count", timer.count());
+      add("_sum", timer.totalTime(TimeUnit.SECONDS));
     }
 
     private void measurements(Meter meter) {
       for (Measurement each : meter.measure()) {
-        write("_" + each.getStatistic().getTagValueRepresentation(), each.getValue());
+        add("_" + each.getStatistic().getTagValueRepresentation(), each.getValue());
       }
     }
 
@@ -245,28 +265,28 @@ public final class RaftTsdbMeterRegistry extends PushMeterRegistry {
       for (CountAtBucket bucket : snapshot.histogramCounts()) {
         count = Math.max(count, bucket.count()); // buckets are read after the count
         if (!Double.isInfinite(bucket.bucket())) {
-          write("_bucket", "le", bucket.bucket() / unit, bucket.count());
+          add("_bucket", "le", bucket.bucket() / unit, bucket.count());
         }
       }
       if (snapshot.histogramCounts().length > 0) {
-        write("_bucket", "le", Double.POSITIVE_INFINITY, count);
+        add("_bucket", "le", Double.POSITIVE_INFINITY, count);
       }
       for (ValueAtPercentile each : snapshot.percentileValues()) {
-        write("", "quantile", each.percentile(), each.value() / unit);
+        add("", "quantile", each.percentile(), each.value() / unit);
       }
-      write(countEnding, count);
-      write(sumEnding, snapshot.total() / unit);
-      write("_max", snapshot.max() / unit);
+      add(countEnding, count);
+      add(sumEnding, snapshot.total() / unit);
+      add("_max", snapshot.max() / unit);
     }
 
-    private void write(String ending, double value) {
-      writer.write(name + ending, labels, timestampMs, value);
+    private void add(String ending, double value) {
+      readings.add(Reading.of(name + ending, labels, value));
     }
 
-    private void write(String ending, String label, double labelValue, double value) {
+    private void add(String ending, String label, double labelValue, double value) {
       Map<String, String> more = new HashMap<>(labels);
       more.put(label, PrometheusText.number(labelValue));
-      writer.write(name + ending, more, timestampMs, value);
+      readings.add(Reading.of(name + ending, more, value));
     }
   }
 

@@ -11,11 +11,14 @@ import com.codahale.metrics.Snapshot;
 import com.codahale.metrics.Timer;
 import io.rafttsdb.client.RaftTsdbClient;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 
 /**
  * Writes an application's Dropwizard metrics into a cluster, with names as Prometheus users expect
@@ -36,6 +39,7 @@ public final class RaftTsdbReporter extends ScheduledReporter {
   private final Map<String, String> labels;
   private final InstantSource clock;
   private final MetricsWriter writer;
+  private final MeterFailures failures;
 
   /**
    * @param labels added to every series, to distinguish this application from others
@@ -54,6 +58,7 @@ public final class RaftTsdbReporter extends ScheduledReporter {
     this.labels = Map.copyOf(labels);
     this.clock = clock;
     this.writer = new MetricsWriter(client, MetricsWriter.PENDING_MAX);
+    this.failures = new MeterFailures(clock);
   }
 
   @Override
@@ -65,29 +70,34 @@ public final class RaftTsdbReporter extends ScheduledReporter {
       SortedMap<String, Meter> meters,
       SortedMap<String, Timer> timers) {
     long now = clock.millis();
-    gauges.forEach((name, gauge) -> {
-      Object value = gauge.getValue();
-      if (value instanceof Number number) {
-        writer.write(named(name, ""), labels, now, number.doubleValue());
-      } else if (value instanceof Boolean isTrue) {
-        writer.write(named(name, ""), labels, now, isTrue ? 1 : 0);
-      } // other values can't be samples
-    });
-    counters.forEach((name, counter) -> count(named(name, ""), now, counter.getCount()));
-    meters.forEach((name, meter) -> count(named(name, "_total"), now, meter.getCount()));
-    histograms.forEach((name, histogram) -> {
-      quantiles(named(name, ""), now, histogram.getSnapshot(), 1);
-      count(named(name, "_count"), now, histogram.getCount());
-    });
-    timers.forEach((name, timer) -> {
-      quantiles(named(name, "_seconds"), now, timer.getSnapshot(), NANOS_PER_SECOND);
-      count(named(name, "_seconds_count"), now, timer.getCount());
-    });
+    write(gauges, now, this::gauge);
+    write(counters, now, (name, counter) -> List.of(count(named(name, ""), counter.getCount())));
+    write(meters, now, (name, meter) -> List.of(count(named(name, "_total"), meter.getCount())));
+    write(
+        histograms,
+        now,
+        (name, histogram) ->
+            summary(named(name, ""), histogram.getSnapshot(), 1, histogram.getCount()));
+    write(
+        timers,
+        now,
+        (name, timer) ->
+            summary(
+                named(name, "_seconds"), timer.getSnapshot(), NANOS_PER_SECOND, timer.getCount()));
     for (MetricsWriter.End end : MetricsWriter.End.values()) {
       Map<String, String> outcome = and("outcome", end.name().toLowerCase(Locale.ROOT));
-      writer.write("raft_tsdb_client_samples_total", outcome, now, (double) writer.count(end));
+      writer.write(
+          Reading.of("raft_tsdb_client_samples_total", outcome, (double) writer.count(end)), now);
     }
     writer.logLosses();
+  }
+
+  private <T> void write(
+      Map<String, T> metrics, long now, BiFunction<String, T, List<Reading>> read) {
+    metrics.forEach((name, metric) -> {
+      List<Reading> readings = failures.readOrElse(name, () -> read.apply(name, metric), List.of());
+      readings.forEach(reading -> writer.write(reading, now));
+    });
   }
 
   private static String named(String name, String ending) {
@@ -100,18 +110,29 @@ public final class RaftTsdbReporter extends ScheduledReporter {
     return more;
   }
 
-  private void count(String series, long now, long count) {
-    writer.write(series, labels, now, (double) count);
+  private List<Reading> gauge(String name, Gauge<?> gauge) {
+    Object value = gauge.getValue();
+    if (value instanceof Number number) {
+      return List.of(Reading.of(named(name, ""), labels, number.doubleValue()));
+    }
+    if (value instanceof Boolean isTrue) {
+      return List.of(Reading.of(named(name, ""), labels, isTrue ? 1 : 0));
+    }
+    return List.of(); // other values can't be samples
   }
 
-  private void quantiles(String series, long now, Snapshot snapshot, double unit) {
+  private Reading count(String series, long count) {
+    return Reading.of(series, labels, (double) count);
+  }
+
+  private List<Reading> summary(String series, Snapshot snapshot, double unit, long count) {
+    List<Reading> readings = new ArrayList<>();
     for (double quantile : QUANTILES) {
-      writer.write(
-          series,
-          and("quantile", PrometheusText.number(quantile)),
-          now,
-          snapshot.getValue(quantile) / unit);
+      Map<String, String> more = and("quantile", PrometheusText.number(quantile));
+      readings.add(Reading.of(series, more, snapshot.getValue(quantile) / unit));
     }
+    readings.add(count(series + "_count", count));
+    return readings;
   }
 
   @Override

@@ -70,6 +70,57 @@ class RaftTsdbMeterRegistryTest {
   }
 
   @Test
+  void timersAndSummariesWithBucketsHaveNoPercentiles() throws Exception {
+    RaftTsdbMeterRegistry registry = registry("both");
+    Duration call = Duration.ofSeconds(2);
+    Timer.builder("timer.histogram")
+        .publishPercentiles(0.99)
+        .publishPercentileHistogram()
+        .register(registry)
+        .record(call);
+    Timer.builder("timer.objective")
+        .publishPercentiles(0.99)
+        .serviceLevelObjectives(call)
+        .register(registry)
+        .record(call);
+    DistributionSummary.builder("summary.histogram")
+        .publishPercentiles(0.99)
+        .publishPercentileHistogram()
+        .register(registry)
+        .record(2);
+    DistributionSummary.builder("summary.objective")
+        .publishPercentiles(0.99)
+        .serviceLevelObjectives(2)
+        .register(registry)
+        .record(2);
+    registry.close();
+
+    assertThat(query("{job='both', quantile!=''}")).isEmpty();
+    assertThat(query("{job='both', le='+Inf'}")).containsExactly(1.0, 1.0, 1.0, 1.0);
+  }
+
+  @Test
+  void aLongTaskTimerWithBucketsHasTruePercentiles() throws Exception {
+    RaftTsdbMeterRegistry registry = registry("tasks");
+    Duration running = Duration.ofSeconds(2);
+    LongTaskTimer.builder("task.histogram")
+        .publishPercentiles(0.5, 0.99)
+        .publishPercentileHistogram()
+        .register(registry)
+        .start();
+    LongTaskTimer.builder("task.objective")
+        .publishPercentiles(0.5, 0.99)
+        .serviceLevelObjectives(running)
+        .register(registry)
+        .start();
+    clock.add(running);
+    registry.close();
+
+    assertThat(query("{job='tasks', quantile!=''}")).containsExactly(2.0, 2.0, 2.0, 2.0);
+    assertThat(query("task_objective_seconds_bucket{le='2.0'}")).containsExactly(1.0);
+  }
+
+  @Test
   void everyKindOfMeterIsWritten() throws Exception {
     RaftTsdbMeterRegistry registry = registry("kinds");
     registry.gauge("queue.length", 4);
