@@ -209,7 +209,12 @@ final class AlertingRule {
       List<Field> labels = fields(group.labels(), templates);
       labels.addAll(fields(rule.labels(), templates));
       List<Field> annotations = fields(rule.annotations(), templates);
-      List<Draft> drafts = drafts(found, labels, only(Cost.CONSTANT, annotations));
+      List<Draft> drafts =
+          drafts(
+              found,
+              labels,
+              only(Cost.CONSTANT, annotations),
+              new EarlierLabels(known.values(), templates));
       Runnable restoreDeadline = context.halveTimeLeft.get();
       try {
         annotate(drafts, only(Cost.TEMPLATE, annotations));
@@ -231,7 +236,8 @@ final class AlertingRule {
   }
 
   /** The results that have room without their templated annotations, the oldest first. */
-  private List<Draft> drafts(List<Element> found, List<Field> labelFields, List<Field> constants)
+  private List<Draft> drafts(
+      List<Element> found, List<Field> labelFields, List<Field> constants, EarlierLabels earlier)
       throws RuleFailure {
     Set<SortedMap<String, String>> taken = new HashSet<>();
     List<Draft> drafts = new ArrayList<>();
@@ -241,9 +247,11 @@ final class AlertingRule {
       AlertValues values = values(each);
       NavigableMap<String, String> labels = new TreeMap<>(values.labels());
       labels.remove(Labels.METRIC_NAME);
-      boolean isWhole = expand(labelFields, field -> label(field, values), labels);
+      Set<String> unavailable = new HashSet<>();
+      boolean isWhole = expand(labelFields, field -> label(field, values, unavailable), labels);
       labels.values().removeIf(String::isEmpty);
       labels.put(Alert.NAME, rule.name());
+      earlier.restore(labels, unavailable);
       share(labels);
       Alert same = known.get(labels);
       if (same == null && (!isWhole || size > context.sizeMax)) {
@@ -355,17 +363,13 @@ final class AlertingRule {
     }
   }
 
-  /**
-   * An error as a label's text makes another alert, and so resolves the one that there is. If the
-   * error is temporary and the rule has alerts, the rule fails instead, and keeps them.
-   */
-  private String label(Field field, AlertValues values) {
+  /** Adds the label's name to {@code unavailable} if its text is a temporary error. */
+  private static String label(Field field, AlertValues values, Set<String> unavailable) {
+    unavailable.remove(field.name); // the rule's label replaces the group's
     try {
       return field.text.apply(values);
     } catch (QueryUnavailable e) {
-      if (!known.isEmpty()) {
-        throw e;
-      }
+      unavailable.add(field.name);
       return shown(e.getMessage());
     }
   }

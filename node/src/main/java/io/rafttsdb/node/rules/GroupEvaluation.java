@@ -292,7 +292,7 @@ final class GroupEvaluation {
       List<Element> elements,
       Map<Labels, Long> since,
       RequestBudget budget)
-      throws ApiError, RuleFailure {
+      throws RuleFailure {
     Rule rule = group.rules().get(place);
     long sizeMax = room.of(before);
     List<Alert> next = null;
@@ -314,8 +314,6 @@ final class GroupEvaluation {
         next = alerting.next(before, elements);
         omitted = alerting.omitted();
         attempt.keep();
-      } catch (TemplateQueries.QueryUnavailable e) {
-        throw new ApiError(ApiError.Type.UNAVAILABLE, "the query of a label: " + e.getMessage());
       } catch (MemoryRefused e) {
         if (sizeMax < ALERT_ROOM_MIN || (slot.mayWait && isUnavailable(e))) {
           throw e;

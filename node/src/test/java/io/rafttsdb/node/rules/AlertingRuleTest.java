@@ -91,30 +91,30 @@ final class AlertingRuleTest {
   }
 
   @Test
-  void aLabelWhoseQueryFailsForTheMomentEndsNoAlert() throws Exception {
+  void aLabelWhoseQueryIsUnavailableEndsNoAlertAndHoldsNoneBack() throws Exception {
     SortedMap<String, String> team =
         new TreeMap<>(Map.of("team", "{{ query `owner` | first | label `job` }}"));
-    RuleGroup inLabel =
-        new RuleGroup(
-            "g", 0, -1, 0, new TreeMap<>(), List.of(new Rule(true, "A", "m", 0, 0, team, team)));
-    List<Element> found = List.of(new Element(SERIES, 1));
-    TemplateQueries.Source busy =
-        (_, _) -> {
-          throw new ApiError(ApiError.Type.UNAVAILABLE, "try again later");
-        };
-    List<Alert> firing =
-        rule(inLabel, 0, (_, _) -> found, RequestBudget.UNLIMITED).next(List.of(), found);
+    Rule rule = new Rule(true, "A", "m", MINUTE_MS, 0, team, team);
+    RuleGroup group = new RuleGroup("g", 0, -1, 0, new TreeMap<>(), List.of(rule));
+    List<Element> one = List.of(new Element(SERIES, 1));
+    List<Element> two = List.of(one.getFirst(), new Element(Labels.of("job", "web"), 1));
 
-    assertThatThrownBy(() -> rule(inLabel, 1, busy, RequestBudget.UNLIMITED).next(firing, found))
-        .isInstanceOf(RuntimeException.class)
-        .hasMessage("try again later");
-    assertThat(rule(inLabel, 1, busy, RequestBudget.UNLIMITED).next(List.of(), found))
-        .as("where no alert can end, one with the error is better than none")
-        .singleElement()
-        .satisfies(alert -> {
-          assertThat(alert.labels().get("team")).contains("try again later");
-          assertThat(alert.annotations().get("team")).contains("try again later");
-        });
+    List<Alert> alerts =
+        rule(group, 0, (_, _) -> one, RequestBudget.UNLIMITED).next(List.of(), one);
+    for (int minute = 1; minute <= 2; minute++) {
+      String error = "try again " + minute;
+      TemplateQueries.Source busy =
+          (_, _) -> {
+            throw new ApiError(ApiError.Type.UNAVAILABLE, error);
+          };
+      alerts = rule(group, minute, busy, RequestBudget.UNLIMITED).next(alerts, two);
+    }
+
+    assertThat(alerts).extracting(Alert::state).containsOnly(Alert.State.FIRING);
+    assertThat(alerts)
+        .extracting(alert -> alert.labels().get("team"))
+        .containsExactly("db", "<error expanding template: try again 1>");
+    assertThat(alerts.getFirst().annotations().get("team")).contains("try again 2");
   }
 
   /** Results that exist only when they are read; {@code read} counts that. */
