@@ -150,7 +150,7 @@ final class ShardDirectory implements Closeable {
     long pullRate = setup.pulledBytesPerSecond();
     FilePull files = new FilePull(new RateLimiter(pullRate, nanoTime), setup.room());
     this.puller = new BlockPuller(incoming, store, files, reading(pullRate), machine.disk);
-    this.sweeper = new BlockSweeper(state, store, incoming, machine.disk, nanoTime);
+    this.sweeper = new BlockSweeper(state, store, puller, nanoTime);
     this.pull = new SnapshotPull(state, snapshots, chunks, puller, sweeper);
     this.taker = new SnapshotTaker(state, store, snapshots, setup);
     this.served = new ServedFiles(snapshots, store, nanoTime);

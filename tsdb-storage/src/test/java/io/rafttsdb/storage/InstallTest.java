@@ -285,6 +285,44 @@ class InstallTest {
     }
   }
 
+  /** A node that catches up merges or drops blocks while it still downloads them. */
+  @Test
+  void theSweeperLeavesADownloadAloneUntilItHasEnded() throws Exception {
+    BlockFacts facts =
+        leader.tsdb().manifest().part(ulid(3)).map(ManifestPart::facts).orElseThrow();
+    try (BlockShard follower = shard("follower", 1)) {
+      follower.parts.sweeper.replayTo(-1);
+      source.delayFiles(() -> {
+        follower.parts.sweeper.hold(ulid(100 + (int) source.given())); // a reason to sweep again
+        follower.parts.sweeper.sweep();
+      });
+
+      follower.parts.puller.pull(ulid(3), facts, both());
+
+      assertThat(follower.store.has(ulid(3))).isTrue();
+      follower.parts.sweeper.sweep();
+      assertThat(follower.store.names()).containsExactly(ulid(0));
+    }
+  }
+
+  @Test
+  void aFailedDownloadThatTheSweeperLeftAloneIsDeletedLater() throws Exception {
+    BlockFacts facts =
+        leader.tsdb().manifest().part(ulid(3)).map(ManifestPart::facts).orElseThrow();
+    try (BlockShard follower = shard("follower", 1)) {
+      follower.parts.sweeper.replayTo(-1);
+      source.delayFiles(follower.parts.sweeper::sweep);
+      source.breakAfter(10);
+      assertThatThrownBy(() -> follower.parts.puller.pull(ulid(3), facts, both()))
+          .hasMessageContaining("broken off");
+      assertThat(follower.parts.puller.incoming).isNotEmptyDirectory();
+
+      follower.parts.sweeper.sweep();
+
+      assertThat(follower.parts.puller.incoming).isEmptyDirectory();
+    }
+  }
+
   @Test
   void aSnapshotServesBlocksThatTheNodeDoesNotNeedAnyMore() throws Exception {
     leader.store.remove(ulid(2));

@@ -11,6 +11,7 @@ import io.rafttsdb.storage.ShardSnapshot.ShardBackup;
 import io.rafttsdb.storage.model.RateLimiter;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -149,6 +150,8 @@ public final class Backups {
           sizes.put(path, Files.size(file));
         }
       }
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
     }
     return sizes;
   }

@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
@@ -46,7 +47,9 @@ public final class BlockPuller {
   public final FilePull files;
   public final Disk disk;
   private final LongConsumer beforeRead;
-  private final ConcurrentHashMap<Ulid, Thread> pulling = new ConcurrentHashMap<>();
+
+  /** Added to under the lock of this, so that a download never begins while it is being deleted. */
+  private final Set<Ulid> pulling = ConcurrentHashMap.newKeySet();
 
   public final LongAdder pulled = new LongAdder();
   public final LongAdder wrongBytes = new LongAdder(); // blocks that failed verification
@@ -72,7 +75,7 @@ public final class BlockPuller {
   }
 
   /** Moves a fetched block into the store. */
-  public void adopt(Ulid ulid, Digest checksum) throws IOException {
+  public synchronized void adopt(Ulid ulid, Digest checksum) throws IOException {
     if (store.has(ulid)) {
       store.quarantine(ulid, "replaced");
     }
@@ -82,15 +85,26 @@ public final class BlockPuller {
   /** Downloads, verifies and forces a block outside the store. The size excludes meta.json. */
   public void fetch(Ulid ulid, Digest checksum, long sizeBytes, List<RemoteShard> peers)
       throws IOException, InterruptedException {
-    if (pulling.putIfAbsent(ulid, Thread.currentThread()) != null) {
-      throw new IOException("block " + ulid + " is being pulled already");
-    }
+    begin(ulid);
     try {
       if (!Files.exists(complete(ulid, checksum))) {
         download(ulid, checksum, sizeBytes, peers);
       }
     } finally {
       pulling.remove(ulid);
+    }
+  }
+
+  private synchronized void begin(Ulid ulid) throws IOException {
+    if (!pulling.add(ulid)) {
+      throw new IOException("block " + ulid + " is being pulled already");
+    }
+  }
+
+  /** Deletes a download of a block, unless that block is being pulled. */
+  synchronized void deleteIfIdle(Ulid ulid, Path download) throws IOException {
+    if (!pulling.contains(ulid)) {
+      disk.delete(download);
     }
   }
 

@@ -39,8 +39,7 @@ public final class BlockSweeper {
 
   private final ShardState state;
   private final PartStore store;
-  private final Path incoming;
-  private final Disk disk;
+  private final BlockPuller puller;
   private final LongSupplier nanoTime;
   private volatile long afterIndex = Long.MAX_VALUE;
   private volatile Kept kept = new Kept(Set.of(), 0);
@@ -60,13 +59,12 @@ public final class BlockSweeper {
 
   private @Nullable Seen done; // of the last sweep that found nothing to do
 
-  /** Idle until {@link #replayTo}. {@code incoming} holds the downloads of {@link BlockPuller}. */
+  /** Idle until {@link #replayTo}. */
   public BlockSweeper(
-      ShardState state, PartStore store, Path incoming, Disk disk, LongSupplier nanoTime) {
+      ShardState state, PartStore store, BlockPuller puller, LongSupplier nanoTime) {
     this.state = state;
     this.store = store;
-    this.incoming = incoming;
-    this.disk = disk;
+    this.puller = puller;
     this.nanoTime = nanoTime;
     unknown.addAll(store.names());
     named(state.manifest());
@@ -128,9 +126,11 @@ public final class BlockSweeper {
   }
 
   public void sweep() throws IOException {
-    // The order matters: a block is kept or ordered before it appears in the store, and a
-    // snapshot's blocks stop being kept when it is installed.
+    // The order matters: a block is kept or ordered before it is downloaded or appears in the
+    // store,
+    // and a snapshot's blocks stop being kept when it is installed.
     List<Ulid> here = store.names();
+    List<Path> downloads = BlockFiles.listIfExists(puller.incoming);
     Kept present = kept;
     Set<Ulid> keptNow = heldNow();
     if (state.published().publishedIndex() < present.index) {
@@ -142,7 +142,7 @@ public final class BlockSweeper {
     }
     Manifest manifest = state.manifest();
     Seen seen = new Seen(manifest, keptNow, here);
-    if (seen.equals(done)) {
+    if (seen.equals(done) && downloads.isEmpty()) {
       return;
     }
     named(manifest);
@@ -153,7 +153,7 @@ public final class BlockSweeper {
         swept.increment();
       }
     }
-    sweepIncoming(needed, keptNow);
+    sweepDownloads(downloads, needed, keptNow);
     if (swept.intValue() == before) {
       done = seen;
     }
@@ -175,14 +175,15 @@ public final class BlockSweeper {
   }
 
   /** Deletes downloads that are neither needed by the manifest nor kept. */
-  private void sweepIncoming(Set<Ulid> needed, Set<Ulid> keptNow) throws IOException {
-    for (Path entry : BlockFiles.listIfExists(incoming)) {
+  private void sweepDownloads(List<Path> downloads, Set<Ulid> needed, Set<Ulid> keptNow)
+      throws IOException {
+    for (Path entry : downloads) {
       String name = String.valueOf(entry.getFileName());
       String ulid = name.substring(0, Math.min(Ulid.LENGTH, name.length()));
       if (Ulid.isUlid(ulid)
           && !needed.contains(Ulid.parse(ulid))
           && !keptNow.contains(Ulid.parse(ulid))) {
-        boolean _ = remove(Ulid.parse(ulid), () -> disk.delete(entry));
+        boolean _ = remove(Ulid.parse(ulid), () -> puller.deleteIfIdle(Ulid.parse(ulid), entry));
       }
     }
   }

@@ -14,6 +14,7 @@ import io.rafttsdb.storage.model.BlockFile;
 import io.rafttsdb.storage.model.CorruptFile;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -52,6 +53,8 @@ public final class BlockFiles {
   public static List<Path> list(Path directory) throws IOException {
     try (Stream<Path> listed = Files.list(directory)) {
       return listed.sorted().toList();
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
     }
   }
 
@@ -64,6 +67,8 @@ public final class BlockFiles {
   public static List<Path> walk(Path directory, Predicate<Path> wanted) throws IOException {
     try (Stream<Path> tree = Files.walk(directory)) {
       return tree.filter(wanted).toList();
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
     }
   }
 
