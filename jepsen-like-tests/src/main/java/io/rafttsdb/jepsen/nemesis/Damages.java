@@ -83,30 +83,38 @@ final class Damages {
 
   /**
    * The node recovers from the previous snapshot and the log. A node that has just installed a
-   * snapshot has no previous one: it refuses to start and gets a new disk.
+   * snapshot has no previous one, or no log between the two: it refuses to start and gets a new
+   * disk.
    */
   private static Remedy rotInSnapshot(Scene scene, RandomGenerator random) throws IOException {
     NodeProcess node = scene.follower(random);
     node.kill();
-    List<Path> images = images(node.data());
-    if (!images.isEmpty()) {
-      flip(images.getLast(), random);
+    List<Path> snapshots = snapshots(node.data());
+    if (!snapshots.isEmpty()) {
+      flip(snapshots.getLast().resolve("head"), random);
     }
+    boolean isBeyondRepair = !snapshots.isEmpty() && !logReachesPrevious(node, snapshots);
     node.start();
-    if (images.size() == 1 && new RaftLogFiles(node.data()).firstIndex() > 1) {
+    if (isBeyondRepair) {
       scene.demandExit(node, START_REFUSED);
       return () -> Members.replaceWiped(scene, node);
     }
     return () -> {};
   }
 
-  /** The Head images in a node's snapshots, oldest first. */
-  private static List<Path> images(Path data) throws IOException {
-    try (Stream<Path> snapshots = Files.list(data.resolve("shard-0").resolve("snapshots"))) {
-      return snapshots
+  private static boolean logReachesPrevious(NodeProcess node, List<Path> snapshots)
+      throws IOException {
+    long previous = snapshots.size() == 1 ? 0 : index(snapshots.get(snapshots.size() - 2));
+    RaftLogFiles log = new RaftLogFiles(node.data());
+    return !log.segments().isEmpty() && log.firstIndex() <= previous + 1;
+  }
+
+  /** A node's snapshots, oldest first. */
+  private static List<Path> snapshots(Path data) throws IOException {
+    try (Stream<Path> entries = Files.list(data.resolve("shard-0").resolve("snapshots"))) {
+      return entries
           .filter(snapshot -> SNAPSHOT.matcher(name(snapshot)).matches())
           .sorted(Comparator.comparingLong(Damages::index))
-          .map(snapshot -> snapshot.resolve("head"))
           .toList();
     }
   }

@@ -166,7 +166,8 @@ record Run(String name, long seed, int nodes, int shards, Path directory, Site s
       healedNs = stage.recorder().nowNs();
       stage.awaitRecovery();
     } catch (Exception | AssertionError e) {
-      failure = e.toString();
+      // A timeout is often caused by a node that has ended.
+      failure = e + stage.scene().ended().map(node -> "\nnot running: " + node.name()).orElse("");
     }
     long endNs = stage.recorder().nowNs();
     return new Round(fault.name(), fault.group().name(), startNs, healedNs, endNs, 0, failure);
