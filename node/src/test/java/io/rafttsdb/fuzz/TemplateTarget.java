@@ -3,13 +3,19 @@ package io.rafttsdb.fuzz;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.node.monitor.Deadline;
 import io.rafttsdb.node.template.AlertExample;
 import io.rafttsdb.node.template.Template;
 import io.rafttsdb.node.template.Template.TemplateError;
+import io.rafttsdb.storage.model.RequestBudget;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
-/** A template expands to a text within the limit, or fails with an error that names a place. */
+/**
+ * A template expands to a text within the limit, fails with an error that names a place, or stops
+ * at its rule's deadline.
+ */
 final class TemplateTarget implements FuzzTarget {
 
   private static final Map<String, String> LABELS =
@@ -19,13 +25,32 @@ final class TemplateTarget implements FuzzTarget {
   public boolean run(byte[] input) {
     String text = new String(input, UTF_8);
     try {
-      String expanded = Template.parse(text).expand(AlertExample.of(LABELS, 1234.5));
+      String expanded =
+          Template.parse(text).expand(AlertExample.of(LABELS, 1234.5, untilDeadline()));
       assertThat(expanded.length()).isLessThanOrEqualTo(Template.LENGTH_MAX);
       return true;
     } catch (TemplateError e) {
       assertThat(e.offset()).isBetween(0, text.length());
       return false;
+    } catch (Deadline.RequestTimedOut e) {
+      return false;
     }
+  }
+
+  private static RequestBudget untilDeadline() {
+    Deadline deadline = Deadline.after(Duration.ofSeconds(1));
+    return new RequestBudget() {
+      @Override
+      public void charge(long bytes) {}
+
+      @Override
+      public void release(long bytes) {}
+
+      @Override
+      public void checkDeadline() {
+        deadline.check();
+      }
+    };
   }
 
   @Override

@@ -6,40 +6,44 @@ import io.rafttsdb.node.monitor.ScopedBudget;
 import io.rafttsdb.storage.model.RegexLimits;
 import io.rafttsdb.storage.model.RegexSyntax;
 import io.rafttsdb.storage.model.RequestBudget;
-import java.util.HashMap;
-import java.util.Map;
+import java.util.LinkedHashMap;
+import java.util.SequencedMap;
 
 /**
- * Compiles the regular expressions of one expansion. Compiling costs far more than a step, so each
- * is kept for loops, and their total is limited. Not thread-safe.
+ * Compiles the regular expressions of one expansion. Compiling costs far more than a step, so the
+ * most recently used ones are kept for loops, and each use checks the deadline. Not thread-safe.
  */
 final class Regexes implements AutoCloseable {
 
-  /** The time to compile an expression is in proportion to its compiled size. */
-  private static final int COMPILED_MEBIBYTES_MAX = 32;
+  /** A larger expression is kept alone. */
+  private static final long KEPT_BYTES_MAX = 4 << 20;
+
+  private record Compiled(Pattern pattern, long bytes) {}
 
   private final ScopedBudget budget;
-  private final Map<String, Pattern> compiled = new HashMap<>();
+  private final SequencedMap<String, Compiled> kept = new LinkedHashMap<>();
 
   Regexes(RequestBudget budget) {
     this.budget = new ScopedBudget(budget);
   }
 
-  /** Throws IllegalArgumentException if the expression is invalid or exceeds a limit. */
+  /** Throws IllegalArgumentException if the expression is invalid or too large. */
   Pattern of(String regex) {
     budget.checkDeadline();
-    return compiled.computeIfAbsent(regex, this::compile);
+    Compiled found = kept.get(regex);
+    Compiled used = found == null ? compile(regex) : found;
+    kept.putLast(regex, used);
+    return used.pattern();
   }
 
-  private Pattern compile(String regex) {
-    if (budget.chargedBytes() > (long) COMPILED_MEBIBYTES_MAX << 20) {
-      throw new IllegalArgumentException(
-          ("expected at most " + COMPILED_MEBIBYTES_MAX + " MiB of compiled regular expressions,")
-              + " got more: use fewer different ones, or smaller ones");
+  private Compiled compile(String regex) {
+    long bytes = RegexLimits.capturingBytes(regex);
+    while (!kept.isEmpty() && budget.chargedBytes() + bytes > KEPT_BYTES_MAX) {
+      budget.release(kept.pollFirstEntry().getValue().bytes());
     }
-    budget.charge(RegexLimits.capturingBytes(regex));
+    budget.charge(bytes);
     try {
-      return RegexSyntax.compile(regex);
+      return new Compiled(RegexSyntax.compile(regex), bytes);
     } catch (PatternSyntaxException e) {
       throw new IllegalArgumentException("regex " + regex + ": " + e.getDescription(), e);
     }

@@ -197,7 +197,6 @@ final class TemplateTest {
           {{ printf "%*d" -9223372036854775808 1 }} => expected a whole number of at most
           {{ reReplaceAll "" (printf "%1000d" 1) (printf "%1000d" 1) }} => characters, got more
           {{ $x := printf "%60000d" 1 }}{{ range 1000 }}{{ if match "a*b" $x }}{{ end }}{{ end }} => steps, got more
-          {{ range 1000 }}{{ if match (printf "a{1000}%d" .) "b" }}{{ end }}{{ end }} => of compiled regular expressions, got more
           """)
   void noTemplateTakesMoreThanItsShare(String template, String message) {
     Template parsed = Template.parse(template);
@@ -215,6 +214,19 @@ final class TemplateTest {
         "{{ range 10000 }}{{ if or (match `a{200}` `b`) (match `c{200}` `b`) }}x{{ end }}{{ end }}";
 
     assertThat(Template.parse(loop).expand(alert)).isEmpty();
+    assertThat(memory.usedBytes()).isZero();
+  }
+
+  @Test
+  void aLoopMayUseMoreRegularExpressionsThanFitInMemory() throws Exception {
+    MemoryPool.Share memory = new MemoryPool(() -> 8 << 20).take(0, Duration.ZERO);
+    AlertValues alert =
+        AlertExample.of(Map.of(), 1, new PooledBudget(memory, Deadline.after(Duration.ofDays(1))));
+    String loop =
+        "{{ range 10000 }}{{ if match (printf `^web-%d[.]example[.]com$` .) `web-9876.example.com` }}"
+            + "{{ . }}{{ end }}{{ end }}";
+
+    assertThat(Template.parse(loop).expand(alert)).isEqualTo("9876");
     assertThat(memory.usedBytes()).isZero();
   }
 
