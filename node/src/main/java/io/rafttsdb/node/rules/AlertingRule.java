@@ -109,6 +109,9 @@ final class AlertingRule {
   /** The labels that all results share. */
   private @Nullable SortedMap<String, String> shared;
 
+  /** The alert that counted omitted ones at the previous slot. */
+  private @Nullable Alert earlierSummary;
+
   /** The size of the active alerts built so far. */
   private long size;
 
@@ -141,18 +144,32 @@ final class AlertingRule {
    * @param found the result of its expression
    */
   List<Alert> next(List<Alert> before, List<Element> found) throws RuleFailure {
-    checkLimit(found.size()); // each result is an active alert
+    // Alerts that only keep firing do not count: a failed rule keeps them, so it would fail for
+    // ever.
+    if (group.limit() > 0 && found.size() > group.limit()) {
+      throw new RuleFailure(
+          "exceeded limit of " + group.limit() + " with " + found.size() + " alerts");
+    }
     before.stream().filter(Alert::isActive).forEach(each -> known.put(each.labels(), each));
     for (Alert each : known.values()) {
       if (each.labels().containsKey(Alert.OMITTED_LABEL)) {
         omittedSinceMs = Math.min(omittedSinceMs, each.activeMs());
+        earlierSummary = earlierSummary == null || each.keptMs() == 0 ? each : earlierSummary;
       }
     }
-    Map<SortedMap<String, String>, Alert> present = pending(found);
+    try (ScopedBudget indexes = new ScopedBudget(context.budget)) {
+      EarlierLabels earlier = new EarlierLabels(known.values(), indexes);
+      return advance(before, pending(found, earlier), earlier);
+    }
+  }
+
+  private List<Alert> advance(
+      List<Alert> before, Map<SortedMap<String, String>, Alert> present, EarlierLabels earlier) {
     List<Alert> next = new ArrayList<>();
     for (Alert each : before) {
       Alert same = each.isActive() ? present.remove(each.labels()) : null;
-      Alert now = same == null ? notFound(each) : each.holds(same, context.slotMs, rule.forMs());
+      Alert now =
+          same == null ? notFound(each, earlier) : each.holds(same, context.slotMs, rule.forMs());
       if (now != null && (now.isActive() || !present.containsKey(now.labels()))) {
         next.add(now);
       }
@@ -160,18 +177,18 @@ final class AlertingRule {
     for (Alert each : present.values()) {
       next.add(each.holds(each, context.slotMs, rule.forMs()));
     }
-    if (context.outageMs == 0) {
-      checkLimit(next.stream().filter(Alert::isActive).count());
-    }
     return next;
   }
 
   /** A displaced alert is dropped, not resolved, since its condition still holds. */
-  private @Nullable Alert notFound(Alert alert) {
+  private @Nullable Alert notFound(Alert alert, EarlierLabels earlier) {
     if (displaced.contains(alert.labels())) {
       return null;
     }
-    if (isHeld(alert)) {
+    if (earlier.isReplaced(alert)) {
+      return alert.ends(context.slotMs, 0);
+    }
+    if (isHeld(alert, earlier)) {
       return alert;
     }
     Alert now = alert.ends(context.slotMs, rule.keepFiringForMs());
@@ -185,7 +202,10 @@ final class AlertingRule {
     return now;
   }
 
-  private boolean isHeld(Alert alert) {
+  private boolean isHeld(Alert alert, EarlierLabels earlier) {
+    if (earlier.isHeld(alert)) {
+      return true;
+    }
     return switch (alert.state()) {
       case FIRING -> context.outageMs != 0;
       case PENDING -> alert.activeMs() < context.outageMs;
@@ -193,14 +213,9 @@ final class AlertingRule {
     };
   }
 
-  private void checkLimit(long active) throws RuleFailure {
-    if (group.limit() > 0 && active > group.limit()) {
-      throw new RuleFailure("exceeded limit of " + group.limit() + " with " + active + " alerts");
-    }
-  }
-
   /** The alerts that the results are if they are new, by their labels. */
-  private Map<SortedMap<String, String>, Alert> pending(List<Element> found) throws RuleFailure {
+  private Map<SortedMap<String, String>, Alert> pending(List<Element> found, EarlierLabels earlier)
+      throws RuleFailure {
     Map<SortedMap<String, String>, Alert> pending = new LinkedHashMap<>();
     if (found.isEmpty()) {
       return pending;
@@ -209,12 +224,7 @@ final class AlertingRule {
       List<Field> labels = fields(group.labels(), templates);
       labels.addAll(fields(rule.labels(), templates));
       List<Field> annotations = fields(rule.annotations(), templates);
-      List<Draft> drafts =
-          drafts(
-              found,
-              labels,
-              only(Cost.CONSTANT, annotations),
-              new EarlierLabels(known.values(), templates));
+      List<Draft> drafts = drafts(found, labels, only(Cost.CONSTANT, annotations), earlier);
       Runnable restoreDeadline = context.halveTimeLeft.get();
       try {
         annotate(drafts, only(Cost.TEMPLATE, annotations));
@@ -241,6 +251,7 @@ final class AlertingRule {
       throws RuleFailure {
     Set<SortedMap<String, String>> taken = new HashSet<>();
     List<Draft> drafts = new ArrayList<>();
+    boolean isUncertain = false; // results may seem the same only because a label is unavailable
     for (Element each : found) {
       context.budget.checkDeadline();
       context.queries.nextAlert();
@@ -251,16 +262,24 @@ final class AlertingRule {
       boolean isWhole = expand(labelFields, field -> label(field, values, unavailable), labels);
       labels.values().removeIf(String::isEmpty);
       labels.put(Alert.NAME, rule.name());
-      earlier.restore(labels, unavailable);
-      share(labels);
+      if (!unavailable.isEmpty()) {
+        isUncertain = true;
+        earlier.restore(labels, unavailable, values.labels());
+      }
+      share(
+          earlierSummary == null || unavailable.isEmpty()
+              ? labels
+              : EarlierLabels.withValuesOf(labels, unavailable, earlierSummary.labels()));
+      long sinceMs = Math.min(omittedSinceMs, earlier.takeOver(labels, values.labels()));
       Alert same = known.get(labels);
-      if (same == null && (!isWhole || size > context.sizeMax)) {
+      boolean hasNoRoom = same == null && (!isWhole || size > context.sizeMax);
+      if (hasNoRoom || (isUncertain && taken.contains(labels))) {
         omitted++;
         continue;
       }
       Draft draft =
           same == null
-              ? new Draft(each, labels, Math.min(omittedSinceMs, context.since.applyAsLong(labels)))
+              ? new Draft(each, labels, Math.min(sinceMs, context.since.applyAsLong(labels)))
               : new Draft(each, same.labels(), same.activeMs());
       if (!taken.add(draft.labels)) {
         throw new RuleFailure(
@@ -272,7 +291,7 @@ final class AlertingRule {
       }
     }
     for (Alert each : known.values()) {
-      size += isHeld(each) && !taken.contains(each.labels()) ? each.size() : 0;
+      size += isHeld(each, earlier) && !taken.contains(each.labels()) ? each.size() : 0;
     }
     drafts.sort(
         Comparator.comparing((Draft draft) -> !known.containsKey(draft.labels))
@@ -281,7 +300,7 @@ final class AlertingRule {
     return drafts;
   }
 
-  private void share(SortedMap<String, String> labels) {
+  private void share(Map<String, String> labels) {
     if (shared == null) {
       shared = new TreeMap<>(labels);
       shared.values().removeIf(value -> value.length() > SUMMARY_VALUE_LENGTH_MAX);
@@ -370,7 +389,7 @@ final class AlertingRule {
       return field.text.apply(values);
     } catch (QueryUnavailable e) {
       unavailable.add(field.name);
-      return shown(e.getMessage());
+      return EarlierLabels.valueOf(values.labels().get(field.name), e.getMessage());
     }
   }
 

@@ -113,7 +113,7 @@ final class AlertingRuleTest {
     assertThat(alerts).extracting(Alert::state).containsOnly(Alert.State.FIRING);
     assertThat(alerts)
         .extracting(alert -> alert.labels().get("team"))
-        .containsExactly("db", "<error expanding template: try again 1>");
+        .containsExactly("db", "<error expanding template: query unavailable: try again 1>");
     assertThat(alerts.getFirst().annotations().get("team")).contains("try again 2");
   }
 
