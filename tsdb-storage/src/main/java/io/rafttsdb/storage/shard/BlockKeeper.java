@@ -242,10 +242,10 @@ public final class BlockKeeper {
 
   /** Quarantines a block directory that could not be opened, to make way for a good copy. */
   private void setAsideUnopened(Ulid ulid) throws IOException {
-    if (!store.has(ulid) && Files.exists(store.directory().of(ulid))) {
-      Path aside = store.directory().quarantine(ulid, "unopened");
+    Optional<Path> aside = store.quarantineUnopened(ulid, "unopened");
+    if (aside.isPresent()) {
       counts.quarantined.increment();
-      LOG.error("block {} could not be opened, and is set aside in {}", ulid, aside);
+      LOG.error("block {} could not be opened, and is set aside in {}", ulid, aside.get());
     }
   }
 
@@ -457,7 +457,7 @@ public final class BlockKeeper {
           if (store.has(ulid)) {
             store.quarantine(ulid, "corrupt");
           } else {
-            store.directory().quarantine(ulid, "corrupt");
+            var _ = store.quarantineUnopened(ulid, "corrupt");
           }
         }
       }

@@ -76,6 +76,9 @@ public final class BlockPuller {
 
   /** Moves a fetched block into the store. */
   public synchronized void adopt(Ulid ulid, Digest checksum) throws IOException {
+    if (!Files.exists(complete(ulid, checksum))) {
+      throw new IOException("the download of block " + ulid + " was used or deleted meanwhile");
+    }
     if (store.has(ulid)) {
       store.quarantine(ulid, "replaced");
     }

@@ -86,9 +86,10 @@ public final class BlockSweeper {
 
   /**
    * Keeps the blocks of a snapshot that is being installed, replacing any earlier such set. Once
-   * the shard reaches the snapshot's index, its own manifest protects them.
+   * the shard reaches the index, its own manifest protects them. Waits for a removal that is under
+   * way.
    */
-  public void keep(Collection<Ulid> ulids, long index) {
+  public synchronized void keep(Collection<Ulid> ulids, long index) {
     kept = new Kept(Set.copyOf(ulids), index);
   }
 
@@ -102,8 +103,16 @@ public final class BlockSweeper {
     void run() throws IOException;
   }
 
-  private synchronized boolean remove(Ulid ulid, Removal removal) throws IOException {
-    if (heldUntilNanos.containsKey(ulid)) {
+  /**
+   * Looks again, since removals take time and the block may have become needed since {@code seen}.
+   */
+  private synchronized boolean remove(Ulid ulid, Manifest seen, Removal removal)
+      throws IOException {
+    if (heldUntilNanos.containsKey(ulid) || keptForSnapshot().contains(ulid)) {
+      return false;
+    }
+    Manifest manifest = state.manifest();
+    if (!manifest.equals(seen) && needed(manifest).contains(ulid)) {
       return false;
     }
     removal.run();
@@ -125,17 +134,19 @@ public final class BlockSweeper {
     return new HashSet<>(heldUntilNanos.keySet());
   }
 
+  private Set<Ulid> keptForSnapshot() {
+    Kept present = kept;
+    return state.published().publishedIndex() < present.index ? present.ulids : Set.of();
+  }
+
   public void sweep() throws IOException {
     // The order matters: a block is kept or ordered before it is downloaded or appears in the
     // store,
     // and a snapshot's blocks stop being kept when it is installed.
     List<Ulid> here = store.names();
     List<Path> downloads = BlockFiles.listIfExists(puller.incoming);
-    Kept present = kept;
     Set<Ulid> keptNow = heldNow();
-    if (state.published().publishedIndex() < present.index) {
-      keptNow.addAll(present.ulids);
-    }
+    keptNow.addAll(keptForSnapshot());
     // A shard without settings is empty, and may be about to install a snapshot.
     if (state.published().publishedIndex() < afterIndex || state.published().settings() == null) {
       return;
@@ -146,14 +157,15 @@ public final class BlockSweeper {
       return;
     }
     named(manifest);
-    Set<Ulid> needed = needed(manifest);
+    Set<Ulid> wanted = needed(manifest);
+    wanted.addAll(keptNow);
     int before = swept.intValue();
     for (Ulid ulid : here) {
-      if (!needed.contains(ulid) && !keptNow.contains(ulid) && remove(ulid, () -> discard(ulid))) {
+      if (!wanted.contains(ulid) && remove(ulid, manifest, () -> discard(ulid))) {
         swept.increment();
       }
     }
-    sweepDownloads(downloads, needed, keptNow);
+    sweepDownloads(downloads, wanted, manifest);
     if (swept.intValue() == before) {
       done = seen;
     }
@@ -175,15 +187,14 @@ public final class BlockSweeper {
   }
 
   /** Deletes downloads that are neither needed by the manifest nor kept. */
-  private void sweepDownloads(List<Path> downloads, Set<Ulid> needed, Set<Ulid> keptNow)
+  private void sweepDownloads(List<Path> downloads, Set<Ulid> wanted, Manifest manifest)
       throws IOException {
     for (Path entry : downloads) {
       String name = String.valueOf(entry.getFileName());
       String ulid = name.substring(0, Math.min(Ulid.LENGTH, name.length()));
-      if (Ulid.isUlid(ulid)
-          && !needed.contains(Ulid.parse(ulid))
-          && !keptNow.contains(Ulid.parse(ulid))) {
-        boolean _ = remove(Ulid.parse(ulid), () -> puller.deleteIfIdle(Ulid.parse(ulid), entry));
+      if (Ulid.isUlid(ulid) && !wanted.contains(Ulid.parse(ulid))) {
+        boolean _ =
+            remove(Ulid.parse(ulid), manifest, () -> puller.deleteIfIdle(Ulid.parse(ulid), entry));
       }
     }
   }

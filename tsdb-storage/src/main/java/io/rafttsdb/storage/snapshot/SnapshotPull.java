@@ -96,7 +96,7 @@ public final class SnapshotPull {
   private LoadedSnapshot pullLocked(
       RemoteShard leader, List<RemoteShard> peers, long firstIndex, long lastIndex)
       throws IOException, InterruptedException {
-    prefetchBlocks(leader, peers);
+    prefetchBlocks(leader, peers, lastIndex);
     SnapshotManifest manifest = snapshots.decodeOwn(leader.pinSnapshot());
     if (manifest.index() + 1 < firstIndex) {
       throw new IOException(
@@ -106,7 +106,7 @@ public final class SnapshotPull {
       throw new IOException(
           "snapshot " + manifest.name() + " is ahead of this node, which is at entry " + lastIndex);
     }
-    sweeper.keep(manifest.blocks().stream().map(SnapshotBlock::ulid).toList(), manifest.index());
+    keepBlocks(manifest, lastIndex);
     // Files before blocks: should the pin expire, only they are available nowhere else.
     Path pulled = pullFiles(leader, manifest);
     List<SnapshotBlock> missing = missing(manifest);
@@ -131,10 +131,10 @@ public final class SnapshotPull {
   }
 
   /** The first round. Blocks that fail now are left to the second. */
-  private void prefetchBlocks(RemoteShard leader, List<RemoteShard> peers)
+  private void prefetchBlocks(RemoteShard leader, List<RemoteShard> peers, long lastIndex)
       throws IOException, InterruptedException {
     SnapshotManifest manifest = snapshots.decodeOwn(leader.snapshotManifest());
-    sweeper.keep(manifest.blocks().stream().map(SnapshotBlock::ulid).toList(), manifest.index());
+    keepBlocks(manifest, lastIndex);
     for (SnapshotBlock block : missing(manifest)) {
       try {
         blocks.fetch(block.ulid(), block.checksum(), block.sizeBytes(), peers);
@@ -142,6 +142,12 @@ public final class SnapshotPull {
         LOG.warn("block {} is not to be had ahead: {}", block.ulid(), e.toString());
       }
     }
+  }
+
+  /** A snapshot that must end within the local log is behind the shard, and loaded by a restart. */
+  private void keepBlocks(SnapshotManifest manifest, long lastIndex) {
+    long untilIndex = lastIndex == Long.MAX_VALUE ? manifest.index() : Long.MAX_VALUE;
+    sweeper.keep(manifest.blocks().stream().map(SnapshotBlock::ulid).toList(), untilIndex);
   }
 
   private List<SnapshotBlock> missing(SnapshotManifest manifest) {

@@ -9,6 +9,7 @@ import io.rafttsdb.storage.file.Leases.UsedAfterClose;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,6 +37,9 @@ public final class PartStore implements Blocks, Closeable {
   private volatile BiConsumer<Block, IOException> reads = (block, problem) -> {};
   private final List<Ulid> removedWhileHeld = new ArrayList<>(); // guarded by this
   private int holds; // guarded by this
+
+  /** Held while an adopted block is in place but not yet open. Queries never wait for it. */
+  private final Object adoption = new Object();
 
   private PartStore(BlockDirectory directory, Executor unmapper) {
     this.directory = directory;
@@ -92,18 +96,30 @@ public final class PartStore implements Blocks, Closeable {
   public void add(Ulid ulid) throws IOException {
     Block block = Block.open(directory.of(ulid), unmapper);
     if (change(ulid, block) != null) {
-      throw new IllegalStateException("block " + ulid + " is open already");
+      block.close();
+      throw new IOException("block " + ulid + " is open already");
     }
   }
 
   /** Durably moves in a directory prepared by {@link BlockFiles#complete}, and opens the block. */
   public void adopt(Ulid ulid, Path complete) throws IOException {
-    directory.adopt(ulid, complete);
-    try {
-      add(ulid);
-    } catch (IOException e) {
-      directory.quarantine(ulid, "corrupt");
-      throw e;
+    synchronized (adoption) {
+      directory.adopt(ulid, complete);
+      try {
+        add(ulid);
+      } catch (IOException e) {
+        var _ = quarantineUnopened(ulid, "corrupt");
+        throw e;
+      }
+    }
+  }
+
+  /** Moves a block's directory aside if it exists but is not open, and returns where to. */
+  public Optional<Path> quarantineUnopened(Ulid ulid, String reason) throws IOException {
+    synchronized (adoption) {
+      return has(ulid) || !Files.exists(directory.of(ulid))
+          ? Optional.empty()
+          : Optional.of(directory.quarantine(ulid, reason));
     }
   }
 
