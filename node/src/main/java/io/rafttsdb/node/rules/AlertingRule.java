@@ -85,13 +85,17 @@ final class AlertingRule {
     final SortedMap<String, String> annotations = new TreeMap<>();
     final long sinceMs;
 
+    /** Whether the result had no alert at the previous slot, under any labels. */
+    final boolean isNew;
+
     /** As last counted and charged. */
     long size;
 
-    Draft(Element element, SortedMap<String, String> labels, long sinceMs) {
+    Draft(Element element, SortedMap<String, String> labels, long sinceMs, boolean isNew) {
       this.element = element;
       this.labels = labels;
       this.sinceMs = sinceMs;
+      this.isNew = isNew;
     }
   }
 
@@ -152,9 +156,9 @@ final class AlertingRule {
     }
     before.stream().filter(Alert::isActive).forEach(each -> known.put(each.labels(), each));
     for (Alert each : known.values()) {
-      if (each.labels().containsKey(Alert.OMITTED_LABEL)) {
+      if (each.labels().containsKey(Alert.OMITTED_LABEL) && each.keptMs() == 0) {
         omittedSinceMs = Math.min(omittedSinceMs, each.activeMs());
-        earlierSummary = earlierSummary == null || each.keptMs() == 0 ? each : earlierSummary;
+        earlierSummary = each;
       }
     }
     try (ScopedBudget indexes = new ScopedBudget(context.budget)) {
@@ -270,17 +274,20 @@ final class AlertingRule {
           earlierSummary == null || unavailable.isEmpty()
               ? labels
               : EarlierLabels.withValuesOf(labels, unavailable, earlierSummary.labels()));
-      long sinceMs = Math.min(omittedSinceMs, earlier.takeOver(labels, values.labels()));
+      long earlierSinceMs = earlier.takeOver(labels, values.labels());
       Alert same = known.get(labels);
-      boolean hasNoRoom = same == null && (!isWhole || size > context.sizeMax);
+      boolean isNew = same == null && earlierSinceMs == Long.MAX_VALUE;
+      boolean hasNoRoom = same == null && (!isWhole || (isNew && size > context.sizeMax));
       if (hasNoRoom || (isUncertain && taken.contains(labels))) {
         omitted++;
+        omittedSinceMs = Math.min(omittedSinceMs, earlierSinceMs);
         continue;
       }
+      long sinceMs = Math.min(omittedSinceMs, earlierSinceMs);
       Draft draft =
           same == null
-              ? new Draft(each, labels, Math.min(sinceMs, context.since.applyAsLong(labels)))
-              : new Draft(each, same.labels(), same.activeMs());
+              ? new Draft(each, labels, Math.min(sinceMs, context.since.applyAsLong(labels)), isNew)
+              : new Draft(each, same.labels(), same.activeMs(), isNew);
       if (!taken.add(draft.labels)) {
         throw new RuleFailure(
             "vector contains metrics with the same labelset after applying alert labels");
@@ -294,7 +301,7 @@ final class AlertingRule {
       size += isHeld(each, earlier) && !taken.contains(each.labels()) ? each.size() : 0;
     }
     drafts.sort(
-        Comparator.comparing((Draft draft) -> !known.containsKey(draft.labels))
+        Comparator.comparing((Draft draft) -> draft.isNew)
             .thenComparingLong(draft -> draft.sinceMs));
     omitNewest(drafts);
     return drafts;
@@ -331,7 +338,7 @@ final class AlertingRule {
     size -= draft.size;
     context.budget.release(BYTES_PER_SIZE * draft.size);
     omitted++;
-    if (known.containsKey(draft.labels)) {
+    if (!draft.isNew) {
       displaced.add(draft.labels);
       omittedSinceMs = Math.min(omittedSinceMs, draft.sinceMs);
     }

@@ -8,6 +8,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -30,25 +31,45 @@ final class EarlierLabels {
       Comparator.comparingLong((Alert each) -> each.keptMs() == 0 ? Long.MAX_VALUE : each.keptMs())
           .thenComparingLong(Alert::activeMs);
 
-  private final Collection<Alert> active;
+  /** Alerts that differ only in labels whose values are not known. */
+  private static final class Candidates {
+    /** In the order of {@link #BY_RECENCY}. */
+    final List<Alert> alerts = new ArrayList<>();
+
+    /** Those that began up to this time are held. */
+    long heldUpToMs = Long.MIN_VALUE;
+
+    /** Whether those that only keep firing are held too. */
+    boolean holdsKept;
+
+    boolean holds(Alert alert) {
+      return alert.activeMs() <= heldUpToMs && (holdsKept || alert.keptMs() == 0);
+    }
+  }
+
+  /** The names of a result's unavailable labels, and of an alert's labels with an error. */
+  private record Unknown(Set<String> unavailable, Set<String> withError) {}
+
   private final RequestBudget budget;
 
-  /** By the names that are left out; then by the other labels. */
-  private final Map<Set<String>, Map<Map<String, String>, List<Alert>>> candidates =
-      new HashMap<>();
+  /** The active alerts, by the names of their labels with an error. */
+  private final Map<Set<String>, List<Alert>> active = new LinkedHashMap<>();
 
   /** By the names of the labels with an error; then by all labels, with the errors cut off. */
   private final Map<Set<String>, Map<Map<String, String>, Alert>> provisional = new HashMap<>();
 
-  private final Set<List<Alert>> heldLists = Collections.newSetFromMap(new IdentityHashMap<>());
-  private final Set<Alert> held = Collections.newSetFromMap(new IdentityHashMap<>());
+  /** The inner key is the labels whose values are known. */
+  private final Map<Unknown, Map<Map<String, String>, Candidates>> candidates = new HashMap<>();
+
+  private final IdentityHashMap<Alert, List<Candidates>> candidatesWith = new IdentityHashMap<>();
   private final Set<Alert> replaced = Collections.newSetFromMap(new IdentityHashMap<>());
 
-  EarlierLabels(Collection<Alert> active, RequestBudget budget) {
-    this.active = active;
+  EarlierLabels(Collection<Alert> alerts, RequestBudget budget) {
     this.budget = budget;
-    for (Alert each : active) {
+    active.put(Set.of(), new ArrayList<>()); // first, so that alerts without errors are preferred
+    for (Alert each : alerts) {
       Set<String> names = namesWithError(each);
+      active.computeIfAbsent(names, _ -> new ArrayList<>()).add(each);
       if (!names.isEmpty()) {
         charge(each);
         Map<String, String> key = new HashMap<>(each.labels());
@@ -89,16 +110,23 @@ final class EarlierLabels {
         provisional
             .getOrDefault(unavailable, Map.of())
             .get(withValuesOf(labels, unavailable, series));
-    List<Alert> possible =
-        candidates
-            .computeIfAbsent(unavailable, this::index)
-            .getOrDefault(without(labels, unavailable), List.of());
-    if (!possible.isEmpty()) {
-      if (heldLists.add(possible)) { // many results may have the same candidates
-        possible.stream().filter(each -> each.keptMs() == 0).forEach(held::add);
-      }
-      if (same == null && Collections.disjoint(unavailable, series.keySet())) {
-        same = possible.getLast();
+    // An alert that began after the result's provisional one is another result's.
+    long heldUpToMs = same == null ? Long.MAX_VALUE : same.activeMs();
+    for (Set<String> withError : active.keySet()) {
+      Unknown unknown = new Unknown(unavailable, withError);
+      Candidates possible =
+          withError.equals(unavailable)
+              ? null
+              : candidates.computeIfAbsent(unknown, this::index).get(without(labels, unknown));
+      if (possible != null) {
+        boolean canTell =
+            Collections.disjoint(unavailable, series.keySet())
+                && Collections.disjoint(withError, series.keySet());
+        possible.heldUpToMs = Math.max(possible.heldUpToMs, heldUpToMs);
+        possible.holdsKept |= !canTell;
+        if (same == null && canTell) {
+          same = possible.alerts.getLast();
+        }
       }
     }
     if (same != null) {
@@ -126,35 +154,36 @@ final class EarlierLabels {
 
   /** Whether a result with an unavailable label may belong to the alert. */
   boolean isHeld(Alert alert) {
-    return held.contains(alert);
+    return candidatesWith.getOrDefault(alert, List.of()).stream()
+        .anyMatch(each -> each.holds(alert));
   }
 
   boolean isReplaced(Alert alert) {
     return replaced.contains(alert);
   }
 
-  private Map<Map<String, String>, List<Alert>> index(Set<String> unavailable) {
-    Map<Map<String, String>, List<Alert>> index = new HashMap<>();
-    for (Alert each : active) {
-      if (!namesWithError(each).equals(unavailable)) {
-        charge(each);
-        index
-            .computeIfAbsent(without(each.labels(), unavailable), _ -> new ArrayList<>())
-            .add(each);
-      }
+  private Map<Map<String, String>, Candidates> index(Unknown unknown) {
+    Map<Map<String, String>, Candidates> index = new HashMap<>();
+    for (Alert each : active.getOrDefault(unknown.withError, List.of())) {
+      charge(each);
+      Candidates alike =
+          index.computeIfAbsent(without(each.labels(), unknown), _ -> new Candidates());
+      alike.alerts.add(each);
+      candidatesWith.computeIfAbsent(each, _ -> new ArrayList<>()).add(alike);
     }
-    index.values().forEach(alike -> alike.sort(BY_RECENCY));
+    index.values().forEach(alike -> alike.alerts.sort(BY_RECENCY));
     return index;
   }
 
   private void charge(Alert indexed) {
     budget.checkDeadline();
-    budget.charge(RuleGroup.PAIR_BYTES * (indexed.labels().size() + 2L));
+    budget.charge(RuleGroup.PAIR_BYTES * (indexed.labels().size() + 4L));
   }
 
-  private static Map<String, String> without(Map<String, String> labels, Set<String> names) {
+  private static Map<String, String> without(Map<String, String> labels, Unknown unknown) {
     Map<String, String> rest = new HashMap<>(labels);
-    rest.keySet().removeAll(names);
+    rest.keySet().removeAll(unknown.unavailable);
+    rest.keySet().removeAll(unknown.withError);
     return rest;
   }
 

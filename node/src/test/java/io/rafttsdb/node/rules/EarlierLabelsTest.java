@@ -114,6 +114,56 @@ final class EarlierLabelsTest {
   }
 
   @Test
+  void aKeptAlertThatAResultMayBelongToKeepsFiring() throws Exception {
+    Evaluations rule = new Evaluations(30, 5, 0, Map.of("instance", HOST));
+    rule.at(0, HOSTS, "a");
+    rule.at(30, HOSTS, "a");
+    rule.at(31, HOSTS);
+    rule.at(32, BUSY, "a");
+    rule.at(36, BUSY, "a");
+    rule.at(37, HOSTS, "a");
+
+    assertThat(rule.firing("instance")).containsExactly("host-a");
+  }
+
+  @Test
+  void alertsThatBeganAfterTheFailureOfAnothersQueryEnd() throws Exception {
+    Source busyForA =
+        (instance, budget) -> (instance.equals("a") ? BUSY : HOSTS).value(instance, budget);
+    Evaluations rule = new Evaluations(0, 0, 0, Map.of("instance", HOST));
+    rule.at(0, busyForA, "a");
+    rule.at(1, busyForA, "a", "b");
+    rule.at(2, busyForA, "a", "c");
+
+    assertThat(rule.firing("instance")).containsExactly("a " + UNAVAILABLE, "host-c");
+  }
+
+  @Test
+  void anAlertKeepsFiringWhenTheFailureMovesToAnotherLabel() throws Exception {
+    Evaluations rule = new Evaluations(30, 0, 0, Map.of("team", TEAM, "host", HOST));
+    Source teamBusy = (expr, budget) -> (expr.equals("owner") ? BUSY : HOSTS).value(expr, budget);
+    Source hostBusy = (expr, budget) -> (expr.equals("owner") ? HOSTS : BUSY).value(expr, budget);
+    rule.at(0, teamBusy, "a");
+    rule.at(30, teamBusy, "a");
+    rule.at(31, hostBusy, "a");
+    assertThat(rule.firing("host")).containsExactly("host-a");
+
+    rule.at(32, HOSTS, "a");
+    assertThat(rule.firing("team")).containsExactly("host-owner");
+  }
+
+  @Test
+  void alertsWhoseLabelsFindNoRoomAreCountedWithoutWaitingAgain() throws Exception {
+    Evaluations rule = new Evaluations(30, 0, 0, Map.of("team", TEAM));
+    rule.at(0, BUSY, "a", "b", "c", "d", "e");
+    rule.at(30, BUSY, "a", "b", "c", "d", "e");
+    rule.room = 1000;
+    rule.at(31, team("db"), "a", "b", "c", "d", "e");
+
+    assertThat(rule.firing(Alert.OMITTED_LABEL)).contains("true");
+  }
+
+  @Test
   void resultsThatCannotBeToldApartDoNotFailTheRule() throws Exception {
     Evaluations rule = new Evaluations(0, 0, 0, Map.of("instance", "", "host", HOST));
     rule.at(0, HOSTS, "a", "b");
@@ -154,6 +204,20 @@ final class EarlierLabelsTest {
 
     assertThat(rule.firing(Alert.OMITTED_LABEL)).contains("true");
     assertThat(rule.firing("team")).containsOnly("db");
+  }
+
+  @Test
+  void aNewAlertWaitsOnceNoneAreOmittedAnyMore() throws Exception {
+    Evaluations rule = new Evaluations(30, 60, 0, Map.of());
+    rule.room = 1000;
+    rule.at(0, BUSY, "a", "b", "c", "d", "e");
+    rule.at(30, BUSY, "a", "b", "c", "d", "e");
+    rule.room = 1 << 20;
+    rule.at(31, BUSY, "a");
+    rule.at(32, BUSY, "a", "new");
+
+    assertThat(rule.firing(Alert.OMITTED_LABEL)).contains("true");
+    assertThat(rule.firing("instance")).contains("a").doesNotContain("new");
   }
 
   /** A failed rule keeps its alerts as they are, so they would never end. */
