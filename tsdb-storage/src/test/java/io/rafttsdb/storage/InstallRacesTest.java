@@ -18,6 +18,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -119,6 +120,34 @@ final class InstallRacesTest {
     }
   }
 
+  @Test
+  void aSlowQuarantineSparesTheNewCopy() throws Exception {
+    try (BlockShard follower = shard("follower", 1)) {
+      Ulid ulid = follower.cutOff(1);
+      follower.built(ulid, follower.build(ulid));
+      Rival keeper = new Rival(() -> follower.tsdb().blocks().keep());
+      disk.beforeForce = _ -> keeper.runAsFarAsItCan();
+
+      follower.store.quarantine(ulid, "corrupt");
+
+      keeper.result.get();
+      assertThat(follower.store.has(ulid)).isTrue();
+      assertThat(follower.store.directory().of(ulid)).isDirectory();
+    }
+  }
+
+  @Test
+  void anInstallSucceedsAfterAnAdoptionCouldNotBeForced() throws Exception {
+    try (BlockShard follower = shard("follower", 1)) {
+      disk.failsOnce = follower.store.directory().path();
+      assertThatThrownBy(() -> follower.install(remote, List.of(remote))).hasMessage("failed once");
+
+      follower.install(remote, List.of(remote));
+
+      assertThat(follower.samples()).isEqualTo(leader.samples());
+    }
+  }
+
   /** Work on another thread, which is started once. */
   private static final class Rival {
     final FutureTask<Boolean> result;
@@ -142,6 +171,7 @@ final class InstallRacesTest {
   private static final class WatchedDisk implements Disk {
     private final Disk real = new LocalDisk();
     volatile Consumer<Path> beforeForce = _ -> {};
+    volatile @Nullable Path failsOnce;
 
     @Override
     public DiskFile create(Path file) throws IOException {
@@ -170,6 +200,10 @@ final class InstallRacesTest {
 
     @Override
     public void forceDirectory(Path directory) throws IOException {
+      if (directory.equals(failsOnce)) {
+        failsOnce = null;
+        throw new IOException("failed once");
+      }
       beforeForce.accept(directory);
       real.forceDirectory(directory);
     }

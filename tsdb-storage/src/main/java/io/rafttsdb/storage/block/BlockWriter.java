@@ -13,6 +13,7 @@ import io.rafttsdb.storage.model.Samples.SampleKind;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -74,7 +75,7 @@ public final class BlockWriter implements Closeable {
           "segments of " + segmentBytesMax + " bytes, expected 1 to " + SEGMENT_BYTES_MAX);
     }
     if (Files.exists(blocks.resolve(ulid.toString()))) {
-      throw new IllegalArgumentException("block " + ulid + " is already in " + blocks);
+      throw new FileAlreadyExistsException(blocks.resolve(ulid.toString()).toString());
     }
     this.disk = disk;
     this.blocks = blocks;

@@ -13,6 +13,7 @@ import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -104,7 +105,7 @@ class BlockWriterTest {
   void aBlockThatIsThereIsNotWrittenOver() throws IOException {
     RandomSeries.write(directory, ULID, new RandomSeries(1).exactly(3));
     assertThatThrownBy(this::writer)
-        .isInstanceOf(IllegalArgumentException.class)
+        .isInstanceOf(FileAlreadyExistsException.class)
         .hasMessageContaining(ULID.toString());
   }
 

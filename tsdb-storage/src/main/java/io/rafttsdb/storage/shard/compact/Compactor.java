@@ -17,8 +17,6 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.ClosedByInterruptException;
-import java.nio.file.FileAlreadyExistsException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -112,10 +110,6 @@ public final class Compactor {
   private Optional<BlockMeta> write(
       Ulid ulid, SeriesMerge merge, long minMs, long endMs, Compaction compaction)
       throws IOException, InterruptedException {
-    Path block = blocks.resolve(ulid.toString());
-    if (Files.exists(block)) {
-      throw new FileAlreadyExistsException(block.toString());
-    }
     try (BlockWriter writer = new BlockWriter(disk, blocks, ulid)) {
       try {
         fill(writer, merge);

@@ -38,8 +38,8 @@ public final class PartStore implements Blocks, Closeable {
   private final List<Ulid> removedWhileHeld = new ArrayList<>(); // guarded by this
   private int holds; // guarded by this
 
-  /** Held while an adopted block is in place but not yet open. Queries never wait for it. */
-  private final Object adoption = new Object();
+  /** Held while a block's directory and its entry here disagree. Reading never waits for it. */
+  private final Object moving = new Object();
 
   private PartStore(BlockDirectory directory, Executor unmapper) {
     this.directory = directory;
@@ -103,12 +103,14 @@ public final class PartStore implements Blocks, Closeable {
 
   /** Durably moves in a directory prepared by {@link BlockFiles#complete}, and opens the block. */
   public void adopt(Ulid ulid, Path complete) throws IOException {
-    synchronized (adoption) {
-      directory.adopt(ulid, complete);
+    synchronized (moving) {
       try {
+        directory.adopt(ulid, complete);
         add(ulid);
       } catch (IOException e) {
-        var _ = quarantineUnopened(ulid, "corrupt");
+        if (!Files.exists(complete)) { // it was moved in, and would be in the way of a retry
+          var _ = quarantineUnopened(ulid, "corrupt");
+        }
         throw e;
       }
     }
@@ -116,7 +118,7 @@ public final class PartStore implements Blocks, Closeable {
 
   /** Moves a block's directory aside if it exists but is not open, and returns where to. */
   public Optional<Path> quarantineUnopened(Ulid ulid, String reason) throws IOException {
-    synchronized (adoption) {
+    synchronized (moving) {
       return has(ulid) || !Files.exists(directory.of(ulid))
           ? Optional.empty()
           : Optional.of(directory.quarantine(ulid, reason));
@@ -137,17 +139,19 @@ public final class PartStore implements Blocks, Closeable {
    * Closes and deletes a block if present. Its files stay until the last {@link Hold} is closed.
    */
   public void remove(Ulid ulid) throws IOException {
-    Block block = change(ulid, null);
-    if (block != null) {
-      block.close();
-    }
-    synchronized (this) {
-      if (holds > 0) {
-        removedWhileHeld.add(ulid);
-        return;
+    synchronized (moving) {
+      Block block = change(ulid, null);
+      if (block != null) {
+        block.close();
       }
+      synchronized (this) {
+        if (holds > 0) {
+          removedWhileHeld.add(ulid);
+          return;
+        }
+      }
+      directory.delete(ulid);
     }
-    directory.delete(ulid);
   }
 
   /** Keeps the files of the currently open blocks in place until the hold is closed. */
@@ -216,30 +220,36 @@ public final class PartStore implements Blocks, Closeable {
       }
     }
     for (Ulid ulid : removed) {
-      if (!has(ulid)) {
-        directory.delete(ulid);
+      synchronized (moving) {
+        if (!has(ulid)) {
+          directory.delete(ulid);
+        }
       }
     }
   }
 
   /** Moves a block aside for inspection. The reason is a lower-case word. */
   public void quarantine(Ulid ulid, String reason) throws IOException {
-    Block block = change(ulid, null);
-    if (block != null) {
-      block.close();
-      directory.quarantine(ulid, reason);
+    synchronized (moving) {
+      Block block = change(ulid, null);
+      if (block != null) {
+        block.close();
+        directory.quarantine(ulid, reason);
+      }
     }
   }
 
   /** Quarantines this very instance; false if it is no longer the one in the store. */
   public boolean quarantine(Block block, String reason) throws IOException {
-    Ulid ulid = block.meta().ulid();
-    if (!forget(ulid, block)) {
-      return false;
+    synchronized (moving) {
+      Ulid ulid = block.meta().ulid();
+      if (!forget(ulid, block)) {
+        return false;
+      }
+      block.close();
+      directory.quarantine(ulid, reason);
+      return true;
     }
-    block.close();
-    directory.quarantine(ulid, reason);
-    return true;
   }
 
   private synchronized boolean forget(Ulid ulid, Block block) {
