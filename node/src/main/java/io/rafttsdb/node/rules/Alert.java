@@ -132,6 +132,11 @@ record Alert(
     };
   }
 
+  /** Begins "keep_firing_for" again if it is running, since the condition may have held. */
+  Alert keptAnew(long slotMs) {
+    return keptMs == 0 ? this : with(state, slotMs, resolvedMs, sentMs);
+  }
+
   Alert sent(long slotMs) {
     return with(state, keptMs, resolvedMs, slotMs);
   }

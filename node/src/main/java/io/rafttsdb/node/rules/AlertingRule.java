@@ -156,9 +156,9 @@ final class AlertingRule {
     }
     before.stream().filter(Alert::isActive).forEach(each -> known.put(each.labels(), each));
     for (Alert each : known.values()) {
-      if (each.labels().containsKey(Alert.OMITTED_LABEL) && each.keptMs() == 0) {
+      if (each.labels().containsKey(Alert.OMITTED_LABEL)) {
         omittedSinceMs = Math.min(omittedSinceMs, each.activeMs());
-        earlierSummary = each;
+        earlierSummary = earlierSummary == null || each.keptMs() == 0 ? each : earlierSummary;
       }
     }
     try (ScopedBudget indexes = new ScopedBudget(context.budget)) {
@@ -172,8 +172,7 @@ final class AlertingRule {
     List<Alert> next = new ArrayList<>();
     for (Alert each : before) {
       Alert same = each.isActive() ? present.remove(each.labels()) : null;
-      Alert now =
-          same == null ? notFound(each, earlier) : each.holds(same, context.slotMs, rule.forMs());
+      Alert now = same == null ? notFound(each, earlier) : holds(each, same);
       if (now != null && (now.isActive() || !present.containsKey(now.labels()))) {
         next.add(now);
       }
@@ -182,6 +181,13 @@ final class AlertingRule {
       next.add(each.holds(each, context.slotMs, rule.forMs()));
     }
     return next;
+  }
+
+  /** The alert that counts omitted ones takes the start of an older one that has lost its room. */
+  private Alert holds(Alert alert, Alert found) {
+    boolean startsEarlier =
+        alert.state() == Alert.State.PENDING && found.activeMs() < alert.activeMs();
+    return (startsEarlier ? found : alert).holds(found, context.slotMs, rule.forMs());
   }
 
   /** A displaced alert is dropped, not resolved, since its condition still holds. */
@@ -193,7 +199,7 @@ final class AlertingRule {
       return alert.ends(context.slotMs, 0);
     }
     if (isHeld(alert, earlier)) {
-      return alert;
+      return earlier.isHeld(alert) ? alert.keptAnew(context.slotMs) : alert;
     }
     Alert now = alert.ends(context.slotMs, rule.keepFiringForMs());
     if (now == null || !now.isActive()) {
@@ -274,16 +280,16 @@ final class AlertingRule {
           earlierSummary == null || unavailable.isEmpty()
               ? labels
               : EarlierLabels.withValuesOf(labels, unavailable, earlierSummary.labels()));
-      long earlierSinceMs = earlier.takeOver(labels, values.labels());
+      EarlierLabels.TakeOver takeOver = earlier.takeOver(labels, values.labels());
       Alert same = known.get(labels);
-      boolean isNew = same == null && earlierSinceMs == Long.MAX_VALUE;
+      boolean isNew = same == null && !takeOver.isFirst();
       boolean hasNoRoom = same == null && (!isWhole || (isNew && size > context.sizeMax));
       if (hasNoRoom || (isUncertain && taken.contains(labels))) {
         omitted++;
-        omittedSinceMs = Math.min(omittedSinceMs, earlierSinceMs);
+        omittedSinceMs = Math.min(omittedSinceMs, takeOver.sinceMs());
         continue;
       }
-      long sinceMs = Math.min(omittedSinceMs, earlierSinceMs);
+      long sinceMs = Math.min(omittedSinceMs, takeOver.sinceMs());
       Draft draft =
           same == null
               ? new Draft(each, labels, Math.min(sinceMs, context.since.applyAsLong(labels)), isNew)

@@ -136,20 +136,25 @@ final class EarlierLabels {
   }
 
   /**
-   * Ends the provisional alerts of a result that has other labels now.
+   * What a result gets from its provisional alerts.
    *
-   * @return when the oldest of them began, or the largest time if there is none
+   * @param sinceMs when the oldest of them began, or the largest time if there is none
+   * @param isFirst whether it gets the room of one too; many results may have shared an alert
    */
-  long takeOver(Map<String, String> labels, Map<String, String> series) {
+  record TakeOver(long sinceMs, boolean isFirst) {}
+
+  /** Ends the provisional alerts of a result that has other labels now. */
+  TakeOver takeOver(Map<String, String> labels, Map<String, String> series) {
+    boolean isFirst = false;
     long sinceMs = Long.MAX_VALUE;
     for (var each : provisional.entrySet()) {
       Alert earlier = each.getValue().get(withValuesOf(labels, each.getKey(), series));
       if (earlier != null && !earlier.labels().equals(labels)) {
-        replaced.add(earlier);
+        isFirst |= replaced.add(earlier);
         sinceMs = Math.min(sinceMs, earlier.activeMs());
       }
     }
-    return sinceMs;
+    return new TakeOver(sinceMs, isFirst);
   }
 
   /** Whether a result with an unavailable label may belong to the alert. */

@@ -3,15 +3,20 @@ package io.rafttsdb.node.rules;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.node.config.RuleSettings;
+import io.rafttsdb.node.monitor.Deadline;
+import io.rafttsdb.node.monitor.MemoryPool;
+import io.rafttsdb.node.monitor.PooledBudget;
 import io.rafttsdb.node.query.ApiError;
 import io.rafttsdb.node.rules.AlertingRule.Context;
 import io.rafttsdb.node.rules.TemplateQueries.Source;
 import io.rafttsdb.promql.value.Value.Element;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.RequestBudget;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -40,6 +45,7 @@ final class EarlierLabelsTest {
   /** One rule, whose alerts pass through their stored form between slots. */
   private static final class Evaluations {
     private final RuleGroup group;
+    private RequestBudget budget = RequestBudget.UNLIMITED;
     private long room = 1 << 20;
     private List<Alert> alerts = List.of();
 
@@ -58,12 +64,11 @@ final class EarlierLabelsTest {
 
     void at(int minute, Source source, String... instances) throws Exception {
       long slotMs = (1000 + minute) * MINUTE_MS;
-      RequestBudget budget = RequestBudget.UNLIMITED;
       Context context =
           new Context(
               RuleSettings.DEFAULT,
               slotMs,
-              new TemplateQueries(source, budget),
+              new TemplateQueries(source, RequestBudget.UNLIMITED),
               _ -> slotMs,
               room,
               0,
@@ -207,17 +212,58 @@ final class EarlierLabelsTest {
   }
 
   @Test
-  void aNewAlertWaitsOnceNoneAreOmittedAnyMore() throws Exception {
-    Evaluations rule = new Evaluations(30, 60, 0, Map.of());
-    rule.room = 1000;
-    rule.at(0, BUSY, "a", "b", "c", "d", "e");
-    rule.at(30, BUSY, "a", "b", "c", "d", "e");
+  void aFloodThatReturnsWhileItsAlertIsKeptGoesOnFiring() throws Exception {
+    String[] flood = {"a", "b", "c", "d", "e"};
+    Evaluations rule = new Evaluations(30, 5, 0, Map.of("team", TEAM));
+    rule.room = 1500;
+    rule.at(0, team("db"), flood);
+    rule.at(30, team("db"), flood);
     rule.room = 1 << 20;
-    rule.at(31, BUSY, "a");
-    rule.at(32, BUSY, "a", "new");
+    rule.at(31, team("db"));
+    rule.at(32, team("db"), flood);
 
+    assertThat(rule.firing("instance")).contains(flood);
+  }
+
+  @Test
+  void aFiringAlertThatLosesItsRoomMakesThePendingCountFire() throws Exception {
+    Evaluations rule = new Evaluations(30, 0, 0, Map.of());
+    rule.room = 1000;
+    rule.at(0, BUSY, "a", "b");
+    rule.at(30, BUSY, "a", "b");
+    rule.at(31, BUSY, "a", "b", "c", "d");
+    assertThat(rule.firing("instance")).containsExactly("a", "b");
+
+    rule.room = 500;
+    rule.at(32, BUSY, "a", "b", "c", "d");
     assertThat(rule.firing(Alert.OMITTED_LABEL)).contains("true");
-    assertThat(rule.firing("instance")).contains("a").doesNotContain("new");
+  }
+
+  @Test
+  void keepFiringForBeginsAgainAfterAnAlertWasHeld() throws Exception {
+    Evaluations rule = new Evaluations(30, 5, 0, Map.of("instance", HOST));
+    rule.at(0, HOSTS, "a");
+    rule.at(30, HOSTS, "a");
+    rule.at(31, HOSTS);
+    rule.at(36, BUSY, "a");
+    rule.at(37, HOSTS);
+
+    assertThat(rule.firing("instance")).containsExactly("host-a");
+  }
+
+  @Test
+  void resultsThatSharedOneAlertTakeNoMoreMemoryThanTheirRoomNeeds() throws Exception {
+    String[] flood = IntStream.range(0, 5000).mapToObj(i -> "i" + i).toArray(String[]::new);
+    Evaluations rule = new Evaluations(0, 0, 0, Map.of("instance", "", "host", HOST));
+    rule.room = 10_000;
+    rule.at(0, BUSY, flood);
+    rule.budget =
+        new PooledBudget(
+            new MemoryPool(() -> 4 << 20).take(0, Duration.ZERO),
+            Deadline.after(Duration.ofDays(1)));
+    rule.at(1, HOSTS, flood);
+
+    assertThat(rule.firing("host")).contains("host-i0");
   }
 
   /** A failed rule keeps its alerts as they are, so they would never end. */
