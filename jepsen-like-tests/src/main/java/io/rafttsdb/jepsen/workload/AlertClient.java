@@ -32,16 +32,17 @@ final class AlertClient implements Worker, AutoCloseable {
   private static final Duration DEADLINE = Duration.ofSeconds(5);
   private static final Duration CONDITION_PERIOD = Duration.ofSeconds(10);
 
-  /**
-   * No log commits an evaluation within this. So a group is slower than its interval by waiting for
-   * disks and followers, without an expensive rule.
-   */
+  /** No evaluation of a group with the {@link #SLOW_RULE} ends within this. */
   private static final Duration TOO_SHORT = Duration.ofMillis(1);
 
-  /** Even so it keeps the log busy, and is slow only for the first part of each period. */
+  /** It keeps the log busy, and is slow only for the first part of each period. */
   private static final Duration SLOW_PERIOD = Duration.ofMinutes(5);
 
   private static final Duration SLOW_PART = Duration.ofSeconds(90);
+
+  /** Takes some milliseconds and never fires. An idle log alone may commit too quickly. */
+  private static final String SLOW_RULE =
+      "      - {alert: Ballast, expr: 'sum_over_time(vector(time())[200s:1ms]) < 0'}\n";
 
   private static final String NIGHTLY_RULE =
       "      - {record: 'jepsen:nightly', expr: 'last_over_time(" + NIGHTLY.name() + "[1d])'}\n";
@@ -114,6 +115,7 @@ final class AlertClient implements Worker, AutoCloseable {
       Duration interval = rule == AlertRule.SLOW && isSlow ? TOO_SHORT : AlertRule.INTERVAL;
       text.append(group(rule, interval));
       text.append(rule == AlertRule.QUIET ? NIGHTLY_RULE : "");
+      text.append(interval.equals(TOO_SHORT) ? SLOW_RULE : "");
     }
     return text.toString();
   }
