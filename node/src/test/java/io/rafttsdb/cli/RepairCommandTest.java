@@ -80,6 +80,10 @@ final class RepairCommandTest {
   void aLostStateNamesTheRuleSettingsAndTurnsOffTheRetentionBySize(int shard) throws Exception {
     try (ImportCluster cluster = new ImportCluster(directory, 1, "shards = 2")) {
       cluster.ran("settings", "retention_time=100d", "retention_size=10GiB");
+      await() // the other shard follows a moment later
+          .atMost(NodesInProcess.LIMIT)
+          .until(() ->
+              cluster.nodes.get(0, "/api/v1/cluster/settings?shard=1").body().contains("100d"));
       long timeMs = ImportCluster.time(0).toEpochMilli();
       cluster.ran(
           "import",
