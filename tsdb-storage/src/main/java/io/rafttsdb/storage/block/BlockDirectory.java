@@ -6,6 +6,7 @@ import io.rafttsdb.storage.model.CorruptFile.FormatTooNew;
 import io.rafttsdb.storage.model.CorruptFile.FormatTooOld;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -42,12 +43,18 @@ public record BlockDirectory(Path path, Disk disk) {
 
   /** ULIDs of the blocks, ascending; does not check that they can be opened. */
   public List<Ulid> list() throws IOException {
+    return entries().stream()
+        .filter(file -> Ulid.isUlid(name(file)) && Files.isDirectory(file))
+        .map(file -> Ulid.parse(name(file)))
+        .sorted()
+        .toList();
+  }
+
+  private List<Path> entries() throws IOException {
     try (Stream<Path> files = Files.list(path)) {
-      return files
-          .filter(file -> Ulid.isUlid(name(file)) && Files.isDirectory(file))
-          .map(file -> Ulid.parse(name(file)))
-          .sorted()
-          .toList();
+      return files.toList();
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
     }
   }
 
@@ -74,15 +81,12 @@ public record BlockDirectory(Path path, Disk disk) {
    * Removes what a crash left half written or half deleted. Must not run during writes or deletes.
    */
   public void sweep() throws IOException {
-    List<Path> leftovers;
-    try (Stream<Path> files = Files.list(path)) {
-      leftovers =
-          files
-              .filter(file -> name(file).endsWith(CREATION) || name(file).endsWith(DELETION))
-              .filter(file -> Ulid.isUlid(name(file).substring(0, name(file).indexOf('.'))))
-              .sorted()
-              .toList();
-    }
+    List<Path> leftovers =
+        entries().stream()
+            .filter(file -> name(file).endsWith(CREATION) || name(file).endsWith(DELETION))
+            .filter(file -> Ulid.isUlid(name(file).substring(0, name(file).indexOf('.'))))
+            .sorted()
+            .toList();
     for (Path leftover : leftovers) {
       disk.delete(leftover);
     }

@@ -61,10 +61,7 @@ public final class BlockKeeper {
   private final LongSupplier nanoTime;
   public final BlockCounts counts = new BlockCounts();
 
-  /**
-   * The facts of the blocks that this node built or verified, including empty ones without files.
-   */
-  private final Map<Ulid, BlockFacts> known = new ConcurrentHashMap<>();
+  private final KnownFacts known;
 
   /**
    * Blocks that must be fetched: a local build differs from the majority's, or its input is
@@ -91,6 +88,7 @@ public final class BlockKeeper {
       LongSupplier nanoTime) {
     this.state = state;
     this.store = store;
+    this.known = new KnownFacts(store);
     this.builder = builder;
     this.fetcher = fetcher;
     this.room = room;
@@ -99,8 +97,13 @@ public final class BlockKeeper {
 
   /** This node's facts for the blocks that the manifest still waits for. Any thread. */
   public Map<Ulid, BlockFacts> pendingFacts() {
-    Map<Ulid, BlockFacts> pending = new HashMap<>(known);
-    pending.keySet().retainAll(state.manifest().pendingBlocks());
+    Map<Ulid, BlockFacts> pending = new HashMap<>();
+    for (Ulid ulid : state.manifest().pendingBlocks()) {
+      BlockFacts facts = known.get(ulid);
+      if (facts != null) {
+        pending.put(ulid, facts);
+      }
+    }
     return Map.copyOf(pending);
   }
 
@@ -192,7 +195,8 @@ public final class BlockKeeper {
   }
 
   private void check(Ulid ulid) throws IOException {
-    known.put(ulid, builder.factsOf(ulid));
+    long mark = store.mark();
+    known.put(ulid, builder.factsOf(ulid), mark);
   }
 
   private void make(ManifestPart part) throws IOException, InterruptedException {
@@ -233,7 +237,7 @@ public final class BlockKeeper {
     if (certified == null || !fetcher.fetch(ulid, certified)) {
       return false;
     }
-    known.put(ulid, certified);
+    known.put(ulid, certified, store.mark());
     unbuildable.remove(ulid);
     counts.fetched.increment();
     LOG.info("block {} was fetched from another node", ulid);
@@ -252,12 +256,13 @@ public final class BlockKeeper {
   private void build(
       ManifestPart part, Optional<ImmutableHead> immutableHead, Optional<ImmutableHead> parent)
       throws IOException, InterruptedException {
+    long mark = store.mark();
     if (immutableHead.isPresent()) {
-      built(part.ulid(), builder.build(immutableHead.get()));
+      built(part.ulid(), builder.build(immutableHead.get()), mark);
     } else if (parent.isPresent()) {
       builder.build(parent.get());
     } else {
-      built(part.ulid(), builder.rebuild(part));
+      built(part.ulid(), builder.rebuild(part), mark);
     }
   }
 
@@ -276,8 +281,8 @@ public final class BlockKeeper {
         && part.parents().stream().allMatch(parent -> store.has(parent.ulid()));
   }
 
-  private void built(Ulid ulid, BlockFacts facts) {
-    known.put(ulid, facts);
+  private void built(Ulid ulid, BlockFacts facts, long mark) {
+    known.put(ulid, facts, mark);
     counts.built.increment();
     counts.builtBytes.add(facts.sizeBytes());
     LOG.info("built block {}: {}", ulid, facts);
@@ -294,9 +299,10 @@ public final class BlockKeeper {
       return false;
     }
     try {
+      long mark = store.mark();
       BlockFacts found = builder.factsOf(ulid);
       if (found.equals(certified)) {
-        known.put(ulid, found);
+        known.put(ulid, found, mark);
         return true;
       }
       setAsideDiffering(ulid, found, certified);
@@ -333,7 +339,7 @@ public final class BlockKeeper {
   private boolean reconcile(Manifest manifest, OrderedCompaction ordered)
       throws InterruptedException {
     Ulid result = ordered.result();
-    if (known.containsKey(result)) {
+    if (known.get(result) != null) {
       return false;
     }
     if (store.has(result)) {
@@ -345,7 +351,8 @@ public final class BlockKeeper {
             result,
             () -> {
               setAsideUnopened(result);
-              built(result, builder.build(manifest, ordered));
+              long mark = store.mark();
+              built(result, builder.build(manifest, ordered), mark);
             });
   }
 
@@ -410,7 +417,7 @@ public final class BlockKeeper {
     Set<Ulid> named = new HashSet<>();
     manifest.parts().forEach(part -> named.add(part.ulid()));
     manifest.compactions().forEach(ordered -> named.add(ordered.result()));
-    known.keySet().retainAll(named);
+    known.retainAll(named);
     retryAtNanos.keySet().retainAll(named);
     unbuildable.retainAll(named);
     postponed.retainAll(named);

@@ -141,8 +141,7 @@ public final class BlockSweeper {
 
   public void sweep() throws IOException {
     // The order matters: a block is kept or ordered before it is downloaded or appears in the
-    // store,
-    // and a snapshot's blocks stop being kept when it is installed.
+    // store, and a snapshot's blocks stop being kept when it is installed.
     List<Ulid> here = store.names();
     List<Path> downloads = BlockFiles.listIfExists(puller.incoming);
     Set<Ulid> keptNow = heldNow();

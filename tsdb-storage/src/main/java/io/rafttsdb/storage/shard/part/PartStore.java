@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -40,6 +41,11 @@ public final class PartStore implements Blocks, Closeable {
 
   /** Held while a block's directory and its entry here disagree. Reading never waits for it. */
   private final Object moving = new Object();
+
+  /** The number of each adopted block's adoption, for as long as the block is here. */
+  private final Map<Ulid, Long> adoptions = new ConcurrentHashMap<>();
+
+  private long lastAdoption; // guarded by moving
 
   private PartStore(BlockDirectory directory, Executor unmapper) {
     this.directory = directory;
@@ -93,27 +99,40 @@ public final class PartStore implements Blocks, Closeable {
     reads.accept(block, problem);
   }
 
+  /** Opens a block that was built in place, and whose directory an adoption may have replaced. */
   public void add(Ulid ulid) throws IOException {
-    Block block = Block.open(directory.of(ulid), unmapper);
-    if (change(ulid, block) != null) {
-      block.close();
-      throw new IOException("block " + ulid + " is open already");
+    synchronized (moving) {
+      Block block = Block.open(directory.of(ulid), unmapper);
+      if (change(ulid, block) != null) {
+        block.close();
+        throw new IOException("block " + ulid + " is open already");
+      }
     }
   }
 
-  /** Durably moves in a directory prepared by {@link BlockFiles#complete}, and opens the block. */
+  /**
+   * Durably moves in a directory prepared by {@link BlockFiles#complete}, and opens the block. A
+   * directory of that name that is not open, such as that of a failed attempt, is moved aside.
+   */
   public void adopt(Ulid ulid, Path complete) throws IOException {
     synchronized (moving) {
-      try {
-        directory.adopt(ulid, complete);
-        add(ulid);
-      } catch (IOException e) {
-        if (!Files.exists(complete)) { // it was moved in, and would be in the way of a retry
-          var _ = quarantineUnopened(ulid, "corrupt");
-        }
-        throw e;
-      }
+      var _ = quarantineUnopened(ulid, "unopened");
+      adoptions.put(ulid, ++lastAdoption);
+      directory.adopt(ulid, complete);
+      add(ulid);
     }
+  }
+
+  /** Marks the present moment for {@link #isAdoptedSince}. */
+  public long mark() {
+    synchronized (moving) {
+      return lastAdoption;
+    }
+  }
+
+  /** Whether other files may have taken this block's place since the {@link #mark}. */
+  public boolean isAdoptedSince(Ulid ulid, long mark) {
+    return adoptions.getOrDefault(ulid, 0L) > mark;
   }
 
   /** Moves a block's directory aside if it exists but is not open, and returns where to. */
@@ -260,6 +279,9 @@ public final class PartStore implements Blocks, Closeable {
     Map<Ulid, Block> changed = new TreeMap<>(blocks);
     Block before = block == null ? changed.remove(ulid) : changed.putIfAbsent(ulid, block);
     blocks = Map.copyOf(changed);
+    if (block == null) {
+      adoptions.remove(ulid);
+    }
     return before;
   }
 
