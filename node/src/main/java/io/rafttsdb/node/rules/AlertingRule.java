@@ -148,8 +148,7 @@ final class AlertingRule {
    * @param found the result of its expression
    */
   List<Alert> next(List<Alert> before, List<Element> found) throws RuleFailure {
-    // Alerts that only keep firing do not count: a failed rule keeps them, so it would fail for
-    // ever.
+    // Alerts that only keep firing do not count: a failed rule keeps them, and would stay failed.
     if (group.limit() > 0 && found.size() > group.limit()) {
       throw new RuleFailure(
           "exceeded limit of " + group.limit() + " with " + found.size() + " alerts");
@@ -199,10 +198,11 @@ final class AlertingRule {
       return alert.ends(context.slotMs, 0);
     }
     if (isHeld(alert, earlier)) {
-      return earlier.isHeld(alert) ? alert.keptAnew(context.slotMs) : alert;
+      return earlier.mayHaveReturned(alert) ? alert.keptAnew(context.slotMs) : alert;
     }
     Alert now = alert.ends(context.slotMs, rule.keepFiringForMs());
-    if (now == null || !now.isActive()) {
+    boolean needsNoRoom = omitted == 0 && alert.equals(earlierSummary); // as during the flood
+    if (now == null || !now.isActive() || needsNoRoom) {
       return now;
     }
     if (size + now.size() > context.sizeMax) {
@@ -286,7 +286,8 @@ final class AlertingRule {
       boolean hasNoRoom = same == null && (!isWhole || (isNew && size > context.sizeMax));
       if (hasNoRoom || (isUncertain && taken.contains(labels))) {
         omitted++;
-        omittedSinceMs = Math.min(omittedSinceMs, takeOver.sinceMs());
+        long restoredMs = context.since.applyAsLong(labels);
+        omittedSinceMs = Math.min(omittedSinceMs, Math.min(takeOver.sinceMs(), restoredMs));
         continue;
       }
       long sinceMs = Math.min(omittedSinceMs, takeOver.sinceMs());
@@ -344,9 +345,9 @@ final class AlertingRule {
     size -= draft.size;
     context.budget.release(BYTES_PER_SIZE * draft.size);
     omitted++;
+    omittedSinceMs = Math.min(omittedSinceMs, draft.sinceMs);
     if (!draft.isNew) {
       displaced.add(draft.labels);
-      omittedSinceMs = Math.min(omittedSinceMs, draft.sinceMs);
     }
   }
 
@@ -358,7 +359,7 @@ final class AlertingRule {
     SortedMap<String, String> labels = shared == null ? new TreeMap<>() : shared;
     labels.put(Alert.NAME, rule.name());
     labels.put(Alert.OMITTED_LABEL, "true");
-    long sinceMs = Math.min(omittedSinceMs, context.slotMs);
+    long sinceMs = Math.min(omittedSinceMs, context.since.applyAsLong(labels));
     SortedMap<String, String> annotations = new TreeMap<>();
     annotations.put("summary", omitted + " more alerts of " + rule.name() + " are active");
     annotations.put(

@@ -42,6 +42,9 @@ final class EarlierLabels {
     /** Whether those that only keep firing are held too. */
     boolean holdsKept;
 
+    /** How many more results may be theirs than there are alerts whose condition last held. */
+    int extraResults;
+
     boolean holds(Alert alert) {
       return alert.activeMs() <= heldUpToMs && (holdsKept || alert.keptMs() == 0);
     }
@@ -124,6 +127,7 @@ final class EarlierLabels {
                 && Collections.disjoint(withError, series.keySet());
         possible.heldUpToMs = Math.max(possible.heldUpToMs, heldUpToMs);
         possible.holdsKept |= !canTell;
+        possible.extraResults++;
         if (same == null && canTell) {
           same = possible.alerts.getLast();
         }
@@ -163,6 +167,12 @@ final class EarlierLabels {
         .anyMatch(each -> each.holds(alert));
   }
 
+  /** Whether an alert is held for a result that no alert whose condition last held accounts for. */
+  boolean mayHaveReturned(Alert alert) {
+    return candidatesWith.getOrDefault(alert, List.of()).stream()
+        .anyMatch(each -> each.holds(alert) && each.extraResults > 0);
+  }
+
   boolean isReplaced(Alert alert) {
     return replaced.contains(alert);
   }
@@ -174,6 +184,7 @@ final class EarlierLabels {
       Candidates alike =
           index.computeIfAbsent(without(each.labels(), unknown), _ -> new Candidates());
       alike.alerts.add(each);
+      alike.extraResults -= each.keptMs() == 0 ? 1 : 0;
       candidatesWith.computeIfAbsent(each, _ -> new ArrayList<>()).add(alike);
     }
     index.values().forEach(alike -> alike.alerts.sort(BY_RECENCY));

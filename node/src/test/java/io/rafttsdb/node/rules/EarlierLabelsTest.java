@@ -47,6 +47,7 @@ final class EarlierLabelsTest {
     private final RuleGroup group;
     private RequestBudget budget = RequestBudget.UNLIMITED;
     private long room = 1 << 20;
+    private long restoredMs = Long.MAX_VALUE;
     private List<Alert> alerts = List.of();
 
     Evaluations(int forMinutes, int keepMinutes, int limit, Map<String, String> labels) {
@@ -69,7 +70,7 @@ final class EarlierLabelsTest {
               RuleSettings.DEFAULT,
               slotMs,
               new TemplateQueries(source, RequestBudget.UNLIMITED),
-              _ -> slotMs,
+              _ -> Math.min(restoredMs, slotMs),
               room,
               0,
               budget,
@@ -249,6 +250,42 @@ final class EarlierLabelsTest {
     rule.at(37, HOSTS);
 
     assertThat(rule.firing("instance")).containsExactly("host-a");
+  }
+
+  @Test
+  void anEndedAlertResolvesAlthoughTheLabelOfAnotherIsOftenUnavailable() throws Exception {
+    Evaluations rule = new Evaluations(5, 15, 0, Map.of("instance", HOST));
+    rule.at(0, HOSTS, "a", "b");
+    rule.at(5, HOSTS, "a", "b");
+    for (int minute = 6; minute <= 21; minute++) {
+      rule.at(minute, minute % 10 == 0 ? BUSY : HOSTS, "b");
+    }
+
+    assertThat(rule.firing("instance")).containsExactly("host-b");
+  }
+
+  @Test
+  void theCountOfOmittedAlertsKeepsFiringWhileTheOthersFillTheRoom() throws Exception {
+    String[] flood = IntStream.range(1000, 2000).mapToObj(i -> "i" + i).toArray(String[]::new);
+    Evaluations rule = new Evaluations(30, 5, 0, Map.of());
+    rule.room = 100_000;
+    rule.at(0, BUSY, flood);
+    rule.at(30, BUSY, flood);
+    rule.at(31, BUSY);
+    rule.at(32, BUSY, flood);
+
+    assertThat(rule.firing(Alert.OMITTED_LABEL)).contains("true");
+  }
+
+  @Test
+  void theCountOfOmittedAlertsTakesTheirRestoredStart() throws Exception {
+    String[] flood = IntStream.range(1000, 2000).mapToObj(i -> "i" + i).toArray(String[]::new);
+    Evaluations rule = new Evaluations(30, 0, 0, Map.of());
+    rule.room = 100_000;
+    rule.restoredMs = 1000 * MINUTE_MS;
+    rule.at(40, BUSY, flood);
+
+    assertThat(rule.firing(Alert.OMITTED_LABEL)).contains("true");
   }
 
   @Test
