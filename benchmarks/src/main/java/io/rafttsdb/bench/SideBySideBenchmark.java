@@ -1,0 +1,95 @@
+package io.rafttsdb.bench;
+
+import io.rafttsdb.node.text.JsonObject;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.DoubleSummaryStatistics;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.function.ToDoubleFunction;
+
+/**
+ * {@code benchmarks/run side-by-side}: remote-writes to two systems at the same time. A virtual
+ * machine's speed changes from minute to minute by more than two versions differ; here such a
+ * change slows both alike. They share the cores, so only the ratios mean something.
+ */
+final class SideBySideBenchmark {
+
+  private record Cost(double cpuSeconds, double seconds) {}
+
+  /** The first system's figures divided by the second's. */
+  private record Round(double cpuRatio, double timeRatio) {
+    JsonObject json() {
+      return new JsonObject().with("cpuRatio", cpuRatio).with("timeRatio", timeRatio);
+    }
+  }
+
+  private SideBySideBenchmark() {}
+
+  /** Takes the options of {@link IngestBenchmark}, with two systems and the first workload. */
+  public static void main(String[] arguments) throws Exception {
+    IngestOptions options = IngestOptions.parse(arguments, "side-by-side.json", 6);
+    List<Contender> pair = options.present();
+    if (pair.size() != 2 || pair.getFirst().equals(pair.getLast())) {
+      throw new IllegalArgumentException(
+          "name two systems, such as --systems raft-tsdb-x1,baseline-x1");
+    }
+    List<Round> rounds = new ArrayList<>();
+    for (int round = 1; round <= options.rounds(); round++) {
+      // They take turns at starting first, in case that is an advantage.
+      List<Cost> costs =
+          round % 2 == 1 ? run(pair, options) : run(pair.reversed(), options).reversed();
+      Cost first = costs.getFirst();
+      Cost second = costs.getLast();
+      rounds.add(new Round(first.cpuSeconds / second.cpuSeconds, first.seconds / second.seconds));
+      System.out.printf(
+          Locale.ROOT,
+          "round %d: %.1f and %.1f CPU seconds, written in %.1f and %.1f s%n",
+          round,
+          first.cpuSeconds,
+          second.cpuSeconds,
+          first.seconds,
+          second.seconds);
+    }
+    System.out.println(pair.getFirst().name() + " divided by " + pair.getLast().name() + ":");
+    print("CPU time", rounds, Round::cpuRatio);
+    print("time until all is written", rounds, Round::timeRatio);
+    options.writeOut("rounds", rounds.stream().map(Round::json).toList());
+  }
+
+  private static List<Cost> run(List<Contender> pair, IngestOptions options) throws Exception {
+    Workload workload = options.workloads().getFirst();
+    try (RunningContender first = RunningContender.start(pair.getFirst(), options.data());
+        RunningContender second = RunningContender.start(pair.getLast(), options.data());
+        ExecutorService senders = Executors.newFixedThreadPool(2)) {
+      Future<Cost> ofFirst = senders.submit(() -> write(first, workload));
+      Future<Cost> ofSecond = senders.submit(() -> write(second, workload));
+      return List.of(ofFirst.get(), ofSecond.get());
+    }
+  }
+
+  private static Cost write(RunningContender running, Workload workload)
+      throws IOException, InterruptedException {
+    ProcessTree tree = running.tree();
+    double cpuBefore = tree.cpuSeconds();
+    IngestRun.Result result =
+        IngestRun.write(workload, running.urls(), InstantSource.system(), () -> {});
+    return new Cost(tree.cpuSeconds() - cpuBefore, result.seconds());
+  }
+
+  private static void print(String name, List<Round> rounds, ToDoubleFunction<Round> ratio) {
+    DoubleSummaryStatistics logs =
+        rounds.stream().mapToDouble(ratio).map(Math::log).summaryStatistics();
+    System.out.printf(
+        Locale.ROOT,
+        "  %s: geometric mean %.2f, rounds from %.2f to %.2f%n",
+        name,
+        Math.exp(logs.getAverage()),
+        Math.exp(logs.getMin()),
+        Math.exp(logs.getMax()));
+  }
+}
