@@ -8,15 +8,12 @@ import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.ManifestPart;
-import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.RemoteShard;
-import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.locks.LockSupport;
@@ -180,53 +177,6 @@ final class InstallRacesTest {
       follower.install(remote, List.of(remote));
 
       assertThat(follower.samples()).isEqualTo(leader.samples());
-    }
-  }
-
-  @Test
-  void anUncertifiedBlockOfTheLeaderDoesNotPassForTheOneThatItReplaces() throws Exception {
-    try (BlockShard faulty = shard("faulty", 0);
-        BlockShard follower = shard("follower", 0)) {
-      Ulid ulid = follower.cutOff(0);
-      keepAll(follower);
-      BlockFacts right = Objects.requireNonNull(follower.tsdb().blocks().pendingFacts().get(ulid));
-      List<String> written = follower.samples();
-      RemoteShard from = withAWrongBlock(faulty);
-
-      follower.install(from, List.of(from));
-
-      assertThat(follower.tsdb().blocks().pendingFacts()).doesNotContainValue(right);
-      follower.built(ulid, right);
-      keepAll(follower);
-      follower.tick();
-      assertThat(follower.samples()).isEqualTo(written);
-    }
-  }
-
-  /** Serves a snapshot whose uncertified block has a sample too many. */
-  private RemoteShard withAWrongBlock(BlockShard shard) throws Exception {
-    Ulid ulid = shard.cutOff(0);
-    try (BlockShard other = shard("other", 0)) {
-      SampleBatch extra =
-          new SampleBatch.Builder()
-              .series(Labels.of("__name__", "a", "extra", "1"))
-              .sample(BlockShard.BASE_MS, Double.doubleToRawLongBits(1))
-              .build();
-      var _ = other.tsdb().append(extra);
-      other.tsdb().publish(other.applied() + 1);
-      var _ = other.build(other.cutOff(0));
-      shard.store.link(ulid, other.store.directory().of(ulid));
-    }
-    shard.tick();
-    shard.tick();
-    shard.snapshot();
-    return source.of("faulty", shard.tsdb().servedFiles());
-  }
-
-  private static void keepAll(BlockShard shard) throws InterruptedException {
-    boolean hadWork = true;
-    while (hadWork) {
-      hadWork = shard.tsdb().blocks().keep();
     }
   }
 

@@ -61,7 +61,10 @@ public final class BlockKeeper {
   private final LongSupplier nanoTime;
   public final BlockCounts counts = new BlockCounts();
 
-  private final KnownFacts known;
+  /**
+   * The facts of the blocks that this node built or verified, including empty ones without files.
+   */
+  private final Map<Ulid, BlockFacts> known = new ConcurrentHashMap<>();
 
   /**
    * Blocks that must be fetched: a local build differs from the majority's, or its input is
@@ -88,7 +91,6 @@ public final class BlockKeeper {
       LongSupplier nanoTime) {
     this.state = state;
     this.store = store;
-    this.known = new KnownFacts(store);
     this.builder = builder;
     this.fetcher = fetcher;
     this.room = room;
@@ -97,13 +99,8 @@ public final class BlockKeeper {
 
   /** This node's facts for the blocks that the manifest still waits for. Any thread. */
   public Map<Ulid, BlockFacts> pendingFacts() {
-    Map<Ulid, BlockFacts> pending = new HashMap<>();
-    for (Ulid ulid : state.manifest().pendingBlocks()) {
-      BlockFacts facts = known.get(ulid);
-      if (facts != null) {
-        pending.put(ulid, facts);
-      }
-    }
+    Map<Ulid, BlockFacts> pending = new HashMap<>(known);
+    pending.keySet().retainAll(state.manifest().pendingBlocks());
     return Map.copyOf(pending);
   }
 
@@ -135,7 +132,7 @@ public final class BlockKeeper {
     Ulid ulid = part.ulid();
     BlockFacts found = known.get(ulid);
     if (store.has(ulid) && found == null) {
-      return needsVerification(part) && attempt(ulid, () -> check(ulid));
+      return needsVerification(part, state, store) && attempt(ulid, () -> check(ulid));
     }
     BlockFacts certified = part.facts();
     if (found == null || (certified != null && !store.has(ulid))) {
@@ -185,18 +182,21 @@ public final class BlockKeeper {
         .findFirst();
   }
 
-  /** Whether a block found on disk at startup must be verified before anything relies on it. */
-  private boolean needsVerification(ManifestPart part) {
+  /**
+   * Whether a block on disk may be this node's own build, not yet compared with the majority's, so
+   * that it must be verified before anything relies on it. Any thread.
+   */
+  public static boolean needsVerification(ManifestPart part, ShardState state, PartStore store) {
+    List<Ulid> inMemory =
+        state.published().parts().stream().map(each -> each.range().ulid()).toList();
     return !part.isBuilt()
-        || immutableHead(part.ulid()).isPresent()
+        || inMemory.contains(part.ulid())
         || part.parents().stream()
-            .anyMatch(
-                parent -> store.has(parent.ulid()) || immutableHead(parent.ulid()).isPresent());
+            .anyMatch(parent -> store.has(parent.ulid()) || inMemory.contains(parent.ulid()));
   }
 
   private void check(Ulid ulid) throws IOException {
-    long mark = store.mark();
-    known.put(ulid, builder.factsOf(ulid), mark);
+    known.put(ulid, builder.factsOf(ulid));
   }
 
   private void make(ManifestPart part) throws IOException, InterruptedException {
@@ -237,7 +237,7 @@ public final class BlockKeeper {
     if (certified == null || !fetcher.fetch(ulid, certified)) {
       return false;
     }
-    known.put(ulid, certified, store.mark());
+    known.put(ulid, certified);
     unbuildable.remove(ulid);
     counts.fetched.increment();
     LOG.info("block {} was fetched from another node", ulid);
@@ -256,13 +256,12 @@ public final class BlockKeeper {
   private void build(
       ManifestPart part, Optional<ImmutableHead> immutableHead, Optional<ImmutableHead> parent)
       throws IOException, InterruptedException {
-    long mark = store.mark();
     if (immutableHead.isPresent()) {
-      built(part.ulid(), builder.build(immutableHead.get()), mark);
+      built(part.ulid(), builder.build(immutableHead.get()));
     } else if (parent.isPresent()) {
       builder.build(parent.get());
     } else {
-      built(part.ulid(), builder.rebuild(part), mark);
+      built(part.ulid(), builder.rebuild(part));
     }
   }
 
@@ -281,8 +280,8 @@ public final class BlockKeeper {
         && part.parents().stream().allMatch(parent -> store.has(parent.ulid()));
   }
 
-  private void built(Ulid ulid, BlockFacts facts, long mark) {
-    known.put(ulid, facts, mark);
+  private void built(Ulid ulid, BlockFacts facts) {
+    known.put(ulid, facts);
     counts.built.increment();
     counts.builtBytes.add(facts.sizeBytes());
     LOG.info("built block {}: {}", ulid, facts);
@@ -299,10 +298,9 @@ public final class BlockKeeper {
       return false;
     }
     try {
-      long mark = store.mark();
       BlockFacts found = builder.factsOf(ulid);
       if (found.equals(certified)) {
-        known.put(ulid, found, mark);
+        known.put(ulid, found);
         return true;
       }
       setAsideDiffering(ulid, found, certified);
@@ -339,7 +337,7 @@ public final class BlockKeeper {
   private boolean reconcile(Manifest manifest, OrderedCompaction ordered)
       throws InterruptedException {
     Ulid result = ordered.result();
-    if (known.get(result) != null) {
+    if (known.containsKey(result)) {
       return false;
     }
     if (store.has(result)) {
@@ -351,8 +349,7 @@ public final class BlockKeeper {
             result,
             () -> {
               setAsideUnopened(result);
-              long mark = store.mark();
-              built(result, builder.build(manifest, ordered), mark);
+              built(result, builder.build(manifest, ordered));
             });
   }
 
@@ -417,7 +414,7 @@ public final class BlockKeeper {
     Set<Ulid> named = new HashSet<>();
     manifest.parts().forEach(part -> named.add(part.ulid()));
     manifest.compactions().forEach(ordered -> named.add(ordered.result()));
-    known.retainAll(named);
+    known.keySet().retainAll(named);
     retryAtNanos.keySet().retainAll(named);
     unbuildable.retainAll(named);
     postponed.retainAll(named);

@@ -111,6 +111,11 @@ public final class BlockPuller {
     }
   }
 
+  /** Deletes a fetched block that will not be adopted. */
+  public void discard(Ulid ulid, Digest checksum) throws IOException {
+    deleteIfIdle(ulid, complete(ulid, checksum));
+  }
+
   private Path complete(Ulid ulid, Digest checksum) {
     return incoming.resolve(ulid + "-" + checksum);
   }

@@ -55,9 +55,9 @@ public record LoadedSnapshot(ShardState state, long term, long index) {
   }
 
   /**
-   * Links the snapshot's blocks into the store, replacing different ones with the same ULID. The
-   * store quarantines a block that can't be opened, which is not fatal: apply needs no blocks,
-   * queries report the missing one, and another node has it.
+   * Links the snapshot's blocks into the store, replacing different ones with the same ULID. A
+   * block that can't be opened is not fatal: apply needs no blocks, queries report the missing one,
+   * and another node has it.
    */
   private static void linkBlocks(Path snapshot, SnapshotManifest manifest, PartStore store) {
     for (SnapshotBlock block : manifest.blocks()) {

@@ -4,8 +4,10 @@ import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.head.HeadSnapshot;
 import io.rafttsdb.storage.head.ImageWriter;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
+import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.model.RemoteShard;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.storage.shard.BlockKeeper;
 import io.rafttsdb.storage.shard.BlockPuller;
 import io.rafttsdb.storage.shard.BlockSweeper;
 import io.rafttsdb.storage.shard.ChunksHead;
@@ -17,6 +19,7 @@ import io.rafttsdb.storage.snapshot.SnapshotManifest.SnapshotFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
@@ -166,11 +169,17 @@ public final class SnapshotPull {
     }
   }
 
-  /** A local block's checksum: the recorded one if the size matches, otherwise computed. */
+  /** A local block's checksum: the recorded one if it can be trusted, otherwise computed. */
   private Digest checksumHere(SnapshotBlock block) throws IOException {
     Path directory = store.directory().of(block.ulid());
-    if (BlockFiles.countedBytes(BlockFiles.of(directory)) == block.sizeBytes()) {
-      Optional<Digest> known = snapshots.checksumOf(block.ulid(), state.manifest());
+    Manifest manifest = state.manifest();
+    boolean isUnverified =
+        manifest
+            .part(block.ulid())
+            .filter(part -> BlockKeeper.needsVerification(part, state, store))
+            .isPresent();
+    if (!isUnverified && BlockFiles.countedBytes(BlockFiles.of(directory)) == block.sizeBytes()) {
+      Optional<Digest> known = snapshots.checksumOf(block.ulid(), manifest);
       if (known.isPresent()) {
         return known.get();
       }
@@ -216,32 +225,58 @@ public final class SnapshotPull {
 
   private LoadedSnapshot publish(
       SnapshotManifest manifest, Path pulled, List<SnapshotBlock> missing) throws IOException {
-    for (SnapshotBlock block : missing) {
-      blocks.adopt(block.ulid(), block.checksum());
-      read.put(block.ulid(), block.checksum());
-    }
     Path temporary = snapshots.temporary(TEMPORARY_NAME);
-    try (PartStore.Hold held = store.hold()) {
+    try {
       linkFiles(manifest, pulled, temporary);
-      linkBlocks(manifest, held, temporary);
-      return loadAndPublish(manifest, temporary);
+      return loadAndPublish(manifest, temporary, missing);
     } catch (IOException | RuntimeException e) {
       disk.delete(temporary);
       throw e;
     }
   }
 
-  private LoadedSnapshot loadAndPublish(SnapshotManifest manifest, Path temporary)
-      throws IOException {
+  private LoadedSnapshot loadAndPublish(
+      SnapshotManifest manifest, Path temporary, List<SnapshotBlock> missing) throws IOException {
     LoadedSnapshot loaded = LoadedSnapshot.load(temporary, manifest, store, chunks);
     try {
       requireHash(manifest, loaded);
-      snapshots.publish(temporary, manifest);
+      SnapshotManifest adopted = adopt(manifest, missing, loaded.state());
+      try (PartStore.Hold held = store.hold()) {
+        linkBlocks(adopted, held, temporary);
+        snapshots.publish(temporary, adopted);
+      }
       return loaded;
     } catch (IOException | RuntimeException e) {
       loaded.state().close();
       throw e;
     }
+  }
+
+  /**
+   * Adopts the downloads, and returns the manifest without those that are not certified yet. This
+   * node builds them from the image: its vote for a copy would count the leader's build twice.
+   */
+  private SnapshotManifest adopt(
+      SnapshotManifest manifest, List<SnapshotBlock> downloads, ShardState pulled)
+      throws IOException {
+    List<SnapshotBlock> kept = new ArrayList<>(manifest.blocks());
+    for (SnapshotBlock block : downloads) {
+      if (pulled.manifest().part(block.ulid()).filter(part -> !part.isBuilt()).isPresent()) {
+        blocks.discard(block.ulid(), block.checksum());
+        kept.remove(block);
+      } else {
+        blocks.adopt(block.ulid(), block.checksum());
+        read.put(block.ulid(), block.checksum());
+      }
+    }
+    return new SnapshotManifest(
+        manifest.clusterId(),
+        manifest.term(),
+        manifest.index(),
+        manifest.stateHash(),
+        manifest.files(),
+        kept,
+        manifest.members());
   }
 
   private void linkFiles(SnapshotManifest manifest, Path pulled, Path temporary)

@@ -17,7 +17,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -41,11 +40,6 @@ public final class PartStore implements Blocks, Closeable {
 
   /** Held while a block's directory and its entry here disagree. Reading never waits for it. */
   private final Object moving = new Object();
-
-  /** The number of each adopted block's adoption, for as long as the block is here. */
-  private final Map<Ulid, Long> adoptions = new ConcurrentHashMap<>();
-
-  private long lastAdoption; // guarded by moving
 
   private PartStore(BlockDirectory directory, Executor unmapper) {
     this.directory = directory;
@@ -117,22 +111,9 @@ public final class PartStore implements Blocks, Closeable {
   public void adopt(Ulid ulid, Path complete) throws IOException {
     synchronized (moving) {
       var _ = quarantineUnopened(ulid, "unopened");
-      adoptions.put(ulid, ++lastAdoption);
       directory.adopt(ulid, complete);
       add(ulid);
     }
-  }
-
-  /** Marks the present moment for {@link #isAdoptedSince}. */
-  public long mark() {
-    synchronized (moving) {
-      return lastAdoption;
-    }
-  }
-
-  /** Whether other files may have taken this block's place since the {@link #mark}. */
-  public boolean isAdoptedSince(Ulid ulid, long mark) {
-    return adoptions.getOrDefault(ulid, 0L) > mark;
   }
 
   /** Moves a block's directory aside if it exists but is not open, and returns where to. */
@@ -279,9 +260,6 @@ public final class PartStore implements Blocks, Closeable {
     Map<Ulid, Block> changed = new TreeMap<>(blocks);
     Block before = block == null ? changed.remove(ulid) : changed.putIfAbsent(ulid, block);
     blocks = Map.copyOf(changed);
-    if (block == null) {
-      adoptions.remove(ulid);
-    }
     return before;
   }
 
