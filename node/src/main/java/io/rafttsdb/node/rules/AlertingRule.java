@@ -305,7 +305,11 @@ final class AlertingRule {
       }
     }
     for (Alert each : known.values()) {
-      size += isHeld(each, earlier) && !taken.contains(each.labels()) ? each.size() : 0;
+      if (taken.contains(each.labels())) {
+        earlier.found(each);
+      } else if (isHeld(each, earlier)) {
+        size += each.size();
+      }
     }
     drafts.sort(
         Comparator.comparing((Draft draft) -> draft.isNew)

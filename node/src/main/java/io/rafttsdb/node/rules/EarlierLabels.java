@@ -161,6 +161,13 @@ final class EarlierLabels {
     return new TakeOver(sinceMs, isFirst);
   }
 
+  /** Call after the last {@link #restore}: the alert has its result, and accounts for no other. */
+  void found(Alert alert) {
+    if (alert.keptMs() == 0) {
+      candidatesWith.getOrDefault(alert, List.of()).forEach(each -> each.extraResults++);
+    }
+  }
+
   /** Whether a result with an unavailable label may belong to the alert. */
   boolean isHeld(Alert alert) {
     return candidatesWith.getOrDefault(alert, List.of()).stream()

@@ -52,6 +52,9 @@ final class GroupEvaluation {
   /** How long an alert may go unevaluated and still keep its time when its group moves here. */
   private static final Duration RESTORED_WITHIN = Duration.ofHours(1);
 
+  /** The key of the restored start of alerts that were only counted, and so left no series. */
+  private static final Labels OMITTED = Labels.of(Alert.OMITTED_LABEL, "true");
+
   /**
    * A slot to evaluate.
    *
@@ -361,9 +364,10 @@ final class GroupEvaluation {
     }
     SortedMap<String, String> written = new TreeMap<>(settings.externalLabels());
     written.putAll(labels);
+    long otherwiseMs = restored.getOrDefault(OMITTED, slot.slotMs);
     return restored.getOrDefault(
         Alert.builder(labels).build(),
-        restored.getOrDefault(Alert.builder(written).build(), slot.slotMs));
+        restored.getOrDefault(Alert.builder(written).build(), otherwiseMs));
   }
 
   /**
@@ -380,6 +384,9 @@ final class GroupEvaluation {
       if (sinceMs > 0 && sinceMs <= slot.slotMs) {
         budget.charge(RESTORED_BYTES + each.labels().canonical().length);
         since.put(each.labels().without(Labels.METRIC_NAME), sinceMs);
+        if (each.labels().has(Alert.OMITTED_LABEL)) {
+          since.merge(OMITTED, sinceMs, Math::min);
+        }
       }
     }
     return since;

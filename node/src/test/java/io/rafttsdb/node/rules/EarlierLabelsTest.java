@@ -253,6 +253,19 @@ final class EarlierLabelsTest {
   }
 
   @Test
+  void keepFiringForBeginsAgainIfOnlyTheReturningResultsLabelIsUnavailable() throws Exception {
+    Source onlyB = (query, budget) -> (query.equals("b") ? HOSTS : BUSY).value(query, budget);
+    Evaluations rule = new Evaluations(30, 5, 0, Map.of("instance", HOST));
+    rule.at(0, HOSTS, "a", "b");
+    rule.at(30, HOSTS, "a", "b");
+    rule.at(31, HOSTS, "b");
+    rule.at(35, onlyB, "a", "b");
+    rule.at(36, HOSTS, "b");
+
+    assertThat(rule.firing("instance")).containsExactly("host-a", "host-b");
+  }
+
+  @Test
   void anEndedAlertResolvesAlthoughTheLabelOfAnotherIsOftenUnavailable() throws Exception {
     Evaluations rule = new Evaluations(5, 15, 0, Map.of("instance", HOST));
     rule.at(0, HOSTS, "a", "b");

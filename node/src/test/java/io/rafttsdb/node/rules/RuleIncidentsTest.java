@@ -341,6 +341,20 @@ final class RuleIncidentsTest {
   }
 
   @Test
+  void anAlertThatWasOnlyCountedResumesFromTheCountsStart() throws Exception {
+    writeText(
+        "ALERTS_FOR_STATE{alertname=\"Counted\",alerts_omitted=\"true\"} "
+            + (nowMs() / 1000 - 3000)
+            + " "
+            + (nowMs() - 120_000)
+            + "\n");
+
+    load("g", "interval: 1s", "{alert: Counted, expr: vector(1), for: 30m}");
+
+    until("it fires", () -> !sent("Counted").isEmpty());
+  }
+
+  @Test
   void anAlertResumesFromAPrometheusWithExternalLabels() throws Exception {
     set("external_labels=cluster%3Dshop");
     long sinceSeconds = nowMs() / 1000 - 3000;
