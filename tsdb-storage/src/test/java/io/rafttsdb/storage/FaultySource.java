@@ -3,13 +3,17 @@ package io.rafttsdb.storage;
 import io.rafttsdb.storage.model.BlockFile;
 import io.rafttsdb.storage.model.RemoteShard;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.storage.snapshot.SnapshotManifest;
+import io.rafttsdb.storage.snapshot.SnapshotManifest.SnapshotBlock;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Other nodes of this process, whose streams break off when a budget of bytes is used up, and in
@@ -24,6 +28,7 @@ final class FaultySource {
   }
 
   private Delay delay = () -> {};
+  private final List<SnapshotBlock> alsoListed = new ArrayList<>();
   private long given;
   private long budget = Long.MAX_VALUE;
   private long wrongAt = -1;
@@ -47,6 +52,18 @@ final class FaultySource {
   /** From now on this comes before each file. */
   void delayFiles(Delay each) {
     delay = each;
+  }
+
+  /** From now on manifests name this block too. */
+  void alsoList(SnapshotBlock block) {
+    alsoListed.add(block);
+  }
+
+  private byte[] listed(Optional<byte[]> bytes) throws IOException {
+    SnapshotManifest own =
+        SnapshotManifest.decode(bytes.orElseThrow(() -> new IOException("no snapshot")));
+    return own.withBlocks(Stream.concat(own.blocks().stream(), alsoListed.stream()).toList())
+        .encode();
   }
 
   private InputStream faulty(Optional<FileChannel> file, String name, long offset)
@@ -84,12 +101,12 @@ final class FaultySource {
 
       @Override
       public byte[] snapshotManifest() throws IOException {
-        return served.snapshotManifest().orElseThrow(() -> new IOException("no snapshot"));
+        return listed(served.snapshotManifest());
       }
 
       @Override
       public byte[] pinSnapshot() throws IOException {
-        return served.pinSnapshot().orElseThrow(() -> new IOException("no snapshot"));
+        return listed(served.pinSnapshot());
       }
 
       @Override

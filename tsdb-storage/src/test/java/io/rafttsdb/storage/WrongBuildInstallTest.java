@@ -7,6 +7,8 @@ import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.RemoteShard;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Ulid;
+import io.rafttsdb.storage.shard.part.BlockFiles;
+import io.rafttsdb.storage.snapshot.SnapshotManifest.SnapshotBlock;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -49,7 +51,7 @@ final class WrongBuildInstallTest {
   void aFollowerKeepsItsOwnBuildAndItsVote() throws Exception {
     keepAll(sound);
     faulty.tick();
-    RemoteShard from = snapshotOf(faulty);
+    RemoteShard from = snapshotWithTheWrongBlock();
 
     sound.install(from, List.of(from));
 
@@ -62,7 +64,7 @@ final class WrongBuildInstallTest {
 
   @Test
   void aNewNodeVotesForItsOwnBuildAfterARestartToo() throws Exception {
-    RemoteShard from = snapshotOf(faulty);
+    RemoteShard from = snapshotWithTheWrongBlock();
     try (BlockShard joined = BlockShard.open(root.resolve("joined"))) {
       joined.install(from, List.of(from));
     }
@@ -76,7 +78,7 @@ final class WrongBuildInstallTest {
   @Test
   void anOlderSnapshotThatIsPulledForARepairSparesTheCertifiedBlock() throws Exception {
     certify(sound);
-    RemoteShard from = snapshotOf(faulty);
+    RemoteShard from = snapshotWithTheWrongBlock();
 
     sound.tsdb().pull(from, List.of(from), 0, sound.applied()).close();
 
@@ -92,6 +94,51 @@ final class WrongBuildInstallTest {
     faulty.install(from, List.of(from));
 
     assertThat(faulty.samples()).isEqualTo(written);
+  }
+
+  @Test
+  void aWrongBlockThatStandsInForAMergedOneSparesTheCertifiedBlock() throws Exception {
+    Ulid merged = BlockShard.ulid(50);
+    certify(sound);
+    faulty.built(BLOCK, right);
+    faulty.tick();
+    for (BlockShard each : List.of(sound, faulty)) {
+      each.block(1);
+      each.orderCompaction(merged, List.of(BLOCK, BlockShard.ulid(1)));
+    }
+    faulty.built(merged, sound.buildCompaction(merged));
+    sound.tick();
+    List<String> all = sound.samples();
+    RemoteShard from = snapshotWithTheWrongBlock();
+
+    sound.tsdb().pull(from, List.of(from), 0, sound.applied()).close();
+
+    assertThat(sound.samples()).isEqualTo(all);
+  }
+
+  @Test
+  void aSnapshotCanBePulledAfterItsNodeHasReplacedItsWrongBuild() throws Exception {
+    RemoteShard from = snapshotOf(faulty);
+    certify(sound);
+    faulty.built(BLOCK, right);
+    faulty.parts.puller.pull(BLOCK, right, List.of(snapshotOf(sound)));
+
+    try (BlockShard joined = BlockShard.open(root.resolve("joined"))) {
+      joined.install(from, List.of(from));
+      assertThat(joined.samples()).isEqualTo(written);
+    }
+  }
+
+  /** Release 0.1.0 puts a block into its snapshots before it is compared with the majority's. */
+  private RemoteShard snapshotWithTheWrongBlock() throws Exception {
+    faulty.snapshot();
+    FaultySource source = new FaultySource();
+    source.alsoList(
+        new SnapshotBlock(
+            BLOCK,
+            faulty.parts.builder.factsOf(BLOCK).checksum(),
+            BlockFiles.of(faulty.store.directory().of(BLOCK))));
+    return source.of("leader", faulty.tsdb().servedFiles());
   }
 
   private BlockShard cutOff(String name, double value) throws Exception {

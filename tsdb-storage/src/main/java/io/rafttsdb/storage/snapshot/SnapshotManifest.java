@@ -89,6 +89,10 @@ public record SnapshotManifest(
     return files.stream().filter(file -> file.path().equals(path)).findFirst();
   }
 
+  public SnapshotManifest withBlocks(List<SnapshotBlock> others) {
+    return new SnapshotManifest(clusterId, term, index, stateHash, files, others, members);
+  }
+
   public Optional<SnapshotBlock> block(Ulid ulid) {
     return blocks.stream().filter(block -> block.ulid().equals(ulid)).findFirst();
   }

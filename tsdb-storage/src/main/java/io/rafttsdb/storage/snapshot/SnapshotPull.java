@@ -5,6 +5,7 @@ import io.rafttsdb.storage.head.HeadSnapshot;
 import io.rafttsdb.storage.head.ImageWriter;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.manifest.Manifest;
+import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.RemoteShard;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.BlockKeeper;
@@ -253,15 +254,21 @@ public final class SnapshotPull {
   }
 
   /**
-   * Adopts the downloads, and returns the manifest without those that are not certified yet. This
-   * node builds them from the image: its vote for a copy would count the leader's build twice.
+   * Adopts the downloads, and returns the manifest without those that may be wrong builds, which
+   * release 0.1.0 puts into snapshots. This node builds them from the image: its vote for a copy
+   * would count the leader's build twice.
    */
   private SnapshotManifest adopt(
       SnapshotManifest manifest, List<SnapshotBlock> downloads, ShardState pulled)
       throws IOException {
     List<SnapshotBlock> kept = new ArrayList<>(manifest.blocks());
     for (SnapshotBlock block : downloads) {
-      if (pulled.manifest().part(block.ulid()).filter(part -> !part.isBuilt()).isPresent()) {
+      boolean isCertified =
+          pulled.manifest().part(block.ulid()).filter(ManifestPart::isBuilt).isPresent();
+      boolean isInImage =
+          pulled.published().parts().stream()
+              .anyMatch(each -> each.range().ulid().equals(block.ulid()));
+      if (isInImage && !isCertified) {
         blocks.discard(block.ulid(), block.checksum());
         kept.remove(block);
       } else {
@@ -269,14 +276,7 @@ public final class SnapshotPull {
         read.put(block.ulid(), block.checksum());
       }
     }
-    return new SnapshotManifest(
-        manifest.clusterId(),
-        manifest.term(),
-        manifest.index(),
-        manifest.stateHash(),
-        manifest.files(),
-        kept,
-        manifest.members());
+    return manifest.withBlocks(kept);
   }
 
   private void linkFiles(SnapshotManifest manifest, Path pulled, Path temporary)

@@ -175,7 +175,8 @@ public record SnapshotWriter(
   /**
    * The local blocks that cover all parts of a manifest. A part is covered by its own block, by its
    * immutable head in the image, or by all its parents, each as a block or in the image. Otherwise
-   * it is uncovered.
+   * it is uncovered. The image is preferred to a block whose certified checksum is not in the
+   * manifest, since that block may be a wrong build.
    */
   record BlockCover(List<Ulid> blocks, List<Ulid> uncovered) {
 
@@ -190,12 +191,14 @@ public record SnapshotWriter(
       Set<Ulid> blocks = new LinkedHashSet<>();
       List<Ulid> uncovered = new ArrayList<>();
       for (ManifestPart part : manifest.parts()) {
-        if (isHere(part, sizeBytes)) {
+        if (isHere(part, sizeBytes) && (part.isBuilt() || !inImage.contains(part.ulid()))) {
           blocks.add(part.ulid());
         } else if (!inImage.contains(part.ulid())) {
           List<Ulid> parents = part.parents().stream().map(Parent::ulid).toList();
           List<Ulid> here =
-              parents.stream().filter(each -> sizeBytes.apply(each).isPresent()).toList();
+              parents.stream()
+                  .filter(each -> !inImage.contains(each) && sizeBytes.apply(each).isPresent())
+                  .toList();
           boolean areAll =
               parents.stream().allMatch(each -> here.contains(each) || inImage.contains(each));
           if (areAll && !parents.isEmpty()) {

@@ -74,6 +74,12 @@ final class BlockCoverTest {
   }
 
   @Test
+  void theImageIsPreferredToABlockWithoutACertifiedChecksum() {
+    Map<Ulid, Long> here = Map.of(WAITING, 9L, BUILT, 100L, LEFT, 101L, RIGHT, 102L);
+    assertThat(cover(Set.of(WAITING, BUILT, RIGHT), here).blocks()).containsExactly(BUILT, LEFT);
+  }
+
+  @Test
   void parentsCoverTogetherEachAsItsBlockOrInTheImage() {
     Set<Ulid> rest = Set.of(WAITING, BUILT);
     assertThat(cover(rest, Map.of(LEFT, 101L, RIGHT, 102L)).blocks()).containsExactly(LEFT, RIGHT);
