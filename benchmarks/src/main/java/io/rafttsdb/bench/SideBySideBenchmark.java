@@ -10,6 +10,7 @@ import java.util.Locale;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.ToDoubleFunction;
 
 /**
@@ -19,12 +20,20 @@ import java.util.function.ToDoubleFunction;
  */
 final class SideBySideBenchmark {
 
-  private record Cost(double cpuSeconds, double seconds) {}
+  private record Cost(
+      double cpuSeconds,
+      double warmCpuSeconds,
+      double seconds,
+      ThreadCpu threadsBefore,
+      ThreadCpu threadsAfter) {}
 
   /** The first system's figures divided by the second's. */
-  private record Round(double cpuRatio, double timeRatio) {
+  private record Round(double cpuRatio, double warmCpuRatio, double timeRatio) {
     JsonObject json() {
-      return new JsonObject().with("cpuRatio", cpuRatio).with("timeRatio", timeRatio);
+      return new JsonObject()
+          .with("cpuRatio", cpuRatio)
+          .with("warmCpuRatio", warmCpuRatio)
+          .with("timeRatio", timeRatio);
     }
   }
 
@@ -45,7 +54,11 @@ final class SideBySideBenchmark {
           round % 2 == 1 ? run(pair, options) : run(pair.reversed(), options).reversed();
       Cost first = costs.getFirst();
       Cost second = costs.getLast();
-      rounds.add(new Round(first.cpuSeconds / second.cpuSeconds, first.seconds / second.seconds));
+      rounds.add(
+          new Round(
+              first.cpuSeconds / second.cpuSeconds,
+              first.warmCpuSeconds / second.warmCpuSeconds,
+              first.seconds / second.seconds));
       System.out.printf(
           Locale.ROOT,
           "round %d: %.1f and %.1f CPU seconds, written in %.1f and %.1f s%n",
@@ -57,6 +70,7 @@ final class SideBySideBenchmark {
     }
     System.out.println(pair.getFirst().name() + " divided by " + pair.getLast().name() + ":");
     print("CPU time", rounds, Round::cpuRatio);
+    print("CPU time in the second half", rounds, Round::warmCpuRatio);
     print("time until all is written", rounds, Round::timeRatio);
     options.writeOut("rounds", rounds.stream().map(Round::json).toList());
   }
@@ -68,17 +82,33 @@ final class SideBySideBenchmark {
         ExecutorService senders = Executors.newFixedThreadPool(2)) {
       Future<Cost> ofFirst = senders.submit(() -> write(first, workload));
       Future<Cost> ofSecond = senders.submit(() -> write(second, workload));
-      return List.of(ofFirst.get(), ofSecond.get());
+      List<Cost> costs = List.of(ofFirst.get(), ofSecond.get());
+      for (int i = 0; i < costs.size(); i++) {
+        Cost cost = costs.get(i);
+        System.out.println("  " + pair.get(i).name());
+        System.out.print(
+            cost.threadsAfter.since(cost.threadsBefore, ThreadCpu.WRITING, 1, "CPU s"));
+      }
+      return costs;
     }
   }
 
   private static Cost write(RunningContender running, Workload workload)
       throws IOException, InterruptedException {
     ProcessTree tree = running.tree();
+    ThreadCpu threadsBefore = ThreadCpu.of(tree);
     double cpuBefore = tree.cpuSeconds();
+    AtomicReference<Double> cpuWarm = new AtomicReference<>(cpuBefore);
     IngestRun.Result result =
-        IngestRun.write(workload, running.urls(), InstantSource.system(), () -> {});
-    return new Cost(tree.cpuSeconds() - cpuBefore, result.seconds());
+        IngestRun.write(
+            workload, running.urls(), InstantSource.system(), () -> cpuWarm.set(tree.cpuSeconds()));
+    double cpuAfter = tree.cpuSeconds();
+    return new Cost(
+        cpuAfter - cpuBefore,
+        cpuAfter - cpuWarm.get(),
+        result.seconds(),
+        threadsBefore,
+        ThreadCpu.of(tree));
   }
 
   private static void print(String name, List<Round> rounds, ToDoubleFunction<Round> ratio) {
