@@ -39,8 +39,12 @@ public final class ProtoReader {
   }
 
   /** Moves to another message. */
+  @SuppressWarnings("ReferenceEquality") // it is about the array, not its content
   public void reset(byte[] other, int start, int otherEnd) {
-    bytes = other;
+    // A long-lived reader is reset for each sample, and G1's write barrier costs more than this.
+    if (bytes != other) {
+      bytes = other;
+    }
     at = start;
     end = otherEnd;
   }

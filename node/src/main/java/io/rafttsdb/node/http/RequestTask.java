@@ -34,6 +34,11 @@ final class RequestTask implements Runnable, HttpRequest.Client {
   private static final Logger LOG = LoggerFactory.getLogger(RequestTask.class);
 
   private static final int BODY_BYTES_FIRST = 64 << 10;
+
+  /** While at most so many requests are in flight, a usual write gets its whole array at once. */
+  private static final int FEW_REQUESTS = 16;
+
+  private static final int BODY_BYTES_FIRST_OF_FEW = 256 << 10;
   private static final byte[] NO_BYTES = new byte[0];
 
   private final HttpServer server;
@@ -89,7 +94,9 @@ final class RequestTask implements Runnable, HttpRequest.Client {
     if (length > server.limits.bodyBytes()) {
       return tooLarge(length + " bytes");
     }
-    body = length == 0 ? NO_BYTES : new byte[(int) Math.min(length, BODY_BYTES_FIRST)];
+    boolean isOneOfFew = counted && server.requestsInFlight() <= FEW_REQUESTS;
+    int first = isOneOfFew ? BODY_BYTES_FIRST_OF_FEW : BODY_BYTES_FIRST;
+    body = length == 0 ? NO_BYTES : new byte[(int) Math.min(length, first)];
     return null;
   }
 

@@ -370,14 +370,8 @@ final class RawLabels {
     long mark = meter.used();
     try {
       meter.charge((long) PARSED_COPIES * (end - start));
-      Labels.Builder labels = new Labels.Builder();
-      int count = 0;
-      ProtoReader fields = new ProtoReader(message, start, end);
-      while (fields.hasMore()) {
-        int _ = fields.tag();
-        count = addLabel(fields.message(), labels, count, meter);
-      }
-      Labels set = built(labels, count);
+      Labels plain = PlainLabels.copy(message, start, end);
+      Labels set = plain == null ? decode(message, start, end, meter) : plain;
       if (!set.has(Labels.METRIC_NAME)) {
         throw new BadItem("no label " + Labels.METRIC_NAME);
       }
@@ -385,6 +379,18 @@ final class RawLabels {
     } finally {
       meter.releaseTo(mark);
     }
+  }
+
+  static Labels decode(byte[] message, int start, int end, BudgetMeter meter)
+      throws MalformedMessage, BadItem {
+    Labels.Builder labels = new Labels.Builder();
+    int count = 0;
+    ProtoReader fields = new ProtoReader(message, start, end);
+    while (fields.hasMore()) {
+      int _ = fields.tag();
+      count = addLabel(fields.message(), labels, count, meter);
+    }
+    return built(labels, count);
   }
 
   /** Parses a label and adds it unless its value is empty. Returns the new count of labels. */

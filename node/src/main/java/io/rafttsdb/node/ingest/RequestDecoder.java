@@ -148,7 +148,11 @@ final class RequestDecoder {
   private int labelsStart;
   private int labelsEnd;
   private long labelsHash;
-  private RowState row = RowState.NOT_BEGUN;
+
+  // No RowState, since storing a reference for each sample costs a write barrier.
+  private boolean isBegun;
+  private boolean isOpen;
+
   private long sampleMs; // of the last accepted sample
   private long exemplarMs;
   private boolean isSorted;
@@ -340,18 +344,26 @@ final class RequestDecoder {
       }
     }
     if (terms.naming == Naming.BY_REF) {
-      for (int i = 0; i < count; i++) {
-        if (refs[i] < 0) {
-          hashes[i] = RawLabels.hash(message, starts[i], labelsEnds[i]);
-        }
-      }
-      for (int i = 0; i < count; i++) {
-        if (refs[i] < 0) {
-          touched += cache.touch(hashes[i], terms.storage);
-        }
-      }
+      hashUnexpected(count);
+      touchCache(count, terms.storage);
     }
     return count;
+  }
+
+  private void hashUnexpected(int count) {
+    for (int i = 0; i < count; i++) {
+      if (refs[i] < 0) {
+        hashes[i] = RawLabels.hash(message, starts[i], labelsEnds[i]);
+      }
+    }
+  }
+
+  private void touchCache(int count, Shard storage) {
+    for (int i = 0; i < count; i++) {
+      if (refs[i] < 0) {
+        touched += cache.touch(hashes[i], storage);
+      }
+    }
   }
 
   /** Prefetches the labels of {@link #AHEAD} consecutive refs; null for a ref without a series. */
@@ -401,7 +413,7 @@ final class RequestDecoder {
     knownRef = refs[i];
     isLookedUp = false;
     isTakingOver = false;
-    row = RowState.NOT_BEGUN;
+    isBegun = false;
     sampleMs = Long.MIN_VALUE;
     exemplarMs = Long.MIN_VALUE;
     isSorted = true;
@@ -492,7 +504,7 @@ final class RequestDecoder {
     if (sender == null || isTakingOver || terms.naming == Naming.BY_LABELS || isFull) {
       return false;
     }
-    if (known(terms) == SampleBatch.NO_REF && row == RowState.NOT_BEGUN && !isLookedUp) {
+    if (known(terms) == SampleBatch.NO_REF && !isBegun && !isLookedUp) {
       isLookedUp = true; // only once: refused samples leave the row as it is
       knownRef = stored(terms);
     }
@@ -514,7 +526,7 @@ final class RequestDecoder {
       }
       case USE_STAND_IN -> {
         replicas.addStandIn(terms.storage, known, replica, timestampMs, batch);
-        row = RowState.NOT_BEGUN; // later samples start a new row
+        isBegun = false; // later samples start a new row
         yield true;
       }
     };
@@ -645,11 +657,13 @@ final class RequestDecoder {
   }
 
   private boolean reserveInRow(int more, Terms terms) throws MalformedMessage, BadRequest {
-    if (row == RowState.NOT_BEGUN) {
-      row = begin(more, terms);
-      return row == RowState.OPEN;
+    if (!isBegun) {
+      RowState row = begin(more, terms);
+      isBegun = row != RowState.NOT_BEGUN;
+      isOpen = row == RowState.OPEN;
+      return isOpen;
     }
-    return row == RowState.OPEN && hasRoom(more, terms);
+    return isOpen && hasRoom(more, terms);
   }
 
   /** Called at the first sample, so that a series without samples leaves no trace. */
