@@ -99,8 +99,12 @@ class ShardPeersTest {
     }
     var _ = shard.append(batch.build());
     assertThat(shard.cut(RANGE_MS, ULID)).isInstanceOf(CutResult.Done.class);
-    shard.publish(40);
+    shard.publish(39);
     assertThat(shard.blocks().keep()).isTrue();
+    for (var each : shard.blocks().pendingFacts().entrySet()) {
+      var _ = shard.built(each.getKey(), each.getValue()); // only then a snapshot has the block
+    }
+    shard.publish(40);
     long _ = shard.snapshots().takeLast(3, 40);
   }
 
