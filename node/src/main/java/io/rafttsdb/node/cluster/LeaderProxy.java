@@ -38,7 +38,9 @@ public record LeaderProxy(PeerTransport client) {
   private static final int NO_CONTENT = 204;
   private static final int HOPS_MAX = 3;
   private static final int ANSWER_BYTES_MAX = 1 << 20;
-  private static final int OUTCOME_BYTES_MAX = 64 << 10;
+
+  /** Has room for the messages, reasons and positions of refused samples, at their limits. */
+  private static final int OUTCOME_BYTES_MAX = 256 << 10;
 
   /** How often to check for a new leader; a check is only a memory read. */
   private static final Duration POLL_PERIOD = Duration.ofMillis(50);

@@ -57,9 +57,11 @@ final class LabelRewriter {
    *
    * @param dropped what the rules dropped
    * @param refusals the series that were left out because of invalid labels
+   * @param origins of the message's samples; null unless the sender wants positions
    */
   @SuppressWarnings("ArrayRecordComponent") // handed through, never compared
-  record Request(byte[] message, Written dropped, Refusals refusals) {}
+  record Request(
+      byte[] message, Written dropped, Refusals refusals, @Nullable SampleOrigins origins) {}
 
   /** The user's label is set after the rules, so that no rule can change it. */
   LabelRewriter(RelabelRules rules, @Nullable UserLabel user, AtomicLong allBytes) {
@@ -88,8 +90,9 @@ final class LabelRewriter {
     return rules.equals(parsed);
   }
 
-  /** The new message stays charged. */
-  Request rewrite(byte[] message, int length, RequestBudget budget) throws MalformedMessage {
+  /** The new message stays charged. Positions are tracked only if there are origins to fill in. */
+  Request rewrite(byte[] message, int length, @Nullable SampleOrigins origins, RequestBudget budget)
+      throws MalformedMessage {
     BudgetMeter meter = new BudgetMeter(budget);
     BudgetMeter written = new BudgetMeter(budget);
     ProtoWriter out = new ProtoWriter(MessageSink.MESSAGE_BYTES_MAX, written::charge);
@@ -97,6 +100,7 @@ final class LabelRewriter {
     ProtoReader fields = new ProtoReader();
     Written dropped = Written.NOTHING;
     Refusals refusals = new Refusals();
+    int position = 0;
     while (request.hasMore()) {
       int start = request.position();
       int tag = request.tag();
@@ -110,49 +114,44 @@ final class LabelRewriter {
       int labels = request.position();
       int labelsEnd = RawLabels.end(fields, message, labels, end);
       fields.reset(message, labelsEnd, end);
+      int samples = origins == null ? 0 : Written.count(fields).positions();
+      fields.reset(message, labelsEnd, end);
       try {
         byte[] changed = changed(message, labels, labelsEnd, meter, budget);
         if (changed != null) {
           out.varint(WriteMessage.SERIES, (long) changed.length + end - labelsEnd);
           out.raw(changed, 0, changed.length);
           out.raw(message, labelsEnd, end);
+          if (origins != null) {
+            origins.add(position, samples);
+          }
         } else {
-          Written items = count(fields);
+          Written items = Written.count(fields);
           dropped = dropped.plus(new Written(items.samples(), items.histograms(), 0));
         }
       } catch (BadItem | RelabelRules.LabelsTooLong e) {
-        Written items = count(fields);
+        Written items = Written.count(fields);
         if (items.samples() + items.histograms() > 0 && !refusals.isFull()) {
           refusals.addBadSeries(
               e.getMessage() + ": series=" + RawLabels.text(message, labels, labelsEnd));
         }
         refusals.addMore(items.samples() + items.histograms());
+        for (int i = 0; i < samples && !refusals.positions().isFull(); i++) {
+          budget.charge(RefusedPositions.POSITION_BYTES);
+          refusals.positions().add(position + i, String.valueOf(e.getMessage()));
+        }
         for (long i = 0; i < items.exemplars(); i++) {
           refusals.attachments().addExemplar(ExemplarsAndMetadata.Reason.SERIES);
         }
       }
+      position += samples;
       request.moveTo(end);
     }
     meter.releaseAll();
     budget.charge(out.length());
-    Request rewritten = new Request(out.copy(), dropped, refusals);
+    Request rewritten = new Request(out.copy(), dropped, refusals, origins);
     written.releaseAll();
     return rewritten;
-  }
-
-  /** Counts what follows the labels of a series. */
-  private static Written count(ProtoReader fields) throws MalformedMessage {
-    long floats = 0;
-    long histograms = 0;
-    long exemplars = 0;
-    while (fields.hasMore()) {
-      int tag = fields.tag();
-      floats += tag == SeriesMessage.SAMPLE ? 1 : 0;
-      histograms += tag == SeriesMessage.HISTOGRAM ? 1 : 0;
-      exemplars += tag == SeriesMessage.EXEMPLAR ? 1 : 0;
-      fields.skip(tag);
-    }
-    return new Written(floats, histograms, exemplars);
   }
 
   private byte @Nullable [] changed(

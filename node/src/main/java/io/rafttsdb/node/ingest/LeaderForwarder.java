@@ -16,7 +16,6 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 
 /**
  * Forwards a write unchanged to the leader's HTTP port, over pooled connections, and relays the
@@ -40,7 +39,7 @@ final class LeaderForwarder {
   static final String RULES_HEADER = "X-Raft-Tsdb-Relabeled-By";
 
   private static final List<String> RELAYED_HEADERS =
-      List.of("Retry-After", ReadToken.HEADER, Refusals.DUPLICATES_HEADER);
+      List.of("Retry-After", ReadToken.HEADER, Refusals.DUPLICATES_HEADER, WriteReply.RETRIED);
 
   /** Extra wait after the deadline, so that the leader can report the timeout itself. */
   private static final Duration GRACE = Duration.ofSeconds(1);
@@ -58,23 +57,22 @@ final class LeaderForwarder {
 
   /** The leader's response, or 503 if there is none. */
   WriteReply forward(
-      ShardReplica shard,
-      Member member,
-      Map<String, String> headers,
-      String rules,
-      byte[] body,
-      Duration left)
+      ShardReplica shard, Member member, String rules, RequestBody body, Duration left)
       throws LeaderChanged, InterruptedException {
     PeerAddress leader = PeerAddress.of(shard.clusterId(), member);
     HttpRequest.Builder request =
         client
             .request(leader, WriteEndpoint.PATH)
             .timeout(left.plus(GRACE))
+            .header("Content-Type", WriteEndpoint.PROTOBUF)
+            .header("Content-Encoding", "snappy")
             .header(LEFT_HEADER, Long.toString(left.toMillis()))
             .header(SHARD_HEADER, Integer.toString(shard.shard()))
             .header(RULES_HEADER, checksum(rules))
-            .POST(BodyPublishers.ofByteArray(body));
-    headers.forEach(request::header);
+            .POST(BodyPublishers.ofByteArray(body.compressed()));
+    if (body.wantsPositions()) {
+      request.header(RefusedPositions.HEADER, RefusedPositions.WANTED);
+    }
     try {
       HttpResponse<byte[]> response = new LeaderProxy(client).send(shard, member, request.build());
       return new WriteReply(

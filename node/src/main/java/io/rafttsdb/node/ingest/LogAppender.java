@@ -77,6 +77,15 @@ final class LogAppender {
   private record Attempt(
       RequestBody.Part part, Refusals refusals, WriteBudget budget, Reservation series) {
 
+    void notePositions(AppendResult.Judged judged) {
+      SampleOrigins origins = part.origins();
+      if (origins != null) {
+        for (AppendResult.Refused each : judged.refused()) {
+          refusals.positions().add(origins.positionOf(each.sample()), each.reason().words());
+        }
+      }
+    }
+
     void release() {
       series.close();
       budget.close();
@@ -118,6 +127,7 @@ final class LogAppender {
           case AppendResult.Judged judged -> {
             SampleBatch batch = attempt.part.batch();
             attempt.refusals.addAll(judged, batch, replica.storage());
+            attempt.notePositions(judged);
             attempt.refusals.byReplica().count();
             attempt.series.countRefused();
             refusals.addAll(attempt.refusals);

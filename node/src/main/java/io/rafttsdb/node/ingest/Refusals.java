@@ -6,10 +6,12 @@ import io.rafttsdb.node.ha.ReplicaActivity.Duplicates;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.ingest.WriteReply.Written;
 import io.rafttsdb.node.monitor.Instruments;
+import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.model.AppendResult;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
+import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -40,6 +42,7 @@ public final class Refusals {
   static final String DUPLICATES_HEADER = "X-Raft-Tsdb-Deduplicated";
 
   private final List<String> messages = new ArrayList<>(0);
+  private final RefusedPositions positions = new RefusedPositions();
   private long count;
   private boolean hasNewSeries;
   private final ExemplarsAndMetadata attachments = new ExemplarsAndMetadata();
@@ -109,6 +112,11 @@ public final class Refusals {
     return byReplica;
   }
 
+  /** Filled in only if the sender asks for them. */
+  RefusedPositions positions() {
+    return positions;
+  }
+
   ExemplarsAndMetadata attachments() {
     return attachments;
   }
@@ -136,11 +144,22 @@ public final class Refusals {
     return text.append('\n').append(END).toString();
   }
 
-  /** Parses what {@link #reply} made on another node. Other errors list no refusals. */
-  static Refusals of(HttpResponse<byte[]> response) {
+  /** Parses another node's response to a write. Errors of the whole request list no refusals. */
+  static Refusals of(HttpResponse<byte[]> response) throws IOException {
+    if (response.statusCode() != 400
+        || !response.headers().firstValue("Content-Type").orElse("").equals(HttpReply.JSON)) {
+      return of(response, new String(response.body(), UTF_8));
+    }
+    JsonObject body = JsonObject.parse(response.body());
+    Refusals refusals = of(response, body.text("error"));
+    refusals.positions.read(body, refusals.count);
+    return refusals;
+  }
+
+  private static Refusals of(HttpResponse<byte[]> response, String text) {
     Refusals refusals = new Refusals();
     refusals.judgedDuplicates = response.headers().firstValueAsLong(DUPLICATES_HEADER).orElse(0);
-    List<String> lines = new String(response.body(), UTF_8).strip().lines().toList();
+    List<String> lines = text.strip().lines().toList();
     if (response.statusCode() == 400 && !lines.isEmpty() && lines.getLast().equals(END)) {
       for (String line : lines.subList(0, lines.size() - 1)) {
         Matcher more = MORE.matcher(line);
@@ -156,7 +175,8 @@ public final class Refusals {
 
   /** Adds what the log has refused of a batch. */
   void addAll(AppendResult.Judged judged, SampleBatch batch, Shard storage) {
-    for (AppendResult.Refused refused : judged.refused()) {
+    int listed = Math.min(judged.refused().size(), MESSAGES_MAX);
+    for (AppendResult.Refused refused : judged.refused().subList(0, listed)) {
       long ref = batch.ref(refused.row());
       Labels labels =
           ref == SampleBatch.NO_REF ? batch.definition(refused.row()) : storage.labelsOf(ref);
@@ -165,7 +185,7 @@ public final class Refusals {
           batch.timestampMs(refused.sample()),
           refused.reason().words());
     }
-    addMore(judged.refusedCount() - judged.refused().size());
+    addMore(judged.refusedCount() - listed);
     judgedDuplicates += judged.duplicates();
   }
 
@@ -173,6 +193,7 @@ public final class Refusals {
     messages.addAll(
         part.messages.subList(0, Math.min(part.messages.size(), MESSAGES_MAX - messages.size())));
     count += part.count;
+    positions.addAll(part.positions);
     duplicateFloats += part.duplicateFloats;
     duplicateHistograms += part.duplicateHistograms;
     judgedDuplicates += part.judgedDuplicates;

@@ -11,16 +11,26 @@ import org.jspecify.annotations.Nullable;
  * A remote write request.
  *
  * @param bytes must not be modified
+ * @param wantsPositions whether the sender has asked for {@link RefusedPositions}
  */
 @SuppressWarnings("ArrayRecordComponent") // handed through, never compared
-record RequestBody(byte[] bytes, boolean isCompressed) {
+record RequestBody(byte[] bytes, boolean isCompressed, boolean wantsPositions) {
 
   static RequestBody snappy(byte[] block) {
-    return new RequestBody(block, true);
+    return new RequestBody(block, true, false);
   }
 
   static RequestBody plain(byte[] message) {
-    return new RequestBody(message, false);
+    return new RequestBody(message, false, false);
+  }
+
+  RequestBody wantingPositions() {
+    return new RequestBody(bytes, isCompressed, true);
+  }
+
+  /** A message that was made from this request. */
+  RequestBody derived(byte[] message) {
+    return new RequestBody(message, false, wantsPositions);
   }
 
   /** The length of the message; 0 if that is invalid, which reading it will report. */
@@ -111,8 +121,10 @@ record RequestBody(byte[] bytes, boolean isCompressed) {
    *
    * @param bytes a low estimate of its size in the log
    * @param next where the rest begins; null if there is none
+   * @param origins of the batch's samples; null unless the sender wants positions
    */
-  record Part(SampleBatch batch, int bytes, @Nullable Place next) {}
+  record Part(
+      SampleBatch batch, int bytes, @Nullable Place next, @Nullable SampleOrigins origins) {}
 
   /**
    * Where decoding of a {@link Part} starts.
@@ -120,16 +132,17 @@ record RequestBody(byte[] bytes, boolean isCompressed) {
    * @param field offset of the request's field in the message
    * @param item offset of the item of that series in the message; 0 for the first one
    * @param bytesMax limit on the part's estimated size in the log, unless it has only one item
+   * @param samples number of samples in earlier parts, refused ones included
    * @param exemplars number of exemplars in earlier parts
    * @param metadata number of metric families in earlier parts
    */
-  record Place(int field, int item, int bytesMax, int exemplars, int metadata) {
+  record Place(int field, int item, int bytesMax, int samples, int exemplars, int metadata) {
 
     /** The start of a request. One that fits in a log entry, 4 MiB, is a single part. */
-    static final Place START = new Place(0, 0, 4 << 20, 0, 0);
+    static final Place START = new Place(0, 0, 4 << 20, 0, 0, 0);
 
     Place withBytesMax(int bytes) {
-      return new Place(field, item, bytes, exemplars, metadata);
+      return new Place(field, item, bytes, samples, exemplars, metadata);
     }
   }
 }

@@ -83,7 +83,8 @@ final class RequestDecoder {
       Home home,
       BudgetMeter meter,
       LongFunction<String> admission,
-      Set<Labels> admitted) {}
+      Set<Labels> admitted,
+      @Nullable SampleOrigins origins) {}
 
   /**
    * What a part may take.
@@ -115,6 +116,7 @@ final class RequestDecoder {
   private RequestBody.Place from = RequestBody.Place.START;
   private int bytes;
   private boolean isFull;
+  private int position; // of the current sample in the request
 
   private enum RowState {
     /** The series was not looked up: the part has no sample of it yet. */
@@ -175,8 +177,11 @@ final class RequestDecoder {
   /** Whether this row makes its sender the owner of the series. */
   private boolean isTakingOver;
 
-  /** Why its labels are invalid; cleared once reported. */
-  private @Nullable String badReason;
+  /** Why its samples are refused, if its row is {@link RowState#BAD}. */
+  private String badReason = "";
+
+  /** The line about that in the response; cleared once reported. */
+  private @Nullable String badMessage;
 
   /** A metadata entry of the request that the storage already has. */
   private @Nullable MetricMetadata repeatedMetadata;
@@ -216,8 +221,10 @@ final class RequestDecoder {
             home,
             new BudgetMeter(allowance.budget),
             allowance.admission,
-            new HashSet<>());
+            new HashSet<>(),
+            body.wantsPositions() ? new SampleOrigins(allowance.budget) : null);
     from = place;
+    position = place.samples();
     bytes = 0;
     isFull = false;
     try {
@@ -227,7 +234,7 @@ final class RequestDecoder {
           (plain, length) -> {
             message = plain;
             RequestBody.Place next = decode(length, terms);
-            return new RequestBody.Part(built(), bytes, next);
+            return new RequestBody.Part(built(), bytes, next, terms.origins);
           });
     } catch (BadRequest | RuntimeException | Error e) {
       batch = new SampleBatch.Builder();
@@ -277,6 +284,7 @@ final class RequestDecoder {
         field,
         item,
         from.bytesMax(),
+        position,
         from.exemplars() + batch.exemplarCount(),
         from.metadata() + batch.metadataCount());
   }
@@ -296,7 +304,9 @@ final class RequestDecoder {
   /** Relabels the request. The result shares no memory with this decoder. */
   LabelRewriter.Request rewrite(RequestBody body, LabelRewriter labels, RequestBudget budget)
       throws BadRequest {
-    return buffer.read(body, budget, (plain, length) -> labels.rewrite(plain, length, budget));
+    SampleOrigins origins = body.wantsPositions() ? new SampleOrigins(budget) : null;
+    return buffer.read(
+        body, budget, (plain, length) -> labels.rewrite(plain, length, origins, budget));
   }
 
   /** The settings name the replica label, which routing ignores. */
@@ -305,7 +315,12 @@ final class RequestDecoder {
       throws BadRequest {
     SenderReader of = new SenderReader(settings, replicas);
     return buffer.read(
-        body, budget, (plain, length) -> splitter.split(plain, length, shards, of, budget));
+        body,
+        budget,
+        (plain, length) ->
+            body.wantsPositions()
+                ? splitter.splitWithOrigins(plain, length, shards, of, budget)
+                : splitter.split(plain, length, shards, of, budget));
   }
 
   /**
@@ -426,18 +441,23 @@ final class RequestDecoder {
         case SeriesMessage.SAMPLE -> {
           sample.enter(series);
           sample(terms);
+          position += isFull ? 0 : 1;
         }
         case SeriesMessage.EXEMPLAR -> exemplar(terms);
         case SeriesMessage.HISTOGRAM -> {
           int histogramEnd = series.lengthDelimitedEnd();
           histogram(series.position(), histogramEnd, terms);
           series.moveTo(histogramEnd);
+          position += isFull ? 0 : 1;
         }
         default -> series.skip(tag);
       }
     }
     if (!isSorted) { // some senders don't sort; sorted samples are cheapest, and none is refused
-      batch.sortRow();
+      int[] order = batch.sortRow();
+      if (terms.origins != null) {
+        terms.origins.reorder(batch.sampleCount() - order.length, order);
+      }
     }
     return item;
   }
@@ -463,7 +483,7 @@ final class RequestDecoder {
       if (needsStartSample(startMs, timestampMs, terms) && valueBits != Samples.STALE) {
         batch.sample(startMs, 0).asStart();
       }
-      noteOrder(timestampMs);
+      noteNext(timestampMs, terms);
       batch.sample(timestampMs, valueBits);
     }
   }
@@ -485,7 +505,7 @@ final class RequestDecoder {
           terms.meter.charge(PartCost.memoryBytes(decoded));
           batch.histogram(histogram.startMs(), decoded.empty()).asStart();
         }
-        noteOrder(timestampMs);
+        noteNext(timestampMs, terms);
         batch.histogram(timestampMs, decoded);
       }
     } catch (BadItem e) {
@@ -622,7 +642,11 @@ final class RequestDecoder {
     }
   }
 
-  private void noteOrder(long timestampMs) {
+  /** Notes the time and the origin of the sample that the batch gets next. */
+  private void noteNext(long timestampMs, Terms terms) {
+    if (terms.origins != null) {
+      terms.origins.set(batch.sampleCount(), position);
+    }
     isSorted &= timestampMs >= sampleMs;
     sampleMs = timestampMs;
   }
@@ -638,11 +662,12 @@ final class RequestDecoder {
       return true;
     }
     if (!isFull) {
-      if (badReason != null) {
-        terms.refusals.addBadSeries(badReason);
-        badReason = null;
+      if (badMessage != null) {
+        terms.refusals.addBadSeries(badMessage);
+        badMessage = null;
       }
       terms.refusals.addMore(1);
+      notePosition(badReason, terms);
     }
     return false;
   }
@@ -653,6 +678,15 @@ final class RequestDecoder {
       terms.refusals.addMore(1);
     } else {
       terms.refusals.add(labelsText(), timestampMs, reason);
+    }
+    notePosition(reason, terms);
+  }
+
+  private void notePosition(String reason, Terms terms) {
+    RefusedPositions positions = terms.refusals.positions();
+    if (terms.origins != null && !positions.isFull()) {
+      terms.meter.charge(RefusedPositions.POSITION_BYTES);
+      positions.add(position, reason);
     }
   }
 
@@ -678,7 +712,8 @@ final class RequestDecoder {
     try {
       labels = RawLabels.parse(message, labelsStart, labelsEnd, terms.meter);
     } catch (BadItem e) {
-      badReason = terms.refusals.isFull() ? "" : e.getMessage() + ": series=" + labelsText();
+      badReason = String.valueOf(e.getMessage());
+      badMessage = terms.refusals.isFull() ? "" : badReason + ": series=" + labelsText();
       return RowState.BAD;
     }
     long found = terms.storage.refOf(labels);
@@ -701,11 +736,13 @@ final class RequestDecoder {
               + LABELS_BYTES_MAX
               + ": metric "
               + Refusals.excerpt(labels.metricName());
+      badMessage = badReason;
       return RowState.BAD;
     }
     String refused = found == SampleBatch.NO_REF ? admit(labels, terms) : "";
     if (!refused.isEmpty()) {
-      badReason = terms.refusals.haveNewSeries() ? null : refused; // reported once
+      badReason = refused;
+      badMessage = terms.refusals.haveNewSeries() ? null : refused; // reported once
       terms.refusals.markNewSeries();
       return RowState.BAD;
     }

@@ -9,6 +9,7 @@ import io.rafttsdb.wire.WriteMessage;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Splits a remote write 1.0 request by shard. Each series is copied unchanged into its shard's
@@ -32,9 +33,15 @@ final class RequestSplitter {
   private byte[] homes = new byte[FIELDS_FIRST];
   private int count;
 
-  /** One shard's share of a request, as a complete message. */
+  private int position; // of the next sample in the request
+
+  /**
+   * One shard's share of a request, as a complete message.
+   *
+   * @param origins of its samples, if they were asked for
+   */
   @SuppressWarnings("ArrayRecordComponent") // handed through, never compared
-  record Part(int shard, byte[] message) {}
+  record Part(int shard, byte[] message, @Nullable SampleOrigins origins) {}
 
   /**
    * Omits shards with nothing to write. Parses the whole message before it returns any part. The
@@ -43,10 +50,31 @@ final class RequestSplitter {
   List<Part> split(
       byte[] message, int length, int shards, SenderReader senders, RequestBudget budget)
       throws MalformedMessage {
+    return split(message, length, new SampleOrigins[shards], senders, budget);
+  }
+
+  /** The same, with the parts' origins. */
+  List<Part> splitWithOrigins(
+      byte[] message, int length, int shards, SenderReader senders, RequestBudget budget)
+      throws MalformedMessage {
+    @Nullable SampleOrigins[] origins = new SampleOrigins[shards];
+    for (int shard = 0; shard < shards; shard++) {
+      origins[shard] = new SampleOrigins(budget);
+    }
+    return split(message, length, origins, senders, budget);
+  }
+
+  private List<Part> split(
+      byte[] message,
+      int length,
+      @Nullable SampleOrigins[] origins,
+      SenderReader senders,
+      RequestBudget budget)
+      throws MalformedMessage {
     budget.charge(length);
     BudgetMeter meter = new BudgetMeter(budget);
     try {
-      return parts(message, length, shards, senders, meter);
+      return parts(message, length, origins, senders, meter);
     } finally {
       meter.releaseAll();
       if (ends.length > KEPT_FIELDS_MAX) {
@@ -57,14 +85,20 @@ final class RequestSplitter {
   }
 
   private List<Part> parts(
-      byte[] message, int length, int shards, SenderReader senders, BudgetMeter meter)
+      byte[] message,
+      int length,
+      @Nullable SampleOrigins[] origins,
+      SenderReader senders,
+      BudgetMeter meter)
       throws MalformedMessage {
+    int shards = origins.length;
+    position = 0;
     int[] lengths = new int[shards];
     count = 0;
     request.reset(message, 0, length);
     int start = 0;
     while (request.hasMore()) {
-      int shard = next(message, shards, senders, meter);
+      int shard = next(message, origins, senders, meter);
       int end = request.position();
       keep(end, shard, meter);
       meter.work(end - start);
@@ -86,13 +120,14 @@ final class RequestSplitter {
     List<Part> some = new ArrayList<>(shards);
     for (int shard = 0; shard < shards; shard++) {
       if (lengths[shard] > 0) {
-        some.add(new Part(shard, parts[shard]));
+        some.add(new Part(shard, parts[shard], origins[shard]));
       }
     }
     return some;
   }
 
-  private int next(byte[] message, int shards, SenderReader senders, BudgetMeter meter)
+  private int next(
+      byte[] message, @Nullable SampleOrigins[] origins, SenderReader senders, BudgetMeter meter)
       throws MalformedMessage {
     int tag = request.tag();
     if (tag != WriteMessage.SERIES) {
@@ -100,7 +135,14 @@ final class RequestSplitter {
       return HOME;
     }
     int end = request.lengthDelimitedEnd();
-    int shard = shardOf(message, request.position(), end, shards, senders, meter);
+    int shard = shardOf(message, request.position(), end, origins.length, senders, meter);
+    SampleOrigins ofShard = origins[shard];
+    if (ofShard != null) {
+      series.reset(message, request.position(), end);
+      int samples = WriteReply.Written.count(series).positions();
+      ofShard.add(position, samples);
+      position += samples;
+    }
     request.moveTo(end);
     return shard;
   }

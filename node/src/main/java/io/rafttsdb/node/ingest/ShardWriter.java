@@ -29,7 +29,6 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -39,6 +38,7 @@ import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -68,9 +68,6 @@ public final class ShardWriter {
   private static final Duration READY_WAIT = Duration.ofMillis(1500);
 
   private static final Duration READY_LOOK = Duration.ofMillis(10);
-
-  private static final Map<String, String> MESSAGE_HEADERS =
-      Map.of("Content-Type", WriteEndpoint.PROTOBUF, "Content-Encoding", "snappy");
 
   private static final String RULES_CHANGED =
       "a change of receive_relabel_configs has not reached every node yet";
@@ -129,7 +126,6 @@ public final class ShardWriter {
   /**
    * A write to one shard.
    *
-   * @param headers the content headers for forwarding
    * @param rules the relabeling rules that this node has applied to it
    * @param isForwarded whether another node forwarded it here; it is then not forwarded again
    * @param budget is charged for compressing the body; not needed if that is compressed already
@@ -138,15 +134,17 @@ public final class ShardWriter {
       ShardReplica replica,
       RequestBody body,
       long deadlineNanos,
-      Map<String, String> headers,
       String rules,
       boolean isForwarded,
       RequestBudget budget) {
 
     static Write of(
-        Part part, ShardReplica replica, String rules, RequestBudget budget, long deadlineNanos) {
-      RequestBody body = RequestBody.plain(part.message());
-      return new Write(replica, body, deadlineNanos, MESSAGE_HEADERS, rules, false, budget);
+        RequestBody body,
+        ShardReplica replica,
+        String rules,
+        RequestBudget budget,
+        long deadlineNanos) {
+      return new Write(replica, body, deadlineNanos, rules, false, budget);
     }
   }
 
@@ -211,38 +209,39 @@ public final class ShardWriter {
 
   /**
    * Writes a request as received, a snappy block. If there is a single shard that another node
-   * leads, and no labels are to be changed, it is forwarded undecoded with these headers.
+   * leads, and no labels are to be changed, it is forwarded undecoded.
    */
-  WriteReply write(
-      byte[] body, Map<String, String> headers, @Nullable UserLabel user, long deadlineNanos)
+  WriteReply write(RequestBody block, @Nullable UserLabel user, long deadlineNanos)
       throws InterruptedException {
     List<ShardReplica> shards = slot.shards();
     if (!knowsSettings(shards)) {
       return WriteReply.unavailable(notReady());
     }
-    RequestBody block = RequestBody.snappy(body);
     LabelRewriter labels = rewriter(shards, user);
     if (shards.size() == 1 && labels == null) {
       return write(
-          new Write(
-              shards.getFirst(),
-              block,
-              deadlineNanos,
-              headers,
-              "",
-              false,
-              RequestBudget.UNLIMITED));
+          new Write(shards.getFirst(), block, deadlineNanos, "", false, RequestBudget.UNLIMITED));
     }
-    return withBudget(
-        SPLITTING_BYTES_MIN + (long) SPLITTING_FACTOR * block.decodedLength(),
-        deadlineNanos,
-        budget ->
-            write(block, shards, labels, budget, () -> budget.keepUsedPlus(0), deadlineNanos));
+    AtomicInteger splits = new AtomicInteger();
+    WriteReply reply =
+        withBudget(
+            SPLITTING_BYTES_MIN + (long) SPLITTING_FACTOR * block.decodedLength(),
+            deadlineNanos,
+            budget -> {
+              Runnable whenSplit =
+                  () -> {
+                    splits.incrementAndGet();
+                    budget.keepUsedPlus(0);
+                  };
+              return write(block, shards, labels, budget, whenSplit, deadlineNanos);
+            });
+    // A write that runs out of memory starts over, even if some shards have stored their parts.
+    return splits.get() > 1 ? reply.retried() : reply;
   }
 
   /** {@code rulesChecksum} is as {@link LeaderForwarder#RULES_HEADER} has it. */
   WriteReply writeForwarded(
-      byte[] body, int shard, @Nullable String rulesChecksum, long deadlineNanos)
+      RequestBody block, int shard, @Nullable String rulesChecksum, long deadlineNanos)
       throws InterruptedException {
     List<ShardReplica> shards = slot.shards();
     if (shards.isEmpty()) {
@@ -254,10 +253,8 @@ public final class ShardWriter {
     if (rulesChecksum != null && !rulesChecksum.equals(LeaderForwarder.checksum(rules(shards)))) {
       return WriteReply.unavailable(RULES_CHANGED);
     }
-    RequestBody block = RequestBody.snappy(body);
     return write(
-        new Write(
-            shards.get(shard), block, deadlineNanos, Map.of(), "", true, RequestBudget.UNLIMITED));
+        new Write(shards.get(shard), block, deadlineNanos, "", true, RequestBudget.UNLIMITED));
   }
 
   /** Writes a message that this node built. The caller has charged it to the budget. */
@@ -270,7 +267,8 @@ public final class ShardWriter {
     }
     LabelRewriter labels = rewriter(shards, user);
     if (shards.size() == 1 && labels == null) {
-      return write(Write.of(new Part(0, message), shards.getFirst(), "", budget, deadlineNanos));
+      return write(
+          Write.of(RequestBody.plain(message), shards.getFirst(), "", budget, deadlineNanos));
     }
     return write(RequestBody.plain(message), shards, labels, budget, () -> {}, deadlineNanos);
   }
@@ -294,6 +292,7 @@ public final class ShardWriter {
               + " restricted to, so it would be removed from every series; change one of the two");
     }
     List<Part> parts;
+    SampleOrigins origins = null;
     Refusals refusals = new Refusals();
     Written dropped = Written.NOTHING; // samples that the rules drop count as written
     try {
@@ -302,7 +301,8 @@ public final class ShardWriter {
         RequestBody relabelled = body;
         if (labels != null) {
           LabelRewriter.Request request = decoder.rewrite(body, labels, budget);
-          relabelled = RequestBody.plain(request.message());
+          relabelled = body.derived(request.message());
+          origins = request.origins();
           dropped = request.dropped();
           refusals = request.refusals();
         }
@@ -322,8 +322,9 @@ public final class ShardWriter {
     WriteReply reply =
         (parts.isEmpty()
                 ? nothingLeft(shards.getFirst(), rules)
-                : write(parts, shards, rules, budget, deadlineNanos))
+                : write(body, parts, shards, rules, budget, deadlineNanos))
             .plus(dropped);
+    traceBack(reply, origins);
     budget.release(parts.stream().mapToLong(part -> part.message().length).sum());
     return refusals.isEmpty()
         ? reply
@@ -407,6 +408,7 @@ public final class ShardWriter {
 
   /** Writes all parts concurrently, the first one on this thread. */
   private WriteReply write(
+      RequestBody whole,
       List<Part> parts,
       List<ShardReplica> shards,
       String rules,
@@ -415,15 +417,22 @@ public final class ShardWriter {
       throws InterruptedException {
     List<FutureTask<WriteReply>> tasks = new ArrayList<>();
     for (Part part : parts) {
-      Write write = Write.of(part, shards.get(part.shard()), rules, budget, deadlineNanos);
+      Write write =
+          Write.of(
+              whole.derived(part.message()),
+              shards.get(part.shard()),
+              rules,
+              budget,
+              deadlineNanos);
       tasks.add(new FutureTask<>(() -> write(write)));
     }
     tasks.subList(1, tasks.size()).forEach(Thread.ofVirtual().name("write-part")::start);
     tasks.getFirst().run();
     List<WriteReply> replies = new ArrayList<>();
     try {
-      for (FutureTask<WriteReply> task : tasks) {
-        replies.add(task.get());
+      for (int i = 0; i < parts.size(); i++) {
+        replies.add(tasks.get(i).get());
+        traceBack(replies.get(i), parts.get(i).origins());
       }
     } catch (ExecutionException e) {
       if (e.getCause() instanceof Exceeded exceeded) {
@@ -434,6 +443,12 @@ public final class ShardWriter {
       tasks.forEach(task -> task.cancel(true));
     }
     return WriteReply.joined(shards.getFirst().clusterId(), replies);
+  }
+
+  private static void traceBack(WriteReply reply, @Nullable SampleOrigins origins) {
+    if (origins != null) {
+      reply.refusals().positions().traceBack(origins);
+    }
   }
 
   private WriteReply write(Write write) throws InterruptedException {
@@ -460,7 +475,7 @@ public final class ShardWriter {
       memory.countRefusal();
       return e.reply();
     } catch (NotLeader e) {
-      return forward(write, e.leader());
+      return forward(write, e.leader()).retried();
     } catch (TooLarge e) {
       return WriteReply.refused(413, String.valueOf(e.getMessage()));
     } catch (ReplicaFailure | TimeoutException e) {
@@ -502,13 +517,13 @@ public final class ShardWriter {
         .inc();
     try {
       return forwarder
-          .forward(write.replica, leader, write.headers, write.rules, write.body.compressed(), left)
+          .forward(write.replica, leader, write.rules, write.body, left)
           .withHeader(WriteReply.LEADER, leader.httpAddress());
     } catch (LeaderChanged e) {
       // Retried below; writes are idempotent.
     } finally {
       write.budget.release(write.body.compressingBytes());
     }
-    return write(write);
+    return write(write).retried();
   }
 }

@@ -13,10 +13,9 @@ import io.rafttsdb.node.monitor.Instruments;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -36,6 +35,15 @@ public final class WriteEndpoint {
 
   static final String PATH = "/api/v1/write";
   static final String PROTOBUF = "application/x-protobuf";
+
+  /** The specification asks for the first; HTTP libraries choose the others for protobuf. */
+  private static final Set<String> MEDIA_TYPES =
+      Set.of(
+          PROTOBUF,
+          "application/protobuf",
+          "application/vnd.google.protobuf",
+          "application/x-google-protobuf",
+          HttpReply.BINARY);
 
   // The messages of the two versions, as Content-Type names them.
   private static final String VERSION_1 = "prometheus.WriteRequest";
@@ -98,7 +106,7 @@ public final class WriteEndpoint {
 
   /** Writes a 1.0 request that this node produced. Returns the error, or "" if all is stored. */
   public String write(byte[] body) throws InterruptedException {
-    WriteReply reply = writer.write(body, Map.of(), null, deadlineNanos());
+    WriteReply reply = writer.write(RequestBody.snappy(body), null, deadlineNanos());
     int status = reply.http().status();
     return status / 100 == 2 ? "" : status + " " + reply.text();
   }
@@ -128,11 +136,14 @@ public final class WriteEndpoint {
         String shard = request.header(LeaderForwarder.SHARD_HEADER);
         int to = shard == null ? 0 : Math.clamp(number(shard), -1, Integer.MAX_VALUE);
         String rules = request.header(LeaderForwarder.RULES_HEADER);
-        return writer.writeForwarded(request.body(), to, rules, deadlineNanos).counted();
+        return writer
+            .writeForwarded(body(request), to, rules, deadlineNanos)
+            .withPositions()
+            .counted();
       }
       return isVersion2
           ? writeVersion2(request.body(), user, deadlineNanos()).counted()
-          : writer.write(request.body(), headers(request), user, deadlineNanos()).plain();
+          : writer.write(body(request), user, deadlineNanos()).withPositions().plain();
     } catch (BadRequest e) {
       return WriteReply.of(e).counted();
     }
@@ -147,15 +158,11 @@ public final class WriteEndpoint {
     }
   }
 
-  private static Map<String, String> headers(HttpRequest request) {
-    Map<String, String> headers = new LinkedHashMap<>();
-    for (String name : new String[] {"Content-Type", "Content-Encoding"}) {
-      String value = request.header(name);
-      if (value != null) {
-        headers.put(name, value);
-      }
-    }
-    return headers;
+  private static RequestBody body(HttpRequest request) {
+    RequestBody body = RequestBody.snappy(request.body());
+    return RefusedPositions.WANTED.equalsIgnoreCase(request.header(RefusedPositions.HEADER))
+        ? body.wantingPositions()
+        : body;
   }
 
   static long deadlineNanos() {
@@ -201,7 +208,7 @@ public final class WriteEndpoint {
       return false;
     }
     String[] parts = type.split(";", -1);
-    if (!parts[0].trim().toLowerCase(Locale.ROOT).equals(PROTOBUF)) {
+    if (!MEDIA_TYPES.contains(parts[0].trim().toLowerCase(Locale.ROOT))) {
       throw BadRequest.unsupported(
           "expected " + PROTOBUF + " as the first (media) part, got " + type + " content-type");
     }

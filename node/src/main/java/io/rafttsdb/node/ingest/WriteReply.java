@@ -7,6 +7,9 @@ import io.rafttsdb.node.ingest.WriteReply.Written;
 import io.rafttsdb.node.query.ReadToken;
 import io.rafttsdb.storage.model.AppendResult;
 import io.rafttsdb.storage.model.SampleBatch;
+import io.rafttsdb.wire.ProtoReader;
+import io.rafttsdb.wire.ProtoReader.MalformedMessage;
+import io.rafttsdb.wire.SeriesMessage;
 import java.net.http.HttpHeaders;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,6 +32,12 @@ public record WriteReply(HttpReply http, Refusals refusals, Written written) {
    * carry the headers of 2.0.
    */
   static final String EXEMPLARS = "X-Raft-Tsdb-Exemplars-Written";
+
+  /**
+   * Set on a refusal if the node wrote the request more than once, as after a change of leader. The
+   * first attempt may have stored samples that were too old for the second.
+   */
+  static final String RETRIED = "X-Raft-Tsdb-Retried";
 
   static WriteReply stored(Refusals refusals, Written written) {
     return new WriteReply(refusals.reply(), refusals, written);
@@ -69,6 +78,20 @@ public record WriteReply(HttpReply http, Refusals refusals, Written written) {
     return new WriteReply(http.withHeader(name, value), refusals, written);
   }
 
+  WriteReply retried() {
+    return http.status() / 100 == 4 ? withHeader(RETRIED, "true") : this;
+  }
+
+  /** The response in the form for programs, if the position of every refused sample is known. */
+  WriteReply withPositions() {
+    if (refusals.isEmpty() || !refusals.positions().cover(refusals.count())) {
+      return this;
+    }
+    byte[] body = refusals.positions().toJson(refusals.text()).toLine().getBytes(UTF_8);
+    HttpReply json = HttpReply.of(http.status(), HttpReply.JSON, body).withHeaders(http.headers());
+    return new WriteReply(json, refusals, written);
+  }
+
   public String text() {
     return http.body() instanceof HttpReply.Bytes(byte[] bytes)
         ? new String(bytes, UTF_8).strip()
@@ -107,6 +130,26 @@ public record WriteReply(HttpReply http, Refusals refusals, Written written) {
           floats - refusedFloats,
           histograms - judged.refusedHistograms(),
           attached.exemplarsStored() + attached.exemplarsRepeated());
+    }
+
+    /** Counts the items among the remaining fields of a series. */
+    static Written count(ProtoReader fields) throws MalformedMessage {
+      long floats = 0;
+      long histograms = 0;
+      long exemplars = 0;
+      while (fields.hasMore()) {
+        int tag = fields.tag();
+        floats += tag == SeriesMessage.SAMPLE ? 1 : 0;
+        histograms += tag == SeriesMessage.HISTOGRAM ? 1 : 0;
+        exemplars += tag == SeriesMessage.EXEMPLAR ? 1 : 0;
+        fields.skip(tag);
+      }
+      return new Written(floats, histograms, exemplars);
+    }
+
+    /** How many {@link RefusedPositions positions} these take in a request. */
+    int positions() {
+      return Math.toIntExact(samples + histograms);
     }
 
     Written plus(Written more) {
@@ -165,6 +208,9 @@ public record WriteReply(HttpReply http, Refusals refusals, Written written) {
         worst.http.status() == 204
             ? stored(refusals, written)
             : new WriteReply(worst.http, worst.refusals, written);
+    if (replies.stream().anyMatch(part -> part.http.headers().containsKey(RETRIED))) {
+      joined = joined.retried();
+    }
     return tokens.isEmpty()
         ? joined
         : joined.withHeader(ReadToken.HEADER, ReadToken.joined(clusterId, tokens).toString());

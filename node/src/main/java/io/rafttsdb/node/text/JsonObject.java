@@ -198,6 +198,17 @@ public final class JsonObject {
     return list;
   }
 
+  public List<Long> numbers(String name) throws IOException {
+    List<Long> numbers = new ArrayList<>();
+    for (Object each : value(name, List.class)) {
+      if (!(each instanceof Long number)) {
+        throw new IOException("expected whole numbers in " + name);
+      }
+      numbers.add(number);
+    }
+    return numbers;
+  }
+
   public List<String> texts(String name) throws IOException {
     List<String> texts = new ArrayList<>();
     for (Object each : value(name, List.class)) {

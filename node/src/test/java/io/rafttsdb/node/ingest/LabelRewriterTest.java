@@ -48,7 +48,7 @@ final class LabelRewriterTest {
     storage.publish(1);
     for (int time = 0; time < 2; time++) { // the second one by what was kept
       LabelRewriter.Request changed =
-          rewriter.rewrite(message.clone(), message.length, RequestBudget.UNLIMITED);
+          rewriter.rewrite(message.clone(), message.length, null, RequestBudget.UNLIMITED);
 
       assertThat(changed.dropped()).isEqualTo(new WriteReply.Written(3, 0, 0));
       SampleBatch batch =

@@ -26,7 +26,7 @@ public final class RemoteWrite1Target implements FuzzTarget {
 
   @Override
   public boolean run(byte[] input) throws Exception {
-    RequestBody body = RequestBody.snappy(RawRequest.compress(input));
+    RequestBody body = RequestBody.snappy(RawRequest.compress(input)).wantingPositions();
     checkEnforcedLabel(body);
     CheckedWrite write = new CheckedWrite();
     List<SampleBatch> batches;
@@ -37,6 +37,7 @@ public final class RemoteWrite1Target implements FuzzTarget {
       return false;
     }
     long samples = samples(batches, write);
+    assertThat(write.refusals().positions().cover(write.refusals().count())).isTrue();
 
     // The series are known now, so this takes the decoder's shortcuts.
     var _ = write.store(body, Place.START.withBytesMax(ENTRY_BYTES), RequestDecoderTest.ONLY_SHARD);

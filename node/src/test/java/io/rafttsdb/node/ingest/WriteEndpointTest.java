@@ -385,6 +385,35 @@ final class WriteEndpointTest {
   }
 
   @Test
+  void otherMediaTypesForProtobufAreAccepted() throws Exception {
+    for (String type : List.of("protobuf", "vnd.google.protobuf", "octet-stream")) {
+      for (URI node : addresses) {
+        byte[] body = request("media_type", 1, NOW, 1);
+        assertThat(write(node, body, "Content-Type", "application/" + type).statusCode())
+            .isEqualTo(204);
+      }
+    }
+  }
+
+  @Test
+  void refusedSamplesAreNamedByPositionOnRequest() throws Exception {
+    RawRequest series = new RawRequest().raw(RawRequest.labels("__name__", "positions"));
+    long[] timesMs = {NOW, 2 * NOW, NOW, NOW - 1};
+    for (int i = 0; i < timesMs.length; i++) {
+      series.field(RawRequest.SAMPLE, RawRequest.sample(timesMs[i], i));
+    }
+    byte[] body = new RawRequest().field(RawRequest.SERIES, series.bytes()).body();
+    for (URI node : addresses) {
+      HttpResponse<String> response = write(node, body, "X-Raft-Tsdb-Refusals", "positions");
+      assertThat(response.statusCode()).isEqualTo(400);
+      assertThat(response.body())
+          .contains("{\"reason\":\"out of bounds\",\"positions\":[1]}")
+          .contains("{\"reason\":\"duplicate sample for timestamp\",\"positions\":[2]}");
+      assertThat(write(node, body).body()).startsWith("out of bounds: series=");
+    }
+  }
+
+  @Test
   void eachNodeAnswersBadInputAlike() throws Exception {
     for (URI node : addresses) {
       byte[] good = request("bad_input", 1, NOW, 1);

@@ -69,7 +69,8 @@ public sealed interface AppendResult {
   /** The engine has no settings yet: nothing of the batch was applied. */
   record NoSettings() implements AppendResult {}
 
-  int REFUSED_KEPT_MAX = 10;
+  /** Enough to tell a sender the outcome of each sample of a large request. */
+  int REFUSED_KEPT_MAX = 10_000;
 
   /** A refused sample: its row, and its index among the batch's samples. */
   record Refused(int row, int sample, Reason reason) {}

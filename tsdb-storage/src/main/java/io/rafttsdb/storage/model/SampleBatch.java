@@ -350,8 +350,11 @@ public final class SampleBatch {
       return this;
     }
 
-    /** Sorts the current row by time; equal timestamps keep their order. */
-    public Builder sortRow() {
+    /**
+     * Sorts the current row by time; equal timestamps keep their order. Returns where in the row
+     * each sample was before.
+     */
+    public int[] sortRow() {
       int start = rows < 2 ? 0 : sampleEnds[rows - 2];
       long[] times = Arrays.copyOfRange(timestampsMs, start, samples);
       long[] values = Arrays.copyOfRange(valueBits, start, samples);
@@ -384,7 +387,7 @@ public final class SampleBatch {
       exemplars
           .subList(first, exemplars.size())
           .sort(Comparator.comparingLong(each -> each.exemplar.timestampMs()));
-      return this;
+      return Arrays.stream(order).mapToInt(Integer::intValue).toArray();
     }
 
     public Builder exemplar(Exemplar exemplar) {

@@ -1,0 +1,123 @@
+package io.rafttsdb.node.ingest;
+
+import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.storage.model.AppendResult;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/**
+ * Which samples of a remote write 1.0 request were refused, and why, for programs. A position
+ * counts the request's floats and histograms from 0, in the order of the message. For one thread at
+ * a time.
+ */
+final class RefusedPositions {
+
+  /** With the value {@link #WANTED}, this request header asks for the positions. */
+  static final String HEADER = "X-Raft-Tsdb-Refusals";
+
+  static final String WANTED = "positions";
+
+  /** A request with more refused samples gets the plain text. */
+  static final int POSITIONS_MAX = AppendResult.REFUSED_KEPT_MAX;
+
+  /** The most that one position takes here, while the arrays grow. */
+  static final int POSITION_BYTES = 16;
+
+  /** Reasons for invalid samples quote them, so there may be as many as samples. */
+  private static final int REASONS_MAX = 32;
+
+  private static final int REASON_LENGTH_MAX = 400;
+  private static final String OTHER_REASONS = "other reasons";
+
+  private final List<String> reasons = new ArrayList<>(0);
+  private int[] positions = {};
+  private byte[] reasonIndexes = {};
+  private int count;
+
+  /** Refused samples that the node had added itself. */
+  private long notSent;
+
+  /** Does nothing once there are {@link #POSITIONS_MAX}. */
+  void add(int position, String reason) {
+    if (position == SampleOrigins.NOT_SENT) {
+      notSent++;
+    } else if (!isFull()) {
+      if (count == positions.length) {
+        int capacity = Math.clamp(2L * count, 16, POSITIONS_MAX);
+        positions = Arrays.copyOf(positions, capacity);
+        reasonIndexes = Arrays.copyOf(reasonIndexes, capacity);
+      }
+      positions[count] = position;
+      reasonIndexes[count++] = (byte) indexOf(reason);
+    }
+  }
+
+  private int indexOf(String reason) {
+    String kept = reason.substring(0, Math.min(reason.length(), REASON_LENGTH_MAX));
+    if (reasons.size() >= REASONS_MAX && !reasons.contains(kept)) {
+      kept = OTHER_REASONS;
+    }
+    if (!reasons.contains(kept)) {
+      reasons.add(kept);
+    }
+    return reasons.indexOf(kept);
+  }
+
+  boolean isFull() {
+    return count == POSITIONS_MAX;
+  }
+
+  void addAll(RefusedPositions others) {
+    for (int i = 0; i < others.count; i++) {
+      add(others.positions[i], others.reasons.get(others.reasonIndexes[i]));
+    }
+    notSent += others.notSent;
+  }
+
+  /** Whether these account for that many refusals. A leader of release 0.1.0 names none. */
+  boolean cover(long refusals) {
+    return count + notSent == refusals;
+  }
+
+  /** Turns positions in a derived message into positions in the request that it was made from. */
+  void traceBack(SampleOrigins origins) {
+    for (int i = 0; i < count; i++) {
+      positions[i] = origins.positionOf(positions[i]);
+    }
+  }
+
+  /** The body of the response; {@code text} is what other senders get. */
+  JsonObject toJson(String text) {
+    List<JsonObject> groups = new ArrayList<>();
+    for (int reason = 0; reason < reasons.size(); reason++) {
+      groups.add(
+          new JsonObject()
+              .with("reason", reasons.get(reason))
+              .with("positions", positionsOf(reason)));
+    }
+    return new JsonObject().with("error", text).with("refused", groups);
+  }
+
+  private List<Integer> positionsOf(int reason) {
+    return IntStream.range(0, count)
+        .filter(i -> reasonIndexes[i] == reason)
+        .map(i -> positions[i])
+        .sorted()
+        .boxed()
+        .toList();
+  }
+
+  /** Reads what {@link #toJson} made on the leader, whose text counted that many refusals. */
+  void read(JsonObject body, long refusals) throws IOException {
+    for (JsonObject group : body.list("refused", each -> each)) {
+      String reason = group.text("reason");
+      for (long position : group.numbers("positions")) {
+        add((int) position, reason);
+      }
+    }
+    notSent = refusals - count;
+  }
+}
