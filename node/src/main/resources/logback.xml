@@ -21,6 +21,8 @@
   </appender>
 
   <logger name="io.rafttsdb" level="${RAFT_TSDB_LOG_LEVEL:-INFO}"/>
+  <!-- "raft-tsdb write" prints the outcomes itself. -->
+  <logger name="io.rafttsdb.client.SampleWriter" level="ERROR"/>
   <logger name="org.apache.ratis" level="WARN"/>
   <!-- These tell at WARN what every start and every lost connection brings. -->
   <logger name="org.apache.ratis.grpc" level="ERROR"/>

@@ -3,7 +3,6 @@ package io.rafttsdb.metrics;
 import io.rafttsdb.client.BufferFull;
 import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.client.Sample;
-import io.rafttsdb.client.SampleOutcome;
 import io.rafttsdb.client.SampleWriter;
 import io.rafttsdb.client.WriterOptions;
 import io.rafttsdb.client.WriterOptions.WhenFull;
@@ -50,10 +49,7 @@ final class MetricsWriter implements AutoCloseable {
 
   void write(Reading reading, long timestampMs) {
     try {
-      var unused =
-          writer
-              .write(reading.series(), Sample.of(timestampMs, reading.value()))
-              .thenAccept(this::note);
+      var unused = writer.write(reading.series(), Sample.of(timestampMs, reading.value()));
     } catch (BufferFull e) {
       drop(String.valueOf(e.getMessage()));
     } catch (InterruptedException e) {
@@ -67,14 +63,6 @@ final class MetricsWriter implements AutoCloseable {
     trouble = reason;
   }
 
-  private void note(SampleOutcome outcome) {
-    if (outcome instanceof SampleOutcome.Refused refused) {
-      trouble = refused.reason();
-    } else if (outcome instanceof SampleOutcome.Unknown unknown) {
-      trouble = unknown.lastError();
-    }
-  }
-
   /** The number of samples with this outcome. */
   long count(End end) {
     return switch (end) {
@@ -85,9 +73,9 @@ final class MetricsWriter implements AutoCloseable {
     };
   }
 
-  /** Logs one line if samples were lost since the last call. */
+  /** Logs one line if samples were dropped since the last call. The writer logs other losses. */
   synchronized void logLosses() {
-    long lost = count(End.REFUSED) + count(End.UNKNOWN) + count(End.DROPPED);
+    long lost = count(End.DROPPED);
     if (lost > lostBefore) {
       // Looked up lazily: slf4j warns at the first lookup if the application has no binding.
       LoggerFactory.getLogger(MetricsWriter.class)

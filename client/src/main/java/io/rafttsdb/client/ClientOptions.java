@@ -3,15 +3,20 @@ package io.rafttsdb.client;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 
 /**
  * Addresses, retries and security of a client.
  *
  * @param nodes HTTP address of each node, such as {@code http://127.0.0.1:9090}; at least one. The
- *     client recognizes the leader only if its address here is the one that the cluster has for it
- * @param attemptTimeout time limit for one attempt at one node
+ *     client recognizes the leader only if its address here is the one that the cluster has for it.
+ *     A path, as of a reverse proxy, is put before each route
+ * @param attemptTimeout time limit for one attempt of a write or an administrative call at one
+ *     node. A read may run until its deadline, but after at most twice this time another node is
+ *     asked too
  * @param backoffMin pause before the first retry at a node
  * @param backoffMax longest pause; the pause doubles with each retry
  * @param credentials sent to every node
@@ -36,6 +41,10 @@ public record ClientOptions(
   public static final Duration BACKOFF_MAX_DEFAULT = Duration.ofSeconds(2);
 
   private static final List<String> SCHEMES = List.of("http", "https");
+
+  /** The ends of addresses that people copy from a sender's configuration or from a browser. */
+  private static final Pattern OWN_ROUTE =
+      Pattern.compile("(/api/v1(/(write|read|query|query_range))?|/graph)?/?$");
 
   public ClientOptions {
     nodes = List.copyOf(nodes);
@@ -72,6 +81,18 @@ public record ClientOptions(
   public ClientOptions(
       List<URI> nodes, Duration attemptTimeout, Duration backoffMin, Duration backoffMax) {
     this(nodes, attemptTimeout, backoffMin, backoffMax, Credentials.NONE, Optional.empty());
+  }
+
+  /**
+   * The address of a route, below the path of a node's address. If that address is one of a route
+   * itself, such as a {@code remote_write} URL, only the path before the route counts.
+   *
+   * @param route an encoded path that starts with a slash, with or without a query
+   */
+  public static URI resolve(URI node, String route) {
+    String path = Objects.requireNonNullElse(node.getRawPath(), "");
+    String prefix = OWN_ROUTE.matcher(path.replaceAll("/+", "/")).replaceFirst("");
+    return node.resolve(prefix + route);
   }
 
   /** A copy with these credentials. */

@@ -48,7 +48,10 @@ public final class ClusterAdmin {
   public NodeStatus status(URI node, Duration deadline) throws IOException, InterruptedException {
     return NodeStatus.of(
         Json.parse(
-            ask(node, HttpRequest.newBuilder(node.resolve("/api/v1/cluster/status")), deadline)));
+            ask(
+                node,
+                HttpRequest.newBuilder(ClientOptions.resolve(node, "/api/v1/cluster/status")),
+                deadline)));
   }
 
   /** The members of the cluster, according to the leader. */
@@ -135,7 +138,7 @@ public final class ClusterAdmin {
    */
   public String backup(URI node, Duration deadline) throws IOException, InterruptedException {
     HttpRequest.Builder request =
-        HttpRequest.newBuilder(node.resolve("/api/v1/admin/tsdb/snapshot"))
+        HttpRequest.newBuilder(ClientOptions.resolve(node, "/api/v1/admin/tsdb/snapshot"))
             .POST(BodyPublishers.noBody());
     return Json.parse(ask(node, request, deadline)).get("data").get("name").text();
   }
@@ -153,21 +156,32 @@ public final class ClusterAdmin {
   /** Repeats a request until what it asks for is done. */
   private Change change(String method, String path, Parameters parameters, Duration deadline)
       throws IOException, InterruptedException {
-    long end = System.nanoTime() + deadline.toNanos();
-    parameters.add("wait", WAIT.toMillis() + "ms");
+    long end = System.nanoTime() + Durations.nanos(deadline);
+    Change progress = null;
     while (true) {
       Duration left = Duration.ofNanos(Math.max(0, end - System.nanoTime()));
-      HttpResponse<byte[]> response = answered(method, path, parameters, left);
-      boolean isDone = response.statusCode() != ACCEPTED;
-      if (isDone || end - System.nanoTime() < PAUSE.toNanos()) {
-        return new Change(isDone, NodeCalls.text(response.body()));
+      long waitMs = Math.max(1, Math.min(WAIT.toMillis(), left.toMillis() / 2));
+      try {
+        HttpResponse<byte[]> response =
+            answered(method, path, parameters.copy().add("wait", waitMs + "ms"), left);
+        progress = new Change(response.statusCode() != ACCEPTED, NodeCalls.text(response.body()));
+      } catch (ClusterUnavailable e) {
+        // Progress from long ago would hide that the cluster has stopped answering.
+        if (progress == null || left.compareTo(WAIT.multipliedBy(2)) > 0) {
+          throw e;
+        }
+        return progress;
+      }
+      if (progress.isDone() || end - System.nanoTime() < PAUSE.toNanos()) {
+        return progress;
       }
       transport.pause(PAUSE.toNanos());
     }
   }
 
   private byte[] get(String path, Duration deadline) throws IOException, InterruptedException {
-    return answered(node -> HttpRequest.newBuilder(node.resolve(path)), deadline).body();
+    return answered(node -> HttpRequest.newBuilder(ClientOptions.resolve(node, path)), deadline)
+        .body();
   }
 
   private HttpResponse<byte[]> answered(
@@ -175,9 +189,11 @@ public final class ClusterAdmin {
       throws IOException, InterruptedException {
     return method.equals("DELETE")
         ? answered(
-            node -> HttpRequest.newBuilder(node.resolve(path + "?" + parameters)).DELETE(),
+            node ->
+                HttpRequest.newBuilder(ClientOptions.resolve(node, path + "?" + parameters))
+                    .DELETE(),
             deadline)
-        : answered(node -> parameters.postTo(node.resolve(path)), deadline);
+        : answered(node -> parameters.postTo(ClientOptions.resolve(node, path)), deadline);
   }
 
   private HttpResponse<byte[]> answered(
@@ -189,8 +205,7 @@ public final class ClusterAdmin {
   private byte[] ask(URI node, HttpRequest.Builder request, Duration deadline)
       throws IOException, InterruptedException {
     try {
-      return good(transport.send(
-              request, OpenedBody.Whole.handler(ANSWER_BYTES_MAX), deadline.toNanos()))
+      return good(transport.send(request, OpenedBody.Whole.handler(ANSWER_BYTES_MAX), deadline))
           .body();
     } catch (IOException e) {
       throw new ClusterUnavailable(node + " gave no answer: " + e);

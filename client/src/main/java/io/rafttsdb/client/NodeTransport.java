@@ -2,25 +2,21 @@ package io.rafttsdb.client;
 
 import io.rafttsdb.client.OpenedBody.BodyStream;
 import java.io.IOException;
-import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandler;
 import java.net.http.HttpTimeoutException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicIntegerArray;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** One attempt at one node, on pooled connections. For any number of threads. */
 final class NodeTransport implements AutoCloseable {
@@ -28,10 +24,6 @@ final class NodeTransport implements AutoCloseable {
   private static final String AGENT = "raft-tsdb-client";
   private static final Duration CONNECT_TIMEOUT_MAX = Duration.ofSeconds(3);
 
-  private static final int FAILING = 1;
-
-  private final List<URI> nodes;
-  private final AtomicIntegerArray failing;
   private final Credentials credentials;
   private final HttpClient http;
   private final CountDownLatch closed = new CountDownLatch(1);
@@ -40,8 +32,6 @@ final class NodeTransport implements AutoCloseable {
   private final Set<Runnable> cancellations = ConcurrentHashMap.newKeySet();
 
   NodeTransport(ClientOptions options) {
-    this.nodes = options.nodes();
-    this.failing = new AtomicIntegerArray(nodes.size());
     this.credentials = options.credentials();
     Duration attemptTimeout = options.attemptTimeout();
     HttpClient.Builder builder =
@@ -63,17 +53,21 @@ final class NodeTransport implements AutoCloseable {
     }
   }
 
-  /** The timeout includes reading the body, unless that is streamed. */
-  <B> HttpResponse<B> send(HttpRequest.Builder request, BodyHandler<B> form, long timeoutNanos)
-      throws IOException, InterruptedException {
+  /** Starts an attempt. The caller takes its {@link #result}, or must {@link #abandon} it. */
+  <B> CompletableFuture<HttpResponse<B>> start(HttpRequest.Builder request, BodyHandler<B> form) {
     request.header("User-Agent", AGENT);
     credentials.header().ifPresent(header -> request.header("Authorization", header));
     CompletableFuture<HttpResponse<B>> answer = http.sendAsync(request.build(), form);
     Runnable cancellation = () -> answer.cancel(true);
     add(cancellation);
+    var unused = answer.whenComplete((response, error) -> cancellations.remove(cancellation));
+    return answer;
+  }
+
+  /** The response of a completed attempt. */
+  <B> HttpResponse<B> result(CompletableFuture<HttpResponse<B>> answer) throws IOException {
     try {
-      // HttpRequest's own timeout only covers the time until the headers arrive.
-      HttpResponse<B> response = answer.get(timeoutNanos, TimeUnit.NANOSECONDS);
+      HttpResponse<B> response = answer.join();
       if (response.body() instanceof OpenedBody.Good good) {
         BodyStream body = good.body();
         Runnable abort = body::abort;
@@ -83,18 +77,36 @@ final class NodeTransport implements AutoCloseable {
       return response;
     } catch (CancellationException e) {
       throw new IOException("the client is closed", e);
-    } catch (ExecutionException e) {
+    } catch (CompletionException e) {
       throw e.getCause() instanceof IOException io ? io : new IOException(e.getCause());
+    }
+  }
+
+  /** Closes the connection of an attempt, which cancels its query on the node. */
+  static <B> void abandon(CompletableFuture<HttpResponse<B>> answer) {
+    answer.cancel(true);
+    var unused =
+        answer.thenAccept(response -> {
+          if (response.body() instanceof OpenedBody.Good good) {
+            good.body().close();
+          }
+        });
+  }
+
+  /** A single attempt. The timeout includes reading the body, unlike that of an HttpRequest. */
+  HttpResponse<byte[]> send(HttpRequest.Builder request, BodyHandler<byte[]> form, Duration timeout)
+      throws IOException, InterruptedException {
+    CompletableFuture<HttpResponse<byte[]>> answer = start(request, form);
+    try {
+      return answer.get(Durations.nanos(timeout), TimeUnit.NANOSECONDS);
+    } catch (CancellationException | ExecutionException e) {
+      return result(answer);
     } catch (TimeoutException e) {
-      if (answer.cancel(true) || answer.isCompletedExceptionally()) {
-        throw new HttpTimeoutException("no answer within " + Duration.ofNanos(timeoutNanos));
-      }
-      return answer.join(); // it completed just now
-    } catch (InterruptedException e) {
-      answer.cancel(true);
-      throw e;
+      throw new HttpTimeoutException("no answer within " + timeout);
     } finally {
-      cancellations.remove(cancellation);
+      if (!answer.isDone()) {
+        abandon(answer);
+      }
     }
   }
 
@@ -121,27 +133,6 @@ final class NodeTransport implements AutoCloseable {
       return;
     } catch (ReflectiveOperationException e) {
       throw new IllegalStateException("the HTTP client can't be closed", e);
-    }
-  }
-
-  /**
-   * Looked up lazily, because slf4j prints a warning at the first lookup if the application has no
-   * binding.
-   */
-  private static Logger log() {
-    return LoggerFactory.getLogger(NodeTransport.class);
-  }
-
-  /** Logs once when a node begins to fail, and once when it answers again. */
-  void failed(int node, String error) {
-    if (failing.getAndSet(node, FAILING) != FAILING) {
-      log().warn("{} gives no answer: {}", nodes.get(node), error);
-    }
-  }
-
-  void answered(int node) {
-    if (failing.get(node) == FAILING && failing.getAndSet(node, 0) == FAILING) {
-      log().info("{} answers again", nodes.get(node));
     }
   }
 }

@@ -188,7 +188,7 @@ sealed interface OpenedBody {
     }
 
     private void take() throws IOException, InterruptedException {
-      Part part = parts.poll(idleMax.toNanos(), TimeUnit.NANOSECONDS);
+      Part part = parts.poll(Durations.nanos(idleMax), TimeUnit.NANOSECONDS);
       if (part == null) {
         throw new IOException("the answer stood still for " + idleMax);
       }

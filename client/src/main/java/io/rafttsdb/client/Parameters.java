@@ -34,8 +34,16 @@ final class Parameters {
 
   Parameters add(ReadOptions options) {
     add("consistency", options.consistency().parameter());
-    options.maxStaleness().ifPresent(age -> addMillis("max_staleness", age.toMillis()));
+    options
+        .maxStaleness()
+        .ifPresent(age -> addMillis("max_staleness", Durations.capped(age).toMillis()));
     return this;
+  }
+
+  Parameters copy() {
+    Parameters copy = new Parameters();
+    copy.text.append(text);
+    return copy;
   }
 
   /** A POST with these parameters as its form. */

@@ -38,6 +38,9 @@ public final class RaftTsdbClient implements AutoCloseable {
   /** Response header with the log index of each shard whose state a read saw. */
   private static final String INDEX_HEADER = "X-Raft-Tsdb-Index";
 
+  /** Response header of a refusal: the node itself made more than one attempt. */
+  private static final String RETRIED_HEADER = "X-Raft-Tsdb-Retried";
+
   private final NodeTransport transport;
   private final NodeCalls writes;
   private final NodeCalls reads;
@@ -48,20 +51,26 @@ public final class RaftTsdbClient implements AutoCloseable {
   public RaftTsdbClient(ClientOptions options) {
     Supplier<RandomGenerator> random = ThreadLocalRandom::current;
     this.transport = new NodeTransport(options);
-    this.writes = new NodeCalls(options, transport, random, "write");
-    this.reads = new NodeCalls(options, transport, random, "read");
-    this.admin = new ClusterAdmin(transport, new NodeCalls(options, transport, random, "admin"));
+    NodeHealth health = new NodeHealth(options.nodes());
+    this.writes = new NodeCalls(options, transport, health, random, "write", CallLimits::ofWrite);
+    this.reads = new NodeCalls(options, transport, health, random, "read", CallLimits::ofRead);
+    this.admin =
+        new ClusterAdmin(
+            transport,
+            new NodeCalls(
+                options, transport, health, random, "admin", CallLimits::ofAdministration));
   }
 
   /**
    * Sends a write, retrying until it gets a final response or the deadline passes.
    *
    * <p>If samples are refused as out of bounds or too old after an unanswered attempt, the outcome
-   * is unknown: that attempt may have stored them while they were still recent enough.
+   * is unknown: that attempt may have stored them while they were still recent enough. The same
+   * holds if the whole request is then refused, as for a revoked secret.
    */
   public WriteOutcome write(RemoteWriteRequest request, Duration deadline)
       throws InterruptedException {
-    NodeCalls.Ended<byte[]> ended = send(request.body(), deadline);
+    NodeCalls.Ended<byte[]> ended = send(request.body(), Map.of(), deadline);
     HttpResponse<byte[]> response = ended.response();
     if (response == null) {
       return new WriteOutcome.Unknown(ended.lastError());
@@ -71,26 +80,35 @@ public final class RaftTsdbClient implements AutoCloseable {
       return new WriteOutcome.Acknowledged();
     }
     String text = new String(response.body(), UTF_8).strip();
-    if (ended.doubt() && mayBeRepeat(text)) {
-      return new WriteOutcome.Unknown(
-          text + " (after an attempt that failed: " + ended.lastError() + ")");
+    if (ended.doubt() && (status != 400 || RefusalText.mayBeRepeat(text))) {
+      String error = ended.lastError().isEmpty() ? "it was not answered" : ended.lastError();
+      return new WriteOutcome.Unknown(text + " (after an attempt that failed: " + error + ")");
     }
     return new WriteOutcome.Refused(status, text);
   }
 
   /** Sends a write body with retries, and leaves the response to the caller. */
-  NodeCalls.Ended<byte[]> send(byte[] body, Duration deadline) throws InterruptedException {
+  NodeCalls.Ended<byte[]> send(byte[] body, Map<String, String> headers, Duration deadline)
+      throws InterruptedException {
     NodeCalls.Ended<byte[]> ended =
-        writes.call(
-            node ->
-                HttpRequest.newBuilder(node.resolve("/api/v1/write"))
-                    .header("Content-Type", RemoteWriteRequest.CONTENT_TYPE)
-                    .header("Content-Encoding", RemoteWriteRequest.CONTENT_ENCODING)
-                    .header(RemoteWriteRequest.VERSION_HEADER, RemoteWriteRequest.VERSION)
-                    .POST(BodyPublishers.ofByteArray(body)),
-            deadline);
-    recordToken(ended.response());
-    return ended;
+        writes.call(node -> writeRequest(node, body, headers), deadline);
+    HttpResponse<byte[]> response = ended.response();
+    recordToken(response);
+    return response != null && response.headers().firstValue(RETRIED_HEADER).isPresent()
+        ? new NodeCalls.Ended<>(response, true, "the node had to retry the write")
+        : ended;
+  }
+
+  private static HttpRequest.Builder writeRequest(
+      URI node, byte[] body, Map<String, String> headers) {
+    HttpRequest.Builder request =
+        HttpRequest.newBuilder(ClientOptions.resolve(node, "/api/v1/write"))
+            .header("Content-Type", RemoteWriteRequest.CONTENT_TYPE)
+            .header("Content-Encoding", RemoteWriteRequest.CONTENT_ENCODING)
+            .header(RemoteWriteRequest.VERSION_HEADER, RemoteWriteRequest.VERSION)
+            .POST(BodyPublishers.ofByteArray(body));
+    headers.forEach(request::header);
+    return request;
   }
 
   /** Evaluates a PromQL expression at one time. */
@@ -118,7 +136,8 @@ public final class RaftTsdbClient implements AutoCloseable {
       throws IOException, InterruptedException {
     return evaluate(
         "/api/v1/query_range",
-        range(expression, start, end, step).addMillis("lookback_delta", lookback.toMillis()),
+        range(expression, start, end, step)
+            .addMillis("lookback_delta", Durations.capped(lookback).toMillis()),
         options);
   }
 
@@ -127,7 +146,7 @@ public final class RaftTsdbClient implements AutoCloseable {
         .add("query", expression)
         .add("start", start)
         .add("end", end)
-        .addMillis("step", step.toMillis());
+        .addMillis("step", Durations.capped(step).toMillis());
   }
 
   /**
@@ -152,7 +171,7 @@ public final class RaftTsdbClient implements AutoCloseable {
     String encoded = URLEncoder.encode(name, UTF_8).replace("+", "%20");
     String path = "/api/v1/label/" + encoded + "/values?" + lookup.parameters().add(options);
     HttpResponse<byte[]> response =
-        read(node -> HttpRequest.newBuilder(node.resolve(path)), options);
+        read(node -> HttpRequest.newBuilder(ClientOptions.resolve(node, path)), options);
     return Json.parse(response.body()).get("data").list(Json::text);
   }
 
@@ -187,7 +206,7 @@ public final class RaftTsdbClient implements AutoCloseable {
     byte[] body = new Snappy().compress(message, message.length);
     String path = "/api/v1/read?" + new Parameters().add(options);
     return node ->
-        HttpRequest.newBuilder(node.resolve(path))
+        HttpRequest.newBuilder(ClientOptions.resolve(node, path))
             .header("Content-Type", "application/x-protobuf")
             .header("Content-Encoding", "snappy")
             .header("X-Prometheus-Remote-Read-Version", "0.1.0")
@@ -234,7 +253,7 @@ public final class RaftTsdbClient implements AutoCloseable {
   private HttpResponse<byte[]> post(String path, Parameters form, ReadOptions options)
       throws IOException, InterruptedException {
     form.add(options);
-    return read(node -> form.postTo(node.resolve(path)), options);
+    return read(node -> form.postTo(ClientOptions.resolve(node, path)), options);
   }
 
   private HttpResponse<byte[]> read(Function<URI, HttpRequest.Builder> request, ReadOptions options)
@@ -269,11 +288,6 @@ public final class RaftTsdbClient implements AutoCloseable {
       }
       token.updateAndGet(before -> before.with(seen));
     }
-  }
-
-  /** Whether a refusal may also mean samples that an earlier attempt has stored. */
-  static boolean mayBeRepeat(String text) {
-    return text.contains("out of bounds") || text.contains("too old sample");
   }
 
   private static List<Long> indexes(HttpResponse<?> response) {

@@ -6,7 +6,7 @@ import java.util.Optional;
 /**
  * Consistency and deadline of a read.
  *
- * @param deadline for the whole call, including retries
+ * @param deadline for the whole call, including retries; a query may run that long
  * @param token the read sees at least the state that the token stands for
  * @param maxStaleness for a {@link Consistency#STALE} read: it sees everything committed at least
  *     this long ago
@@ -14,7 +14,7 @@ import java.util.Optional;
 public record ReadOptions(
     Consistency consistency, Duration deadline, ReadToken token, Optional<Duration> maxStaleness) {
 
-  /** Leaves time for a node's longest attempt and a retry. */
+  /** Leaves time to fail over from a hung node. */
   public static final Duration DEADLINE_DEFAULT = Duration.ofSeconds(30);
 
   /** Linearizable, within {@link #DEADLINE_DEFAULT}. */

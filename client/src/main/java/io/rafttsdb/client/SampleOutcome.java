@@ -7,15 +7,15 @@ public sealed interface SampleOutcome {
   record Acknowledged() implements SampleOutcome {}
 
   /**
-   * It is not stored, and would be refused again.
+   * This write did not store it.
    *
    * @param reason the cluster's message
    */
   record Refused(String reason) implements SampleOutcome {}
 
   /**
-   * It may be stored, or may still be stored later: no answer came in time, or it was refused as
-   * too old after an attempt that was not answered. It may be written again.
+   * It may be stored, or may still be stored later: no answer came in time, or it was refused for
+   * its age or by a limit while another attempt may have stored it. It may be written again.
    *
    * @param lastError the error of the last attempt
    */

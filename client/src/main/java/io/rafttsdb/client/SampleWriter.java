@@ -1,24 +1,33 @@
 package io.rafttsdb.client;
 
 import io.rafttsdb.client.Meter.Kind;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.DoubleSupplier;
+import org.slf4j.LoggerFactory;
 
 /**
  * Batches samples into requests and sends several requests concurrently. Samples of one series are
  * sent in the order in which they were written. Each ends in exactly one {@link SampleOutcome};
  * writes are idempotent, so a retry never duplicates a sample.
  *
+ * <p>A cluster refuses samples that are more than three hours behind its newest one, so write
+ * history in the order of time. Samples that are not acknowledged are counted and logged; neither
+ * {@link #flush} nor {@link #close} throws for them.
+ *
  * <pre>{@code
  * Series celsius = Series.of("room_celsius", "room", "b");
  * try (RaftTsdbClient client = new RaftTsdbClient(ClientOptions.of(nodes));
  *     SampleWriter writer = new SampleWriter(client, WriterOptions.DEFAULT)) {
  *   writer.write(celsius, Sample.of(nowMs, 21.5));
+ *   writer.flush();
+ *   if (writer.refused() + writer.unknown() > 0) {
+ *     throw new IOException("not all samples were stored");
+ *   }
  * }
  * }</pre>
  *
@@ -29,7 +38,13 @@ public final class SampleWriter implements AutoCloseable {
 
   private final WriterOptions options;
   private final Semaphore room;
-  private final List<WriterLane> lanes = new ArrayList<>();
+  private final WriteQueue queue;
+  private final WriterLanes lanes;
+  private final LossLog losses =
+      new LossLog(
+          // Looked up lazily: slf4j warns at the first lookup if the application has no binding.
+          line -> LoggerFactory.getLogger(SampleWriter.class).warn("{}", line),
+          CompletableFuture.delayedExecutor(LossLog.INTERVAL.toNanos(), TimeUnit.NANOSECONDS));
   private final LongAdder acknowledged = new LongAdder();
   private final LongAdder refused = new LongAdder();
   private final LongAdder unknown = new LongAdder();
@@ -40,9 +55,8 @@ public final class SampleWriter implements AutoCloseable {
   public SampleWriter(RaftTsdbClient client, WriterOptions options) {
     this.options = options;
     this.room = new Semaphore(options.pendingMax());
-    for (int i = 0; i < options.lanes(); i++) {
-      lanes.add(new WriterLane(client, options, i, this::settle, exemplarsStored::add));
-    }
+    this.queue = new WriteQueue(options);
+    this.lanes = new WriterLanes(client, options, queue, this::settle, exemplarsStored::add);
   }
 
   /**
@@ -70,9 +84,7 @@ public final class SampleWriter implements AutoCloseable {
    */
   public CompletableFuture<SampleOutcome> write(
       Series series, SeriesSample sample, Exemplar... exemplars) throws InterruptedException {
-    return take(
-        Pending.OfSample.of(series, sample, List.of(exemplars)),
-        lanes.get(Math.floorMod(series.hashCode(), lanes.size())));
+    return take(Pending.OfSample.of(series, sample, List.of(exemplars)));
   }
 
   /**
@@ -85,11 +97,10 @@ public final class SampleWriter implements AutoCloseable {
    */
   public CompletableFuture<SampleOutcome> describe(MetricMetadata metadata)
       throws InterruptedException {
-    return take(new Pending.OfMetadata(metadata, new CompletableFuture<>()), lanes.get(0));
+    return take(new Pending.OfMetadata(metadata, new CompletableFuture<>()));
   }
 
-  private CompletableFuture<SampleOutcome> take(Pending pending, WriterLane lane)
-      throws InterruptedException {
+  private CompletableFuture<SampleOutcome> take(Pending pending) throws InterruptedException {
     int needed = needed(pending);
     switch (options.whenFull()) {
       case BLOCK -> room.acquire(needed);
@@ -99,7 +110,7 @@ public final class SampleWriter implements AutoCloseable {
         }
       }
     }
-    if (!lane.add(pending)) {
+    if (!queue.add(pending)) {
       room.release(needed);
       throw new IllegalStateException("the writer is closed");
     }
@@ -118,6 +129,9 @@ public final class SampleWriter implements AutoCloseable {
               ? acknowledged
               : outcome instanceof SampleOutcome.Refused ? refused : unknown;
       count.increment();
+      if (!(outcome instanceof SampleOutcome.Acknowledged)) {
+        losses.add(sample, outcome);
+      }
     }
     room.release(needed(pending));
     pending.outcome().complete(outcome);
@@ -125,10 +139,7 @@ public final class SampleWriter implements AutoCloseable {
 
   /** Waits until everything written so far has an outcome. */
   public void flush() throws InterruptedException {
-    List<Long> targets = lanes.stream().map(WriterLane::requestFlush).toList();
-    for (int i = 0; i < lanes.size(); i++) {
-      lanes.get(i).awaitSettled(targets.get(i));
-    }
+    boolean unused = queue.awaitSettled(queue.requestFlush(), Long.MAX_VALUE);
   }
 
   /** Samples without an outcome yet, as {@link WriterOptions#pendingMax} counts them. */
@@ -192,30 +203,39 @@ public final class SampleWriter implements AutoCloseable {
   }
 
   /**
-   * Stops accepting samples, waits as {@link #flush} does, and stops sending. If the thread is
-   * interrupted meanwhile, the remaining samples get an unknown outcome.
+   * Stops accepting samples, waits as {@link #flush} does, and stops sending. If the cluster gives
+   * no answer for one {@link WriterOptions#deadline}, or the thread is interrupted, the remaining
+   * samples get an unknown outcome.
    */
   @Override
   public void close() {
-    lanes.forEach(WriterLane::endIntake);
+    queue.close();
     boolean interrupted = false;
     try {
-      flush();
+      flushWhileAnswered();
     } catch (InterruptedException e) {
       interrupted = true;
     }
-    for (WriterLane lane : lanes) {
-      while (true) {
-        try {
-          lane.stop();
-          break;
-        } catch (InterruptedException e) {
-          interrupted = true;
-        }
+    while (true) {
+      try {
+        lanes.stop();
+        break;
+      } catch (InterruptedException e) {
+        interrupted = true;
       }
     }
+    losses.report();
     if (interrupted) {
       Thread.currentThread().interrupt();
+    }
+  }
+
+  private void flushWhileAnswered() throws InterruptedException {
+    long target = queue.requestFlush();
+    long deadlineNanos = Durations.nanos(options.deadline());
+    long leftNanos = deadlineNanos;
+    while (leftNanos > 0 && !queue.awaitSettled(target, leftNanos)) {
+      leftNanos = deadlineNanos - lanes.silenceNanos();
     }
   }
 }

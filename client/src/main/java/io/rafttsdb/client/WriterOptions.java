@@ -6,8 +6,9 @@ import java.util.Locale;
 /**
  * How a {@link SampleWriter} batches and sends.
  *
- * @param lanes concurrent requests; all samples of a series use the same lane, in order
- * @param batchSamplesMax the most samples in a request
+ * @param lanes the most concurrent requests. Samples of one series, and samples that are more than
+ *     five minutes apart, never overtake each other
+ * @param batchSamplesMax the most samples in a request; at most 10,000 are used
  * @param linger how long a sample waits for others to fill its request
  * @param pendingMax the most samples that are queued or in flight. Every 8 buckets of a native
  *     histogram and every exemplar count as one more sample

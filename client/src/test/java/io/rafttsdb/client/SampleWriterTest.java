@@ -128,6 +128,72 @@ class SampleWriterTest {
     }
   }
 
+  /** The kinds of outcomes of one batch. */
+  private List<String> outcomesOf(long... timesMs) throws InterruptedException {
+    try (SampleWriter writer = writer(timesMs.length, 10, WhenFull.BLOCK, LONG)) {
+      return write(writer, timesMs).stream()
+          .map(each -> each.join().getClass().getSimpleName())
+          .toList();
+    }
+  }
+
+  @Test
+  void positionsSettleABatchUnlessTheNodeHasRetriedIt() throws Exception {
+    String positions =
+        """
+        {"refused":[{"reason":"out of bounds","positions":[0]},{"reason":"bad","positions":[2]}]}
+        """;
+    node.then(400, positions).then(400, positions, "X-Raft-Tsdb-Retried", "true");
+    assertThat(outcomesOf(1, 2, 3)).containsExactly("Refused", "Acknowledged", "Refused");
+    assertThat(outcomesOf(1, 2, 3)).containsExactly("Unknown", "Acknowledged", "Refused");
+  }
+
+  @Test
+  void aStoredSampleThatIsTooOldWhenItsHalfIsSentAgainIsNotCalledRefused() throws Exception {
+    String conflict = line("duplicate sample for timestamp", 3);
+    node.then(400, conflict + END)
+        .then(400, line("out of bounds", 1) + END)
+        .then(400, conflict + END)
+        .then(204, "")
+        .then(400, conflict + END);
+    assertThat(outcomesOf(1, 2, 3, 3))
+        .containsExactly("Unknown", "Acknowledged", "Acknowledged", "Refused");
+  }
+
+  @Test
+  void samplesThatWereTooOldFromTheStartAreRefusedAfterHalving() throws Exception {
+    node.then(400, line("out of bounds", 1) + "\nand 1 more" + END)
+        .then(400, line("out of bounds", 1) + END)
+        .then(400, line("out of bounds", 2) + END);
+    assertThat(outcomesOf(1, 2, 3)).containsExactly("Refused", "Refused", "Acknowledged");
+  }
+
+  @Test
+  void aRefusedRequestIsUnknownAfterAnUnansweredAttempt() throws Exception {
+    node.then(StubNode::hangUp).then(401, "unknown user").then(401, "unknown user");
+    assertThat(outcomesOf(1, 2)).containsOnly("Unknown");
+    assertThat(outcomesOf(1, 2)).containsOnly("Refused");
+  }
+
+  @Test
+  void aFullHeadCostsOneRequest() throws Exception {
+    node.then(400, "no new series: the Head is full\nand 3 more" + END);
+    assertThat(outcomesOf(1, 2, 3, 4)).containsOnly("Refused");
+    assertThat(asked()).hasSize(1);
+  }
+
+  @Test
+  void closingGivesUpOnASilentClusterWithoutTryingEveryBatch() throws Exception {
+    for (int i = 0; i < 200; i++) {
+      node.thenHang();
+    }
+    SampleWriter writer = writer(1, 200, WhenFull.BLOCK, Duration.ofMillis(300));
+    write(writer, LongStream.range(0, 200).toArray());
+    writer.close();
+    assertThat(writer.unknown()).isEqualTo(200);
+    assertThat(asked()).hasSizeLessThan(100);
+  }
+
   @Test
   void aRequestThatIsTooLargeIsHalved() throws Exception {
     node.then(413, "too large").then(204, "").then(413, "too large");

@@ -76,6 +76,11 @@ final class StubNode implements AutoCloseable {
     return then(exchange -> send(exchange, status, body));
   }
 
+  /** Keeps the connection open without an answer. */
+  StubNode thenHang() {
+    return then(exchange -> {});
+  }
+
   /** An answer with a header. */
   StubNode then(int status, String body, String header, String value) {
     return then(exchange -> {

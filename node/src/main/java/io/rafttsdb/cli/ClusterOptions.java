@@ -101,9 +101,18 @@ final class ClusterOptions {
    * once.
    */
   RaftTsdbClient connect() throws IOException, InterruptedException {
+    return connect(ClientOptions.ATTEMPT_TIMEOUT_DEFAULT);
+  }
+
+  /** The same, for requests that the node is not asked again for within this time. */
+  RaftTsdbClient connect(Duration attemptTimeout) throws IOException, InterruptedException {
     var _ = request("GET", HEALTHY).send();
     ClientOptions options =
-        ClientOptions.of(List.of(url))
+        new ClientOptions(
+                List.of(url),
+                attemptTimeout,
+                ClientOptions.BACKOFF_MIN_DEFAULT,
+                ClientOptions.BACKOFF_MAX_DEFAULT)
             .with(secret().map(Credentials::bearer).orElse(Credentials.NONE));
     return new RaftTsdbClient(tls().map(options::with).orElse(options));
   }
@@ -300,7 +309,9 @@ final class ClusterOptions {
     private <T> HttpResponse<T> send(HttpClient client, BodyHandler<T> handler)
         throws IOException, InterruptedException {
       HttpRequest.Builder request =
-          HttpRequest.newBuilder(node.resolve(target)).timeout(limit).method(method, body);
+          HttpRequest.newBuilder(ClientOptions.resolve(node, target))
+              .timeout(limit)
+              .method(method, body);
       authorization().ifPresent(value -> request.header("Authorization", value));
       if (body.contentLength() > 0) {
         request.header("Content-Type", contentType);

@@ -79,6 +79,13 @@ final class QueryCommand implements Callable<Integer> {
           "Read the node's local state without asking a majority; the result may be stale.")
   private boolean stale;
 
+  @Option(
+      names = "--timeout",
+      paramLabel = "DURATION",
+      description =
+          "How long to wait for the result (default: 2m). The node's --query.timeout holds too.")
+  private Duration timeout = Duration.ofMinutes(2);
+
   @ArgGroup private Form form = new Form();
 
   @Option(
@@ -109,13 +116,16 @@ final class QueryCommand implements Callable<Integer> {
     if (exact && !form.csv) {
       throw cluster.usage("--exact goes with --csv");
     }
+    if (!timeout.isPositive()) {
+      throw cluster.usage("--timeout must be more than 0");
+    }
     Range range = range(clock.instant());
     if (form.json) {
-      Terminal.data(out).println(request(range).text());
+      Terminal.data(out).println(request(range).within(timeout).text());
       return ExitCode.OK;
     }
     QueryResult result;
-    try (RaftTsdbClient client = cluster.connect()) {
+    try (RaftTsdbClient client = cluster.connect(timeout)) {
       result = ask(client, range);
     }
     if (form.csv) {
@@ -133,8 +143,7 @@ final class QueryCommand implements Callable<Integer> {
   private QueryResult ask(RaftTsdbClient client, @Nullable Range range)
       throws IOException, InterruptedException {
     ReadOptions options =
-        new ReadOptions(
-            stale ? Consistency.STALE : Consistency.LINEARIZABLE, ReadOptions.DEADLINE_DEFAULT);
+        new ReadOptions(stale ? Consistency.STALE : Consistency.LINEARIZABLE, timeout);
     return range == null
         ? client.query(expression, time == null ? clock.instant() : time, options)
         : client.queryRange(expression, range.start, range.end, range.step, options);

@@ -96,7 +96,7 @@ final class RulesBackfillCommand implements Callable<Integer> {
     }
     boolean isAll = true;
     Slots slots = slots(group);
-    try (RaftTsdbClient client = cluster.connect()) {
+    try (RaftTsdbClient client = cluster.connect(OPTIONS.deadline())) {
       for (Rule rule : group.rules()) { // in order: a rule may read earlier results
         if (!rule.isAlert()) {
           cluster.out().println(rule.name());
