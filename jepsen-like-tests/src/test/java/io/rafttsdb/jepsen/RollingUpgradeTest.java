@@ -8,8 +8,11 @@ import io.rafttsdb.client.Consistency;
 import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.client.RemoteWriteRequest;
 import io.rafttsdb.client.Sample;
+import io.rafttsdb.client.SampleWriter;
 import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.client.WriteOutcome;
+import io.rafttsdb.client.WriterOptions;
+import io.rafttsdb.node.RandomHistory;
 import io.rafttsdb.node.ingest.RawRequest;
 import io.rafttsdb.promql.RandomData;
 import io.rafttsdb.storage.model.ClusterVersions;
@@ -128,6 +131,48 @@ class RollingUpgradeTest {
     }
     assertSameState(cluster);
     assertNoWayBack(cluster.node(2), earlier, present);
+  }
+
+  @Test
+  void applicationsMayBeUpgradedBeforeTheNodes() throws Exception {
+    LongerSuite.assumeWanted();
+    Path earlier = new EarlierProgram(workshop, EARLIER).launcher();
+    LinkedGround ground = new LinkedGround(workshop.ports(), earlier);
+    Cluster cluster = workshop.cluster(ground, 3, "admin-api = true").start();
+    awaitVersion(cluster, EARLIER_VERSION);
+    NodeProcess leader = cluster.awaitLeader();
+    try (RaftTsdbClient client = leader.onlyClient()) {
+      client.admin().changeSettings(RandomHistory.SETTINGS, LIMIT);
+      RandomHistory history = new RandomHistory(SEED, startMs - RandomHistory.LENGTH_MS);
+      try (SampleWriter writer = new SampleWriter(client, WriterOptions.DEFAULT)) {
+        history.write(writer, 600);
+      }
+      history.assertOutcomesAgreeWith(client);
+      client.admin().changeSettings(Map.of("max_global_series_per_metric", "none"), LIMIT);
+    }
+    assertThat(ClientTour.run(cluster.others(leader).getFirst().http()))
+        .isEqualTo(ClientTour.EXPECTED);
+  }
+
+  @Test
+  void applicationsMayBeUpgradedAfterTheNodes() throws Exception {
+    LongerSuite.assumeWanted();
+    Path libraries =
+        new EarlierProgram(workshop, EARLIER).launcher().resolveSibling("node/target/lib/*");
+    Cluster cluster = workshop.cluster(3, "admin-api = true").start();
+    awaitVersion(cluster, ClusterVersions.KNOWN);
+    ServerProcess application =
+        workshop.process(
+            "application",
+            List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-cp",
+                libraries + ":" + Path.of("target", "test-classes").toAbsolutePath(),
+                ClientTour.class.getName(),
+                cluster.others(cluster.awaitLeader()).getFirst().http().toString()));
+    application.start();
+    assertThat(application.endsWithin(LIMIT)).as(application::describe).isTrue();
+    assertThat(application.output()).contains(ClientTour.EXPECTED);
   }
 
   /**
