@@ -322,6 +322,8 @@ final class MembersCommand implements Callable<Integer> {
         "Ingestion: ha_replica_label, ha_cluster_label, ha_failover_timeout,"
             + " ha_max_clusters, receive_relabel_configs, max_global_series_per_user,"
             + " max_global_series_per_metric.",
+        "Protocols: influx_bucket_label, promote_resource_attributes, otlp_instance_from_host,"
+            + " start_time_zeros.",
         "Rules: evaluation_interval, rule_query_offset, rules_catch_up, rule_lookback_delta,"
             + " external_url, external_labels, alert_relabel_configs, alertmanagers."
       },

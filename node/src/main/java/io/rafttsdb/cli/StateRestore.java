@@ -14,6 +14,7 @@ import io.rafttsdb.node.rules.RuleGroup;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.model.IngestSettings;
 import io.rafttsdb.storage.model.MetricMetadata;
+import io.rafttsdb.storage.model.ProtocolSettings;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.wire.Snappy;
 import io.rafttsdb.wire.WriteMessage;
@@ -58,10 +59,14 @@ final class StateRestore {
   StateRestore(ClusterOptions cluster, BackupState state) throws IOException, InterruptedException {
     this.cluster = cluster;
     this.state = state;
-    this.wanted = state.settingsToSet();
+    this.wanted = new LinkedHashMap<>(state.settingsToSet());
     JsonObject answer = cluster.request("GET", ClusterOptions.SETTINGS).json();
     this.present = answer.object("settings").texts();
     this.explicit = answer.has("explicit") ? answer.texts("explicit") : List.of();
+    // The series of a backup without these settings must go on under the names that they have.
+    if (present.keySet().containsAll(ProtocolSettings.NAMES)) {
+      ProtocolSettings.LEGACY.texts().forEach(wanted::putIfAbsent);
+    }
   }
 
   /** The cluster's settings as they will be after {@link #restoreSettings}. */
@@ -85,7 +90,8 @@ final class StateRestore {
 
   /** A value other than the default was set by someone, even if this node has no record of it. */
   private boolean isUntouched(String name) {
-    Settings first = new Settings(Settings.BLOCK_RANGE_DEFAULT_MS, 0).with(IngestSettings.DEFAULT);
+    Settings first =
+        new Settings(Settings.BLOCK_RANGE_DEFAULT_MS, 0).with(IngestSettings.NEW_CLUSTER);
     Map<String, String> defaults = new LinkedHashMap<>(SettingsText.of(first));
     defaults.putAll(RuleSettings.DEFAULT.texts());
     return present.containsKey(name)

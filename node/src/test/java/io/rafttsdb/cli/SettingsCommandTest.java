@@ -132,6 +132,11 @@ final class SettingsCommandTest {
             "receive_relabel_configs ",
             "max_global_series_per_user none",
             "max_global_series_per_metric none",
+            "influx_bucket_label  bucket",
+            "promote_resource_attributes k8s.cluster.name,k8s.namespace.name,k8s.container.name,"
+                + "k8s.volume.name,container.name",
+            "otlp_instance_from_host true",
+            "start_time_zeros     true",
             "evaluation_interval  1m",
             "rule_query_offset    10s",
             "rules_catch_up       1h",

@@ -6,9 +6,7 @@ import io.rafttsdb.raft.RaftNode.FatalHandler;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.raft.log.DirectoryRefused;
-import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.DiskRoom;
-import io.rafttsdb.storage.model.IngestSettings;
 import io.rafttsdb.storage.model.Settings;
 import java.io.Closeable;
 import java.io.IOException;
@@ -272,9 +270,9 @@ public final class RaftNode implements AutoCloseable {
     /** The home shard's settings, as far as the other shard's cluster version supports them. */
     private @Nullable Settings wanted(ShardReplica shard) {
       Settings wanted = home.storage().settings();
-      return wanted == null || shard.storage().clusterVersion() >= ClusterVersions.REPLICAS
-          ? wanted
-          : wanted.with(IngestSettings.OFF);
+      return wanted == null
+          ? null
+          : wanted.with(wanted.ingest().knownAt(shard.storage().clusterVersion()));
     }
 
     private void follow(ShardReplica shard) throws InterruptedException {

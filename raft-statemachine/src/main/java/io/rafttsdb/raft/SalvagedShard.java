@@ -12,6 +12,7 @@ import io.rafttsdb.storage.model.HeadStats;
 import io.rafttsdb.storage.model.IngestSettings;
 import io.rafttsdb.storage.model.LostSamples;
 import io.rafttsdb.storage.model.Matcher;
+import io.rafttsdb.storage.model.ProtocolSettings;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Settings.SettingsChange;
 import java.io.Closeable;
@@ -307,7 +308,8 @@ final class SalvagedShard implements Closeable {
     if (last == null) {
       warnings.add(
           "the settings are lost: this node's configuration and the defaults apply, with the"
-              + " retention turned off. Set them again with `raft-tsdb settings`");
+              + " retention turned off, and without labels for InfluxDB buckets and OTLP resources."
+              + " Set them again with `raft-tsdb settings`");
       return NO_RETENTION.over(configured.with(IngestSettings.DEFAULT));
     }
     if (!areBlocksAtRisk) {
@@ -321,15 +323,15 @@ final class SalvagedShard implements Closeable {
   }
 
   private void configure(Settings settings) {
-    if (shard.settings() == null) {
-      // The only member runs this release, and an image of version 0 could not hold all settings.
+    if (shard.settings() == null
+        || !settings.ingest().protocols().equals(ProtocolSettings.LEGACY)) {
+      // The only member runs this release, and an earlier version could not hold all settings.
       while (shard.clusterVersion() < ClusterVersions.KNOWN) {
         boolean _ = shard.raiseTo(shard.clusterVersion() + 1);
         shard.publish(shard.publishedIndex() + 1);
       }
     }
-    boolean knowsIngest = shard.clusterVersion() >= ClusterVersions.REPLICAS;
-    boolean _ = shard.configure(knowsIngest ? settings : settings.with(IngestSettings.OFF));
+    boolean _ = shard.configure(settings.with(settings.ingest().knownAt(shard.clusterVersion())));
     shard.publish(shard.publishedIndex() + 1);
   }
 

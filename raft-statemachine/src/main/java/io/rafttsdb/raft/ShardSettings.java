@@ -58,19 +58,30 @@ final class ShardSettings {
     Settings present = storage.settings();
     if (present == null) {
       if (mayBegin.getAsBoolean()) {
-        Settings first = prepared.config.firstSettings();
-        boolean knowsReplicas = storage.clusterVersion() >= ClusterVersions.REPLICAS;
-        if (propose(knowsReplicas ? first.with(IngestSettings.DEFAULT) : first, () -> {})
-            && !knowsReplicas) {
-          LOG.warn(
-              "the cluster starts without deduplication of HA pairs, because a member runs an"
-                  + " earlier release; once all are upgraded, `raft-tsdb settings {}={}` turns it on",
-              IngestSettings.REPLICA_LABEL,
-              IngestSettings.REPLICA_LABEL_DEFAULT);
-        }
+        proposeFirst();
       }
     } else if (isCaughtUp && !compared && !proposing.get()) {
       compare();
+    }
+  }
+
+  private void proposeFirst() {
+    int version = storage.clusterVersion();
+    IngestSettings ingest = IngestSettings.NEW_CLUSTER.knownAt(version);
+    if (!propose(prepared.config.firstSettings().with(ingest), () -> {})) {
+      return;
+    }
+    if (version < ClusterVersions.REPLICAS) {
+      LOG.warn(
+          "the cluster starts without deduplication of HA pairs, because a member runs an"
+              + " earlier release; once all are upgraded, `raft-tsdb settings {}={}` turns it on",
+          IngestSettings.REPLICA_LABEL,
+          IngestSettings.REPLICA_LABEL_DEFAULT);
+    }
+    if (version < ClusterVersions.SENDERS) {
+      LOG.warn(
+          "the cluster starts without labels for InfluxDB buckets and OTLP hosts, because a member"
+              + " runs an earlier release; see \"Upgrading\" in docs/operations.md");
     }
   }
 
@@ -168,10 +179,13 @@ final class ShardSettings {
     if (present == null) {
       return unavailable("the cluster waits for its first settings");
     }
-    if (!change.ingest().isEmpty() && storage.clusterVersion() < ClusterVersions.REPLICAS) {
+    int version = storage.clusterVersion();
+    Settings changed = change.over(present);
+    if ((!change.ingest().isEmpty() && version < ClusterVersions.REPLICAS)
+        || !changed.ingest().equals(changed.ingest().knownAt(version))) {
       return unavailable("not all members run a version that knows these settings");
     }
-    return raft.propose(new LogCommand.Configure(change.over(present)));
+    return raft.propose(new LogCommand.Configure(changed));
   }
 
   private static CompletableFuture<CommandResult> unavailable(String reason) {

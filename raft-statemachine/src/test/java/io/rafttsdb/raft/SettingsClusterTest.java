@@ -66,7 +66,7 @@ class SettingsClusterTest {
         .untilAsserted(() -> {
           for (ShardReplica replica : cluster.running()) {
             assertThat(replica.storage().settings())
-                .isEqualTo(expected.with(IngestSettings.DEFAULT));
+                .isEqualTo(expected.with(IngestSettings.NEW_CLUSTER));
           }
         });
   }
@@ -78,7 +78,7 @@ class SettingsClusterTest {
         .untilAsserted(() -> {
           for (ShardReplica replica : cluster.running()) {
             assertThat(replica.storage().settings())
-                .isEqualTo(expected.with(IngestSettings.DEFAULT));
+                .isEqualTo(expected.with(IngestSettings.NEW_CLUSTER));
           }
         });
   }

@@ -14,6 +14,7 @@ import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.model.ClusterVersions;
+import io.rafttsdb.storage.model.ProtocolSettings;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Settings.SettingsChange;
 import io.rafttsdb.storage.model.Transaction;
@@ -149,24 +150,31 @@ public record SettingsEndpoint(
   }
 
   private void requireReadableByAll(Map<String, String> texts) throws StoreUnavailable {
+    for (String name : ProtocolSettings.NAMES) {
+      if (texts.containsKey(name) && store.clusterVersion() < ClusterVersions.SENDERS) {
+        throw needsVersion(name, ClusterVersions.SENDERS);
+      }
+    }
     String unknown =
         store.clusterVersion() < ClusterVersions.ALERTING
             ? RuleSettings.unknownToEarlierReleases(texts)
             : "";
     if (!unknown.isEmpty()) {
-      throw new StoreUnavailable(
-          (unknown + " needs cluster version " + ClusterVersions.ALERTING)
-              + ": upgrade the members that run an older release");
+      throw needsVersion(unknown, ClusterVersions.ALERTING);
     }
+  }
+
+  private static StoreUnavailable needsVersion(String what, int version) {
+    return new StoreUnavailable(
+        (what + " needs cluster version " + version)
+            + ": upgrade the members that run an older release");
   }
 
   private void changeRules(Map<String, String> texts)
       throws StoreUnavailable, InterruptedException {
     if (texts.containsKey(RuleSettings.LOOKBACK)
         && store.clusterVersion() < ClusterVersions.RECOVERY) {
-      throw new StoreUnavailable(
-          (RuleSettings.LOOKBACK + " needs cluster version " + ClusterVersions.RECOVERY)
-              + ": upgrade the members that run an older release");
+      throw needsVersion(RuleSettings.LOOKBACK, ClusterVersions.RECOVERY);
     }
     List<Transaction.Change> changes =
         texts.entrySet().stream()

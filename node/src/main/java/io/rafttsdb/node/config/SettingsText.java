@@ -7,6 +7,10 @@ import static io.rafttsdb.storage.model.IngestSettings.RELABEL_CONFIGS;
 import static io.rafttsdb.storage.model.IngestSettings.REPLICA_LABEL;
 import static io.rafttsdb.storage.model.IngestSettings.SERIES_MAX;
 import static io.rafttsdb.storage.model.IngestSettings.SERIES_OF_METRIC_MAX;
+import static io.rafttsdb.storage.model.ProtocolSettings.BUCKET_LABEL;
+import static io.rafttsdb.storage.model.ProtocolSettings.INSTANCE_FROM_HOST;
+import static io.rafttsdb.storage.model.ProtocolSettings.PROMOTED_ATTRIBUTES;
+import static io.rafttsdb.storage.model.ProtocolSettings.START_TIME_ZEROS;
 
 import io.rafttsdb.node.config.ConfigText.PrometheusSize;
 import io.rafttsdb.node.relabel.RelabelRules;
@@ -17,6 +21,7 @@ import io.rafttsdb.storage.model.Settings.SettingsChange;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -45,25 +50,26 @@ public final class SettingsText {
           CLUSTERS_MAX,
           RELABEL_CONFIGS,
           SERIES_MAX,
-          SERIES_OF_METRIC_MAX);
+          SERIES_OF_METRIC_MAX,
+          BUCKET_LABEL,
+          PROMOTED_ATTRIBUTES,
+          INSTANCE_FROM_HOST,
+          START_TIME_ZEROS);
 
   /** Converts user input to the form that {@link IngestSettings} stores. */
   private static final Map<String, UnaryOperator<String>> INGEST =
-      Map.of(
-          REPLICA_LABEL,
-          UnaryOperator.identity(),
-          CLUSTER_LABEL,
-          UnaryOperator.identity(),
-          FAILOVER_TIMEOUT,
-          text -> Long.toString(milliseconds(text)),
-          CLUSTERS_MAX,
-          text -> Integer.toString(number(text)),
-          RELABEL_CONFIGS,
-          SettingsText::rules,
-          SERIES_MAX,
-          SettingsText::count,
-          SERIES_OF_METRIC_MAX,
-          SettingsText::count);
+      Map.ofEntries(
+          Map.entry(REPLICA_LABEL, UnaryOperator.identity()),
+          Map.entry(CLUSTER_LABEL, UnaryOperator.identity()),
+          Map.entry(FAILOVER_TIMEOUT, text -> Long.toString(milliseconds(text))),
+          Map.entry(CLUSTERS_MAX, text -> Integer.toString(number(text))),
+          Map.entry(RELABEL_CONFIGS, SettingsText::rules),
+          Map.entry(SERIES_MAX, SettingsText::count),
+          Map.entry(SERIES_OF_METRIC_MAX, SettingsText::count),
+          Map.entry(BUCKET_LABEL, UnaryOperator.identity()),
+          Map.entry(PROMOTED_ATTRIBUTES, UnaryOperator.identity()),
+          Map.entry(INSTANCE_FROM_HOST, SettingsText::trueOrFalse),
+          Map.entry(START_TIME_ZEROS, SettingsText::trueOrFalse));
 
   private static final String NO_LIMIT = "none";
 
@@ -113,6 +119,14 @@ public final class SettingsText {
   static String rules(String yaml) {
     RelabelRules.check(yaml);
     return StoredRelabeling.of(yaml);
+  }
+
+  private static String trueOrFalse(String text) {
+    String word = text.toLowerCase(Locale.ROOT);
+    if (!word.equals("true") && !word.equals("false")) {
+      throw new IllegalArgumentException("expected true or false, got \"" + text + "\"");
+    }
+    return word;
   }
 
   /** A series limit; stored as 0 if there is none. */
@@ -167,6 +181,7 @@ public final class SettingsText {
     texts.put(RELABEL_CONFIGS, StoredRelabeling.typed(ingest.relabelConfigs()));
     texts.put(SERIES_MAX, limit(ingest.seriesMax()));
     texts.put(SERIES_OF_METRIC_MAX, limit(ingest.seriesOfMetricMax()));
+    texts.putAll(ingest.protocols().texts());
     return texts;
   }
 

@@ -180,7 +180,13 @@ public final class ShardWriter {
     return shards.getFirst().clusterId();
   }
 
-  private String notReady() {
+  /** Null until this node knows the cluster's settings. */
+  @Nullable Settings settings() throws InterruptedException {
+    List<ShardReplica> shards = slot.shards();
+    return knowsSettings(shards) ? shards.getFirst().storage().settings() : null;
+  }
+
+  String notReady() {
     return "this node is not ready: " + slot.notReadyReason();
   }
 

@@ -2,7 +2,9 @@ package io.rafttsdb.node.ingest;
 
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.ingest.WriteBudget.Exceeded;
+import io.rafttsdb.storage.model.ProtocolSettings;
 import io.rafttsdb.storage.model.RequestBudget;
+import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import io.rafttsdb.wire.ProtoWriter.MessageTooLong;
 import java.util.List;
@@ -87,6 +89,18 @@ public final class TranscodedWrite implements MessageSink {
       throw BadRequest.of(e);
     }
     return WriteReply.joined(clusterId, List.of(WriteReply.of(refusals), joined));
+  }
+
+  /**
+   * The cluster's settings for translating; call it once per request. If this node does not know
+   * them yet, the request ends with 503, since a guess could store series under wrong names.
+   */
+  public ProtocolSettings settings() throws Stopped, InterruptedException {
+    Settings settings = writer.settings();
+    if (settings == null) {
+      throw stop(WriteReply.unavailable(writer.notReady()));
+    }
+    return settings.ingest().protocols();
   }
 
   public RequestBudget budget() {

@@ -53,8 +53,14 @@ public final class ClusterVersions {
    */
   public static final int ALERTING = 8;
 
+  /**
+   * The settings include {@link ProtocolSettings}, and a sample that was sent replaces a zero that
+   * was made from a start time.
+   */
+  public static final int SENDERS = 9;
+
   /** The highest version that this release knows. Version 1 changed nothing. */
-  public static final int KNOWN = ALERTING;
+  public static final int KNOWN = SENDERS;
 
   private ClusterVersions() {}
 }

@@ -21,6 +21,7 @@ import java.util.stream.Collectors;
  * @param seriesMax limit on series in the Head; 0 for none
  * @param seriesOfMetricMax limit on series of one metric in the Head; 0 for none
  * @param shards the number of shards, among which these limits are divided
+ * @param protocols {@link ProtocolSettings#LEGACY} before {@link ClusterVersions#SENDERS}
  */
 public record IngestSettings(
     String replicaLabel,
@@ -31,7 +32,8 @@ public record IngestSettings(
     String relabelConfigs,
     long seriesMax,
     long seriesOfMetricMax,
-    int shards) {
+    int shards,
+    ProtocolSettings protocols) {
 
   // The keys of texts().
   public static final String REPLICA_LABEL = "ha_replica_label";
@@ -50,9 +52,14 @@ public record IngestSettings(
   public static final IngestSettings OFF =
       new IngestSettings("", "cluster", 30_000, 100, List.of(), "", 0, 0, 1);
 
-  /** For new clusters. Safe as a default, since no sender uses this label for another purpose. */
+  /**
+   * Deduplicates HA pairs. Safe as a default, since no sender uses this label for another purpose.
+   */
   public static final IngestSettings DEFAULT =
       OFF.with(Map.of(REPLICA_LABEL, REPLICA_LABEL_DEFAULT));
+
+  /** The first settings of a cluster whose founders all run this release. */
+  public static final IngestSettings NEW_CLUSTER = DEFAULT.with(ProtocolSettings.DEFAULT.texts());
 
   private static final int PREFERENCES_MAX = 100;
   private static final int RELABEL_CONFIGS_MAX = 1 << 16;
@@ -88,6 +95,38 @@ public record IngestSettings(
         seriesMax + " and " + seriesOfMetricMax);
   }
 
+  /** With {@link ProtocolSettings#LEGACY}. */
+  public IngestSettings(
+      String replicaLabel,
+      String clusterLabel,
+      long failoverTimeoutMs,
+      int clustersMax,
+      List<Preference> preferences,
+      String relabelConfigs,
+      long seriesMax,
+      long seriesOfMetricMax,
+      int shards) {
+    this(
+        replicaLabel,
+        clusterLabel,
+        failoverTimeoutMs,
+        clustersMax,
+        preferences,
+        relabelConfigs,
+        seriesMax,
+        seriesOfMetricMax,
+        shards,
+        ProtocolSettings.LEGACY);
+  }
+
+  /** These settings without those that members of a cluster version may not know. */
+  public IngestSettings knownAt(int clusterVersion) {
+    if (clusterVersion < ClusterVersions.REPLICAS) {
+      return OFF;
+    }
+    return clusterVersion < ClusterVersions.SENDERS ? with(ProtocolSettings.LEGACY.texts()) : this;
+  }
+
   private static void check(boolean isRight, String expected, Object got) {
     if (!isRight) {
       throw new IllegalArgumentException("expected " + expected + ", got " + got);
@@ -113,7 +152,9 @@ public record IngestSettings(
    * The settings as name-value pairs, the form stored in the log and in images; see {@link #of}.
    */
   public Labels texts() {
-    return new Labels.Builder()
+    Labels.Builder texts = new Labels.Builder();
+    protocols.addTo(texts);
+    return texts
         .set(REPLICA_LABEL, replicaLabel)
         .set(CLUSTER_LABEL, clusterLabel)
         .set(FAILOVER_TIMEOUT, Long.toString(failoverTimeoutMs))
@@ -141,7 +182,8 @@ public record IngestSettings(
         texts.get(RELABEL_CONFIGS),
         Long.parseLong(texts.get(SERIES_MAX)),
         Long.parseLong(texts.get(SERIES_OF_METRIC_MAX)),
-        Integer.parseInt(texts.get(SHARDS)));
+        Integer.parseInt(texts.get(SHARDS)),
+        ProtocolSettings.of(texts::get));
   }
 
   /**
