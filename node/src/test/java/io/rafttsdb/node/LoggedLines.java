@@ -10,20 +10,26 @@ import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.slf4j.LoggerFactory;
 
-/** What a logger and those below it print from INFO on, while a test runs. */
+/** What a logger and those below it print while a test runs, by default from INFO on. */
 public final class LoggedLines implements BeforeEachCallback, AfterEachCallback {
 
   private final Logger logger;
+  private final Level level;
   private final ListAppender<ILoggingEvent> lines = new ListAppender<>();
 
   /** Those of a class or a package, by its full name. */
   public LoggedLines(String name) {
+    this(name, Level.INFO);
+  }
+
+  public LoggedLines(String name, Level level) {
+    this.level = level;
     this.logger = (Logger) LoggerFactory.getLogger(name);
   }
 
   @Override
   public void beforeEach(ExtensionContext context) {
-    logger.setLevel(Level.INFO);
+    logger.setLevel(level);
     lines.start();
     logger.addAppender(lines);
   }

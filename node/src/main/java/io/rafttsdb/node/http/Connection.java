@@ -301,12 +301,17 @@ final class Connection extends ChannelInboundHandlerAdapter {
       return Pass.TO_ALL;
     }
     SslHandler tls = channel.pipeline().get(SslHandler.class);
-    String authorization =
-        tls == null ? null : request.headers().get(HttpHeaderNames.AUTHORIZATION);
+    String authorization = tls == null ? null : authorization(request);
     Decision decision = access.check(request.method().name(), path(request), authorization, isNode);
     return tls == null && decision instanceof Refusal
         ? new Refusal(400, "expected HTTPS, got HTTP: ask https://... instead")
         : decision;
+  }
+
+  /** The header wins, since a proxy may add it for a client that puts defaults into the URL. */
+  private static @Nullable String authorization(HttpRequest request) {
+    String header = request.headers().get(HttpHeaderNames.AUTHORIZATION);
+    return header != null ? header : UrlCredentials.authorization(request.uri());
   }
 
   /** Any certificate seen here is trusted: an untrusted one fails the handshake. */

@@ -205,9 +205,10 @@ final class RequestTask implements Runnable, HttpRequest.Client {
       sender.send(reply, keepAlive, sent);
       return;
     } catch (IOException e) {
-      LOG.debug("answer to {} {} not sent: {}", method, head.uri(), e.toString());
+      // Log the route, never the URI, which may contain a secret.
+      LOG.debug("answer to {} {} not sent: {}", method, pattern, e.toString());
     } catch (RuntimeException | Error e) {
-      LOG.error("answer to {} {} not sent", method, head.uri(), e);
+      LOG.error("answer to {} {} not sent", method, pattern, e);
     } finally {
       activity.close(); // not before, since a streamed reply is computed while it is sent
       forgetClient();

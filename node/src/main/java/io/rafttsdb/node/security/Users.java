@@ -143,7 +143,7 @@ public final class Users {
 
   /**
    * The user that an {@code Authorization} header authenticates, or null: by name and secret
-   * (Basic, RFC 7617) or by the secret alone (Bearer, RFC 6750; Token, for InfluxDB clients).
+   * (Basic, RFC 7617) or by the secret alone (Bearer, RFC 6750). InfluxDB's Token may be either.
    */
   @Nullable User of(@Nullable String authorization) {
     String[] parts = authorization == null ? new String[0] : authorization.split(" ", 2);
@@ -152,19 +152,27 @@ public final class Users {
     }
     String proof = parts[1].strip();
     return switch (parts[0].toLowerCase(Locale.ROOT)) {
-      case "bearer", "token" -> bySecret(proof);
-      case "basic" -> byPair(proof);
+      case "bearer" -> bySecret(proof);
+      case "token" -> byToken(proof);
+      case "basic" -> byEncodedPair(proof);
       default -> null;
     };
   }
 
-  private @Nullable User byPair(String encoded) {
-    String pair;
+  private @Nullable User byToken(String token) {
+    User user = bySecret(token);
+    return user != null ? user : byPair(token);
+  }
+
+  private @Nullable User byEncodedPair(String encoded) {
     try {
-      pair = new String(Base64.getDecoder().decode(encoded.getBytes(ISO_8859_1)), UTF_8);
+      return byPair(new String(Base64.getDecoder().decode(encoded.getBytes(ISO_8859_1)), UTF_8));
     } catch (IllegalArgumentException e) {
       return null;
     }
+  }
+
+  private @Nullable User byPair(String pair) {
     int colon = pair.indexOf(':');
     User user = bySecret(pair.substring(colon + 1));
     return user != null && colon >= 0 && user.name().equals(pair.substring(0, colon)) ? user : null;

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import ch.qos.logback.classic.Level;
+import io.rafttsdb.node.LoggedLines;
 import io.rafttsdb.node.activity.ActivityTracker;
 import io.rafttsdb.node.http.HttpRequest.Parameters;
 import io.rafttsdb.node.http.HttpServer.HttpLimits;
@@ -29,12 +31,16 @@ import java.util.zip.GZIPInputStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class HttpServerTest {
   private static final HttpLimits SMALL = limits(8, 4000, Duration.ofSeconds(30));
+
+  @RegisterExtension
+  final LoggedLines log = new LoggedLines(RequestTask.class.getName(), Level.DEBUG);
 
   private final List<HttpServer.Listener.Exchange> heard = new CopyOnWriteArrayList<>();
   private final CountDownLatch entered = new CountDownLatch(1);
@@ -429,6 +435,17 @@ class HttpServerTest {
       assertThatThrownBy(() -> client.send(get("/stream?lines=20000&broken")).reply())
           .isInstanceOf(EOFException.class);
     }
+  }
+
+  @Test
+  void aSecretInTheUrlIsNotLogged() throws IOException {
+    try (RawClient client = start(HttpLimits.DEFAULT)) {
+      assertThat(client.send(get("/fail?u=ann&p=secret")).reply().status()).isEqualTo(500);
+      assertThatThrownBy(() -> client.send(get("/stream?lines=20000&broken&p=secret")).reply())
+          .isInstanceOf(EOFException.class);
+    }
+    await().until(() -> log.all().stream().anyMatch(line -> line.contains("GET /stream")));
+    assertThat(log.all()).noneMatch(line -> line.contains("secret"));
   }
 
   @Test

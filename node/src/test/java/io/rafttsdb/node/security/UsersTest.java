@@ -43,6 +43,8 @@ final class UsersTest {
     assertThat(users.of(basic("grafana:" + SECRET))).isEqualTo(GRAFANA);
     assertThat(users.of("Bearer " + SECRET)).isEqualTo(GRAFANA);
     assertThat(users.of("bearer  " + SECRET)).isEqualTo(GRAFANA);
+    assertThat(users.of("Token " + SECRET)).isEqualTo(GRAFANA);
+    assertThat(users.of("Token grafana:" + SECRET)).isEqualTo(GRAFANA);
     assertThat(users.has("grafana")).isTrue();
     assertThat(users.has("prometheus")).isFalse();
   }
@@ -56,6 +58,8 @@ final class UsersTest {
     assertThat(users.of(basic("prometheus:" + SECRET))).isNull();
     assertThat(users.of(basic(SECRET))).isNull();
     assertThat(users.of("Basic " + SECRET)).isNull();
+    assertThat(users.of("Token prometheus:" + SECRET)).isNull();
+    assertThat(users.of("Token grafana:")).isNull();
     assertThat(users.of("Basic !")).isNull();
     assertThat(users.of("Digest " + SECRET)).isNull();
     assertThat(users.of("Bearer " + GRAFANA.secretHash())).isNull();
