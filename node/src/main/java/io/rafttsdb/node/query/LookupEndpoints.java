@@ -95,6 +95,22 @@ record LookupEndpoints(PromQl engine, Reads reads) {
         request, (storage, selections, budget) -> storage.labelValues(name, selections, budget));
   }
 
+  HttpReply allValues(
+      HttpRequest request, String name, Function<List<String>, PrometheusApi.JsonWriter> format)
+      throws ApiError, InterruptedException {
+    List<Selection> all = ReadParameters.selections(List.of(), Long.MIN_VALUE, Long.MAX_VALUE);
+    return reads.answer(
+        Reads.Kind.LOOKUP,
+        request,
+        new ReadParameters(request).demand(),
+        _ ->
+            read -> {
+              List<String> values =
+                  read.lookUp(budget -> read.storage().labelValues(name, all, budget));
+              return PrometheusApi.streamed(format.apply(values));
+            });
+  }
+
   private HttpReply strings(HttpRequest request, ShardedStorage.StringLookup lookup)
       throws ApiError, InterruptedException {
     return answer(

@@ -91,19 +91,26 @@ public final class PrometheusApi {
   }
 
   static HttpReply success(JsonWriter data, List<String> warnings, List<String> infos) {
+    return streamed(json -> {
+      data.write(json.open().field("status", "success").key("data"));
+      if (!warnings.isEmpty()) {
+        json.key("warnings").strings(warnings);
+      }
+      if (!infos.isEmpty()) {
+        json.key("infos").strings(infos);
+      }
+      json.close();
+    });
+  }
+
+  static HttpReply streamed(JsonWriter body) {
     return HttpReply.streamed(
         200,
         HttpReply.JSON,
         out -> {
           JsonOutput json = new JsonOutput(out);
-          data.write(json.open().field("status", "success").key("data"));
-          if (!warnings.isEmpty()) {
-            json.key("warnings").strings(warnings);
-          }
-          if (!infos.isEmpty()) {
-            json.key("infos").strings(infos);
-          }
-          json.close().flush();
+          body.write(json);
+          json.flush();
         });
   }
 

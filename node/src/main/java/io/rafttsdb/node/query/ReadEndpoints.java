@@ -2,6 +2,8 @@ package io.rafttsdb.node.query;
 
 import io.rafttsdb.node.cluster.ReplicaSlot;
 import io.rafttsdb.node.config.NodeConfig.QueryPolicy;
+import io.rafttsdb.node.http.HttpReply;
+import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.monitor.HeapPlan;
 import io.rafttsdb.node.monitor.MemoryPool;
@@ -14,8 +16,10 @@ import io.rafttsdb.promql.eval.QueryHelpers;
 import io.rafttsdb.promql.parse.Feature;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.function.Function;
 
 /** Wires up a node's read endpoints, and reports their metrics. */
 public final class ReadEndpoints implements MetricSource {
@@ -89,6 +93,13 @@ public final class ReadEndpoints implements MetricSource {
     new FederationEndpoint(engine, reads, clock).register(router);
     new TsdbStatusEndpoint(reads).register(router);
     ServerStatusEndpoints.registerConstant(router, engine, reads);
+  }
+
+  /** Answers with all values of a label that the request's user may see, in another API's JSON. */
+  public HttpReply labelValues(
+      HttpRequest request, String name, Function<List<String>, PrometheusApi.JsonWriter> format)
+      throws ApiError, InterruptedException {
+    return new LookupEndpoints(engine, reads).allValues(request, name, format);
   }
 
   Reads reads() {
