@@ -56,6 +56,7 @@
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.4.0</awaitility.version>
     <errorprone.version>2.50.0</errorprone.version>
+    <influxdb.client.version>7.3.0</influxdb.client.version>
     <jackson.version>2.23.1</jackson.version>
     <jazzer.version>0.30.0</jazzer.version>
     <jmh.version>1.37</jmh.version>

@@ -100,6 +100,13 @@
       <artifactId>aircompressor-v3</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- A real sender. -->
+    <dependency>
+      <groupId>com.influxdb</groupId>
+      <artifactId>influxdb-client-java</artifactId>
+      <version>${influxdb.client.version}</version>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

@@ -343,7 +343,7 @@ public final class Node implements AutoCloseable {
     write.register(router);
     new OtlpEndpoint(write.writer(), clock).register(router);
     new ImportEndpoint(write.writer(), clock).register(router);
-    new InfluxEndpoint(write.writer(), clock, slot::notReadyReason).register(router);
+    new InfluxEndpoint(write.writer(), queries, clock, slot::notReadyReason).register(router);
 
     queries.register(router);
     new ServerStatusEndpoints(config, this::clusterSettings, this::damagedBlocks, clock)

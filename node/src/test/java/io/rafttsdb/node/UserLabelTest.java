@@ -398,6 +398,49 @@ final class UserLabelTest {
         .endsWith(",\"5\"]}]}}");
   }
 
+  @Test
+  void influxRoutesTakeCredentialsFromTheUrl() throws Exception {
+    String credentials = "?u=team-x&p=" + ofX;
+    for (String path : List.of("/write", "/api/v2/write", "/prometheus/write")) {
+      assertThat(postWithoutHeader(path + credentials)).as(path).startsWith("204");
+    }
+    assertThat(ask(0, admin, "GET", "/api/v1/query?query=ours_by_url"))
+        .contains("\"tenant\":\"x\"");
+    assertThat(postWithoutHeader("/query" + credentials + "&q=CREATE+DATABASE+d"))
+        .startsWith("200");
+    for (String refused :
+        List.of(
+            "/write" + credentials + "x",
+            "/write?u=admin&p=" + ofX,
+            "/write?p=" + ofX,
+            "/write?u=team-x",
+            "/api/v1/labels" + credentials)) {
+      assertThat(postWithoutHeader(refused)).as(refused).startsWith("401").doesNotContain(ofX);
+    }
+    assertThat(ask(0, ofX, "POST", "/write?u=root&p=root")).as("the header wins").startsWith("204");
+  }
+
+  private static String postWithoutHeader(String path) throws Exception {
+    HttpRequest request =
+        HttpRequest.newBuilder(nodes.uri(0, path))
+            .timeout(NodesInProcess.LIMIT)
+            .POST(BodyPublishers.ofString("ours by_url=1"))
+            .build();
+    HttpResponse<String> answer = http.send(request, BodyHandlers.ofString());
+    return answer.statusCode() + " " + answer.body();
+  }
+
+  @Test
+  void showDatabasesListsOnlyThoseOfTheUsersSeries() throws Exception {
+    byte[] line = "ours in_database=1".getBytes(UTF_8);
+    assertThat(ask(0, ofX, "POST", "/write?db=ours", line)).startsWith("204");
+    assertThat(ask(0, admin, "POST", "/write?db=nobodys", line)).startsWith("204");
+
+    String show = "/query?q=SHOW+DATABASES";
+    assertThat(ask(1, admin, "GET", show)).contains("ours", "nobodys");
+    assertThat(ask(1, ofX, "GET", show)).contains("ours").doesNotContain("nobodys");
+  }
+
   private static void write(int node, String path, byte[] body, String type) throws Exception {
     assertThat(ask(node, ofX, "POST", path, body, "Content-Type", type)).as(path).startsWith("20");
   }

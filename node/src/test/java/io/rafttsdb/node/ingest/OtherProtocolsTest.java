@@ -2,8 +2,15 @@ package io.rafttsdb.node.ingest;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.influxdb.client.InfluxDBClient;
+import com.influxdb.client.InfluxDBClientFactory;
+import com.influxdb.client.WriteApiBlocking;
+import com.influxdb.client.domain.WritePrecision;
+import com.influxdb.client.write.Point;
+import com.influxdb.exceptions.BadRequestException;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.ingest.WriteReply.Written;
 import io.rafttsdb.node.ingest.otlp.OtlpBodies;
@@ -13,6 +20,7 @@ import java.net.URLEncoder;
 import java.net.http.HttpResponse;
 import java.nio.charset.Charset;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.zip.GZIPOutputStream;
@@ -273,8 +281,65 @@ final class OtherProtocolsTest {
         .startsWith("{\"code\":\"unsupported media type\"");
     byte[] tooLong = gzip(" ".repeat(17 << 20).getBytes(UTF_8));
     assertThat(nodes.post(0, "/write", tooLong, gzipped(TEXT)).statusCode()).isEqualTo(413);
-    assertThat(nodes.post(0, "/query?q=SHOW+DATABASES", new byte[0], TEXT).statusCode())
+    assertThat(nodes.post(0, "/query?q=SHOW+MEASUREMENTS", new byte[0], TEXT).statusCode())
         .isEqualTo(400);
+  }
+
+  @Test
+  void pointsWithinAMillisecondAreRefusedButExactRepeatsAreNot() throws Exception {
+    String first = "influx_events v=1 " + nowMs + "000100\n";
+    String second = "influx_events v=1,w=2 " + nowMs + "250000\n";
+    HttpResponse<String> repeated = nodes.post(0, "/write", (first + first).getBytes(UTF_8), TEXT);
+    HttpResponse<String> refused = nodes.post(0, "/write", (first + second).getBytes(UTF_8), TEXT);
+
+    assertThat(repeated.statusCode()).isEqualTo(204);
+    assertThat(refused.statusCode()).isEqualTo(400);
+    assertThat(refused.body())
+        .contains("partial write: line 2: ", "this millisecond", "dropped=1\"");
+    assertThat(query("influx_events_w")).contains(",\"2\"]");
+    assertThat(repeated.headers().firstValue("X-Influxdb-Version")).isPresent();
+    assertThat(refused.headers().firstValue("X-Influxdb-Version")).isPresent();
+  }
+
+  @Test
+  void showDatabasesListsThoseWithSeriesAndTheOneOfTheRequest() throws Exception {
+    byte[] line = "influx_listed v=1".getBytes(UTF_8);
+    assertThat(nodes.post(0, "/write?db=a%22b", line, TEXT).statusCode()).isEqualTo(204);
+
+    assertThat(nodes.get(0, "/query?db=new&q=show++Databases;").body())
+        .startsWith("{\"results\":[{\"statement_id\":0,\"series\":[{\"name\":\"databases\",")
+        .contains("\"columns\":[\"name\"],\"values\":[[\"a\\\"b\"],")
+        .endsWith("],[\"new\"]]}]}]}");
+  }
+
+  @Test
+  void theJavaClientOfInfluxDbWrites() throws Exception {
+    String url = nodes.uri(0, "/").toString();
+    char[] secret = "unchecked".toCharArray();
+    try (InfluxDBClient version2 = InfluxDBClientFactory.create(url, secret, "org", "office");
+        InfluxDBClient version1 =
+            InfluxDBClientFactory.createV1(url, "ann", secret, "lab", "year")) {
+      assertThat(version2.ping()).isTrue();
+      assertThat(version2.version()).startsWith("1.8");
+      version1.getWriteApiBlocking().writePoint(plug(7, 0));
+      WriteApiBlocking writes = version2.enableGzip().getWriteApiBlocking();
+      writes.writePoint(plug(42, 0));
+      assertThatThrownBy(() -> writes.writePoints(List.of(plug(42, 0), plug(42, 500))))
+          .isInstanceOf(BadRequestException.class)
+          .hasMessageContaining("partial write: line 2: ");
+    }
+    assertThat(query("plug_watts{bucket='office',room='hall, a=1'}")).contains(",\"42\"]");
+    assertThat(query("plug_watts{bucket='lab/year'}")).contains(",\"7\"]");
+    assertThat(query("sum(plug_on)")).contains(",\"2\"]");
+  }
+
+  private static Point plug(long watts, long extraNanos) {
+    return Point.measurement("plug")
+        .addTag("room", "hall, a=1")
+        .addField("address", "10.0.4.17")
+        .addField("on", true)
+        .addField("watts", watts)
+        .time(Instant.ofEpochMilli(nowMs).plusNanos(extraNanos), WritePrecision.NS);
   }
 
   @Test

@@ -7,25 +7,21 @@ import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.ingest.BadRequest;
 import io.rafttsdb.node.ingest.BodyEncoding;
-import io.rafttsdb.node.ingest.MessageSink;
 import io.rafttsdb.node.ingest.Refusals;
 import io.rafttsdb.node.ingest.ShardWriter;
 import io.rafttsdb.node.ingest.WriteReply;
-import io.rafttsdb.node.ingest.influx.LineParser.Point;
-import io.rafttsdb.node.ingest.influx.LineParser.Point.Field;
-import io.rafttsdb.node.ingest.influx.LineParser.Point.Tag;
+import io.rafttsdb.node.query.ApiError;
 import io.rafttsdb.node.query.JsonOutput;
-import io.rafttsdb.storage.model.Labels;
-import io.rafttsdb.storage.model.RequestBudget;
-import io.rafttsdb.wire.WriteMessage;
+import io.rafttsdb.node.query.PrometheusApi;
+import io.rafttsdb.node.query.ReadEndpoints;
+import java.io.IOException;
 import java.time.InstantSource;
-import java.util.Arrays;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 
 /**
  * The part of InfluxDB's API that Telegraf and other writers use: {@code POST /write} of version 1,
@@ -44,7 +40,12 @@ public final class InfluxEndpoint {
   /** The InfluxDB version that we report; clients check the first digit. */
   private static final String VERSION_SPOKEN = "1.8.10";
 
+  private static final Pattern CREATE_DATABASE = Pattern.compile("(?i)\\s*+create\\s++database");
+  private static final Pattern SHOW_DATABASES =
+      Pattern.compile("(?i)\\s*+show\\s++databases[\\s;]*+");
+
   private final ShardWriter writer;
+  private final ReadEndpoints reads;
   private final InstantSource clock;
   private final Supplier<String> notReady;
 
@@ -52,19 +53,25 @@ public final class InfluxEndpoint {
    * @param clock read once per request for points without a timestamp
    * @param notReady why this node does not serve; empty if it does
    */
-  public InfluxEndpoint(ShardWriter writer, InstantSource clock, Supplier<String> notReady) {
+  public InfluxEndpoint(
+      ShardWriter writer, ReadEndpoints reads, InstantSource clock, Supplier<String> notReady) {
     this.writer = writer;
+    this.reads = reads;
     this.clock = clock;
     this.notReady = notReady;
   }
 
   public void register(Router.Builder router) {
     router
-        .postData("/write", this::write)
-        .postData("/api/v2/write", this::write)
-        .getOrPost("/query", InfluxEndpoint::query)
-        .get("/ping", request -> HttpReply.noContent().withHeader(VERSION, VERSION_SPOKEN))
-        .get("/health", request -> health());
+        .postData("/write", request -> withVersion(write(request)))
+        .postData("/api/v2/write", request -> withVersion(write(request)))
+        .getOrPost("/query", PrometheusApi.handler(request -> withVersion(query(request))))
+        .get("/ping", request -> withVersion(HttpReply.noContent()))
+        .get("/health", request -> withVersion(health()));
+  }
+
+  private static HttpReply withVersion(HttpReply reply) {
+    return reply.withHeader(VERSION, VERSION_SPOKEN);
   }
 
   private HttpReply write(HttpRequest request) throws InterruptedException {
@@ -77,36 +84,69 @@ public final class InfluxEndpoint {
 
   private WriteReply store(HttpRequest request) throws BadRequest, InterruptedException {
     LineParser.Precision precision = LineParser.Precision.of(request.parameter("precision"));
-    String database = request.parameter("db");
     BodyEncoding encoding = BodyEncoding.of(request);
     int bytesMax = (int) Math.min(encoding.decodedLength(request.body()), REQUEST_BYTES_MAX);
+    // The text, and for usual lines about as much again for TakenMilliseconds.
+    long heldBytes = precision.mayBeFinerThanMilliseconds() ? 2L * bytesMax : bytesMax;
     long nowMs = clock.millis();
     return writer.write(
         request,
         bytesMax,
-        bytesMax,
+        heldBytes,
         (messages, refusals) -> {
+          Destination destination = destination(request, messages.settings().bucketLabel());
           byte[] text = encoding.decode(request.body(), bytesMax, messages.budget());
           messages.countInput(text.length);
-          LineParser lines = new LineParser(text, precision, messages.budget());
-          PointWriter points =
-              new PointWriter(messages, database == null ? "" : database, nowMs, messages.budget());
-          for (Point point = lines.next(refusals); point != null; point = lines.next(refusals)) {
-            points.write(point);
-          }
-          points.end();
+          new PointWriter(messages, destination, precision, nowMs, messages.budget())
+              .write(text, refusals);
         });
   }
 
-  /** Telegraf creates its database before it writes. Here that is a no-op. */
-  private static HttpReply query(HttpRequest request) {
-    String query = request.parameter("q");
-    if (query != null && query.strip().toLowerCase(Locale.ROOT).startsWith("create database")) {
+  private static Destination destination(HttpRequest request, String bucketLabel) {
+    return new Destination(
+        parameter(request, "db"),
+        parameter(request, "rp"),
+        parameter(request, "bucket"),
+        bucketLabel);
+  }
+
+  private static String parameter(HttpRequest request, String name) {
+    return Objects.requireNonNullElse(request.parameter(name), "");
+  }
+
+  /** Senders create their database, which is a no-op here, or check that it exists. */
+  private HttpReply query(HttpRequest request) throws ApiError, InterruptedException {
+    String query = parameter(request, "q");
+    if (CREATE_DATABASE.matcher(query).lookingAt()) {
       byte[] done = "{\"results\":[{\"statement_id\":0}]}".getBytes(UTF_8);
-      return HttpReply.of(200, HttpReply.JSON, done).withHeader(VERSION, VERSION_SPOKEN);
+      return HttpReply.of(200, HttpReply.JSON, done);
+    }
+    if (SHOW_DATABASES.matcher(query).matches()) {
+      return reads.labelValues(
+          request,
+          Destination.DATABASE_LABEL,
+          stored -> json -> writeDatabases(json, stored, parameter(request, "db")));
     }
     return error(
-        400, "expected CREATE DATABASE, the one query known here: ask PromQL at /api/v1/query");
+        400, "only CREATE DATABASE and SHOW DATABASES are supported: send PromQL to /api/v1/query");
+  }
+
+  /** The database that the request names is listed too, since it can be written to. */
+  private static void writeDatabases(JsonOutput json, List<String> stored, String named)
+      throws IOException {
+    json.raw("{\"results\":[{\"statement_id\":0,\"series\":[");
+    json.raw("{\"name\":\"databases\",\"columns\":[\"name\"],\"values\":[");
+    String separator = "";
+    for (String name : stored) {
+      json.raw(separator);
+      json.strings(List.of(name));
+      separator = ",";
+    }
+    if (!named.isEmpty() && !stored.contains(named)) {
+      json.raw(separator);
+      json.strings(List.of(named));
+    }
+    json.raw("]}]}]}");
   }
 
   private HttpReply health() {
@@ -158,74 +198,5 @@ public final class InfluxEndpoint {
   private static HttpReply json(int status, Map<String, String> members) {
     byte[] bytes = JsonOutput.bytes(json -> json.object(members, json::string));
     return HttpReply.of(status, HttpReply.JSON, bytes);
-  }
-
-  /**
-   * Transcodes points to remote write messages: a series for each field, named {@code
-   * measurement_field}, with the tags as its labels. For one thread.
-   */
-  static final class PointWriter {
-
-    private static final byte[] METRIC_NAME = Labels.METRIC_NAME.getBytes(UTF_8);
-    private static final byte[] DATABASE = "db".getBytes(UTF_8);
-    private static final Comparator<Tag> BY_NAME =
-        (a, b) -> Arrays.compareUnsigned(a.name(), b.name());
-
-    private final WriteMessage out;
-    private final MessageSink sink;
-    private final byte[] database;
-    private final long nowMs;
-
-    /**
-     * @param database label {@code db} of series that have no tag of that name; empty: none
-     * @param nowMs time of points without one
-     */
-    PointWriter(MessageSink sink, String database, long nowMs, RequestBudget budget) {
-      this.out = MessageSink.newMessage(budget);
-      this.sink = sink;
-      this.database = database.getBytes(UTF_8);
-      this.nowMs = nowMs;
-    }
-
-    void write(Point point) throws MessageSink.Stopped, InterruptedException {
-      List<Tag> tags = point.tags();
-      if (database.length > 0
-          && tags.stream().noneMatch(tag -> Arrays.equals(tag.name(), DATABASE))) {
-        tags.add(new Tag(DATABASE, database));
-      }
-      tags.sort(BY_NAME); // canonical order; the metric name is inserted below
-      int before = 0;
-      while (before < tags.size()
-          && Arrays.compareUnsigned(tags.get(before).name(), METRIC_NAME) < 0) {
-        before++;
-      }
-      Long statedMs = point.timestampMs();
-      for (Field field : point.fields()) {
-        out.beginSeries();
-        labels(tags.subList(0, before));
-        out.label(METRIC_NAME, metric(point.measurement(), field.name()));
-        labels(tags.subList(before, tags.size()));
-        out.sample(statedMs == null ? nowMs : statedMs, Double.doubleToRawLongBits(field.value()));
-        out.endSeries();
-        sink.takeFull(out);
-      }
-    }
-
-    void end() throws MessageSink.Stopped, InterruptedException {
-      sink.takeRest(out);
-    }
-
-    private void labels(List<Tag> tags) {
-      for (Tag tag : tags) {
-        out.label(tag.name(), tag.value());
-      }
-    }
-
-    private static byte[] metric(byte[] measurement, byte[] field) {
-      byte[] name = Arrays.copyOf(measurement, measurement.length + 1 + field.length);
-      name[measurement.length] = '_';
-      System.arraycopy(field, 0, name, measurement.length + 1, field.length);
-      return name;
-    }
   }
 }

@@ -48,6 +48,12 @@ final class LineParser {
   private int at;
   private int line = 1;
 
+  /** Whether two backslashes before a separator are one backslash, which escapes nothing. */
+  private boolean pairsBackslashes = true;
+
+  /** Whether that has ended a word of the current line. */
+  private boolean hasPairedBackslashes;
+
   /** The text must not be modified during parsing. */
   LineParser(byte[] text, Precision precision, RequestBudget budget) {
     this.meter = new BudgetMeter(budget);
@@ -67,7 +73,7 @@ final class LineParser {
       skipBlanks();
       int begun = line;
       try {
-        Point point = isLineEnd() || text[at] == '#' ? null : point();
+        Point point = isLineEnd() || text[at] == '#' ? null : pointInEitherDialect();
         skipLine();
         if (point != null) {
           return point;
@@ -80,8 +86,35 @@ final class LineParser {
     return null;
   }
 
+  /**
+   * Senders that escape backslashes write {@code \\,} for a backslash at the end of a tag; the
+   * others write it for a backslash and a comma inside one. The first reading wins if it is valid.
+   */
+  private Point pointInEitherDialect() throws BadItem {
+    int start = at;
+    int firstLine = line;
+    pairsBackslashes = true;
+    hasPairedBackslashes = false;
+    try {
+      return point();
+    } catch (BadItem first) {
+      if (!hasPairedBackslashes || line != firstLine) {
+        throw first; // going back over several lines could take quadratic time
+      }
+      at = start;
+      pairsBackslashes = false;
+      meter.releaseTo(0);
+      try {
+        return point();
+      } catch (BadItem _) {
+        throw first;
+      }
+    }
+  }
+
   private Point point() throws BadItem {
     int start = at;
+    int firstLine = line;
     byte[] measurement = name("a measurement", false);
     List<Tag> tags = new ArrayList<>();
     while (isNext(',')) {
@@ -114,10 +147,10 @@ final class LineParser {
         fields.add(new Field(name, value));
       }
     } while (isNext(','));
-    return new Point(measurement, tags, fields, timestampMs());
+    return new Point(firstLine, measurement, tags, fields, time());
   }
 
-  private @Nullable Long timestampMs() throws BadItem {
+  private @Nullable Time time() throws BadItem {
     skipBlanks();
     if (isLineEnd()) {
       return null;
@@ -126,7 +159,8 @@ final class LineParser {
     skipBlanks();
     try {
       if (isLineEnd()) {
-        return precision.millis(Long.parseLong(time));
+        long count = Long.parseLong(time);
+        return count == 0 ? null : precision.time(count); // a device without a clock sends 0
       }
     } catch (NumberFormatException e) {
       // reported below
@@ -137,8 +171,7 @@ final class LineParser {
   /** A field's value, or null for a non-numeric string. Some agents send numbers as strings. */
   private @Nullable Double value(byte[] name) throws BadItem {
     if (isNext('"')) {
-      String quoted = quoted(name);
-      return isNumber(quoted) ? number(quoted, name) : null;
+      return finiteNumber(quoted(name));
     }
     String word = plain();
     return switch (word) {
@@ -152,13 +185,9 @@ final class LineParser {
   }
 
   private static double number(String word, byte[] name) throws BadItem {
-    try {
-      double value = isNumber(word) ? Double.parseDouble(word) : Double.NaN;
-      if (Double.isFinite(value)) {
-        return value;
-      }
-    } catch (NumberFormatException e) {
-      // reported below
+    Double value = finiteNumber(word);
+    if (value != null) {
+      return value;
     }
     throw new BadItem(
         "expected a number, true, false or a text in quotes for the field "
@@ -167,13 +196,38 @@ final class LineParser {
             + excerpt(word));
   }
 
-  private static boolean isNumber(String word) {
-    boolean isPlain = !word.isEmpty();
-    for (int i = 0; i < word.length() && isPlain; i++) {
-      char c = word.charAt(i);
-      isPlain = (c >= '0' && c <= '9') || "+-.eE".indexOf(c) >= 0;
+  private static @Nullable Double finiteNumber(String word) {
+    double value = isDecimal(word) ? Double.parseDouble(word) : Double.NaN;
+    return Double.isFinite(value) ? value : null;
+  }
+
+  /** Exact, so that common strings such as IP addresses and dates cost no exception. */
+  private static boolean isDecimal(String word) {
+    int start = afterSign(word, 0);
+    int end = afterDigits(word, start);
+    int digits = end - start;
+    if (word.startsWith(".", end)) {
+      end = afterDigits(word, end + 1);
+      digits = end - start - 1;
     }
-    return isPlain;
+    if (digits > 0 && (word.startsWith("e", end) || word.startsWith("E", end))) {
+      start = afterSign(word, end + 1);
+      end = afterDigits(word, start);
+      digits = end - start;
+    }
+    return digits > 0 && end == word.length();
+  }
+
+  private static int afterSign(String word, int from) {
+    return word.startsWith("-", from) || word.startsWith("+", from) ? from + 1 : from;
+  }
+
+  private static int afterDigits(String word, int from) {
+    int end = from;
+    while (end < word.length() && word.charAt(end) >= '0' && word.charAt(end) <= '9') {
+      end++;
+    }
+    return end;
   }
 
   /** Reads a string after its opening quote; it may span lines. */
@@ -212,21 +266,33 @@ final class LineParser {
     return name;
   }
 
-  /** Reads and unescapes up to an unescaped comma, space or, if asked, equals sign. */
+  /**
+   * Reads and unescapes up to an unescaped comma, space or, if asked, equals sign. Backslashes are
+   * paired only at the end, so that a path such as {@code \\server\share} stays as it is.
+   */
   private byte[] word(boolean endsAtEquals) {
     int start = at;
     int escapes = 0;
+    int backslashes = 0; // in a row, up to here
+    int pairs = 0;
     for (; !isLineEnd() && text[at] != ',' && text[at] != ' '; at++) {
       if (endsAtEquals && text[at] == '=') {
         break;
       }
+      backslashes = text[at] == '\\' ? backslashes + 1 : 0;
       if (isEscape(at)) {
-        escapes++;
         at++;
+        if (pairsBackslashes && backslashes % 2 == 0 && (endsAtEquals || text[at] != '=')) {
+          pairs = backslashes / 2;
+          hasPairedBackslashes = true;
+          break;
+        }
+        escapes++;
+        backslashes = 0;
       }
     }
     charge(at - start);
-    byte[] word = new byte[at - start - escapes];
+    byte[] word = new byte[at - start - escapes - pairs];
     for (int from = start, to = 0; to < word.length; from++, to++) {
       from += isEscape(from) ? 1 : 0;
       word[to] = text[from];
@@ -278,7 +344,7 @@ final class LineParser {
     line++;
   }
 
-  private static String excerpt(byte[] name) {
+  static String excerpt(byte[] name) {
     return excerpt(new String(name, 0, Math.min(name.length, 4 * (EXCERPT_MAX + 1)), UTF_8));
   }
 
@@ -288,11 +354,10 @@ final class LineParser {
         + '"';
   }
 
-  /**
-   * One line. A null timestamp means the arrival time. Names and tag values are unescaped UTF-8.
-   */
+  /** One line. A null time means the arrival time. Names and tag values are unescaped UTF-8. */
   @SuppressWarnings("ArrayRecordComponent") // handed through, never compared
-  record Point(byte[] measurement, List<Tag> tags, List<Field> fields, @Nullable Long timestampMs) {
+  record Point(
+      int line, byte[] measurement, List<Tag> tags, List<Field> fields, @Nullable Time time) {
 
     @SuppressWarnings("ArrayRecordComponent")
     record Tag(byte[] name, byte[] value) {}
@@ -300,6 +365,9 @@ final class LineParser {
     @SuppressWarnings("ArrayRecordComponent")
     record Field(byte[] name, double value) {}
   }
+
+  /** Milliseconds since 1970, and the nanoseconds after that, which can't be stored. */
+  record Time(long timestampMs, int extraNanos) {}
 
   /** Unit of the timestamps of a request, since 1970. */
   enum Precision {
@@ -332,18 +400,21 @@ final class LineParser {
       };
     }
 
-    /**
-     * Milliseconds since 1970; null for the arrival time, since a device without a clock sends 0.
-     */
-    @Nullable Long millis(long time) {
+    boolean mayBeFinerThanMilliseconds() {
+      return this == NANOSECONDS || this == MICROSECONDS || this == UNSPECIFIED;
+    }
+
+    Time time(long count) {
       return switch (this) {
-        case UNSPECIFIED -> time == 0 ? null : likely(time).millis(time);
-        case NANOSECONDS -> Math.floorDiv(time, 1_000_000L);
-        case MICROSECONDS -> Math.floorDiv(time, 1_000L);
-        case MILLISECONDS -> time;
-        case SECONDS -> (long) (time * 1e3); // saturates on overflow
-        case MINUTES -> (long) (time * 60e3);
-        case HOURS -> (long) (time * 3600e3);
+        case UNSPECIFIED -> likely(count).time(count);
+        case NANOSECONDS ->
+            new Time(Math.floorDiv(count, 1_000_000), Math.floorMod(count, 1_000_000));
+        case MICROSECONDS ->
+            new Time(Math.floorDiv(count, 1_000), 1_000 * Math.floorMod(count, 1_000));
+        case MILLISECONDS -> new Time(count, 0);
+        case SECONDS -> new Time((long) (count * 1e3), 0); // saturates on overflow
+        case MINUTES -> new Time((long) (count * 60e3), 0);
+        case HOURS -> new Time((long) (count * 3600e3), 0);
       };
     }
 

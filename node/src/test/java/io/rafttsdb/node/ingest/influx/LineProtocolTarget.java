@@ -2,8 +2,6 @@ package io.rafttsdb.node.ingest.influx;
 
 import io.rafttsdb.fuzz.FuzzTarget;
 import io.rafttsdb.node.ingest.CheckedWrite;
-import io.rafttsdb.node.ingest.influx.InfluxEndpoint.PointWriter;
-import io.rafttsdb.node.ingest.influx.LineParser.Point;
 import io.rafttsdb.node.ingest.influx.LineParser.Precision;
 import io.rafttsdb.storage.model.RequestBudget;
 import java.util.List;
@@ -20,14 +18,10 @@ public final class LineProtocolTarget implements FuzzTarget {
   }
 
   private static boolean run(byte[] input, Precision precision, String database) throws Exception {
-    return CheckedWrite.transcode((messages, refusals) -> {
-      LineParser lines = new LineParser(input, precision, RequestBudget.UNLIMITED);
-      PointWriter points = new PointWriter(messages, database, NOW_MS, RequestBudget.UNLIMITED);
-      for (Point point = lines.next(refusals); point != null; point = lines.next(refusals)) {
-        points.write(point);
-      }
-      points.end();
-    });
+    Destination destination = new Destination(database, "", "", "bucket");
+    return CheckedWrite.transcode((messages, refusals) ->
+        new PointWriter(messages, destination, precision, NOW_MS, RequestBudget.UNLIMITED)
+            .write(input, refusals));
   }
 
   @Override
@@ -40,6 +34,7 @@ public final class LineProtocolTarget implements FuzzTarget {
 
   @Override
   public List<String> dictionary() {
-    return FuzzTarget.words("\\, \\= \\\" =\" FALSE 1e999 -9223372036854775808 __replica__ db");
+    return FuzzTarget.words(
+        "\\, \\= \\\" =\" FALSE 1e999 -9223372036854775808 __replica__ db bucket \\\\");
   }
 }

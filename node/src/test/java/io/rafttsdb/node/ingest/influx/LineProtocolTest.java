@@ -1,6 +1,7 @@
 package io.rafttsdb.node.ingest.influx;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -8,10 +9,13 @@ import io.rafttsdb.node.ingest.CountingBudget;
 import io.rafttsdb.node.ingest.MessageText;
 import io.rafttsdb.node.ingest.Refusals;
 import io.rafttsdb.node.ingest.influx.LineParser.Point;
+import io.rafttsdb.node.ingest.influx.LineParser.Precision;
 import io.rafttsdb.storage.model.RequestBudget;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.stream.LongStream;
@@ -20,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Lines, and the samples that they become. */
 final class LineProtocolTest {
@@ -30,16 +35,19 @@ final class LineProtocolTest {
 
   private List<String> samples(byte[] text, @Nullable String precision, String database)
       throws Exception {
+    return samples(text, Precision.of(precision), new Destination(database, "", "", ""));
+  }
+
+  private List<String> samples(byte[] text, Precision precision, Destination destination)
+      throws Exception {
     List<String> samples = new ArrayList<>();
-    InfluxEndpoint.PointWriter writer =
-        new InfluxEndpoint.PointWriter(
-            message -> samples.addAll(read(message)), database, NOW, RequestBudget.UNLIMITED);
-    LineParser lines =
-        new LineParser(text, LineParser.Precision.of(precision), RequestBudget.UNLIMITED);
-    for (Point point = lines.next(refusals); point != null; point = lines.next(refusals)) {
-      writer.write(point);
-    }
-    writer.end();
+    new PointWriter(
+            message -> samples.addAll(read(message)),
+            destination,
+            precision,
+            NOW,
+            RequestBudget.UNLIMITED)
+        .write(text, refusals);
     return samples;
   }
 
@@ -90,7 +98,8 @@ final class LineProtocolTest {
     ",    1600000000123456789,   1600000000123",
     ",    0,                     1700000000000",
     "ns,  1600000000123456789,   1600000000123",
-    "ns,  0,                     0",
+    "ns,  0,                     1700000000000",
+    "s,   0,                     1700000000000",
     "us,  1600000000123456,      1600000000123",
     "u,   -1,                    -1",
     "ms,  1600000000123,         1600000000123",
@@ -112,6 +121,125 @@ final class LineProtocolTest {
             "{__name__=\"cpu_v\", a=\"1\", db=\"telegraf\", z=\"2\"} 1.0 @" + NOW,
             "{__name__=\"cpu_w\", a=\"1\", db=\"telegraf\", z=\"2\"} 2.0 @" + NOW,
             "{__name__=\"cpu_v\", db=\"own\"} 1.0 @" + NOW);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          # setting | db | rp | bucket | line | labels
+          bucket | '' | ''      | b  | m          | bucket="b"
+          source | '' | ''      | b  | m,bucket=t | bucket="t", source="b"
+          bucket | '' | ''      | b  | m,bucket=t | bucket="b", exported_bucket="t"
+          bucket | '' | ''      | '' | m,bucket=t | bucket="t"
+          bucket | d  | ''      | '' | m,bucket=t | bucket="t", db="d"
+          bucket | d  | autogen | '' | m          | db="d"
+          bucket | d  | year    | '' | m          | bucket="d/year", db="d"
+          bucket | d  | ''      | '' | m,db=t     | bucket="d", db="t"
+          db     | d  | year    | '' | m,db=t     | db="d/year", exported_db="t"
+          ''     | d  | year    | b  | m,bucket=t | bucket="t", db="d"
+          b      | '' | ''      | 1  | m,b=2,exported_b=3,imported_b=4 | b="1", exported_b="2", exported_exported_b="3", imported_b="4"
+          """)
+  void theBucketIsALabel(
+      String setting, String database, String policy, String bucket, String key, String labels)
+      throws Exception {
+    Destination destination = new Destination(database, policy, bucket, setting);
+    assertThat(samples((key + " v=1").getBytes(UTF_8), Precision.SECONDS, destination))
+        .containsExactly("{__name__=\"m_v\", " + labels + "} 1.0 @" + NOW);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"10.0.4.17", "2026-12-24", "-", "E", ".", "", "1e", "4711e905", "NaN", "1d"})
+  void aStringThatIsNoNumberLeavesTheOtherFields(String text) throws Exception {
+    assertThat(samples("m note=\"" + text + "\",v=1"))
+        .containsExactly("{__name__=\"m_v\"} 1.0 @" + NOW);
+    assertThat(refusals.isEmpty()).isTrue();
+  }
+
+  @Test
+  void aQuotedNumberIsWhatJavaReadsAsAFiniteDecimal() throws Exception {
+    SplittableRandom random = new SplittableRandom(1);
+    for (int round = 0; round < 3000; round++) {
+      StringBuilder word = new StringBuilder();
+      random.ints(random.nextInt(7), 0, 8).forEach(i -> word.append("019+-.eE".charAt(i)));
+      boolean isNumber;
+      try {
+        isNumber = Double.isFinite(Double.parseDouble(word.toString()));
+      } catch (NumberFormatException e) {
+        isNumber = false;
+      }
+      assertThat(samples("m v=\"" + word + "\"")).as("%s", word).hasSize(isNumber ? 1 : 0);
+    }
+    assertThat(refusals.isEmpty()).isTrue();
+  }
+
+  /** For legibility, a slash stands for a backslash. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          m,drive=D://,host=a v=1   | [m, drive, D:/, host, a, v]
+          m,drive=D:// v=1          | [m, drive, D:/, v]
+          m//,a//=b//// v//=1       | [m/, a/, b//, v/]
+          m,a=x/,y/ z// v=1         | [m, a, x,y z/, v]
+          m,a=/,/, v=1              | [m, a, ,,, v]
+          m,a=x///,y v=1            | [m, a, x//,y, v]
+          m,a=x//=y v=1             | [m, a, x/=y, v]
+          m,a=//server/share v=1    | [m, a, //server/share, v]
+          m,cn=Doe//,/ Ann,b=c v=1  | [m, cn, Doe/, Ann, b, c, v]
+          m,a=my// files v=1        | [m, a, my/ files, v]
+          """)
+  void anEscapedBackslashDoesNotEscapeTheSeparator(String line, String expected) {
+    byte[] text = line.replace('/', '\\').getBytes(UTF_8);
+    Point point =
+        requireNonNull(
+            new LineParser(text, Precision.SECONDS, RequestBudget.UNLIMITED).next(refusals));
+    List<byte[]> words = new ArrayList<>(List.of(point.measurement()));
+    point.tags().forEach(tag -> words.addAll(List.of(tag.name(), tag.value())));
+    words.add(point.fields().getFirst().name());
+    assertThat(words.stream().map(word -> new String(word, UTF_8)).toList())
+        .hasToString(expected.replace('/', '\\'));
+  }
+
+  /** Lines in any order, with several spellings of each series. */
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void onlyTheFirstTimeOfASeriesInAMillisecondIsWritten(long seed) throws Exception {
+    SplittableRandom random = new SplittableRandom(seed);
+    int perMs = random.nextBoolean() ? 1_000 : 1_000_000;
+    StringBuilder text = new StringBuilder();
+    Map<String, Long> firstTimes = new HashMap<>();
+    List<String> expected = new ArrayList<>();
+    int lines = 600;
+    for (int i = 0; i < lines; i++) {
+      int host = random.nextInt(5);
+      int field = random.nextInt(3);
+      long timeMs = NOW + random.nextInt(20);
+      long time = timeMs * perMs + random.nextInt(3) * (perMs - 1L) / 2;
+      text.append(random.nextBoolean() ? "a_b,x=1,h=" + host + " c" : "a,h=" + host + ",x=1 b_c");
+      text.append(field).append("=1 ").append(time).append('\n');
+      String sample =
+          "{__name__=\"a_b_c%d\", h=\"%d\", x=\"1\"} 1.0 @%d".formatted(field, host, timeMs);
+      if (firstTimes.computeIfAbsent(sample, _ -> time) == time) {
+        expected.add(sample);
+      }
+    }
+    assertThat(samples(text.toString())).isEqualTo(expected);
+    assertThat(refusals.count()).isEqualTo(lines - expected.size());
+  }
+
+  @Test
+  void takenMillisecondsAreCharged() {
+    CountingBudget budget = new CountingBudget(Long.MAX_VALUE);
+    TakenMilliseconds taken = new TakenMilliseconds(budget);
+    int samples = 100_000;
+    for (int i = 0; i < samples; i++) {
+      assertThat(taken.take(1, new byte[] {'v'}, new LineParser.Time(NOW + i, i))).isTrue();
+    }
+    assertThat(budget.used()).isBetween(16L * samples, 32L * samples);
   }
 
   @Test
@@ -191,7 +319,7 @@ final class LineProtocolTest {
   void fieldsAreChargedAndTheDeadlineIsChecked() throws Exception {
     byte[] fields = ("m " + "a=1,".repeat(100_000) + "a=1").getBytes(UTF_8);
     byte[] tags = ("m" + ",a=b".repeat(100_000) + " a=1").getBytes(UTF_8);
-    LineParser.Precision precision = LineParser.Precision.SECONDS;
+    Precision precision = Precision.SECONDS;
     Refusals refusals = new Refusals();
 
     assertThatThrownBy(
