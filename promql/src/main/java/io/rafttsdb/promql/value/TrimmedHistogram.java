@@ -12,6 +12,11 @@ final class TrimmedHistogram {
     ABOVE
   }
 
+  /** The share of a bucket's observations that remains, and the value assumed for them. */
+  private record Part(double share, double value) {
+    static final Part NONE = new Part(0, 0);
+  }
+
   private final Histogram histogram;
   private final double cut;
   private final Side side;
@@ -30,9 +35,12 @@ final class TrimmedHistogram {
   }
 
   private Histogram result() {
-    SparseCounts negative = trimmed(histogram.negative(), -1);
-    double zeroCount = zeroCount();
     SparseCounts positive = trimmed(histogram.positive(), 1);
+    SparseCounts negative = trimmed(histogram.negative(), -1);
+    double zeroCount = histogram.zeroCount();
+    if (zeroCount > 0) {
+      zeroCount = keep(ofZeroBucket(), zeroCount);
+    }
     return isCut
         ? histogram.with(histogram.zeroThreshold(), zeroCount, count, sum, positive, negative)
         : histogram;
@@ -46,77 +54,87 @@ final class TrimmedHistogram {
       indexes[i] = index;
       double inner = sign * histogram.bound(index - 1);
       double outer = sign * histogram.bound(index);
-      left[i] = left(Math.min(inner, outer), Math.max(inner, outer), counts.count(i));
+      left[i] = keep(ofBucket(Math.min(inner, outer), Math.max(inner, outer)), counts.count(i));
     }
     return SparseCounts.of(indexes, left);
   }
 
-  private double zeroCount() {
-    double width = histogram.zeroThreshold();
-    boolean hasNegative = histogram.negative().size() > 0;
-    boolean hasPositive = histogram.positive().size() > 0;
-    double lower = hasPositive && !hasNegative ? 0 : -width;
-    double upper = hasNegative && !hasPositive ? 0 : width;
-    return histogram.zeroCount() == 0 ? 0 : left(lower, upper, histogram.zeroCount());
-  }
-
   /** Returns the count that remains of a bucket, and adds it to the totals. */
-  private double left(double bucketLower, double upper, double observations) {
-    double lower = bucketLower;
-    if (lower == Double.NEGATIVE_INFINITY) {
-      // As in Prometheus: the bucket starts at 0, and a cut below that keeps or drops it whole.
-      boolean isDropped = side == Side.ABOVE && cut < upper && (upper <= 0 || cut < 0);
-      if (isDropped || (upper <= 0 && cut < upper)) {
-        return add(bucketLower, upper, isDropped ? 0 : observations, observations);
-      }
-      lower = upper > 0 ? 0 : lower;
-    }
-    boolean isBelow = side == Side.BELOW;
-    if (isBelow ? upper <= cut : lower >= cut) {
-      return add(lower, upper, observations, observations);
-    }
-    if (isBelow ? lower >= cut : upper <= cut) {
-      return add(lower, upper, 0, observations);
-    }
-    if (upper == Double.POSITIVE_INFINITY) {
-      return add(lower, upper, isBelow ? 0 : observations, observations);
-    }
-    double part = share(lower, upper);
-    return isBelow
-        ? add(lower, cut, observations * part, observations)
-        : add(cut, upper, observations * (1 - part), observations);
-  }
-
-  /** The fraction of a bucket that is below the cut. */
-  private double share(double lower, double upper) {
-    if (isLinear(lower, upper)) {
-      return (cut - lower) / (upper - lower);
-    }
-    double from = Math.log(Math.abs(lower));
-    return (Math.log(Math.abs(cut)) - from) / (Math.log(Math.abs(upper)) - from);
-  }
-
-  private boolean isLinear(double lower, double upper) {
-    return histogram.isCustom() || (lower <= 0 && upper >= 0);
-  }
-
-  private double add(double lower, double upper, double left, double before) {
-    isCut |= left != before;
+  private double keep(Part part, double observations) {
+    double left = part.share == 0 ? 0 : observations * part.share;
+    isCut |= part.share != 1;
     count += left;
     if (left != 0) {
-      sum += left * middle(lower, upper);
+      sum += left * part.value;
     }
     return left;
   }
 
+  private Part ofZeroBucket() {
+    double width = histogram.zeroThreshold();
+    boolean hasNegative = histogram.negative().size() > 0;
+    boolean hasPositive = histogram.positive().size() > 0;
+    return linear(
+        hasPositive && !hasNegative ? 0 : -width, hasNegative && !hasPositive ? 0 : width);
+  }
+
+  private Part ofBucket(double lower, double upper) {
+    boolean isBelow = side == Side.BELOW;
+    if (isBelow ? upper <= cut : lower >= cut) {
+      return new Part(1, middle(lower, upper));
+    }
+    boolean isInside = lower < cut && cut < upper;
+    if (!isInside) {
+      return Part.NONE;
+    }
+    if (Double.isInfinite(lower) || Double.isInfinite(upper)) {
+      return unbounded(lower, upper);
+    }
+    return histogram.isCustom() ? linear(lower, upper) : logarithmic(lower, upper);
+  }
+
+  /**
+   * A cut inside a bucket with an infinite end. As in Prometheus, all its observations count as
+   * lying just beyond the cut, toward that end. But a first bucket with a positive bound starts at
+   * 0, and is on neither side of a negative cut; nor is a bucket with two infinite ends of any cut.
+   */
+  private Part unbounded(double lower, double upper) {
+    if (Double.isFinite(lower)) {
+      return side == Side.ABOVE ? new Part(1, cut) : Part.NONE;
+    }
+    if (upper <= 0) {
+      return side == Side.BELOW ? new Part(1, cut) : Part.NONE;
+    }
+    return Double.isFinite(upper) && cut >= 0 ? linear(0, upper) : Part.NONE;
+  }
+
+  /** A zero bucket without width counts as above a cut at 0. */
+  private Part linear(double lower, double upper) {
+    if (cut <= lower || cut >= upper) {
+      Side whole = cut <= lower ? Side.ABOVE : Side.BELOW;
+      return side == whole ? new Part(1, (lower + upper) / 2) : Part.NONE;
+    }
+    double from = side == Side.BELOW ? lower : cut;
+    double to = side == Side.BELOW ? cut : upper;
+    return new Part((to - from) / (upper - lower), (from + to) / 2);
+  }
+
+  private Part logarithmic(double lower, double upper) {
+    double from = Math.log(Math.abs(lower));
+    double below = (Math.log(Math.abs(cut)) - from) / (Math.log(Math.abs(upper)) - from);
+    return side == Side.BELOW
+        ? new Part(below, middle(lower, cut))
+        : new Part(1 - below, middle(cut, upper));
+  }
+
   private double middle(double lower, double upper) {
+    if (upper == Double.POSITIVE_INFINITY) {
+      return Double.isFinite(lower) ? lower : 0;
+    }
     if (lower == Double.NEGATIVE_INFINITY) {
       return upper > 0 ? upper / 2 : upper;
     }
-    if (upper == Double.POSITIVE_INFINITY) {
-      return lower;
-    }
-    return isLinear(lower, upper)
+    return histogram.isCustom()
         ? (lower + upper) / 2
         : Math.signum(upper) * Math.sqrt(lower * upper);
   }
