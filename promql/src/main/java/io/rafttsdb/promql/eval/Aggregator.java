@@ -11,6 +11,7 @@ import io.rafttsdb.promql.ast.NumberText;
 import io.rafttsdb.promql.ast.Quoting;
 import io.rafttsdb.promql.eval.Budget.Kept;
 import io.rafttsdb.promql.eval.Series.SeriesSink;
+import io.rafttsdb.promql.function.HistogramSum;
 import io.rafttsdb.promql.value.Annotations;
 import io.rafttsdb.promql.value.Annotations.HistogramAnnotations;
 import io.rafttsdb.promql.value.Column;
@@ -309,7 +310,7 @@ final class Aggregator {
 
     private static final class Step {
       double slot = Column.absent(); // absent if the histograms are incompatible
-      int count;
+      @Nullable HistogramSum sum; // from the second histogram on; the slot has its partial value
       boolean withFloats; // floats were seen before the histograms turned out to be incompatible
     }
 
@@ -339,14 +340,37 @@ final class Aggregator {
             new HistogramAnnotations(evaluator.annotations, added.metricName(), span);
         if (sum.fit(histogram) != Fit.CUSTOM_AND_EXPONENTIAL) {
           annotations.added(sum, histogram, "aggregation");
-          step.slot =
-              table.add(mean ? sum.meanWith(histogram, step.count + 1) : sum.plus(histogram));
+          step.slot = table.add(addTerm(step, sum, histogram));
         } else {
           step.withFloats = afterFloats;
+          dropSum(step);
           annotations.incompatibleSchemas();
         }
       }
-      step.count++;
+    }
+
+    /** Returns the step's new partial value. */
+    private Histogram addTerm(Step step, Histogram partial, Histogram term) {
+      HistogramSum sum = step.sum;
+      long beforeBytes = sum == null ? 0 : sum.compensationBytes();
+      if (sum == null) {
+        sum = mean ? HistogramSum.mean(partial) : HistogramSum.sum(partial);
+        step.sum = sum;
+      }
+      // Each bucket of either operand may get a compensation.
+      long reservedBytes = partial.memoryBytes() + term.memoryBytes();
+      kept.add(reservedBytes);
+      kept.work(sum.weight());
+      sum.add(term);
+      kept.add(sum.compensationBytes() - beforeBytes - reservedBytes);
+      return sum.partial();
+    }
+
+    private void dropSum(Step step) {
+      if (step.sum != null) {
+        kept.add(-step.sum.compensationBytes());
+        step.sum = null;
+      }
     }
 
     void addTo(double[] floats) {
@@ -365,9 +389,13 @@ final class Aggregator {
           if (!Column.isAbsent(step.slot)) {
             evaluator.histograms.take(step.slot); // no column owns this slot
           }
-        } else {
+        } else if (step.sum == null) {
           floats[i] = step.slot;
+        } else {
+          evaluator.histograms.take(step.slot);
+          floats[i] = evaluator.histograms.add(step.sum.result());
         }
+        dropSum(step);
       }
     }
   }

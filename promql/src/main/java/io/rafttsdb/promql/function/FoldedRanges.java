@@ -58,7 +58,7 @@ final class FoldedRanges implements RunningRanges {
       costs.work(floats.size() + 1);
       range.ofFloats.add(floats);
       if (histograms > 0 && range.ofHistograms != null) {
-        // It grows by no more than the part, which is charged, and only one range at a time does.
+        // It grows by at most twice the part, which is charged, and only one range at a time does.
         long beforeBytes = range.ofHistograms.memoryBytes();
         range.ofHistograms.add(part);
         costs.add(range.ofHistograms.memoryBytes() - beforeBytes);

@@ -18,8 +18,7 @@ final class HistogramFold {
   private static final String OPERATION = "aggregation";
 
   private final boolean isMean;
-  private @Nullable Histogram folded;
-  private int count;
+  private @Nullable HistogramSum folded;
   private boolean isIncompatible;
   private boolean hasOtherBounds;
   private boolean hasConflictingResets;
@@ -41,26 +40,30 @@ final class HistogramFold {
     for (int i = 0; i < part.size() && !isIncompatible; i++) {
       Histogram next = part.histogram(i);
       if (next != null) {
-        count++;
-        folded = folded == null ? next : with(folded, next);
-        part.costs().work(folded.weight()); // it may have far more buckets than any sample
+        if (folded == null) {
+          folded = isMean ? HistogramSum.mean(next) : HistogramSum.sum(next);
+        } else {
+          addTo(folded, next);
+        }
+        part.costs().work(folded.weight());
       }
     }
   }
 
-  private Histogram with(Histogram before, Histogram next) {
+  private void addTo(HistogramSum sum, Histogram next) {
+    Histogram before = sum.partial();
     Fit fit = before.fit(next);
     if (fit == Fit.CUSTOM_AND_EXPONENTIAL) {
       isIncompatible = true;
-      return before;
+      return;
     }
     hasOtherBounds |= fit == Fit.OTHER_BOUNDS;
     hasConflictingResets |= before.contradicts(next);
-    return isMean ? before.meanWith(next, count) : before.plus(next);
+    sum.add(next);
   }
 
   long memoryBytes() {
-    return folded == null ? 0 : folded.memoryBytes();
+    return folded == null ? 0 : folded.partial().memoryBytes() + folded.compensationBytes();
   }
 
   /** Needs at least one histogram. */
@@ -75,6 +78,6 @@ final class HistogramFold {
       annotations.incompatibleSchemas();
       return Column.absent();
     }
-    return table.add(requireNonNull(folded));
+    return table.add(requireNonNull(folded).result());
   }
 }

@@ -15,6 +15,21 @@ public final class KahanSum {
     sum = next;
   }
 
+  /** Takes over the compensation of another sum, whose rounded value is added as a term. */
+  void addCompensation(double more) {
+    compensation += more;
+  }
+
+  /** The sum without its compensation. */
+  double rounded() {
+    return sum;
+  }
+
+  /** What rounding has taken from the sum. */
+  double error() {
+    return compensation;
+  }
+
   /** The compensation after {@code next = sum + term}. */
   public static double compensation(double sum, double term, double next, double before) {
     if (Double.isInfinite(next)) {

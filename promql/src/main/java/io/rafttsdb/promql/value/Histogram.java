@@ -128,7 +128,7 @@ public record Histogram(
     return with(0, 0, 0, 0, SparseCounts.NONE, SparseCounts.NONE).with(CounterResetHint.UNKNOWN);
   }
 
-  Histogram with(
+  public Histogram with(
       double zeroThreshold,
       double zeroCount,
       double count,
@@ -145,6 +145,15 @@ public record Histogram(
 
   public boolean isGauge() {
     return hint == CounterResetHint.GAUGE;
+  }
+
+  /** Whether the sum or any count is infinite. */
+  public boolean hasInfinity() {
+    return Double.isInfinite(sum)
+        || Double.isInfinite(count)
+        || Double.isInfinite(zeroCount)
+        || positive.hasInfinity()
+        || negative.hasInfinity();
   }
 
   public Fit fit(Histogram other) {
@@ -176,11 +185,6 @@ public record Histogram(
 
   public Histogram minus(Histogram other) {
     return plus(other, -1);
-  }
-
-  /** Updates a mean with its {@code count}th histogram; avoids overflow, as Prometheus does. */
-  public Histogram meanWith(Histogram other, int count) {
-    return plus(other.by(count).minus(by(count)));
   }
 
   private Histogram plus(Histogram other, double factor) {
@@ -218,6 +222,36 @@ public record Histogram(
         a.customBounds);
   }
 
+  /** An empty histogram with the bucket layout and the hint that the sum of the two has. */
+  public Histogram commonLayout(Histogram other) {
+    boolean isSame =
+        schema == other.schema && zeroThreshold == other.zeroThreshold && fit(other) == Fit.FITS;
+    Histogram common = isSame ? with(commonHint(other)) : plus(other);
+    return common.with(common.zeroThreshold, 0, 0, 0, SparseCounts.NONE, SparseCounts.NONE);
+  }
+
+  /** How many buckets of one of its sides fall into the zero bucket of a {@link #commonLayout}. */
+  public int bucketsInZeroOf(Histogram layout, SparseCounts side) {
+    return isCustom() || zeroThreshold == layout.zeroThreshold
+        ? 0
+        : firstBeyond(side, layout.zeroThreshold);
+  }
+
+  /** The index that one of its buckets has in a {@link #commonLayout}. */
+  public int indexIn(Histogram layout, int index) {
+    if (!isCustom()) {
+      return SparseCounts.mergedIndex(index, schema - layout.schema);
+    }
+    return customBounds.length == layout.customBounds.length
+        ? index
+        : indexAmong(layout.customBounds, index);
+  }
+
+  private int indexAmong(double[] bounds, int index) {
+    int place = Arrays.binarySearch(bounds, bound(index));
+    return place < 0 ? -place - 1 : place;
+  }
+
   private double[] commonBounds(Histogram other) {
     return Arrays.stream(customBounds)
         .filter(bound -> Arrays.binarySearch(other.customBounds, bound) >= 0)
@@ -228,8 +262,7 @@ public record Histogram(
   private Histogram withBounds(double[] some) {
     int[] indexes = new int[positive.size()];
     for (int i = 0; i < indexes.length; i++) {
-      int place = Arrays.binarySearch(some, bound(positive.index(i)));
-      indexes[i] = place < 0 ? -place - 1 : place;
+      indexes[i] = indexAmong(some, positive.index(i));
     }
     return withLayout(schema, positive.movedTo(indexes), negative, some);
   }

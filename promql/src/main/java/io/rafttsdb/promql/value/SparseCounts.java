@@ -90,9 +90,13 @@ public final class SparseCounts {
   SparseCounts merged(int levels) {
     int[] wide = new int[size()];
     for (int i = 0; i < wide.length; i++) {
-      wide[i] = ((indexes[i] - 1) >> levels) + 1;
+      wide[i] = mergedIndex(indexes[i], levels);
     }
     return movedTo(wide);
+  }
+
+  static int mergedIndex(int index, int levels) {
+    return ((index - 1) >> levels) + 1;
   }
 
   /**
@@ -122,6 +126,15 @@ public final class SparseCounts {
       }
       boolean has = at < size() && indexes[at] == before.indexes[i];
       if ((has ? counts[at++] : 0) < before.counts[i]) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  boolean hasInfinity() {
+    for (double count : counts) {
+      if (Double.isInfinite(count)) {
         return true;
       }
     }
