@@ -196,7 +196,8 @@ final class ImportCommand implements Callable<Integer> {
       throws IOException, InterruptedException {
     Instant newest = clock.instant().plus(AHEAD_MAX);
     return isDryRun
-        ? new TextImport.Preview(cluster.command(), newest).run(file, sizeBytes, this::read)
+        ? new TextImport.Preview(cluster.command(), newest, scratch, acceptLoss)
+            .run(file, sizeBytes, this::read)
         : new TextImport(cluster, losses(), newest, scratch).run(file, sizeBytes, this::read);
   }
 

@@ -149,18 +149,50 @@ record TextImport(ClusterOptions cluster, ImportLosses losses, Instant newest, P
   }
 
   /** Shows how a text would be imported: its first samples, and what is wrong with it. */
-  record Preview(CommandSpec spec, Instant newest) {
+  record Preview(CommandSpec spec, Instant newest, Path scratchParent, boolean acceptsLoss) {
 
     private static final int SHOWN_MAX = 10;
 
     /** Reads the whole text, and returns whether an import would accept all of it. */
-    boolean run(InputStream in, long sizeBytes, SampleReader text) throws IOException {
+    boolean run(InputStream in, long sizeBytes, SampleReader text)
+        throws IOException, InterruptedException {
+      try (TemporaryDirectory scratch = new TemporaryDirectory(scratchParent)) {
+        SampleBlocks blocks = new SampleBlocks(scratch.directory("samples"));
+        boolean isValid = show(in, sizeBytes, text, blocks);
+        long repeated = reportRepeated(blocks);
+        return isValid && (repeated == 0 || acceptsLoss);
+      }
+    }
+
+    /** Builds the blocks in memory, since samples of equal series and time may be far apart. */
+    private long reportRepeated(SampleBlocks blocks) throws IOException, InterruptedException {
+      LongAdder repeated = new LongAdder();
+      try (Progress progress = Progress.of(spec, Progress.Unit.SAMPLES, blocks.left())) {
+        progress.step("comparing samples");
+        blocks.make(block -> {
+          repeated.add(block.refused());
+          progress.add(block.samples());
+        });
+        if (repeated.sum() > 0) {
+          progress.say(
+              Humanize.samples(repeated.sum())
+                  + " would be left out: the text has an earlier value for the same series and time");
+        }
+      }
+      return repeated.sum();
+    }
+
+    private boolean show(InputStream in, long sizeBytes, SampleReader text, SampleBlocks blocks)
+        throws IOException {
       ReadingReport report = new ReadingReport();
       LongAdder count = new LongAdder();
       try (Progress reading = Progress.of(spec, Progress.Unit.BYTES, sizeBytes)) {
         SampleReader.Sink sink =
             (series, timestampMs, bits) -> {
               report.see(timestampMs, newest.toEpochMilli());
+              if (timestampMs <= newest.toEpochMilli()) {
+                blocks.take(series, timestampMs, bits);
+              }
               count.increment();
               if (count.sum() <= SHOWN_MAX) {
                 String line =

@@ -248,6 +248,18 @@ final class TransferCommandsTest {
   }
 
   @Test
+  void aDryRunReportsOtherValuesForTheSameSeriesAndTime() throws Exception {
+    String rows = "__name__,time,value\na,%1$d,1\nb,%1$d,2\na,%1$d,1\n".formatted(T0_S);
+    assertThat(ran(0, "import", "--dry-run", file("same.csv", rows).toString()))
+        .doesNotContain("left out");
+    String other = file("other.csv", rows + "a," + T0_S + ",3\n").toString();
+    Program.Run dry = run(0, "import", "--dry-run", other);
+    assertThat(dry.exitCode()).isEqualTo(ExitCode.NOT_DONE);
+    assertThat(dry.out()).contains("1 sample would be left out");
+    assertThat(ran(0, "import", "--dry-run", "--accept-loss", other)).contains("left out");
+  }
+
+  @Test
   void externalLabelsOfBlocksBecomeLabelsOfTheirSeries() throws Exception {
     Path eu = block("eu", "pod{cluster=\"own\"} 5 %1$d\npod 1 %1$d\npod{a=\"b\"} 2 %1$d\n");
     thanos(onlyBlock(eu), "{\"labels\": {\"cluster\": \"eu\", \"__org_id__\": \"7\"}}");

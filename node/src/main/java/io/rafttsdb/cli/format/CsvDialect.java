@@ -7,21 +7,9 @@ import io.rafttsdb.cli.format.SampleReader.ReadingReport;
 import io.rafttsdb.node.text.EpochUnit;
 import io.rafttsdb.storage.model.Samples;
 import java.io.IOException;
-import java.math.BigDecimal;
-import java.time.DateTimeException;
-import java.time.LocalDate;
-import java.time.LocalDateTime;
-import java.time.ZoneId;
-import java.time.ZoneOffset;
-import java.time.ZonedDateTime;
-import java.time.format.DateTimeFormatter;
-import java.time.format.DateTimeFormatterBuilder;
-import java.time.temporal.TemporalAccessor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
-import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -145,12 +133,7 @@ record CsvDialect(
   /** Whether a record has a time in the column that the user named, and so is data. */
   private static boolean hasTime(List<String> cells, CsvSamples.Options options) {
     String time = CsvColumns.time(CsvColumns.timesOf(options.columns()), cells).replace(',', '.');
-    try {
-      long _ = CsvTimes.of(List.of(time), options).ms(time);
-      return true;
-    } catch (IllegalArgumentException e) {
-      return false;
-    }
+    return CsvTimes.of(List.of(time), options).looksLikeTime(time);
   }
 
   /** A record's cells as titles, stripped of white space even inside quotes. */
@@ -173,13 +156,14 @@ record CsvDialect(
     return separator == ','
         && passed == 1
         && numbers.mark() == '.'
+        && !times.hasCompactDates()
         && times.unit() == EpochUnit.SECONDS
         && columns.titles().subList(Math.max(0, count - 2), count).equals(CsvSamples.TAIL);
   }
 
   /** Reports what was inferred. */
   void describe(ReadingReport report, CsvSamples.Options options) {
-    if (options.timeFormat() == null && CsvTimes.isNumber(firstTime)) {
+    if (options.timeFormat() == null && times.isEpoch(firstTime)) {
       report.assume(times.unit());
     }
     if (!isPlain()) {
@@ -191,14 +175,18 @@ record CsvDialect(
               + (passed > (options.columns().isEmpty() ? 1 : 0)
                   ? "; samples from record " + (passed + 1) + " on"
                   : "")
-              + (CsvTimes.isNumber(firstTime) ? "; times in " + times.unit() : ""));
+              + (times.isEpoch(firstTime) ? "; times in " + times.unit() : ""));
     }
-    if (options.zone() == null && CsvTimes.isLocal(firstTime)) {
+    if (times.hasCompactDates()) {
+      report.note(
+          "times were read as dates, yyyyMMdd[HHmm[ss]]; for Unix times, pass --time-format s or ms");
+    }
+    if (options.zone() == null && (times.hasCompactDates() || CsvTimes.isLocal(firstTime))) {
       report.note("dates without a zone were taken as UTC; --time-zone says another");
     }
   }
 
-  /** Decimal numbers without thousands separators, optionally followed by a unit. */
+  /** Decimal numbers, optionally with spaces between thousands and a unit at the end. */
   record CsvNumbers(char mark, String unit) {
 
     private static final Pattern POINT =
@@ -213,6 +201,17 @@ record CsvDialect(
             "(?!\\d+\\.\\d+\\.\\d+\\.\\d+$)[+-]?[.,]?[0-9][0-9.,]*+([eE][+-]?\\d+)?"
                 + "(\\s?[^0-9.,:/-]{1,12})?");
 
+    /** Plain, no-break, thin and narrow no-break spaces. */
+    private static final Pattern SPACE = Pattern.compile("[ \u00a0\u2009\u202f]");
+
+    private static final Pattern GROUPED =
+        Pattern.compile("[+-]?[1-9]\\d{0,2}(?:" + SPACE.pattern() + "\\d{3}){1,9}(?!\\d)");
+
+    /** May as well be a label's value, such as a serial number. */
+    private static final Pattern DIGIT_GROUPS = Pattern.compile("\\+?\\d++ [\\d ]++");
+
+    private static final char MINUS_SIGN = '\u2212';
+
     /** Uses the user's decimal mark or infers it from the first values; throws if ambiguous. */
     static CsvNumbers of(List<String> first, char separator, CsvSamples.Options options) {
       Character said = options.decimalMark();
@@ -223,7 +222,7 @@ record CsvDialect(
       boolean hasPoint = false;
       boolean hasComma = false;
       for (String each : first) {
-        String text = withoutUnit(each, options.unit());
+        String text = plain(withoutUnit(each, options.unit()));
         if (AMBIGUOUS.matcher(text).matches()) {
           ambiguous = ambiguous == null || text.contains(",") ? text : ambiguous;
         } else {
@@ -245,7 +244,17 @@ record CsvDialect(
     }
 
     static boolean isLikeNumber(String text) {
-      return ANY.matcher(text).matches() || special(text) != null;
+      return ANY.matcher(DIGIT_GROUPS.matcher(text).matches() ? text : plain(text)).matches()
+          || special(text) != null;
+    }
+
+    /** With an ASCII minus, and without the spaces between thousands. */
+    private static String plain(String text) {
+      String signed = text.replace(MINUS_SIGN, '-');
+      Matcher grouped = GROUPED.matcher(signed);
+      return grouped.lookingAt()
+          ? SPACE.matcher(grouped.group()).replaceAll("") + signed.substring(grouped.end())
+          : signed;
     }
 
     private static String withoutUnit(String text, String unit) {
@@ -261,7 +270,7 @@ record CsvDialect(
       if (special != null) {
         return special;
       }
-      String number = withoutUnit(text, unit);
+      String number = plain(withoutUnit(text, unit));
       if (mark == ',') {
         number = number.indexOf('.') < 0 ? number.replace(',', '.') : "";
       }
@@ -272,7 +281,7 @@ record CsvDialect(
         }
       }
       throw new IllegalArgumentException(
-          "expected a number" + form() + ", got \"" + text + "\"" + hint(text));
+          "expected a number" + form() + ", got \"" + text + "\"" + hint(plain(text)));
     }
 
     private String form() {
@@ -281,8 +290,13 @@ record CsvDialect(
     }
 
     private String hint(String text) {
-      if (text.isEmpty() || !ANY.matcher(text).matches()) {
-        return "";
+      if (!ANY.matcher(text).matches()) {
+        // Dashes and spaces of other kinds look just like the right ones.
+        return text.codePoints()
+            .filter(c -> c > '~' && !Character.isLetter(c))
+            .mapToObj(c -> String.format(Locale.ROOT, ". It contains the character U+%04X", c))
+            .findFirst()
+            .orElse("");
       }
       String digits = text.replaceFirst("[^0-9]+$", "");
       String rest = text.substring(digits.length()).strip();
@@ -302,158 +316,6 @@ record CsvDialect(
         case "-inf", "-infinity" -> (Long) Double.doubleToRawLongBits(Double.NEGATIVE_INFINITY);
         default -> null;
       };
-    }
-  }
-
-  /** Parses epoch numbers, dates with an unambiguous field order, or the user's pattern. */
-  record CsvTimes(EpochUnit unit, @Nullable DateTimeFormatter pattern, ZoneId zone) {
-
-    private static final Pattern NUMBER =
-        Pattern.compile("[+-]?[0-9]+(\\.[0-9]*)?([eE][+-]?\\d+)?");
-
-    private static final String TIME_OF_DAY =
-        "(?:(?:T| +)(?<hour>\\d{1,2}):(?<minute>\\d\\d)"
-            + "(?::(?<second>\\d\\d)(?:[.,](?<fraction>\\d{1,9}))?)?)?";
-
-    private static final String ZONE = " *(?<zone>Z|UTC|GMT|[+-]\\d\\d(?::?\\d\\d)?)?";
-
-    private static final List<Pattern> UNAMBIGUOUS =
-        List.of(
-            Pattern.compile(
-                "(?<year>-?\\d{4,6})(?<mark>[-/])(?<month>\\d{1,2})\\k<mark>(?<day>\\d{1,2})"
-                    + TIME_OF_DAY
-                    + ZONE,
-                Pattern.CASE_INSENSITIVE),
-            Pattern.compile(
-                "(?<day>\\d{1,2})\\.(?<month>\\d{1,2})\\.(?<year>\\d{4})" + TIME_OF_DAY + ZONE,
-                Pattern.CASE_INSENSITIVE));
-
-    private static final int NANO_DIGITS = 9;
-
-    /** Uses the user's format, or infers the unit from the first times of the text. */
-    static CsvTimes of(List<String> first, CsvSamples.Options options) {
-      String format = options.timeFormat();
-      ZoneId zone = Objects.requireNonNullElse(options.zone(), ZoneOffset.UTC);
-      if (format != null) {
-        Optional<EpochUnit> said = EpochUnit.of(format);
-        if (said.isPresent()) {
-          return new CsvTimes(said.get(), null, zone);
-        }
-        DateTimeFormatter pattern =
-            new DateTimeFormatterBuilder()
-                .parseCaseInsensitive()
-                .appendPattern(format)
-                .toFormatter(Locale.ENGLISH);
-        return new CsvTimes(EpochUnit.SECONDS, pattern, zone);
-      }
-      double largest =
-          first.stream()
-              .filter(text -> NUMBER.matcher(text).matches())
-              .mapToDouble(text -> Math.abs(Double.parseDouble(text)))
-              .max()
-              .orElse(0);
-      EpochUnit unit =
-          EpochUnit.likely(largest)
-              .filter(likely -> likely != EpochUnit.SPREADSHEET_DAYS)
-              .orElse(EpochUnit.SECONDS);
-      return new CsvTimes(unit, null, zone);
-    }
-
-    /** Whether this is a date with an unambiguous field order, such as 31.1.2026 12:00. */
-    static boolean isDate(String text) {
-      return UNAMBIGUOUS.stream().anyMatch(form -> form.matcher(text).matches());
-    }
-
-    /** Whether this is a date without a zone. */
-    static boolean isLocal(String text) {
-      return UNAMBIGUOUS.stream()
-          .map(form -> form.matcher(text))
-          .anyMatch(date -> date.matches() && date.group("zone") == null);
-    }
-
-    static boolean isNumber(String text) {
-      return NUMBER.matcher(text).matches();
-    }
-
-    long ms(String text) {
-      try {
-        if (pattern != null) {
-          return said(
-              pattern.parseBest(text, ZonedDateTime::from, LocalDateTime::from, LocalDate::from));
-        }
-        if (NUMBER.matcher(text).matches()) {
-          return number(text);
-        }
-        for (Pattern form : UNAMBIGUOUS) {
-          Matcher date = form.matcher(text);
-          if (date.matches()) {
-            return date(date);
-          }
-        }
-      } catch (DateTimeException | ArithmeticException e) {
-        throw new IllegalArgumentException(
-            "expected a time, got \"" + text + "\": " + e.getMessage(), e);
-      }
-      throw new IllegalArgumentException(
-          ("expected a time as 2026-01-31T12:00:00Z or in " + unit + " since 1970, got \"" + text)
-              + "\". Another form is told by --time-format, as 'd/M/yyyy H:mm' or 'M/d/yyyy h:mm a'");
-    }
-
-    private long said(TemporalAccessor date) {
-      return switch (date) {
-        case ZonedDateTime zoned -> zoned.toInstant().toEpochMilli();
-        case LocalDateTime local -> ms(local);
-        default -> ms(LocalDate.from(date).atStartOfDay());
-      };
-    }
-
-    private long number(String text) {
-      BigDecimal count = EpochUnit.count(text);
-      if (count.scale() < 0) {
-        throw new IllegalArgumentException(
-            "expected all digits of a time, got \""
-                + text
-                + "\": a spreadsheet has rounded it. Format the column as a number without"
-                + " decimals, and save it again");
-      }
-      return unit.toMs(count);
-    }
-
-    private long date(Matcher date) {
-      String fraction = Objects.requireNonNullElse(date.group("fraction"), "");
-      LocalDateTime local =
-          LocalDateTime.of(
-              Integer.parseInt(date.group("year")),
-              Integer.parseInt(date.group("month")),
-              Integer.parseInt(date.group("day")),
-              number(date, "hour"),
-              number(date, "minute"),
-              number(date, "second"),
-              Integer.parseInt(fraction + "0".repeat(NANO_DIGITS - fraction.length())));
-      String said = date.group("zone");
-      if (said == null) {
-        return ms(local);
-      }
-      boolean isOffset = said.startsWith("+") || said.startsWith("-");
-      return local.toInstant(isOffset ? ZoneOffset.of(said) : ZoneOffset.UTC).toEpochMilli();
-    }
-
-    private static int number(Matcher date, String group) {
-      String text = date.group(group);
-      return text == null ? 0 : Integer.parseInt(text);
-    }
-
-    /** Rejects a local time that a daylight-saving change skips or repeats. */
-    private long ms(LocalDateTime local) {
-      List<ZoneOffset> offsets = zone.getRules().getValidOffsets(local);
-      if (offsets.size() != 1) {
-        throw new DateTimeException(
-            ("the clocks of "
-                    + zone
-                    + (offsets.isEmpty() ? " never showed it" : " showed it twice"))
-                + ". Save the times in UTC");
-      }
-      return local.toInstant(offsets.getFirst()).toEpochMilli();
     }
   }
 }

@@ -12,6 +12,7 @@ import io.rafttsdb.storage.model.Samples;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.StringWriter;
+import java.time.Instant;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,6 +20,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class CsvSamplesTest {
@@ -138,7 +140,7 @@ final class CsvSamplesTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"12d", "12F", "0x1p4", "1e999", "1,234.5", "", "12 000", "19.5 °C", "१२"})
+  @ValueSource(strings = {"12d", "12F", "0x1p4", "1e999", "1,234.5", "", "12 00", "19.5 °C", "१२"})
   void whatIsNoDecimalNumberIsRefused(String value) throws IOException {
     assertThat(read("time,value\n1796889600,\"" + value + "\"\n")).isEmpty();
     assertThat(report.wrong().getFirst()).startsWith("line 2: expected a number").contains(value);
@@ -379,5 +381,74 @@ final class CsvSamplesTest {
     assertThat(report.wrong()).hasSize(1);
     assertThatThrownBy(() -> read("__name__,timestamp,time,value\nt,1796889600,12,1\n"))
         .hasMessageContaining("Say what the columns are");
+  }
+
+  private static String sampleAt(String time) {
+    return "{__name__=\"temp\"} " + Instant.parse(time).toEpochMilli() + " 1.0";
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"MM/dd/yyyy hh:mm", "MM/dd/yyyy KK:mm", "MM/dd/yyyy 'at' h:mm"})
+  void aTwelveHourClockNeedsAmOrPm(String pattern) {
+    assertThatThrownBy(
+            () -> read("time,value\n12/23/2026 08:15,1\n", NAMED, timeFormat(pattern, "UTC")))
+        .hasMessageContaining("Write HH");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "d/M/yyyy, 30/2/2026, 2026-02 has only 28 days",
+    "d/M/yy H:mm, 31/11/26 8:00, 2026-11 has only 30 days",
+    "d/M/yyyy H:mm, 29/2/2026 24:00, 2026-02 has only 28 days",
+    "d/M/yyyy HH:mm:SS, 3/2/2026 08:15:30, no complete time of day",
+    "d/M/yyyy h:mm[ a], 3/2/2026 8:15, no complete time of day",
+    "d/M/YYYY, 3/2/2026, no complete date"
+  })
+  void aPatternNeitherAdjustsNorDropsAField(String pattern, String time, String problem)
+      throws IOException {
+    var headless = new CsvSamples.Options(CsvSamples.TAIL, null, "", null, pattern, null);
+    assertThat(read(time + ",1\n", NAMED, headless)).isEmpty();
+    assertThat(report.wrong()).singleElement().asString().contains("line 1", problem);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "d/M/yyyy, 29/2/2024, 2024-02-29T00:00:00Z",
+    "d/M/yyyy H:mm, 31/1/2026 24:00, 2026-02-01T00:00:00Z",
+    "d/M/yyyy H'h', 1/2/2026 8h, 2026-02-01T08:00:00Z",
+    "d/M/yyyy XXX, 2/2/2026 +02:00, 2026-02-01T22:00:00Z",
+    "s, 20261223, 1970-08-23T12:07:03Z"
+  })
+  void aStatedFormatIsFollowed(String format, String time, String meant) throws IOException {
+    assertThat(read("time,value\n" + time + ",1\n", NAMED, timeFormat(format, "UTC")))
+        .containsExactly(sampleAt(meant));
+  }
+
+  @Test
+  void datesWithoutSeparatorsAreNotUnixTimes() throws IOException {
+    read("time,value\n20261223,1\n202612231056,1\n20261223105607,1\n20260230,1\n20261323,1\n");
+    assertThat(samples)
+        .containsExactly(
+            sampleAt("2026-12-23T00:00:00Z"),
+            sampleAt("2026-12-23T10:56:00Z"),
+            sampleAt("2026-12-23T10:56:07Z"));
+    assertThat(report.wrongCount()).isEqualTo(2);
+    assertThat(report.notes()).anyMatch(note -> note.contains("read as dates"));
+    assertThat(read("time,value\n20261223,1\n20261283,1\n20261343,1\n"))
+        .startsWith(sampleAt("1970-08-23T12:07:03Z"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"-1 250,75", "\u22121250.75", "-1\u00a0250,750", "\u22121\u202f250,75"})
+  void spacesBetweenThousandsAndTheMinusSignAreRead(String number) throws IOException {
+    var wide = new CsvSamples.Options(List.of(), "__name__", "", null, null, null);
+    assertThat(read("time;meter;temp\n1;123 456;" + number + "\n", Map.of(), wide))
+        .containsExactly("{__name__=\"temp\", meter=\"123 456\"} 1000 -1250.75");
+  }
+
+  @Test
+  void otherSpacesAndDashesAreRefused() throws IOException {
+    assertThat(read("time,value\n1,\u20135\n2,12 50\n3,1 2500\n")).isEmpty();
+    assertThat(report.wrong().getFirst()).endsWith("U+2013");
   }
 }
