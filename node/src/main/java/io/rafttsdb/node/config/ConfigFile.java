@@ -3,8 +3,6 @@ package io.rafttsdb.node.config;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
-import com.typesafe.config.ConfigIncludeContext;
-import com.typesafe.config.ConfigIncluder;
 import com.typesafe.config.ConfigObject;
 import com.typesafe.config.ConfigParseOptions;
 import com.typesafe.config.ConfigValue;
@@ -21,6 +19,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 
 /** Reads a configuration file in UTF-8 or, with a byte order mark, UTF-16. */
 final class ConfigFile {
@@ -29,7 +28,7 @@ final class ConfigFile {
 
   private ConfigFile() {}
 
-  static Config parse(Path file) throws ConfigError {
+  static Config parse(Path file, Consumer<String> warnings) throws ConfigError {
     if (!Files.isRegularFile(file)) {
       throw new ConfigError("configuration file " + file + " is not there");
     }
@@ -38,7 +37,7 @@ final class ConfigFile {
           text(file),
           ConfigParseOptions.defaults()
               .setOriginDescription(file.toString())
-              .setIncluder(new RelativeIncluder(file.toAbsolutePath().resolveSibling(""))));
+              .setIncluder(new ConfigIncludes(file.toAbsolutePath().resolveSibling(""), warnings)));
     } catch (CharacterCodingException e) {
       throw new ConfigError(
           "configuration file " + file + " is not in UTF-8: save it as that, not in a code page",
@@ -57,22 +56,6 @@ final class ConfigFile {
       String text = TextInput.decode(bytes, 0, bytes.length);
       // HOCON does not end a line at CR, so the first comment would swallow the whole file.
       return text.replace("\r\n", "\n").replace('\r', '\n');
-    }
-  }
-
-  /** Resolves {@code include "FILE"} relative to the configuration file's directory. */
-  private record RelativeIncluder(Path directory) implements ConfigIncluder {
-
-    @Override
-    public ConfigObject include(ConfigIncludeContext context, String what) {
-      return ConfigFactory.parseFileAnySyntax(
-              directory.resolve(what).toFile(), context.parseOptions())
-          .root();
-    }
-
-    @Override
-    public ConfigIncluder withFallback(ConfigIncluder fallback) {
-      return this;
     }
   }
 

@@ -22,12 +22,16 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Reads a node's configuration: flags override the file, which overrides {@code reference.conf}.
@@ -49,6 +53,8 @@ public final class ConfigReader {
           Map.entry("--query.max-concurrency", "query.max-concurrency"),
           Map.entry("--query.lookback-delta", "query.lookback-delta"));
 
+  private static final Logger log = LoggerFactory.getLogger(ConfigReader.class);
+
   private static final String ROOT = "raft-tsdb";
   private static final Pattern TYPOGRAPHIC_QUOTES =
       Pattern.compile(
@@ -65,9 +71,14 @@ public final class ConfigReader {
    * Reads and validates the configuration. The keys of {@code flags} are those of {@link #FLAGS}.
    */
   public static NodeConfig read(@Nullable Path file, Map<String, String> flags) throws ConfigError {
+    return read(file, flags, warning -> log.warn("{}", warning));
+  }
+
+  static NodeConfig read(@Nullable Path file, Map<String, String> flags, Consumer<String> warnings)
+      throws ConfigError {
     Config reference =
         ConfigFactory.parseResources(ConfigReader.class.getClassLoader(), "reference.conf");
-    Config own = file == null ? ConfigFactory.empty() : ConfigFile.parse(file);
+    Config own = file == null ? ConfigFactory.empty() : ConfigFile.parse(file, warnings);
     try {
       own = own.resolve();
     } catch (ConfigException e) {
@@ -76,8 +87,10 @@ public final class ConfigReader {
     new ConfigFile.KnownKeys(reference).check("", own.root());
     Config said = flags(flags).withFallback(own);
     refuseTypographicQuotes(said);
-    Config all = said.withFallback(reference).getConfig(ROOT);
-    return new ConfigReader(all).node();
+    NumericNames numeric = new NumericNames(Path.of(""), warnings);
+    Config all = numeric.withPaths(said.withFallback(reference).getConfig(ROOT));
+    Path dataDirectory = new ConfigReader(all).value("storage.path", ConfigReader::path);
+    return new ConfigReader(numeric.withNames(all, dataDirectory)).node();
   }
 
   /** Word processors substitute curly quotes, which HOCON would keep as part of the value. */
@@ -322,7 +335,16 @@ public final class ConfigReader {
   }
 
   private boolean bool(String key) throws ConfigError {
-    return typed(key, config::getBoolean, "true or false");
+    return value(
+        key,
+        text ->
+            switch (text.toLowerCase(Locale.ROOT)) {
+              case "true", "yes", "on" -> true;
+              case "false", "no", "off" -> false;
+              default ->
+                  throw new IllegalArgumentException(
+                      "expected true or false, got \"" + text + "\"");
+            });
   }
 
   /** A value that HOCON itself converts. */
