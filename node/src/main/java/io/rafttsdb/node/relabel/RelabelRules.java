@@ -3,6 +3,7 @@ package io.rafttsdb.node.relabel;
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
+import io.rafttsdb.node.yaml.NoBreakSpace;
 import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.RegexCompiler;
@@ -168,7 +169,10 @@ public final class RelabelRules {
       return new RelabelRules(
           yaml, RelabelConfig.numbered(reader.apply(yaml), config -> rule(config, compiler)));
     } catch (YAMLException e) {
-      throw new IllegalArgumentException("expected rules in YAML: " + e.getMessage(), e);
+      throw new IllegalArgumentException(
+          "expected rules in YAML: " + e.getMessage() + NoBreakSpace.hint(yaml), e);
+    } catch (IllegalArgumentException e) {
+      throw new IllegalArgumentException(e.getMessage() + NoBreakSpace.hint(yaml), e);
     }
   }
 

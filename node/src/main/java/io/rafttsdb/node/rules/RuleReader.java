@@ -10,6 +10,7 @@ import io.rafttsdb.node.rules.RuleFile.RuleError.Fault;
 import io.rafttsdb.node.template.Template;
 import io.rafttsdb.node.template.Template.TemplateError;
 import io.rafttsdb.node.text.Spelling;
+import io.rafttsdb.node.yaml.NoBreakSpace;
 import io.rafttsdb.node.yaml.YamlTree;
 import io.rafttsdb.promql.ast.DurationText;
 import io.rafttsdb.promql.parse.Feature;
@@ -130,6 +131,9 @@ final class RuleReader {
 
   private List<RuleGroup> end(List<RuleGroup> groups) {
     if (!faults.isEmpty()) {
+      NoBreakSpace.find(yaml, line -> faults.stream().anyMatch(fault -> fault.line() == line))
+          .map(at -> new Fault(at.line(), at.column(), "", "", "a space", "a no-break space"))
+          .ifPresent(faults::add);
       throw new RuleError(faults);
     }
     return groups;
@@ -142,7 +146,7 @@ final class RuleReader {
     try {
       return YamlTree.compose(yaml, budget); // count() limits what aliases expand to
     } catch (MarkedYAMLException e) {
-      throw unreadable(e.getProblemMark(), "YAML", e.getProblem() + "");
+      throw unreadable(e.getProblemMark(), "YAML", e.getProblem() + NoBreakSpace.hint(yaml));
     } catch (YAMLException e) {
       throw unreadable(null, "YAML", e.getMessage() + "");
     }

@@ -3,6 +3,7 @@ package io.rafttsdb.node.rules;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.node.relabel.RelabelRules;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -53,5 +54,19 @@ final class UnusualYamlTest {
     }
     assertThatThrownBy(() -> RuleFile.parse("groups: []\n---\ngroups: []\n"))
         .hasMessageContaining("3:1: expected YAML, got a second document");
+  }
+
+  @Test
+  void aRefusalPointsToANoBreakSpace() {
+    String file = START + " b\n";
+    for (String before : List.of("name:", "alert:", "expr:", " a:", "-", "\n ")) {
+      assertThatThrownBy(() -> RuleFile.parse(file.replace(before + " ", before + "\u00a0")))
+          .hasMessageContaining("no-break space");
+    }
+    for (String rules : List.of("- action:\u00a0drop", "- action:\u00a0drop\n  regex: a")) {
+      assertThatThrownBy(() -> RelabelRules.parse(rules))
+          .hasMessageContaining("line 1 has a no-break space in column 10");
+    }
+    assertThat(annotation(START + " |\n        Note:\u00a0b\n")).isEqualTo("Note:\u00a0b\n");
   }
 }
