@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.IngestSettings;
+import io.rafttsdb.storage.model.ProtocolSettings;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Settings.SettingsChange;
 import java.nio.file.Files;
@@ -221,6 +222,23 @@ class SettingsClusterTest {
     cluster.start(1);
     cluster.awaitReady();
     assertThat(cluster.leader().storage().clusterVersion()).isEqualTo(ClusterVersions.KNOWN);
+    awaitSettings(TestCluster.SETTINGS);
+  }
+
+  @Test
+  void protocolSettingsWaitForAllMembersAndStayOffAfterAnUpgrade() throws Exception {
+    cluster.knownVersion = ClusterVersions.SENDERS - 1;
+    start();
+    SettingsChange on =
+        new SettingsChange(null, null, null, null, ProtocolSettings.DEFAULT.texts());
+    assertThatThrownBy(() -> change(on)).hasMessageContaining("not all members");
+    cluster.knownVersion = ClusterVersions.KNOWN;
+    await()
+        .atMost(TestCluster.PATIENCE)
+        .until(() -> cluster.leader().storage().clusterVersion() == ClusterVersions.KNOWN);
+    assertThat(cluster.leader().storage().settings())
+        .isEqualTo(TestCluster.SETTINGS.with(IngestSettings.DEFAULT));
+    change(on);
     awaitSettings(TestCluster.SETTINGS);
   }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.node.config.ConfigText.PrometheusSize;
+import io.rafttsdb.storage.model.IngestSettings;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Settings.SettingsChange;
 import java.util.List;
@@ -21,6 +22,7 @@ class SettingsTextTest {
     for (Settings settings :
         List.of(
             new Settings(7_200_000, 0),
+            new Settings(7_200_000, 0).with(IngestSettings.NEW_CLUSTER),
             new Settings(1000, 90_061_001, Settings.UNLIMITED, Settings.UNLIMITED, 16),
             new Settings(7_200_000, 0, 1, 1, 2),
             new Settings(7_200_000, 0, 1, 10L << 30, 3))) {
@@ -52,6 +54,10 @@ class SettingsTextTest {
     "out_of_order_window, none, is not a duration",
     "block_range_factor, 1, expected 2 to 16",
     "block_range_factor, two, expected a number",
+    "influx_bucket_label, __name__, expected a label name",
+    "influx_bucket_label, false, an empty value for no label",
+    "promote_resource_attributes, '[a, b]', expected comma-separated attribute names",
+    "start_time_zeros, no, expected true or false",
     "block_range, 2h, is fixed",
     "wal, 1, 'expected some of [out_of_order_window, retention_time, retention_size,'",
   })

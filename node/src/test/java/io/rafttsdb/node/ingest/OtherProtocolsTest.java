@@ -91,6 +91,7 @@ final class OtherProtocolsTest {
       assertThat(answer.headers().firstValue("Content-Type")).contains("application/x-protobuf");
     }
     assertThat(query("count(otlp_requests_total{job=\"shop\"})")).contains(",\"100\"]");
+    assertThat(query("otlp_requests_total")).contains("\"instance\":\"h1\"");
     assertThat(query("target_info")).contains("\"host_name\":\"h1\"", "\"job\":\"shop\"");
   }
 

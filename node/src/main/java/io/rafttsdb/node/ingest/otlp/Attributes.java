@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Attributes of a resource, a data point or an exemplar, in the order in which they came. */
@@ -93,16 +94,16 @@ final class Attributes {
   }
 
   /**
-   * Converts the attributes to labels. Values of keys that map to the same label name are joined in
-   * key order.
+   * Converts the attributes with wanted keys to labels. Values of keys that map to the same label
+   * name are joined in key order.
    */
-  Map<String, String> labels(Set<String> ignored) {
+  Map<String, String> labels(Predicate<String> isWanted) {
     List<Attribute> sorted = new ArrayList<>(all);
     sorted.sort(Comparator.comparing(Attribute::key));
     Map<String, String> labels = new TreeMap<>();
     Map<String, StringBuilder> joined = new HashMap<>();
     for (Attribute attribute : sorted) {
-      if (!ignored.contains(attribute.key)) {
+      if (isWanted.test(attribute.key)) {
         String name = labelName(attribute.key);
         String first = labels.putIfAbsent(name, attribute.text);
         if (first != null) {

@@ -74,7 +74,8 @@ public final class OtlpEndpoint {
           (messages, refusals) -> {
             RequestBudget budget = messages.budget();
             OtlpTranscoder transcoder =
-                new OtlpTranscoder(messages, messages.added(), refusals, arrivalMs, budget);
+                new OtlpTranscoder(
+                    messages, messages.added(), refusals, arrivalMs, messages.settings(), budget);
             switch (format) {
               case PROTOBUF -> {
                 byte[] message = encoding.decode(request.body(), bytesMax, budget);

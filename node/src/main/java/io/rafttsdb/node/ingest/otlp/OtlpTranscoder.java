@@ -5,6 +5,7 @@ import io.rafttsdb.node.ingest.MessageSink;
 import io.rafttsdb.node.ingest.Refusals;
 import io.rafttsdb.node.ingest.otlp.MetricName.Kind;
 import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.ProtocolSettings;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.wire.ProtoReader;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
@@ -12,18 +13,16 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 
 /**
  * Transcodes an {@code ExportMetricsServiceRequest} to remote write messages, as Prometheus 3.5
- * does by default. Resource attributes yield only the labels {@code job} and {@code instance}; the
- * others go into {@code target_info}. The instrumentation scope is ignored, and delta temporality
- * is refused. Unlike in Prometheus, invalid points are dropped and reported one by one, a point
- * without a timestamp gets the arrival time, and the zero threshold is kept as sent.
+ * does by default. Resource attributes yield the {@link ResourceLabels}, and go into {@code
+ * target_info}. The instrumentation scope is ignored, and delta temporality is refused. Unlike in
+ * Prometheus, invalid points are dropped and reported one by one, a point without a timestamp gets
+ * the arrival time, and the zero threshold is kept as sent.
  *
  * <p>One instance per request.
  */
@@ -70,8 +69,7 @@ final class OtlpTranscoder {
   /** Holds the current resource and metric. */
   private final BudgetMeter meter;
 
-  /** The labels that every point inherits from the current resource. */
-  private final Map<String, String> identity = new HashMap<>();
+  private final ResourceLabels inherited;
 
   private long earliestNanos;
   private long latestNanos;
@@ -84,6 +82,7 @@ final class OtlpTranscoder {
       MessageSink added,
       Refusals refusals,
       long arrivalMs,
+      ProtocolSettings settings,
       RequestBudget budget) {
     this.arrivalNanos = arrivalMs * NANOS_PER_MS;
     this.refusals = refusals;
@@ -92,6 +91,7 @@ final class OtlpTranscoder {
     this.targetInfo = new TargetInfoSeries(this.added, new BudgetMeter(budget));
     this.point = new DataPoint(new BudgetMeter(budget));
     this.meter = new BudgetMeter(budget);
+    this.inherited = new ResourceLabels(settings);
     this.resource = new Attributes(meter);
   }
 
@@ -129,8 +129,7 @@ final class OtlpTranscoder {
         resource.add(fields);
       }
     }
-    identity.clear();
-    resource.identify(identity);
+    inherited.moveTo(resource);
     cursor.moveTo(start);
     while (cursor.findField(SCOPE_METRICS)) {
       ProtoReader scope = cursor.message();
@@ -142,7 +141,7 @@ final class OtlpTranscoder {
       }
     }
     if (earliestNanos <= latestNanos) {
-      targetInfo.add(resource, earliestNanos, latestNanos);
+      targetInfo.add(resource, inherited, earliestNanos, latestNanos);
     }
   }
 
@@ -254,8 +253,8 @@ final class OtlpTranscoder {
   }
 
   private Map<String, String> labels() {
-    Map<String, String> labels = point.attributes.labels(Set.of());
-    labels.putAll(identity);
+    Map<String, String> labels = point.attributes.labels(_ -> true);
+    inherited.addTo(labels);
     return labels;
   }
 
@@ -312,11 +311,11 @@ final class OtlpTranscoder {
       return meter.used() > HELD_BYTES_MAX;
     }
 
-    void add(Attributes resource, long earliestNanos, long latestNanos) {
+    void add(Attributes resource, ResourceLabels inherited, long earliestNanos, long latestNanos) {
       boolean hasMore =
           resource.all().stream().anyMatch(a -> !Attributes.IDENTIFYING.contains(a.key()));
-      Map<String, String> labels = resource.labels(Attributes.IDENTIFYING);
-      resource.identify(labels);
+      Map<String, String> labels = resource.labels(key -> !Attributes.IDENTIFYING.contains(key));
+      inherited.identify(labels);
       boolean isIdentified =
           labels.containsKey(Attributes.JOB) || labels.containsKey(Attributes.INSTANCE);
       if (hasMore && isIdentified) {

@@ -20,6 +20,7 @@ import io.rafttsdb.node.ingest.MessageSink;
 import io.rafttsdb.node.ingest.MessageText;
 import io.rafttsdb.node.ingest.RawRequest;
 import io.rafttsdb.node.ingest.Refusals;
+import io.rafttsdb.storage.model.ProtocolSettings;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import io.rafttsdb.wire.ProtoWriter;
@@ -130,7 +131,8 @@ final class JsonRequestTest {
           }
         };
     Refusals refusals = new Refusals();
-    new OtlpTranscoder(sink, sink, refusals, T, RequestBudget.UNLIMITED).transcode(request, length);
+    new OtlpTranscoder(sink, sink, refusals, T, ProtocolSettings.DEFAULT, RequestBudget.UNLIMITED)
+        .transcode(request, length);
     assertThat(refusals.isEmpty()).isTrue();
     return lines;
   }
@@ -222,7 +224,12 @@ final class JsonRequestTest {
         ProtoWriter made =
             JsonRequest.read(new ByteArrayInputStream(damaged), BYTES_MAX, RequestBudget.UNLIMITED);
         new OtlpTranscoder(
-                MessageText::check, MessageText::check, new Refusals(), T, RequestBudget.UNLIMITED)
+                MessageText::check,
+                MessageText::check,
+                new Refusals(),
+                T,
+                ProtocolSettings.DEFAULT,
+                RequestBudget.UNLIMITED)
             .transcode(made.bytes(), made.length());
       } catch (BadRequest e) {
         assertThat(e.status()).isEqualTo(400);

@@ -11,6 +11,7 @@ import io.rafttsdb.node.ingest.CountingBudget;
 import io.rafttsdb.node.ingest.MessageSink;
 import io.rafttsdb.node.ingest.RawRequest;
 import io.rafttsdb.node.ingest.Refusals;
+import io.rafttsdb.storage.model.ProtocolSettings;
 import io.rafttsdb.wire.ProtoReader;
 import io.rafttsdb.wire.WriteMessage;
 import java.io.ByteArrayInputStream;
@@ -32,7 +33,8 @@ final class OtlpCostTest {
           messages.add(message);
           budget.release(message.length);
         };
-    new OtlpTranscoder(sink, sink, new Refusals(), NOW, budget).transcode(request, request.length);
+    new OtlpTranscoder(sink, sink, new Refusals(), NOW, ProtocolSettings.DEFAULT, budget)
+        .transcode(request, request.length);
     int series = 0;
     for (byte[] message : messages) {
       ProtoReader fields = new ProtoReader(message, 0, message.length);

@@ -3,6 +3,7 @@ package io.rafttsdb.node.ingest.otlp;
 import io.rafttsdb.fuzz.FuzzTarget;
 import io.rafttsdb.node.ingest.BadRequest;
 import io.rafttsdb.node.ingest.CheckedWrite;
+import io.rafttsdb.storage.model.ProtocolSettings;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.wire.ProtoWriter;
 import java.io.ByteArrayInputStream;
@@ -18,7 +19,7 @@ public final class OtlpJsonTarget implements FuzzTarget {
       FuzzTarget.words(
           """
           service.name service.namespace service.instance.id job instance le quantile __replica__
-          target_info _total By/s {items} % ratio
+          target_info _total By/s {items} % ratio host.name container.name process.pid
           """);
 
   private static final String REQUEST =
@@ -32,7 +33,13 @@ public final class OtlpJsonTarget implements FuzzTarget {
   public boolean run(byte[] input) throws Exception {
     return CheckedWrite.transcode((messages, refusals) -> {
       ProtoWriter request = toProtobuf(input);
-      new OtlpTranscoder(messages, messages, refusals, NOW_MS, RequestBudget.UNLIMITED)
+      new OtlpTranscoder(
+              messages,
+              messages,
+              refusals,
+              NOW_MS,
+              ProtocolSettings.DEFAULT,
+              RequestBudget.UNLIMITED)
           .transcode(request.bytes(), request.length());
     });
   }

@@ -2,6 +2,7 @@ package io.rafttsdb.node.ingest.otlp;
 
 import io.rafttsdb.fuzz.FuzzTarget;
 import io.rafttsdb.node.ingest.CheckedWrite;
+import io.rafttsdb.storage.model.ProtocolSettings;
 import io.rafttsdb.storage.model.RequestBudget;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,7 +13,13 @@ public final class OtlpProtobufTarget implements FuzzTarget {
   @Override
   public boolean run(byte[] input) throws Exception {
     return CheckedWrite.transcode((messages, refusals) ->
-        new OtlpTranscoder(messages, messages, refusals, NOW_MS, RequestBudget.UNLIMITED)
+        new OtlpTranscoder(
+                messages,
+                messages,
+                refusals,
+                NOW_MS,
+                ProtocolSettings.DEFAULT,
+                RequestBudget.UNLIMITED)
             .transcode(input, input.length));
   }
 

@@ -18,6 +18,7 @@ import io.rafttsdb.node.ingest.MessageText;
 import io.rafttsdb.node.ingest.RawRequest;
 import io.rafttsdb.node.ingest.Refusals;
 import io.rafttsdb.node.ingest.otlp.OtlpTranscoder.TargetInfoSeries;
+import io.rafttsdb.storage.model.ProtocolSettings;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import java.util.ArrayList;
@@ -34,6 +35,7 @@ final class OtlpTranscoderTest {
   private static final long ARRIVAL = T + 300_000;
 
   private final Refusals refusals = new Refusals();
+  private final ProtocolSettings settings = ProtocolSettings.LEGACY;
 
   private List<String> transcode(byte[] request) throws Exception {
     List<String> lines = new ArrayList<>();
@@ -45,7 +47,7 @@ final class OtlpTranscoderTest {
             throw new AssertionError(e);
           }
         };
-    new OtlpTranscoder(sink, sink, refusals, ARRIVAL, RequestBudget.UNLIMITED)
+    new OtlpTranscoder(sink, sink, refusals, ARRIVAL, settings, RequestBudget.UNLIMITED)
         .transcode(request, request.length);
     return lines;
   }
@@ -455,7 +457,7 @@ final class OtlpTranscoderTest {
     List<Integer> sizes = new ArrayList<>();
     byte[] request = OtlpRequest.of(resource(), gauge("g", "", points));
     MessageSink sink = message -> sizes.add(message.length);
-    new OtlpTranscoder(sink, sink, refusals, ARRIVAL, RequestBudget.UNLIMITED)
+    new OtlpTranscoder(sink, sink, refusals, ARRIVAL, settings, RequestBudget.UNLIMITED)
         .transcode(request, request.length);
     assertThat(sizes).hasSizeGreaterThan(1).allMatch(size -> size < (1 << 20) + 1000);
   }
@@ -487,6 +489,7 @@ final class OtlpTranscoderTest {
                 MessageText::check,
                 new Refusals(),
                 ARRIVAL,
+                settings,
                 RequestBudget.UNLIMITED)
             .transcode(damaged, damaged.length);
       } catch (MalformedMessage e) {

@@ -32,6 +32,9 @@ final class PrometheusOtlpTest {
 
   private static final long SEED = 20_261_125;
   private static final int REQUESTS = 150;
+  private static final String PROMOTED = "service.name,a.b";
+  private static final String SETTINGS =
+      "/api/v1/cluster/settings?otlp_instance_from_host=false&promote_resource_attributes=";
 
   @TempDir Path directory;
   private final HttpClient http = HttpClient.newHttpClient();
@@ -40,7 +43,10 @@ final class PrometheusOtlpTest {
   void prometheusHasTheSameSeriesOfTheSameRequests() throws Exception {
     Path program = programOrSkip();
     String peer = "http://127.0.0.1:" + FreePorts.take(1).getFirst();
-    Path config = Files.writeString(directory.resolve("prometheus.yml"), "scrape_configs: []\n");
+    Path config =
+        Files.writeString(
+            directory.resolve("prometheus.yml"),
+            "otlp: {promote_resource_attributes: [" + PROMOTED + "]}\n");
     Process prometheus =
         new ProcessBuilder(
                 program.toString(),
@@ -61,6 +67,7 @@ final class PrometheusOtlpTest {
             .ignoreExceptions()
             .until(() -> get(server + "/-/ready").statusCode() == 200);
       }
+      assertThat(nodes.post(0, SETTINGS + PROMOTED, new byte[0]).statusCode()).isEqualTo(200);
       long startMs = System.currentTimeMillis() - 10L * REQUESTS;
       RandomOtlp random = new RandomOtlp(SEED);
       for (int i = 0; i < REQUESTS; i++) {
