@@ -12,6 +12,9 @@ import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
 import io.rafttsdb.storage.ShardSnapshot.ShardBackup;
 import io.rafttsdb.storage.model.ClusterVersions;
+import io.rafttsdb.storage.model.ProtocolSettings;
+import io.rafttsdb.wire.Snappy;
+import io.rafttsdb.wire.WriteMessage;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -59,6 +62,8 @@ final class RestoreCommandTest {
         "max_global_series_per_user=5000",
         "ha_replica_label=",
         "receive_relabel_configs=- action: labeldrop\n  regex: \"a&b=ü\"\n",
+        "promote_resource_attributes=host.name, os.type",
+        "start_time_zeros=false",
         "external_labels=site=a",
         "rule_lookback_delta=15m",
         "alertmanagers=" + alertmanager);
@@ -229,6 +234,38 @@ final class RestoreCommandTest {
     assertThat(ran(fresh, "restore", "--from", older.toString(), "--accept-loss"))
         .contains("would drop samples of 2 blocks", "has no rules, settings or metadata");
     assertThat(samples(fresh)).contains("m 1 ");
+    assertThat(settings(fresh)).containsAllEntriesOf(ProtocolSettings.LEGACY.texts());
+  }
+
+  @Test
+  void aReplacedStartZeroStaysReplacedWhenItsSenderGoesOn() throws Exception {
+    NodesInProcess source = start("");
+    long startMs = NOW_MS - 600_000;
+    sendCounter(source, startMs, startMs + 1000, 501);
+    sendCounter(source, startMs, startMs, 500);
+    Path to = Files.createDirectory(directory.resolve("replaced"));
+    String made = ran(source, "backup", "--to", to.toString()).strip();
+
+    NodesInProcess fresh = start("");
+    ran(fresh, "restore", "--from", made);
+    sendCounter(fresh, startMs, startMs + 2000, 502);
+    ran(fresh, "settings", "start_time_zeros=false");
+    sendCounter(fresh, startMs + 3000, startMs + 4000, 1);
+    assertThat(samples(fresh))
+        .containsSubsequence("m 500 ", "m 501 ", "m 502 ", "m 1 ")
+        .doesNotContain("m 0 ");
+  }
+
+  private static void sendCounter(NodesInProcess cluster, long startMs, long timeMs, double value)
+      throws Exception {
+    WriteMessage message = new WriteMessage();
+    message.beginSeries();
+    message.label("__name__", "m");
+    message.sample(startMs, timeMs, Double.doubleToRawLongBits(value));
+    message.endSeries();
+    byte[] plain = message.build();
+    byte[] body = new Snappy().compress(plain, plain.length);
+    assertThat(cluster.post(0, "/api/v1/write", body).statusCode()).isEqualTo(204);
   }
 
   /** In-order samples win over an import, and an import over later out-of-order samples. */

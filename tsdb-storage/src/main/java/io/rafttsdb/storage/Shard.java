@@ -230,6 +230,7 @@ public final class Shard implements Closeable {
    * block range behind, and out of order only within the window.
    *
    * <p>A start sample is stored if it is the newest of its series, and silently dropped otherwise.
+   * From {@link ClusterVersions#SENDERS} on, a sent sample replaces it until it is cut off.
    *
    * <p>Data that was cut off is not consulted. So within the window an out-of-order sample may be
    * stored at a timestamp that an immutable head or a block already has; queries see the earlier

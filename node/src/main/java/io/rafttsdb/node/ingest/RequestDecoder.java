@@ -207,7 +207,7 @@ final class RequestDecoder {
       Refusals refusals,
       Allowance allowance)
       throws BadRequest {
-    boolean takesStarts = storage.clusterVersion() >= ClusterVersions.START_TIMES;
+    boolean takesStarts = takesStarts(storage);
     SenderReader of = new SenderReader(storage.settings(), replicas);
     Terms terms =
         new Terms(
@@ -571,6 +571,12 @@ final class RequestDecoder {
     } catch (BadItem e) {
       return SampleBatch.NO_REF; // reported with its first sample
     }
+  }
+
+  private static boolean takesStarts(Shard storage) {
+    Settings settings = storage.settings();
+    return storage.clusterVersion() >= ClusterVersions.START_TIMES
+        && (settings == null || settings.ingest().protocols().startTimeZeros());
   }
 
   /**

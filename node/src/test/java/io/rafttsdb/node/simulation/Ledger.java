@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * What senders know about one shard, without a model of its storage. A read must return only what
  * was sent under the same labels, and everything that was acknowledged or read before, unless a
- * delete or the retention has removed it since.
+ * delete or the retention has removed it since. Only the zero of a start time may change.
  */
 final class Ledger {
 
@@ -37,6 +37,10 @@ final class Ledger {
       return histogram == null || histogram.isStale()
           ? new Value(SampleKind.FLOAT, histogram == null ? bits : Samples.STALE, 0)
           : new Value(histogram.kind(), histogram.sumBits(), histogram.countBits());
+    }
+
+    boolean isZero() {
+      return bits == 0 && countBits == 0;
     }
 
     @Override
@@ -53,11 +57,21 @@ final class Ledger {
   /** A repeat of a deleted sample is acknowledged, and may stay deleted. */
   private final Set<Place> deleted = new HashSet<>();
 
+  /** Where start times may have made zeros. No sender sends a zero of these series. */
+  private final Set<Place> starts = new HashSet<>();
+
+  private boolean hasSeenReplacedZero;
+
+  boolean hasSeenReplacedZero() {
+    return hasSeenReplacedZero;
+  }
+
   /** The sample, with the labels that it is to be stored under, may be stored from now on. */
   void sent(Sample sample) {
     NativeHistogram histogram = sample.histogram();
     allow(sample.labels(), sample.timestampMs(), Value.of(sample.valueBits(), histogram));
     if (sample.startMs() > 0) {
+      starts.add(new Place(sample.labels(), sample.startMs()));
       allow(
           sample.labels(),
           sample.startMs(),
@@ -111,8 +125,11 @@ final class Ledger {
       }
     }
     read.forEach((place, value) -> {
-      if (!value.equals(found.get(place))) {
-        throw new AssertionError(place + " had " + value + " and now has " + found.get(place));
+      Value now = found.get(place);
+      if (value.isZero() && starts.contains(place) && now != null && !now.isZero()) {
+        hasSeenReplacedZero = true;
+      } else if (!value.equals(now)) {
+        throw new AssertionError(place + " had " + value + " and now has " + now);
       }
     });
     read.putAll(found);

@@ -1,8 +1,8 @@
 package io.rafttsdb.node.simulation;
 
-import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.IngestSettings;
 import io.rafttsdb.storage.model.IngestSettings.Preference;
+import io.rafttsdb.storage.model.ProtocolSettings;
 import io.rafttsdb.storage.model.Replica;
 import io.rafttsdb.storage.model.Settings;
 import java.util.List;
@@ -29,7 +29,7 @@ final class RandomSettings {
             ? chance.between(4000, 20_000)
             : Settings.UNLIMITED,
         2 + chance.below(3),
-        clusterVersion < ClusterVersions.REPLICAS ? IngestSettings.OFF : ingest(nowMs));
+        ingest(nowMs).knownAt(clusterVersion));
   }
 
   /** Mostly so long that a series with a late sample stays in the Head through several cuts. */
@@ -54,6 +54,11 @@ final class RandomSettings {
         chance.mostly(Feature.RELABELING) ? chance.oneOf(List.of(Relabeling.values())).rules : "",
         chance.mostly(Feature.SERIES_LIMIT) ? chance.between(14, 40) : 0,
         chance.mostly(Feature.METRIC_LIMIT) ? chance.between(3, 8) : 0,
-        shards);
+        shards,
+        new ProtocolSettings(
+            chance.oneOf(List.of("", "bucket")),
+            List.of("host.name", "é").subList(0, chance.below(3)),
+            chance.oneIn(2),
+            chance.mostly(Feature.START_TIMES)));
   }
 }

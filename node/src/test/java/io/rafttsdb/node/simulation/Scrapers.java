@@ -117,10 +117,12 @@ final class Scrapers {
     }
     long lateMaxMs = chance.oneIn(2, Feature.OUT_OF_ORDER_WINDOW) ? 6 * rangeMs : 2 * rangeMs;
     long earlierMs = earlier.samples().getFirst().timestampMs();
+    long startMs = earlier.samples().stream().mapToLong(Sample::startMs).max().orElseThrow();
     long timestampMs =
         switch (chance.below(8)) {
           case 0 -> earlierMs;
-          case 1, 2, 3, 4 -> (earlierMs - chance.between(0, rangeMs / 2)) & ~1;
+          case 1 -> startMs > 0 ? startMs : earlierMs;
+          case 2, 3, 4 -> (earlierMs - chance.between(0, rangeMs / 2)) & ~1;
           default -> (nowMs - chance.between(0, lateMaxMs)) & ~1;
         };
     Stream<Labels> series = earlier.samples().stream().map(Sample::labels).distinct();

@@ -73,6 +73,9 @@ final class Simulation implements Closeable {
     for (TwinShard shard : shards) {
       shard.restartTwin();
       shard.checkAnswers();
+      if (shard.ledger.hasSeenReplacedZero()) {
+        coverage.add(Coverage.Event.START_ZERO_REPLACED);
+      }
     }
     coverage.addFeatures(chance.features());
     return shards.stream().map(shard -> shard.steady.stateHash()).toList();

@@ -36,6 +36,7 @@ final class BatchAppender {
   private final SampleBatch batch;
   private final Settings settings;
   private final Deduplicator deduplicator;
+  private final boolean tracksStarts;
 
   /** Samples from this time on may create or extend a series. Fixed at the start of the request. */
   private final long minValidMs;
@@ -57,6 +58,7 @@ final class BatchAppender {
     this.contents = contents;
     this.settings = settings;
     this.batch = batch;
+    tracksStarts = batch.hasStarts() && contents.clusterVersion >= ClusterVersions.SENDERS;
     minValidMs = contents.minValidMs();
     windowStartMs = contents.behindNewest(settings.outOfOrderWindowMs());
     takeoverFromMs =
@@ -156,6 +158,9 @@ final class BatchAppender {
       } else {
         contents.outOfOrder.insert(series, timestampMs, batch.valueBits(i), histogram, rangeMs);
       }
+      if (tracksStarts && batch.isStart(i)) {
+        contents.startZeros.add(series, timestampMs);
+      }
       contents.stored(timestampMs);
       stored++;
     }
@@ -220,7 +225,10 @@ final class BatchAppender {
         && !deduplicator.isMarker(batch.valueBits(sample), batch.histogram(sample));
   }
 
-  private static boolean isAfterAll(@Nullable MemSeries series, long timestampMs) {
+  private boolean isAfterAll(@Nullable MemSeries series, long timestampMs) {
+    if (tracksStarts && timestampMs <= contents.restoredMaxMs) {
+      return false; // apply can't see which samples the backup's blocks have
+    }
     OutOfOrder others = series == null ? null : series.outOfOrder();
     return others == null || others.newestMs() < timestampMs;
   }

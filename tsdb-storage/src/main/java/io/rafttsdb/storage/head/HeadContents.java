@@ -31,6 +31,7 @@ final class HeadContents {
   final HeadTotals totals = new HeadTotals();
   final ImmutableHeads immutableHeads = new ImmutableHeads(table, index);
   final OutOfOrderSeries outOfOrder;
+  final StartZeroSeries startZeros = new StartZeroSeries(totals);
   final ExemplarBuffer exemplars = new ExemplarBuffer();
   final Replicas replicas = new Replicas();
   final SeriesLimits limits = new SeriesLimits(table, immutableHeads, () -> this.clusterVersion);
@@ -43,6 +44,9 @@ final class HeadContents {
   long maxMs = Long.MIN_VALUE;
   MetadataTable metadata = MetadataTable.EMPTY;
   KeyValueTable keyValues = KeyValueTable.EMPTY;
+
+  /** The newest timestamp of a restored backup. A start zero up to it could hide its samples. */
+  long restoredMaxMs = Long.MIN_VALUE;
 
   /** Kept here only to be published atomically with the data in memory. */
   Manifest manifest = Manifest.EMPTY;
@@ -206,6 +210,7 @@ final class HeadContents {
       immutableHeads.moveTo(upToMs);
       return new CutResult.Done(List.of());
     }
+    immutableHeads.delete(startZeros.cut(immutableHeads.cutUpToMs(), upToMs));
     ImmutableHeadRange range =
         new ImmutableHeadRange(
             ulid, ImmutableHeadRange.Kind.IN_ORDER, totals.rangeStartMs(taken.minMs), upToMs);
@@ -275,6 +280,9 @@ final class HeadContents {
     }
     changed();
     maxMs = Math.max(maxMs, newestMs);
+    if (clusterVersion >= ClusterVersions.SENDERS) {
+      restoredMaxMs = newestMs;
+    }
     long backlogMs = Math.min(oldestMs, behindNewest(present.backlogMaxMs()));
     immutableHeads.moveTo(
         acceptsBacklog() ? offRangeBoundary(Math.min(upToMs, backlogMs)) : upToMs);
@@ -324,6 +332,7 @@ final class HeadContents {
         ring.position(),
         totals.stats(maxMs, minValidMs()),
         immutableHeads.cutUpToMs(),
+        restoredMaxMs,
         immutableHeads.floorMs(),
         immutableHeads.forgottenCount(),
         manifest,

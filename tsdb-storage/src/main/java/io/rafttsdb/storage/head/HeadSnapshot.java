@@ -54,6 +54,9 @@ public final class HeadSnapshot implements AutoCloseable {
   /** Null for series that no HA replica wrote; the column is null if none did. */
   private @Nullable Ownership @Nullable [] ownerships;
 
+  /** Null for series without start zeros; the column is null if no series has any. */
+  private @Nullable StartZeros @Nullable [] startZeros;
+
   private int count;
 
   /** The lease must have been acquired before the state was captured; it is closed with this. */
@@ -106,6 +109,9 @@ public final class HeadSnapshot implements AutoCloseable {
       if (open != null) {
         add(start + i, open);
       }
+      if (!each.startZeros().isEmpty()) {
+        add(start + i, each.startZeros());
+      }
       Ownership ownership = each.ownership();
       if (ownership != null) {
         if (ownerships == null) {
@@ -132,6 +138,13 @@ public final class HeadSnapshot implements AutoCloseable {
       histograms = new OpenHistogramChunk[series.length];
     }
     histograms[i] = new OpenHistogramChunk(open.writer().array(), open.isPlanned(), open.endMs());
+  }
+
+  private void add(int i, StartZeros zeros) {
+    if (startZeros == null) {
+      startZeros = new StartZeros[series.length];
+    }
+    startZeros[i] = zeros;
   }
 
   HeadState state() {
@@ -214,7 +227,7 @@ public final class HeadSnapshot implements AutoCloseable {
   }
 
   private ChunkSeries inOrderSeries(Labels labels, int i) {
-    return new ChunkSeries(labels, inOrder(i), state.deletes().of(series[i].ref));
+    return new ChunkSeries(labels, inOrder(i), state.hidden(series[i].ref, outOfOrder(i)));
   }
 
   /** On equal timestamps the in-order sample wins over the out-of-order one. */
@@ -328,6 +341,11 @@ public final class HeadSnapshot implements AutoCloseable {
 
   @Nullable Ownership ownership(int i) {
     return ownerships == null ? null : ownerships[i];
+  }
+
+  StartZeros startZeros(int i) {
+    StartZeros zeros = startZeros == null ? null : startZeros[i];
+    return zeros == null ? StartZeros.NONE : zeros;
   }
 
   boolean isLive(int i) {

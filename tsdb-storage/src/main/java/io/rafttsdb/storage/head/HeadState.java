@@ -1,5 +1,6 @@
 package io.rafttsdb.storage.head;
 
+import io.rafttsdb.storage.block.Intervals;
 import io.rafttsdb.storage.head.ExemplarBuffer.ExemplarSlice;
 import io.rafttsdb.storage.head.HeadSeriesView.OutOfOrderSamples;
 import io.rafttsdb.storage.manifest.Manifest;
@@ -23,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param nextRef series from this ref on were created later
  * @param ringPosition {@link Isolation} notes from this position on were written later
  * @param cutUpToMs chunks before this time are in immutable heads or blocks
+ * @param restoredMaxMs no start zero is made up to this time
  * @param floorMs chunks before this time are in no part in memory
  * @param forgottenCount parts forgotten so far; if a later state has more, data read from this
  *     state may be incomplete
@@ -43,6 +45,7 @@ record HeadState(
     long ringPosition,
     HeadStats stats,
     long cutUpToMs,
+    long restoredMaxMs,
     long floorMs,
     long forgottenCount,
     Manifest manifest,
@@ -81,6 +84,12 @@ record HeadState(
       found.add(new OutOfOrderSamples(null, mutable));
     }
     return found;
+  }
+
+  /** A series' in-order samples that are deleted, or replaced by its out-of-order ones. */
+  Intervals hidden(long ref, OutOfOrder others) {
+    Intervals replaced = others.replaced(cutUpToMs, Long.MAX_VALUE);
+    return replaced.isEmpty() ? deletes.of(ref) : deletes.of(ref).with(replaced);
   }
 
   List<ImmutableHead> immutableHeads() {

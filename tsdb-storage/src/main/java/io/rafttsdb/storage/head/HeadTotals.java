@@ -70,6 +70,11 @@ final class HeadTotals {
     all.add(0, 0, count, (long) count * bytes);
   }
 
+  /** Counts the memory of {@link StartZeros}, which belongs to no range. */
+  void startZeros(long grownBytes) {
+    all.add(0, 0, 0, grownBytes);
+  }
+
   void outOfOrder(long timestampMs, OutOfOrder before, OutOfOrder after) {
     addOutOfOrderRange(timestampMs);
     exchanged(before, after);

@@ -115,10 +115,10 @@ public final class ImageReader {
           "magic " + Integer.toHexString(ImageFormat.MAGIC), Integer.toHexString(magic));
     }
     int version = input.int32();
-    if (version < ImageFormat.VERSION_FIRST || version > ImageFormat.VERSION_OF_DIGESTS) {
+    if (version < ImageFormat.VERSION_FIRST || version > ImageFormat.VERSION_OF_START_ZEROS) {
       throw input.corrupt(
           ("format version " + ImageFormat.VERSION_FIRST)
-              + (" to " + ImageFormat.VERSION_OF_DIGESTS),
+              + (" to " + ImageFormat.VERSION_OF_START_ZEROS),
           "version " + version + ": upgrade this node, or take an image of its version");
     }
     long index = input.int64();
@@ -147,6 +147,18 @@ public final class ImageReader {
     head.maxMs = maxMs;
     head.exemplars.read(input);
     head.metadata = MetadataTable.read(input);
+    readLaterSections(version);
+    deletes = headDeletes.build();
+    readParts();
+    readOutOfOrderParts();
+    if (input.remaining() != ImageFormat.FOOTER_BYTES) {
+      throw input.corrupt("the footer", input.remaining() + " bytes");
+    }
+    return index;
+  }
+
+  /** Reads what each version after the first has added. */
+  private void readLaterSections(int version) throws IOException {
     if (version >= ImageFormat.VERSION_OF_REPLICAS) {
       readIngestSettings();
       head.replicas.read(input, head.table);
@@ -157,13 +169,18 @@ public final class ImageReader {
     if (version >= ImageFormat.VERSION_OF_DIGESTS) {
       head.digest.restore(input.int64());
     }
-    deletes = headDeletes.build();
-    readParts();
-    readOutOfOrderParts();
-    if (input.remaining() != ImageFormat.FOOTER_BYTES) {
-      throw input.corrupt("the footer", input.remaining() + " bytes");
+    if (version >= ImageFormat.VERSION_OF_START_ZEROS) {
+      head.restoredMaxMs = input.int64();
+      readSeries(this::readStartZeros);
     }
-    return index;
+  }
+
+  private void readStartZeros(long ref) throws IOException {
+    MemSeries series = head.table.series(ref);
+    if (series == null) {
+      throw input.corrupt("start zeros of a live series", "ref " + ref);
+    }
+    head.startZeros.read(input, series, cutUpToMs);
   }
 
   /** Only the file limits its size: earlier releases wrote manifests of any size. */
@@ -377,6 +394,7 @@ public final class ImageReader {
     static final int VERSION_OF_REPLICAS = 6;
     static final int VERSION_OF_KEY_VALUES = 7;
     static final int VERSION_OF_DIGESTS = 8;
+    static final int VERSION_OF_START_ZEROS = 9;
 
     /** Offset of the index; the state hash begins with {@link #BODY}. */
     static final int INDEX = 8;
@@ -421,6 +439,9 @@ public final class ImageReader {
 
     /** Returns the newest image version that all members of a cluster can read. */
     static int version(int clusterVersion) {
+      if (clusterVersion >= ClusterVersions.SENDERS) {
+        return VERSION_OF_START_ZEROS;
+      }
       if (clusterVersion >= ClusterVersions.DIGESTS) {
         return VERSION_OF_DIGESTS;
       }

@@ -115,17 +115,7 @@ public final class ImageWriter {
     writeHead();
     state.exemplars().write(output);
     state.metadata().write(output);
-    if (version >= ImageFormat.VERSION_OF_REPLICAS) {
-      Settings settings = state.settings();
-      output.putSized(settings == null ? new byte[0] : settings.ingest().texts().canonical());
-      Replicas.write(snapshot, output);
-    }
-    if (version >= ImageFormat.VERSION_OF_KEY_VALUES) {
-      state.keyValues().write(output);
-    }
-    if (version >= ImageFormat.VERSION_OF_DIGESTS) {
-      output.putLong(state.digest());
-    }
+    writeLaterSections(version);
     output.pauseHash();
     byte[] hash = sha256.digest();
     if (what == What.HASH) {
@@ -142,6 +132,25 @@ public final class ImageWriter {
     output.putChecksum();
     output.flush();
     return hash;
+  }
+
+  /** Writes what each version after the first has added. */
+  private void writeLaterSections(int version) throws IOException {
+    if (version >= ImageFormat.VERSION_OF_REPLICAS) {
+      Settings settings = state.settings();
+      output.putSized(settings == null ? new byte[0] : settings.ingest().texts().canonical());
+      Replicas.write(snapshot, output);
+    }
+    if (version >= ImageFormat.VERSION_OF_KEY_VALUES) {
+      state.keyValues().write(output);
+    }
+    if (version >= ImageFormat.VERSION_OF_DIGESTS) {
+      output.putLong(state.digest());
+    }
+    if (version >= ImageFormat.VERSION_OF_START_ZEROS) {
+      output.putLong(state.restoredMaxMs());
+      StartZeroSeries.write(snapshot, output);
+    }
   }
 
   private void writeSettings(@Nullable Settings settings) throws IOException {

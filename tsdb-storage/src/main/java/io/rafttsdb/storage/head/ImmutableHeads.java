@@ -89,9 +89,13 @@ final class ImmutableHeads {
     return deletes;
   }
 
+  void delete(HeadDeletes inOrder) {
+    deletes = deletes.and(inOrder);
+  }
+
   /** Adds in-order tombstones, and deletes [minMs, maxMs] of some series in out-of-order parts. */
   void delete(HeadDeletes inOrder, Refs unwanted, long minMs, long maxMs) {
-    deletes = deletes.and(inOrder);
+    delete(inOrder);
     outOfOrderParts =
         outOfOrderParts.stream().map(part -> part.delete(unwanted, minMs, maxMs)).toList();
   }

@@ -305,7 +305,7 @@ final class Isolation {
       if (each == null) {
         return null;
       }
-      Intervals deleted = state.deletes().of(refs.get(i));
+      Intervals deleted = hidden(i, state);
       List<CapturedChunk> inOrder = inOrder(i, deleted, selection, state, lease);
       List<OutOfOrderSamples> others =
           state.outOfOrderOf(refs.get(i), outOfOrder[i], selection.minMs(), selection.maxMs());
@@ -318,6 +318,17 @@ final class Isolation {
               others,
               selection,
               state.rangeMs());
+    }
+
+    /** The in-order samples that are deleted or replaced. */
+    private Intervals hidden(int i, HeadState state) {
+      OutOfOrder others = outOfOrder[i];
+      if (others == null || others.replacedBytes() == 0) {
+        return state.deletes().of(refs.get(i));
+      }
+      budget.charge(others.replacedBytes());
+      budget.work(others.sampleCount());
+      return state.hidden(refs.get(i), others);
     }
 
     /** Returns the in-order chunks that are not entirely deleted, oldest first. */

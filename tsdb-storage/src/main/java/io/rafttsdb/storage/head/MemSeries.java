@@ -76,6 +76,8 @@ final class MemSeries {
   /** Null if no HA replica wrote it. Replaced by the apply thread, read by any thread. */
   private volatile @Nullable Ownership ownership;
 
+  private StartZeros startZeros = StartZeros.NONE;
+
   /** End of the open float chunk, exclusive; {@link Long#MIN_VALUE} before the first. */
   private long chunkEndMs = Long.MIN_VALUE;
 
@@ -124,6 +126,15 @@ final class MemSeries {
       bytes += label.length + LabelIndex.LABEL_BYTES;
     }
     return bytes;
+  }
+
+  /** Those that are not cut off, replaced or not. Apply thread only. */
+  StartZeros startZeros() {
+    return startZeros;
+  }
+
+  void startZeros(StartZeros changed) {
+    startZeros = changed;
   }
 
   @Nullable Ownership ownership() {

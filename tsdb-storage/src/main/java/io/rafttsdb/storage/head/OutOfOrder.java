@@ -2,6 +2,7 @@ package io.rafttsdb.storage.head;
 
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.block.Intervals;
+import io.rafttsdb.storage.block.Intervals.Interval;
 import io.rafttsdb.storage.chunk.Chunk;
 import io.rafttsdb.storage.chunk.ChunkEncoder;
 import io.rafttsdb.storage.chunk.Encoding;
@@ -35,11 +36,15 @@ final class OutOfOrder {
 
   private static final int DECODED_HISTOGRAM_BYTES = 112;
 
+  /** An interval, and its slots in the lists that sort and join it. */
+  private static final int INTERVAL_BYTES = 80;
+
   static final OutOfOrder NONE = new OutOfOrder(List.of(), SampleBuffer.EMPTY, Intervals.NONE);
 
   private final List<Chunk> chunks;
   private final SampleBuffer buffer;
   private final Intervals deleted;
+  private final StartZeros zeros;
   private final long oldestMs;
   private final long newestMs;
   private final long bytes;
@@ -47,6 +52,11 @@ final class OutOfOrder {
 
   /** The chunks are in the order in which they were closed; the buffer is not full. */
   OutOfOrder(List<Chunk> chunks, SampleBuffer buffer, Intervals deleted) {
+    this(chunks, buffer, deleted, StartZeros.NONE);
+  }
+
+  private OutOfOrder(List<Chunk> chunks, SampleBuffer buffer, Intervals deleted, StartZeros zeros) {
+    this.zeros = zeros;
     this.chunks = chunks;
     this.buffer = buffer;
     this.deleted = deleted;
@@ -79,7 +89,7 @@ final class OutOfOrder {
   }
 
   OutOfOrder without(Intervals more) {
-    return more.isEmpty() ? this : new OutOfOrder(chunks, buffer, deleted.with(more));
+    return more.isEmpty() ? this : new OutOfOrder(chunks, buffer, deleted.with(more), zeros);
   }
 
   /** Returns a copy in which the existing samples in [fromMs, toMs] are deleted. */
@@ -87,6 +97,33 @@ final class OutOfOrder {
     long minMs = Math.max(fromMs, oldestMs);
     long maxMs = Math.min(toMs, newestMs);
     return minMs > maxMs ? this : without(Intervals.NONE.with(minMs, maxMs));
+  }
+
+  /** Returns a copy whose samples replace these zeros on equal timestamps. */
+  OutOfOrder replacing(StartZeros ofSeries) {
+    return new OutOfOrder(chunks, buffer, deleted, ofSeries);
+  }
+
+  /**
+   * The start zeros in [cutUpToMs, endMs) that samples here, deleted or not, have replaced. A
+   * sample before the cut may have come when its zero was already final.
+   */
+  Intervals replaced(long cutUpToMs, long endMs) {
+    if (zeros.isEmpty()) {
+      return Intervals.NONE;
+    }
+    List<Interval> found = new ArrayList<>();
+    forEachTime(timestampMs -> {
+      if (timestampMs >= cutUpToMs && timestampMs < endMs && zeros.contains(timestampMs)) {
+        found.add(new Interval(timestampMs, timestampMs));
+      }
+    });
+    return Intervals.of(found);
+  }
+
+  /** The most memory that {@link #replaced} needs; 0 if it can find nothing. */
+  long replacedBytes() {
+    return (long) INTERVAL_BYTES * Math.min(zeros.count(), sampleCount);
   }
 
   boolean isEmpty() {
@@ -140,11 +177,11 @@ final class OutOfOrder {
     SampleBuffer longer = buffer.with(timestampMs, valueBits, histogram);
     Intervals rest = deleted.without(timestampMs);
     if (longer.count() < BUFFER_SAMPLES) {
-      return new OutOfOrder(chunks, longer, rest);
+      return new OutOfOrder(chunks, longer, rest, zeros);
     }
     List<Chunk> more = new ArrayList<>(chunks);
     more.addAll(new ChunkEncoder(longer.samples(), rangeMs).all());
-    return new OutOfOrder(List.copyOf(more), SampleBuffer.EMPTY, rest);
+    return new OutOfOrder(List.copyOf(more), SampleBuffer.EMPTY, rest, zeros);
   }
 
   /** Returns the samples in [fromMs, upToMs); both bounds are aligned. */
@@ -184,7 +221,7 @@ final class OutOfOrder {
   private OutOfOrder select(LongPredicate isWanted) {
     List<Chunk> some = chunks.stream().filter(chunk -> isWanted.test(chunk.minMs())).toList();
     SampleBuffer rest = buffer.where(isWanted);
-    return some.isEmpty() && rest.isEmpty() ? NONE : new OutOfOrder(some, rest, deleted);
+    return some.isEmpty() && rest.isEmpty() ? NONE : new OutOfOrder(some, rest, deleted, zeros);
   }
 
   /**

@@ -26,7 +26,10 @@ final class OutOfOrderSeries {
     this.totals = totals;
   }
 
-  /** Adds a sample at a new timestamp. The caller has written the undo note. */
+  /**
+   * Adds a sample at a new timestamp, or that of a start zero. The caller has written the undo
+   * note.
+   */
   void insert(
       MemSeries series,
       long timestampMs,
@@ -36,7 +39,8 @@ final class OutOfOrderSeries {
     OutOfOrder before = series.outOfOrder();
     OutOfOrder known = before == null ? OutOfOrder.NONE : before;
     OutOfOrder after = known.with(timestampMs, valueBits, histogram, rangeMs);
-    series.outOfOrder(after);
+    StartZeros zeros = series.startZeros();
+    series.outOfOrder(zeros.contains(timestampMs) ? after.replacing(zeros) : after);
     totals.outOfOrder(timestampMs, known, after);
     if (before == null) {
       HeadChunk newest = series.newest();

@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Looks up a series' sample at a timestamp, to recognize repeats. It ignores cut-off samples,
- * because which of them are in memory differs between nodes.
+ * because which of them are in memory differs between nodes, and {@link StartZeros}, which any
+ * sample may replace.
  *
  * <p>Owned by the apply thread.
  */
@@ -70,7 +71,7 @@ final class SampleLookup {
       long valueBits,
       @Nullable NativeHistogram histogram,
       long cutUpToMs) {
-    if (timestampMs >= cutUpToMs) {
+    if (timestampMs >= cutUpToMs && !series.startZeros().contains(timestampMs)) {
       Stored found = findInOrder(series, timestampMs, valueBits, histogram, cutUpToMs);
       if (found != Stored.NOTHING) {
         return found;
