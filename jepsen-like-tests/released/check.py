@@ -71,6 +71,9 @@ def plain(kind, data):
     if kind == "newer-settings":
         return {k: v for k, v in data.get("settings", data).items() if k in ("ha_replica_label", "ha_cluster_label", "evaluation_interval",
                                                        "external_labels", "receive_relabel_configs", "retention_time")}
+    if kind == "protocol-settings":
+        return {k: data["settings"].get(k) for k in ("influx_bucket_label", "promote_resource_attributes", "otlp_instance_from_host",
+                                                     "start_time_zeros")}
     if kind == "rules":
         return {g["file"] + "/" + g["name"]: [g["interval"]] + [[r["name"], r["query"], r.get("labels"), r.get("duration")] for r in g["rules"]]
                 for g in data["groups"]}
