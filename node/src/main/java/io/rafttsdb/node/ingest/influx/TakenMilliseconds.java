@@ -5,7 +5,6 @@ import io.rafttsdb.node.ingest.influx.LineParser.Point.Tag;
 import io.rafttsdb.node.ingest.influx.LineParser.Time;
 import io.rafttsdb.storage.model.RequestBudget;
 import java.util.List;
-import java.util.concurrent.ThreadLocalRandom;
 
 /**
  * The exact time of a request's first sample in each series and millisecond. The storage keeps only
@@ -23,8 +22,8 @@ final class TakenMilliseconds {
   /** 2^64 divided by the golden ratio, which spreads similar inputs well. */
   private static final long MULTIPLIER = 0x9e3779b97f4a7c15L;
 
-  /** Random, so that no input can be prepared to crowd one part of the table. */
-  private final long seed = ThreadLocalRandom.current().nextLong();
+  /** Differs by request, so that no input can be prepared to crowd one part of the table. */
+  private final long seed = mix(0, System.nanoTime());
 
   private final RequestBudget budget;
   private final BudgetMeter meter;
