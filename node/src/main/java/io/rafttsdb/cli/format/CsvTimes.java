@@ -40,12 +40,13 @@ record CsvTimes(
 
   /**
    * A date without separators. As a Unix time it would be in the 1970s or centuries ahead. Ten
-   * digits (a date and an hour) are not taken, since they are also seconds of the 2030s.
+   * digits (a date and an hour) are not taken, since they are also seconds of the 2030s. Tools that
+   * hold the column as floats append ".0".
    */
   private static final Pattern COMPACT =
       Pattern.compile(
           "(?<year>(?:1[789]|20)\\d\\d)(?<month>0[1-9]|1[0-2])(?<day>0[1-9]|[12]\\d|3[01])"
-              + "(?:(?<hour>[0-2]\\d)(?<minute>[0-5]\\d)(?<second>\\d\\d)?)?");
+              + "(?:(?<hour>[0-2]\\d)(?<minute>[0-5]\\d)(?<second>\\d\\d)?)?(?:\\.0)?");
 
   private static final int NANO_DIGITS = 9;
 

@@ -434,6 +434,8 @@ final class CsvSamplesTest {
             sampleAt("2026-12-23T10:56:07Z"));
     assertThat(report.wrongCount()).isEqualTo(2);
     assertThat(report.notes()).anyMatch(note -> note.contains("read as dates"));
+    assertThat(read("time,value\n20261223.0,1\n"))
+        .containsExactly(sampleAt("2026-12-23T00:00:00Z"));
     assertThat(read("time,value\n20261223,1\n20261283,1\n20261343,1\n"))
         .startsWith(sampleAt("1970-08-23T12:07:03Z"));
   }
