@@ -315,10 +315,13 @@ final class OtlpTranscoder {
       boolean hasMore =
           resource.all().stream().anyMatch(a -> !Attributes.IDENTIFYING.contains(a.key()));
       Map<String, String> labels = resource.labels(key -> !Attributes.IDENTIFYING.contains(key));
-      inherited.identify(labels);
+      // A pod or host alone does not identify a resource: its containers and volumes share it, and
+      // two series with the same job and instance make every join with target_info fail.
+      resource.identify(labels);
       boolean isIdentified =
           labels.containsKey(Attributes.JOB) || labels.containsKey(Attributes.INSTANCE);
       if (hasMore && isIdentified) {
+        inherited.identify(labels);
         labels.put(Labels.METRIC_NAME, "target_info");
         byte[] encoded = series.written(labels); // covered by the resource's charge until here
         meter.charge((long) RESOURCE_BYTES + encoded.length);

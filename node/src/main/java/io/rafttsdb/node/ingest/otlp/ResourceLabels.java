@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /** The labels that the series of the current resource get from it. One instance per request. */
 final class ResourceLabels {
@@ -27,6 +28,9 @@ final class ResourceLabels {
 
   private String source = "";
 
+  /** The attributes that {@link #source} is made of, for points that have their own instance. */
+  private Map<String, String> sourceLabels = Map.of();
+
   ResourceLabels(ProtocolSettings settings) {
     this.promotedKeys = Set.copyOf(settings.promotedAttributes());
     this.instanceFromHost = settings.instanceFromHost();
@@ -39,29 +43,35 @@ final class ResourceLabels {
     promoted = resource.labels(promotedKeys::contains);
     promoted.remove(Labels.METRIC_NAME);
     boolean hasInstance = !identity.getOrDefault(Attributes.INSTANCE, "").isEmpty();
-    source = instanceFromHost && !hasInstance ? source(resource) : "";
+    List<String> keys = instanceFromHost && !hasInstance ? sourceKeys(resource) : List.of();
+    source = keys.stream().map(resource::get).collect(Collectors.joining("/"));
+    sourceLabels = keys.isEmpty() ? Map.of() : resource.labels(keys::contains);
     if (!source.isEmpty()) {
       identity.remove(Attributes.INSTANCE);
     }
   }
 
-  private static String source(Attributes resource) {
+  private static List<String> sourceKeys(Attributes resource) {
     for (String key : SOURCES) {
       String name = resource.get(key);
       if (name != null && !name.isEmpty()) {
         // The Collector reports each process of a host as a resource without a service.
         String process = resource.get(PROCESS_ID);
         boolean isService = resource.get(Attributes.SERVICE_NAME) != null;
-        return process == null || isService ? name : name + "/" + process;
+        return process == null || isService ? List.of(key) : List.of(key, PROCESS_ID);
       }
     }
-    return "";
+    return List.of();
   }
 
   /** Adds all labels to those of a point. */
   void addTo(Map<String, String> labels) {
     promoted.forEach(labels::putIfAbsent);
     identify(labels);
+    if (!source.equals(labels.get(Attributes.INSTANCE))) {
+      // Windows performance counters have an instance such as "C:", the same on every host.
+      sourceLabels.forEach(labels::putIfAbsent);
+    }
   }
 
   /** Adds only {@code job} and {@code instance}. */

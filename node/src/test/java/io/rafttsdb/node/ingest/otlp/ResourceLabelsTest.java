@@ -63,9 +63,19 @@ final class ResourceLabelsTest {
   }
 
   @Test
-  void aHostHasATargetInfoAndReplacesNoInstanceOfAPoint() throws Exception {
+  void aPointWithItsOwnInstanceStillNamesItsSource() throws Exception {
     assertThat(series(ProtocolSettings.DEFAULT, "host.name=h", "instance", "C:"))
-        .containsExactly("g instance=C:", "target_info host_name=h instance=h");
+        .containsExactly("g host_name=h instance=C:");
+    assertThat(series(ProtocolSettings.DEFAULT, "host.id=7 process.pid=4", "instance", "C:"))
+        .containsExactly("g host_id=7 instance=C: process_pid=4");
+  }
+
+  @Test
+  void onlyAServiceHasATargetInfo() throws Exception {
+    assertThat(series(ProtocolSettings.DEFAULT, "k8s.pod.name=p k8s.container.name=c"))
+        .containsExactly("g instance=p k8s_container_name=c");
+    assertThat(series(ProtocolSettings.DEFAULT, "host.name=h service.name=s"))
+        .containsExactly("g instance=h job=s", "target_info host_name=h instance=h job=s");
   }
 
   @Test
