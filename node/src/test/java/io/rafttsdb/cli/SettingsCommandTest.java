@@ -134,7 +134,9 @@ final class SettingsCommandTest {
             "max_global_series_per_metric none",
             "influx_bucket_label  bucket",
             "promote_resource_attributes k8s.cluster.name,k8s.namespace.name,k8s.container.name,"
-                + "k8s.volume.name,container.name",
+                + "k8s.volume.name,container.name,k8s.deployment.name,k8s.replicaset.name,"
+                + "k8s.statefulset.name,k8s.daemonset.name,k8s.job.name,"
+                + "k8s.cronjob.name,k8s.hpa.name",
             "otlp_instance_from_host true",
             "start_time_zeros     true",
             "evaluation_interval  1m",

@@ -44,7 +44,7 @@ public record ProtocolSettings(
   /** What releases without these settings do, so that an upgrade renames no series. */
   public static final ProtocolSettings LEGACY = new ProtocolSettings("", List.of(), false, true);
 
-  /** For new clusters. The attributes tell apart sources that have the same pod or host name. */
+  /** For new clusters. The attributes tell apart sources with the same pod or host, or none. */
   public static final ProtocolSettings DEFAULT =
       new ProtocolSettings(
           "bucket",
@@ -53,7 +53,14 @@ public record ProtocolSettings(
               "k8s.namespace.name",
               "k8s.container.name",
               "k8s.volume.name",
-              "container.name"),
+              "container.name",
+              "k8s.deployment.name",
+              "k8s.replicaset.name",
+              "k8s.statefulset.name",
+              "k8s.daemonset.name",
+              "k8s.job.name",
+              "k8s.cronjob.name",
+              "k8s.hpa.name"),
           true,
           true);
 

@@ -50,6 +50,7 @@ final class ResourceLabelsTest {
     "host.name=h process.pid=4 service.name=s, g instance=h job=s",
     "host.name=h service.instance.id=i, g instance=i",
     "host.name=h service.instance.id=, g instance=h",
+    "k8s.deployment.name=d, g k8s_deployment_name=d",
     "os.type=linux, g",
   })
   void aNewClusterNamesTheSource(String resource, String expected) throws Exception {
