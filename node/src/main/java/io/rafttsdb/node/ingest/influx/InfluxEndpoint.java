@@ -86,7 +86,7 @@ public final class InfluxEndpoint {
     LineParser.Precision precision = LineParser.Precision.of(request.parameter("precision"));
     BodyEncoding encoding = BodyEncoding.of(request);
     int bytesMax = (int) Math.min(encoding.decodedLength(request.body()), REQUEST_BYTES_MAX);
-    // The text, and for usual lines about as much again for TakenMilliseconds.
+    // The text, and for short lines about as much again for TakenMilliseconds.
     long heldBytes = precision.mayBeFinerThanMilliseconds() ? 2L * bytesMax : bytesMax;
     long nowMs = clock.millis();
     return writer.write(

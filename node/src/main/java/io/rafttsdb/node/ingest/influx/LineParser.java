@@ -86,6 +86,17 @@ final class LineParser {
     return null;
   }
 
+  /** Reads a point again by its {@link Point#offset}. Line numbers mean nothing from then on. */
+  Point pointAt(int offset) {
+    at = offset;
+    meter.releaseTo(0);
+    try {
+      return pointInEitherDialect();
+    } catch (BadItem e) {
+      throw new IllegalArgumentException("no point begins at offset " + offset, e);
+    }
+  }
+
   /**
    * Senders that escape backslashes write {@code \\,} for a backslash at the end of a tag; the
    * others write it for a backslash and a comma inside one. The first reading wins if it is valid.
@@ -147,7 +158,7 @@ final class LineParser {
         fields.add(new Field(name, value));
       }
     } while (isNext(','));
-    return new Point(firstLine, measurement, tags, fields, time());
+    return new Point(firstLine, start, measurement, tags, fields, time());
   }
 
   private @Nullable Time time() throws BadItem {
@@ -357,7 +368,12 @@ final class LineParser {
   /** One line. A null time means the arrival time. Names and tag values are unescaped UTF-8. */
   @SuppressWarnings("ArrayRecordComponent") // handed through, never compared
   record Point(
-      int line, byte[] measurement, List<Tag> tags, List<Field> fields, @Nullable Time time) {
+      int line,
+      int offset,
+      byte[] measurement,
+      List<Tag> tags,
+      List<Field> fields,
+      @Nullable Time time) {
 
     @SuppressWarnings("ArrayRecordComponent")
     record Tag(byte[] name, byte[] value) {}

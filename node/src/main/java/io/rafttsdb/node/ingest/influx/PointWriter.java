@@ -13,6 +13,7 @@ import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.wire.WriteMessage;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
 
@@ -34,7 +35,6 @@ final class PointWriter {
   private final Precision precision;
   private final Time arrival;
   private final RequestBudget budget;
-  private final TakenMilliseconds taken;
 
   /**
    * @param nowMs time of points without one
@@ -51,19 +51,20 @@ final class PointWriter {
     this.precision = precision;
     this.arrival = new Time(nowMs, 0);
     this.budget = budget;
-    this.taken = new TakenMilliseconds(budget);
   }
 
   /** Writes all lines of a request, and adds what it leaves out to the refusals. */
   void write(byte[] text, Refusals refusals) throws MessageSink.Stopped, InterruptedException {
     LineParser lines = new LineParser(text, precision, budget);
+    TakenMilliseconds taken =
+        new TakenMilliseconds(new LineParser(text, precision, budget), budget);
     for (Point point = lines.next(refusals); point != null; point = lines.next(refusals)) {
-      writePoint(point, refusals);
+      writePoint(point, taken, refusals);
     }
     sink.takeRest(out);
   }
 
-  private void writePoint(Point point, Refusals refusals)
+  private void writePoint(Point point, TakenMilliseconds taken, Refusals refusals)
       throws MessageSink.Stopped, InterruptedException {
     List<Tag> tags = point.tags();
     destination.addLabels(tags);
@@ -76,9 +77,10 @@ final class PointWriter {
     Time stated = point.time();
     Time time = stated == null ? arrival : stated;
     boolean mayCollide = stated != null && precision.mayBeFinerThanMilliseconds();
-    long hash = mayCollide ? taken.hashOfLine(tags, point.measurement()) : 0;
-    for (Field field : point.fields()) {
-      if (mayCollide && !taken.take(hash, field.name(), time)) {
+    BitSet colliding = mayCollide ? taken.take(point, time) : new BitSet(0);
+    for (int i = 0; i < point.fields().size(); i++) {
+      Field field = point.fields().get(i);
+      if (colliding.get(i)) {
         refusals.addOne(collision(point, field));
         continue;
       }

@@ -1,23 +1,26 @@
 package io.rafttsdb.node.ingest.influx;
 
+import static java.util.Objects.requireNonNull;
+
 import io.rafttsdb.node.ingest.BudgetMeter;
+import io.rafttsdb.node.ingest.influx.LineParser.Point;
 import io.rafttsdb.node.ingest.influx.LineParser.Point.Tag;
 import io.rafttsdb.node.ingest.influx.LineParser.Time;
 import io.rafttsdb.storage.model.RequestBudget;
-import java.util.List;
+import java.util.BitSet;
 
 /**
  * The exact time of a request's first sample in each series and millisecond. The storage keeps only
  * milliseconds, so it would take a second event with the same value for a harmless repeat.
  *
- * <p>An open-addressing table that holds 64-bit hashes instead of labels: 16 to 32 bytes per
- * sample. Equal hashes can only refuse a sample, never hide a loss. For one thread.
+ * <p>An entry for each sample would take several times the memory of the request. So a line is only
+ * noted by its offset, and is read again if a later one may have a series and the millisecond in
+ * common with it. The tables hold 64-bit hashes instead of labels. For one thread.
  */
 final class TakenMilliseconds {
 
-  private static final int SLOT_BYTES = Long.BYTES + Integer.BYTES;
-  private static final int SLOTS_MIN = 64;
-  private static final long FREE = 0;
+  /** Replaces the offset of a line once its samples have entries. */
+  private static final int EXPANDED = -1;
 
   /** 2^64 divided by the golden ratio, which spreads similar inputs well. */
   private static final long MULTIPLIER = 0x9e3779b97f4a7c15L;
@@ -25,68 +28,62 @@ final class TakenMilliseconds {
   /** Differs by request, so that no input can be prepared to crowd one part of the table. */
   private final long seed = mix(0, System.nanoTime());
 
-  private final RequestBudget budget;
+  private final LineParser earlierLines;
   private final BudgetMeter meter;
-  private long[] hashes = new long[0];
-  private int[] extraNanos = new int[0];
-  private int count;
+  private final IntsByHash firstLines;
+  private final IntsByHash extraNanos;
 
-  TakenMilliseconds(RequestBudget budget) {
-    this.budget = budget;
+  /**
+   * @param earlierLines a parser of the request's text that nothing else uses
+   */
+  TakenMilliseconds(LineParser earlierLines, RequestBudget budget) {
+    this.earlierLines = earlierLines;
     this.meter = new BudgetMeter(budget);
+    this.firstLines = new IntsByHash(budget);
+    this.extraNanos = new IntsByHash(budget);
   }
 
-  /** Hashes what the series of a line have in common. The labels must be sorted. */
-  long hashOfLine(List<Tag> labels, byte[] measurement) {
-    long hash = seed;
-    for (Tag label : labels) {
-      hash = mix(mix(hash, label.name().length), label.name());
-      hash = mix(mix(hash, label.value().length), label.value());
+  /**
+   * Takes the millisecond for each field of a point, whose tags must be sorted. Returns the indexes
+   * of the fields for which another time has taken it.
+   */
+  BitSet take(Point point, Time time) {
+    long labelsAndTime = mix(seed, time.timestampMs());
+    for (Tag label : point.tags()) {
+      labelsAndTime = mix(mix(labelsAndTime, label.name().length), label.name());
+      labelsAndTime = mix(mix(labelsAndTime, label.value().length), label.value());
     }
-    // No length here: field c of a_b and field b_c of a are the same metric.
-    return mix(mix(mix(hash, 0), measurement), PointWriter.NAME_SEPARATOR);
+    labelsAndTime = mix(labelsAndTime, 0);
+    long line = mixFirstWord(labelsAndTime, point.measurement());
+    int offset = firstLines.getOrPut(line, point.offset());
+    if (offset == point.offset()) {
+      return new BitSet(0);
+    }
+    if (offset != EXPANDED) {
+      BitSet _ = takeFields(labelsAndTime, earlierLines.pointAt(offset));
+      firstLines.replace(line, EXPANDED);
+    }
+    return takeFields(labelsAndTime, point);
   }
 
-  /** Takes the millisecond for this time; false if another time of the series has taken it. */
-  boolean take(long hashOfLine, byte[] field, Time time) {
-    if (count == hashes.length / 4 * 3) {
-      grow();
+  private BitSet takeFields(long labelsAndTime, Point point) {
+    int nanos = requireNonNull(point.time()).extraNanos();
+    long prefix = mix(mix(labelsAndTime, point.measurement()), PointWriter.NAME_SEPARATOR);
+    BitSet colliding = new BitSet();
+    for (int i = 0; i < point.fields().size(); i++) {
+      long sample = mix(prefix, point.fields().get(i).name());
+      colliding.set(i, extraNanos.getOrPut(sample, nanos) != nanos);
     }
-    long mixed = mix(mix(hashOfLine, field), time.timestampMs());
-    long hash = mixed == FREE ? 1 : mixed;
-    int slot = slotOf(hash);
-    if (hashes[slot] == FREE) {
-      hashes[slot] = hash;
-      extraNanos[slot] = time.extraNanos();
-      count++;
-    }
-    return extraNanos[slot] == time.extraNanos();
+    return colliding;
   }
 
-  private int slotOf(long hash) {
-    int mask = hashes.length - 1;
-    int slot = (int) hash & mask;
-    while (hashes[slot] != FREE && hashes[slot] != hash) {
-      slot = (slot + 1) & mask;
+  /** Only that much, because field c of a_b and field b_c of a are the same metric. */
+  private static long mixFirstWord(long begun, byte[] measurement) {
+    long hash = begun;
+    for (int i = 0; i < measurement.length && measurement[i] != PointWriter.NAME_SEPARATOR; i++) {
+      hash = mix(hash, measurement[i]);
     }
-    return slot;
-  }
-
-  private void grow() {
-    long[] oldHashes = hashes;
-    int[] oldNanos = extraNanos;
-    int slots = Math.max(SLOTS_MIN, 2 * oldHashes.length);
-    budget.charge((long) SLOT_BYTES * slots);
-    hashes = new long[slots];
-    extraNanos = new int[slots];
-    for (int i = 0; i < oldHashes.length; i++) {
-      if (oldHashes[i] != FREE) {
-        int slot = slotOf(oldHashes[i]);
-        hashes[slot] = oldHashes[i];
-        extraNanos[slot] = oldNanos[i];
-      }
-    }
-    budget.release((long) SLOT_BYTES * oldHashes.length);
+    return hash;
   }
 
   private long mix(long begun, byte[] bytes) {

@@ -232,14 +232,33 @@ final class LineProtocolTest {
   }
 
   @Test
-  void takenMillisecondsAreCharged() {
-    CountingBudget budget = new CountingBudget(Long.MAX_VALUE);
-    TakenMilliseconds taken = new TakenMilliseconds(budget);
-    int samples = 100_000;
-    for (int i = 0; i < samples; i++) {
-      assertThat(taken.take(1, new byte[] {'v'}, new LineParser.Time(NOW + i, i))).isTrue();
+  void takenMillisecondsAreChargedByLineAndNotByField() throws Exception {
+    int lines = 5_000;
+    StringBuilder text = new StringBuilder();
+    for (int i = 0; i < lines; i++) {
+      text.append("m a=1,b=1,c=1,d=1,e=1,f=1,g=1,h=1 ").append((NOW + i) * 1_000).append('\n');
     }
-    assertThat(budget.used()).isBetween(16L * samples, 32L * samples);
+    byte[] bytes = text.toString().getBytes(UTF_8);
+    CountingBudget budget = new CountingBudget(Long.MAX_VALUE);
+    TakenMilliseconds taken =
+        new TakenMilliseconds(new LineParser(bytes, Precision.MICROSECONDS, budget), budget);
+    LineParser parser = new LineParser(bytes, Precision.MICROSECONDS, RequestBudget.UNLIMITED);
+    for (Point point = parser.next(refusals); point != null; point = parser.next(refusals)) {
+      assertThat(taken.take(point, requireNonNull(point.time())).isEmpty()).isTrue();
+    }
+    assertThat(budget.used()).isBetween(16L * lines, 32L * lines);
+  }
+
+  @Test
+  void onlyTheFieldsThatCollideAreLeftOut() throws Exception {
+    byte[] text = "m a=1,b=1 1001\n m c=2,b=2 1002\nm a=1,c=1 1001".getBytes(UTF_8);
+    assertThat(samples(text, "us", ""))
+        .containsExactly(
+            "{__name__=\"m_a\"} 1.0 @1",
+            "{__name__=\"m_b\"} 1.0 @1",
+            "{__name__=\"m_c\"} 2.0 @1",
+            "{__name__=\"m_a\"} 1.0 @1");
+    assertThat(refusals.count()).isEqualTo(2);
   }
 
   @Test
