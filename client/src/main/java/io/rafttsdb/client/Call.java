@@ -64,7 +64,7 @@ final class Call<B> {
 
   Ended<B> run() throws InterruptedException {
     try {
-      while (now() < limits.deadlineNanos() && queryTimeouts < rotation.size() && advance()) {
+      while (now() < limits.deadlineNanos() && queryTimeouts < limits.timeoutsMax() && advance()) {
         for (Attempt<B> attempt : List.copyOf(open)) {
           HttpResponse<B> response = check(attempt);
           if (response != null) {
@@ -93,9 +93,9 @@ final class Call<B> {
       start(node);
       return true;
     }
-    long hedgeAt = open.get(open.size() - 1).sentAt() + limits.hedgeNanos();
-    dueAt = open.size() < limits.openMax() ? Math.max(dueAt, hedgeAt) : Long.MAX_VALUE;
-    if (dueAt <= now()) {
+    long hedgeAt = open.get(open.size() - 1).sentAt() + limits.hedgeNanos(open.size());
+    dueAt = Math.max(dueAt, hedgeAt);
+    if (dueAt <= now() && dueAt < limits.deadlineNanos()) {
       start(node);
     } else {
       long endsAt = Math.min(open.get(0).sentAt() + limits.attemptNanos(), limits.deadlineNanos());

@@ -14,7 +14,7 @@ import javax.net.ssl.SSLContext;
  * @param nodes HTTP address of each node, such as {@code http://127.0.0.1:9090}; at least one. The
  *     client recognizes the leader only if its address here is the one that the cluster has for it.
  *     A path, as of a reverse proxy, is put before each route
- * @param attemptTimeout time limit for one attempt of a write or an administrative call at one
+ * @param attemptTimeout time limit for one attempt of a write or an administrative change at one
  *     node. A read may run until its deadline, but after at most twice this time another node is
  *     asked too
  * @param backoffMin pause before the first retry at a node

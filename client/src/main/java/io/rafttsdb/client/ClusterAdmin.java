@@ -180,8 +180,9 @@ public final class ClusterAdmin {
   }
 
   private byte[] get(String path, Duration deadline) throws IOException, InterruptedException {
-    return answered(node -> HttpRequest.newBuilder(ClientOptions.resolve(node, path)), deadline)
-        .body();
+    NodeCalls.Ended<byte[]> ended =
+        calls.read(node -> HttpRequest.newBuilder(ClientOptions.resolve(node, path)), deadline);
+    return good(ended.responseWithin(deadline)).body();
   }
 
   private HttpResponse<byte[]> answered(

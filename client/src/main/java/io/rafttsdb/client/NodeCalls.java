@@ -75,21 +75,32 @@ final class NodeCalls {
   /** Sends a request and buffers the response. */
   Ended<byte[]> call(Function<URI, HttpRequest.Builder> request, Duration deadline)
       throws InterruptedException {
-    return call(request, OpenedBody.Whole.handler(RESPONSE_BYTES_MAX), deadline);
+    return call(
+        request, OpenedBody.Whole.handler(RESPONSE_BYTES_MAX), limits.apply(options, deadline));
+  }
+
+  /** The same for a request that changes nothing, and so may always be hedged. */
+  Ended<byte[]> read(Function<URI, HttpRequest.Builder> request, Duration deadline)
+      throws InterruptedException {
+    return call(
+        request,
+        OpenedBody.Whole.handler(RESPONSE_BYTES_MAX),
+        CallLimits.ofRead(options, deadline));
   }
 
   /** Sends a request and streams the response; the deadline covers only its start. */
   Ended<OpenedBody> open(Function<URI, HttpRequest.Builder> request, Duration deadline)
       throws InterruptedException {
-    return call(request, OpenedBody.handler(options.attemptTimeout()), deadline);
+    return call(
+        request, OpenedBody.handler(options.attemptTimeout()), limits.apply(options, deadline));
   }
 
   private <B> Ended<B> call(
-      Function<URI, HttpRequest.Builder> request, BodyHandler<B> form, Duration deadline)
+      Function<URI, HttpRequest.Builder> request, BodyHandler<B> form, CallLimits callLimits)
       throws InterruptedException {
     NodeRotation rotation = new NodeRotation(options, health, firstNode, random.get());
     return new Call<B>(
-            limits.apply(options, deadline),
+            callLimits,
             rotation,
             meters,
             transport,

@@ -95,6 +95,35 @@ class FailoverTest {
     assertThat(one.asked()).hasSize(1);
   }
 
+  /** As after a firewall has forgotten all pooled connections. */
+  @Test
+  void aQueryGoesOnAskingWhenAllItsConnectionsAreDead() throws Exception {
+    one.thenHang().then(200, SEVEN);
+    two.thenHang().then(200, SEVEN);
+    try (RaftTsdbClient client = client(Duration.ofMillis(250))) {
+      assertThat(query(client, Duration.ofSeconds(30))).isEqualTo(7);
+    }
+  }
+
+  @Test
+  void anAdministrativeReadLeavesAHungNode() throws Exception {
+    one.thenHang();
+    two.then(200, "{\"settings\":{}}");
+    try (RaftTsdbClient client = client(ClientOptions.ATTEMPT_TIMEOUT_DEFAULT)) {
+      assertThat(client.admin().settings(SHORT)).isEmpty();
+    }
+  }
+
+  @Test
+  void aChangeThatTimesOutOnEveryNodeIsRepeated() throws Exception {
+    String timeout = "{\"errorType\":\"timeout\",\"error\":\"the same may be asked again\"}";
+    one.then(503, timeout).then(204, "");
+    two.then(503, timeout).then(204, "");
+    try (RaftTsdbClient client = client(FOREVER)) {
+      assertThat(client.admin().removeNode("n4", FOREVER).isDone()).isTrue();
+    }
+  }
+
   @Test
   void aQueryThatTimesOutOnEveryNodeIsNotRepeatedForever() {
     String timeout =
