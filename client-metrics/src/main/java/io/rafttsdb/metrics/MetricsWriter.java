@@ -88,9 +88,24 @@ final class MetricsWriter implements AutoCloseable {
   }
 
   /** Waits for pending samples, but only briefly, so as not to hold up the application's exit. */
+  void flush() {
+    awaitBriefly(() -> {
+      try {
+        writer.flush();
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    });
+  }
+
+  /** Waits as {@link #flush} does, and stops sending. */
   @Override
   public void close() {
-    Thread closing = new Thread(writer::close, "raft-tsdb-metrics-close");
+    awaitBriefly(writer::close);
+  }
+
+  private void awaitBriefly(Runnable ending) {
+    Thread closing = new Thread(ending, "raft-tsdb-metrics-close");
     closing.setDaemon(true);
     closing.start();
     boolean interrupted = false;

@@ -29,7 +29,7 @@ import java.util.function.BiFunction;
  * reporter.start(10, TimeUnit.SECONDS);
  * }</pre>
  *
- * <p>{@link #close} writes once more; the client must stay open until then.
+ * <p>{@link #stop} and {@link #close} write once more; the client must stay open until then.
  */
 public final class RaftTsdbReporter extends ScheduledReporter {
 
@@ -40,6 +40,7 @@ public final class RaftTsdbReporter extends ScheduledReporter {
   private final InstantSource clock;
   private final MetricsWriter writer;
   private final MeterFailures failures;
+  private volatile boolean isClosing;
 
   /**
    * @param labels added to every series, to distinguish this application from others
@@ -136,7 +137,16 @@ public final class RaftTsdbReporter extends ScheduledReporter {
   }
 
   @Override
+  public void stop() {
+    super.stop();
+    if (!isClosing) { // close() calls this method, and then waits itself
+      writer.flush();
+    }
+  }
+
+  @Override
   public void close() {
+    isClosing = true;
     super.close();
     writer.close();
   }

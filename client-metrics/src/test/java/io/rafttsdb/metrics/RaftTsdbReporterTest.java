@@ -49,6 +49,20 @@ class RaftTsdbReporterTest {
     assertThat(query("count({job='shop'})")).as("the text has no series").containsExactly(22.0);
   }
 
+  /** Dropwizard's own lifecycle only stops a reporter, and the client is closed after that. */
+  @Test
+  void stoppingWaitsForTheLastReport() throws Exception {
+    MetricRegistry registry = new MetricRegistry();
+    registry.counter("batch.rows").inc(4);
+    try (RaftTsdbReporter reporter =
+        new RaftTsdbReporter(registry, cluster.client(), Map.of("job", "batch"), () -> NOW)) {
+      assertThat(query("batch_rows")).isEmpty();
+      reporter.start(1, TimeUnit.HOURS);
+      reporter.stop();
+      assertThat(query("batch_rows")).containsExactly(4.0);
+    }
+  }
+
   private static List<Double> query(String expression) throws IOException, InterruptedException {
     QueryResult result = cluster.client().query(expression, NOW, ReadOptions.DEFAULT);
     return ((QueryResult.Vector) result.value())
