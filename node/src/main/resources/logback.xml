@@ -21,8 +21,8 @@
   </appender>
 
   <logger name="io.rafttsdb" level="${RAFT_TSDB_LOG_LEVEL:-INFO}"/>
-  <!-- "raft-tsdb write" prints the outcomes itself. -->
-  <logger name="io.rafttsdb.client.SampleWriter" level="ERROR"/>
+  <!-- Commands report failures themselves, and their standard output may be data such as CSV. -->
+  <logger name="io.rafttsdb.client" level="ERROR"/>
   <logger name="org.apache.ratis" level="WARN"/>
   <!-- These tell at WARN what every start and every lost connection brings. -->
   <logger name="org.apache.ratis.grpc" level="ERROR"/>
