@@ -1,11 +1,13 @@
 package io.rafttsdb.node.simulation;
 
+import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.IngestSettings;
 import io.rafttsdb.storage.model.IngestSettings.Preference;
 import io.rafttsdb.storage.model.ProtocolSettings;
 import io.rafttsdb.storage.model.Replica;
 import io.rafttsdb.storage.model.Settings;
 import java.util.List;
+import java.util.SplittableRandom;
 
 /** Draws the replicated settings of a seed, with limits so low that its few series reach them. */
 final class RandomSettings {
@@ -29,7 +31,9 @@ final class RandomSettings {
             ? chance.between(4000, 20_000)
             : Settings.UNLIMITED,
         2 + chance.below(3),
-        ingest(nowMs).knownAt(clusterVersion));
+        clusterVersion < ClusterVersions.REPLICAS
+            ? IngestSettings.OFF
+            : ingest(nowMs).knownAt(clusterVersion));
   }
 
   /** Mostly so long that a series with a late sample stays in the Head through several cuts. */
@@ -55,10 +59,15 @@ final class RandomSettings {
         chance.mostly(Feature.SERIES_LIMIT) ? chance.between(14, 40) : 0,
         chance.mostly(Feature.METRIC_LIMIT) ? chance.between(3, 8) : 0,
         shards,
-        new ProtocolSettings(
-            chance.oneOf(List.of("", "bucket")),
-            List.of("host.name", "é").subList(0, chance.below(3)),
-            chance.oneIn(2),
-            chance.mostly(Feature.START_TIMES)));
+        protocols(new SplittableRandom(nowMs)));
+  }
+
+  /** Drawn apart, so that the seeds keep the histories in which they find rare faults. */
+  private static ProtocolSettings protocols(SplittableRandom random) {
+    return new ProtocolSettings(
+        random.nextBoolean() ? "bucket" : "",
+        List.of("host.name", "é").subList(0, random.nextInt(3)),
+        random.nextBoolean(),
+        random.nextInt(8) > 0);
   }
 }

@@ -120,9 +120,8 @@ final class Scrapers {
     long startMs = earlier.samples().stream().mapToLong(Sample::startMs).max().orElseThrow();
     long timestampMs =
         switch (chance.below(8)) {
-          case 0 -> earlierMs;
-          case 1 -> startMs > 0 ? startMs : earlierMs;
-          case 2, 3, 4 -> (earlierMs - chance.between(0, rangeMs / 2)) & ~1;
+          case 0 -> startMs > nowMs - 2 * rangeMs ? startMs : earlierMs;
+          case 1, 2, 3, 4 -> (earlierMs - chance.between(0, rangeMs / 2)) & ~1;
           default -> (nowMs - chance.between(0, lateMaxMs)) & ~1;
         };
     Stream<Labels> series = earlier.samples().stream().map(Sample::labels).distinct();

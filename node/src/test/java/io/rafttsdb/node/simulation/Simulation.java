@@ -116,7 +116,8 @@ final class Simulation implements Closeable {
 
   private void raiseVersion() {
     commitToAll(new LogCommand.ClusterVersion(++version));
-    if (version + 1 == ClusterVersions.ALERTING) { // apply decides the same in both
+    // No release ends between these, and further draws would leave few steps at the last version.
+    if (version >= ClusterVersions.RECOVERY && version < ClusterVersions.SENDERS) {
       raiseVersion();
     }
   }
