@@ -82,7 +82,8 @@ public final class RaftTsdbClient implements AutoCloseable {
     String text = new String(response.body(), UTF_8).strip();
     if (ended.doubt() && (status != 400 || RefusalText.mayBeRepeat(text))) {
       String error = ended.lastError().isEmpty() ? "it was not answered" : ended.lastError();
-      return new WriteOutcome.Unknown(text + " (after an attempt that failed: " + error + ")");
+      String reason = status == 400 ? text : "HTTP status " + status + ": " + text;
+      return new WriteOutcome.Unknown(reason + " (after an attempt that failed: " + error + ")");
     }
     return new WriteOutcome.Refused(status, text);
   }

@@ -95,7 +95,11 @@ class SecurityTest {
       }
       ClientOptions bearer = options.with(Credentials.bearer(tokens::remove));
       try (RaftTsdbClient client = new RaftTsdbClient(bearer)) {
-        assertThat(client.write(ONE_SAMPLE, LONG)).isEqualTo(new WriteOutcome.Refused(401, ""));
+        assertThat(client.write(ONE_SAMPLE, LONG))
+            .as("the first attempt may have stored it")
+            .isInstanceOfSatisfying(
+                WriteOutcome.Unknown.class,
+                unknown -> assertThat(unknown.lastError()).startsWith("HTTP status 401"));
       }
       assertThat(node.asked())
           .map(asked -> asked.headers().getFirst("Authorization"))
