@@ -321,7 +321,7 @@ final class OtlpTranscoder {
       boolean isIdentified =
           labels.containsKey(Attributes.JOB) || labels.containsKey(Attributes.INSTANCE);
       if (hasMore && isIdentified) {
-        inherited.identify(labels);
+        inherited.identifyTargetInfo(labels);
         labels.put(Labels.METRIC_NAME, "target_info");
         byte[] encoded = series.written(labels); // covered by the resource's charge until here
         meter.charge((long) RESOURCE_BYTES + encoded.length);

@@ -2,6 +2,7 @@ package io.rafttsdb.node.ingest.otlp;
 
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.ProtocolSettings;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -11,9 +12,12 @@ import java.util.stream.Collectors;
 /** The labels that the series of the current resource get from it. One instance per request. */
 final class ResourceLabels {
 
+  private static final String HOST = "host.name";
+  private static final String NODE = "k8s.node.name";
+
   /** What may name the source of a resource that has no service instance, the best first. */
   private static final List<String> SOURCES =
-      List.of("k8s.pod.name", "k8s.pod.uid", "host.name", "k8s.node.name", "host.id");
+      List.of("k8s.pod.name", "k8s.pod.uid", HOST, NODE, "host.id");
 
   private static final String PROCESS_ID = "process.pid";
 
@@ -55,13 +59,25 @@ final class ResourceLabels {
     for (String key : SOURCES) {
       String name = resource.get(key);
       if (name != null && !name.isEmpty()) {
-        // The Collector reports each process of a host as a resource without a service.
-        String process = resource.get(PROCESS_ID);
-        boolean isService = resource.get(Attributes.SERVICE_NAME) != null;
-        return process == null || isService ? List.of(key) : List.of(key, PROCESS_ID);
+        return qualified(key, resource);
       }
     }
     return List.of();
+  }
+
+  /** The key, and those that tell apart the sources that share its value. */
+  private static List<String> qualified(String key, Attributes resource) {
+    List<String> keys = new ArrayList<>(List.of(key));
+    // A Collector that watches all Kubernetes nodes may add its own host name to each of them.
+    String node = resource.get(NODE);
+    if (key.equals(HOST) && node != null && !node.isEmpty() && !node.equals(resource.get(HOST))) {
+      keys.add(NODE);
+    }
+    // The Collector reports each process of a host as a resource without a service.
+    if (resource.get(PROCESS_ID) != null && resource.get(Attributes.SERVICE_NAME) == null) {
+      keys.add(PROCESS_ID);
+    }
+    return keys;
   }
 
   /** Adds all labels to those of a point. */
@@ -74,8 +90,15 @@ final class ResourceLabels {
     }
   }
 
-  /** Adds only {@code job} and {@code instance}. */
-  void identify(Map<String, String> labels) {
+  /** Gives {@code target_info} the job and instance of the series that are joined with it. */
+  void identifyTargetInfo(Map<String, String> labels) {
+    if (!source.isEmpty() && !promoted.containsKey(Attributes.INSTANCE)) {
+      labels.remove(Attributes.INSTANCE);
+    }
+    identify(labels);
+  }
+
+  private void identify(Map<String, String> labels) {
     labels.putAll(identity);
     if (!source.isEmpty() && labels.getOrDefault(Attributes.INSTANCE, "").isEmpty()) {
       labels.put(Attributes.INSTANCE, source);

@@ -44,6 +44,10 @@ final class ResourceLabelsTest {
     "host.name=h, g instance=h",
     "host.name= host.id=7, g instance=7",
     "k8s.node.name=n, g instance=n",
+    "host.name=n k8s.node.name=n, g instance=n",
+    "host.name=collector k8s.node.name=n, g instance=collector/n",
+    "host.name=h k8s.node.name=n process.pid=4, g instance=h/n/4",
+    "k8s.pod.name=p k8s.node.name=n, g instance=p",
     "host.name=h k8s.pod.name=p, g instance=p",
     "k8s.pod.name=p k8s.container.name=c, g instance=p k8s_container_name=c",
     "host.name=h process.pid=4, g instance=h/4",
@@ -77,6 +81,16 @@ final class ResourceLabelsTest {
         .containsExactly("g instance=p k8s_container_name=c");
     assertThat(series(ProtocolSettings.DEFAULT, "host.name=h service.name=s"))
         .containsExactly("g instance=h job=s", "target_info host_name=h instance=h job=s");
+  }
+
+  @Test
+  void targetInfoHasTheInstanceOfItsSeries() throws Exception {
+    String resource = "host.name=h service.name=s instance=i";
+    assertThat(series(ProtocolSettings.DEFAULT, resource))
+        .containsExactly("g instance=h job=s", "target_info host_name=h instance=h job=s");
+    assertThat(series(new ProtocolSettings("", List.of("instance"), true, true), resource))
+        .containsExactly(
+            "g host_name=h instance=i job=s", "target_info host_name=h instance=i job=s");
   }
 
   @Test
