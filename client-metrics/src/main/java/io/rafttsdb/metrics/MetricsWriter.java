@@ -32,6 +32,9 @@ final class MetricsWriter implements AutoCloseable {
   private static final Duration DEADLINE = Duration.ofMinutes(1);
   private static final Duration CLOSE_MAX = Duration.ofSeconds(5);
 
+  /** For counting and logging the unsent samples, which does not wait for the cluster. */
+  private static final Duration REPORT_MAX = Duration.ofSeconds(5);
+
   private final SampleWriter writer;
   private final LongAdder dropped = new LongAdder();
   private volatile String trouble = "";
@@ -93,6 +96,11 @@ final class MetricsWriter implements AutoCloseable {
       try {
         writer.flush();
       } catch (InterruptedException e) {
+        LoggerFactory.getLogger(MetricsWriter.class)
+            .warn(
+                "{} samples of metrics still wait for raft-tsdb; they are lost if the application"
+                    + " exits now",
+                writer.pending());
         Thread.currentThread().interrupt();
       }
     });
@@ -108,17 +116,22 @@ final class MetricsWriter implements AutoCloseable {
     Thread closing = new Thread(ending, "raft-tsdb-metrics-close");
     closing.setDaemon(true);
     closing.start();
-    boolean interrupted = false;
-    try {
-      closing.join(CLOSE_MAX.toMillis());
-      closing.interrupt(); // no effect if it has finished
-    } catch (InterruptedException e) {
-      interrupted = true;
-      closing.interrupt();
-    }
+    boolean interrupted = isInterruptedJoining(closing, CLOSE_MAX);
+    closing.interrupt(); // no effect if it has finished
+    // The JVM may exit next, and would not wait for a daemon thread to log what was lost.
+    interrupted |= isInterruptedJoining(closing, REPORT_MAX);
     logLosses();
     if (interrupted) {
       Thread.currentThread().interrupt();
+    }
+  }
+
+  private static boolean isInterruptedJoining(Thread thread, Duration timeout) {
+    try {
+      thread.join(timeout.toMillis());
+      return false;
+    } catch (InterruptedException e) {
+      return true;
     }
   }
 }
