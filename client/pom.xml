@@ -67,9 +67,12 @@
         <artifactId>japicmp-maven-plugin</artifactId>
         <configuration>
           <parameter>
-            <!-- The records of this interface count as public to it, but nobody reaches the interface itself. -->
+            <!-- The records of these interfaces count as public to it, but nobody reaches the interfaces themselves. -->
             <excludes>
               <exclude>io.rafttsdb.client.OpenedBody$Good</exclude>
+              <exclude>io.rafttsdb.client.Pending$OfMetadata</exclude>
+              <exclude>io.rafttsdb.client.Pending$OfSample</exclude>
+              <exclude>io.rafttsdb.client.Pending$RefusalText</exclude>
             </excludes>
           </parameter>
         </configuration>
