@@ -37,7 +37,8 @@ import org.junit.jupiter.params.provider.EnumSource;
  * + i holds sample i.
  */
 class LogDamageTest {
-  private static final int WRITES = 45;
+  /** Chosen so that the last segment is about half full. */
+  private static final int WRITES = 51;
 
   /** After Ratis's configuration, each cluster version and the settings. */
   private static final int FIRST_WRITE = 2 + ClusterVersions.KNOWN;
