@@ -276,7 +276,8 @@ public final class Node implements AutoCloseable {
         httpLimits(config),
         new HttpMetrics(instruments),
         security == null ? null : security.ofServer(),
-        new HttpServer.NodeHooks(filter, connections, slot::isElsewhereBetter, tracker));
+        new HttpServer.NodeHooks(filter, connections, slot::isElsewhereBetter, tracker),
+        transport);
   }
 
   /** Starts a node and returns without waiting for it to join. See {@link FatalHandler}. */

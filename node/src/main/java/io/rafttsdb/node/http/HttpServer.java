@@ -113,6 +113,34 @@ public final class HttpServer implements AutoCloseable {
       @Nullable ServerSecurity security,
       NodeHooks node)
       throws IOException {
+    this(address, router, limits, listener, security, node, newLoops());
+  }
+
+  /**
+   * Starts a server on the transport's event loops, so that a request can be forwarded without
+   * waking another thread. Closing the server stops those loops.
+   */
+  public HttpServer(
+      InetSocketAddress address,
+      Router router,
+      HttpLimits limits,
+      Listener listener,
+      @Nullable ServerSecurity security,
+      NodeHooks node,
+      PeerTransport transport)
+      throws IOException {
+    this(address, router, limits, listener, security, node, transport.loops);
+  }
+
+  private HttpServer(
+      InetSocketAddress address,
+      Router router,
+      HttpLimits limits,
+      Listener listener,
+      @Nullable ServerSecurity security,
+      NodeHooks node,
+      EventLoopGroup loops)
+      throws IOException {
     this.router = router;
     this.limits = limits;
     this.listener = listener;
@@ -121,10 +149,7 @@ public final class HttpServer implements AutoCloseable {
     this.requests = new Semaphore(limits.requestsInFlight());
     this.bodyBytes = new Semaphore(bodyBytesMax(limits));
     SslContext tls = security == null ? null : security.tls();
-    int ioThreads = Math.min(IO_THREADS_MAX, Runtime.getRuntime().availableProcessors());
-    this.loops =
-        new MultiThreadIoEventLoopGroup(
-            ioThreads, new DefaultThreadFactory("http", true), NioIoHandler.newFactory());
+    this.loops = loops;
     ChannelFuture bound =
         new ServerBootstrap()
             .group(loops)
@@ -146,6 +171,12 @@ public final class HttpServer implements AutoCloseable {
           "can't listen on " + address + ": " + bound.cause().getMessage(), bound.cause());
     }
     this.listening = bound.channel();
+  }
+
+  static EventLoopGroup newLoops() {
+    int ioThreads = Math.min(IO_THREADS_MAX, Runtime.getRuntime().availableProcessors());
+    return new MultiThreadIoEventLoopGroup(
+        ioThreads, new DefaultThreadFactory("http", true), NioIoHandler.newFactory());
   }
 
   public InetSocketAddress address() {

@@ -1,5 +1,7 @@
 package io.rafttsdb.node.http;
 
+import io.netty.channel.EventLoop;
+import io.netty.channel.EventLoopGroup;
 import io.rafttsdb.node.http.PeerName.PeerAddress;
 import java.io.IOException;
 import java.net.HttpURLConnection;
@@ -11,6 +13,13 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandler;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -24,12 +33,15 @@ import org.slf4j.LoggerFactory;
 /**
  * The HTTP client between nodes, with pooled connections and no proxy. Each request names its
  * addressee, and a reply from anything else at that address throws {@link WrongNode}. Thread-safe.
+ *
+ * <p>Frequent requests use {@link #call}, on the event loops that the node's server runs on too.
+ * The JDK's clients, which wake more threads, serve rare and streamed ones.
  */
 public final class PeerTransport implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(PeerTransport.class);
 
-  private static final Duration CONNECT_LIMIT = Duration.ofSeconds(2);
+  static final Duration CONNECT_LIMIT = Duration.ofSeconds(2);
 
   /** For the reply to a request without a timeout. */
   private static final Duration BODY_LIMIT = Duration.ofSeconds(30);
@@ -37,6 +49,8 @@ public final class PeerTransport implements AutoCloseable {
   private final @Nullable SSLContext tls;
   private final BooleanSupplier areAllNamed;
   private final HttpClient client;
+  final EventLoopGroup loops = HttpServer.newLoops();
+  private final List<PeerConnections> connections = new ArrayList<>();
 
   /** The last wrong-node message that was logged, to avoid repeating it. */
   private final AtomicReference<String> lastLogged = new AtomicReference<>("");
@@ -55,6 +69,8 @@ public final class PeerTransport implements AutoCloseable {
             .connectTimeout(CONNECT_LIMIT)
             .followRedirects(HttpClient.Redirect.NEVER);
     this.client = builder.sslContext(tls == null ? trustingNobody() : tls).build();
+    HostLookups lookups = new HostLookups();
+    loops.forEach(loop -> connections.add(new PeerConnections((EventLoop) loop, tls, lookups)));
   }
 
   /** For plain HTTP: without a context the client would load Java's whole trust store. */
@@ -70,6 +86,46 @@ public final class PeerTransport implements AutoCloseable {
 
   private URI uri(PeerAddress to, String path) {
     return URI.create((tls == null ? "http://" : "https://") + to.address() + path);
+  }
+
+  /**
+   * Sends a request over a kept connection, and waits for the reply. It is never sent twice; after
+   * a {@link java.net.ConnectException} it was not sent at all.
+   */
+  public PeerReply call(PeerRequest request) throws IOException, InterruptedException {
+    return await(startCall(request));
+  }
+
+  /** Like {@link #call}, without blocking. The result completes on an event loop. */
+  public CompletableFuture<PeerReply> startCall(PeerRequest request) {
+    return nearestConnections()
+        .call(request)
+        .thenApply(reply -> {
+          try {
+            requireFrom(request.to(), reply.header(PeerFilter.FROM), reply.status());
+            return reply;
+          } catch (WrongNode e) {
+            throw new CompletionException(e);
+          }
+        });
+  }
+
+  /** Waits for the result of {@link #startCall}, which has its own timeout. */
+  public static PeerReply await(Future<PeerReply> call) throws IOException, InterruptedException {
+    try {
+      return call.get();
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof IOException failure ? failure : new IOException(e.getCause());
+    }
+  }
+
+  private PeerConnections nearestConnections() {
+    for (PeerConnections each : connections) {
+      if (each.isOnThisThread()) {
+        return each;
+      }
+    }
+    return connections.get(Math.floorMod(Thread.currentThread().threadId(), connections.size()));
   }
 
   /** Begins a request for {@link #send}. */
@@ -157,6 +213,7 @@ public final class PeerTransport implements AutoCloseable {
   @Override
   public void close() {
     client.shutdownNow();
+    loops.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly();
   }
 
   /** The reply came from another node than expected, or from something else, such as a proxy. */
