@@ -40,8 +40,8 @@ sealed interface Contender {
   boolean isLog(Path file);
 
   /**
-   * Our own system, as {@code ./raft-tsdb demo} starts it. Requests go to the leader. A single node
-   * is restarted directly, without the demo process.
+   * Our own system, as {@code ./raft-tsdb demo} starts it. Its receiver is the leader. A single
+   * node is restarted directly, without the demo process.
    *
    * @param isBaseline whether it is the other version in {@code BASELINE_HOME}
    */

@@ -21,17 +21,16 @@ final class HttpConnection implements AutoCloseable {
   private static final long RETRY_PAUSE_MS = 20;
   private static final int RETRIES_MAX = 3000;
 
-  private final Socket socket;
-  private final OutputStream out;
-  private final InputStream in;
+  private final URI url;
+  private Socket socket;
+  private OutputStream out;
+  private InputStream in;
   private final String head;
   private final String authority;
 
   HttpConnection(URI url) throws IOException {
-    socket = new Socket(url.getHost(), url.getPort());
-    socket.setTcpNoDelay(true);
-    out = socket.getOutputStream();
-    in = new BufferedInputStream(socket.getInputStream());
+    this.url = url;
+    connect();
     authority = url.getAuthority();
     head =
         "POST "
@@ -41,6 +40,13 @@ final class HttpConnection implements AutoCloseable {
             + "\r\n"
             + "Content-Type: application/x-protobuf\r\nContent-Encoding: snappy\r\n"
             + "X-Prometheus-Remote-Write-Version: 0.1.0\r\nContent-Length: ";
+  }
+
+  private void connect() throws IOException {
+    socket = new Socket(url.getHost(), url.getPort());
+    socket.setTcpNoDelay(true);
+    out = socket.getOutputStream();
+    in = new BufferedInputStream(socket.getInputStream());
   }
 
   /** Posts a body without waiting. Call {@link #awaitStored} before sending the next one. */
@@ -64,6 +70,8 @@ final class HttpConnection implements AutoCloseable {
         throw new IOException("HTTP status " + status + ", expected 2xx or 503");
       }
       TimeUnit.MILLISECONDS.sleep(RETRY_PAUSE_MS);
+      close(); // a node that has no leader has closed its side
+      connect();
       send(body);
     }
     throw new IOException("503 for " + RETRIES_MAX + " attempts");

@@ -63,7 +63,7 @@ final class IngestBenchmark {
       for (int round = 1; round <= options.rounds(); round++) {
         for (Contender contender : contenders) {
           try (RunningContender running = RunningContender.start(contender, options.data())) {
-            runs.add(run(running, workload, round));
+            runs.add(run(running, workload, options.connections(), round));
           }
           runs.getLast().print();
         }
@@ -78,7 +78,7 @@ final class IngestBenchmark {
    * CPU time and peak RSS are sums over all processes. The log is that of one copy, and a latency
    * that of one request.
    */
-  private static Run run(RunningContender running, Workload workload, int round)
+  private static Run run(RunningContender running, Workload workload, int connections, int round)
       throws IOException, InterruptedException {
     Contender contender = running.contender();
     ProcessTree tree = running.tree();
@@ -93,7 +93,7 @@ final class IngestBenchmark {
           threadsWarm.set(ThreadCpu.of(tree));
         };
     IngestRun.Result result =
-        IngestRun.write(workload, running.urls(), InstantSource.system(), whenWarm);
+        IngestRun.write(workload, connections, running::urlsOf, InstantSource.system(), whenWarm);
     double cpuAfter = tree.cpuSeconds();
     double samples = workload.samples();
     double warm = workload.warmSamples();

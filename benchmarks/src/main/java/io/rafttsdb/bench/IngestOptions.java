@@ -15,9 +15,15 @@ import java.util.List;
  * @param out the JSON file
  */
 record IngestOptions(
-    int rounds, List<Workload> workloads, List<Contender> contenders, Path data, Path out) {
+    int rounds,
+    int connections,
+    List<Workload> workloads,
+    List<Contender> contenders,
+    Path data,
+    Path out) {
 
   private static final int ROUNDS_DEFAULT = 3;
+  static final int CONNECTIONS_DEFAULT = 24;
 
   /** The first three are the default. */
   private static final List<Contender> KNOWN =
@@ -40,9 +46,11 @@ record IngestOptions(
    */
   static IngestOptions parse(String[] arguments, String outName, int roundsDefault) {
     Arguments given =
-        Arguments.parse(arguments, "--rounds", "--workload", "--systems", "--data", "--out");
+        Arguments.parse(
+            arguments, "--rounds", "--connections", "--workload", "--systems", "--data", "--out");
     return new IngestOptions(
         given.number("--rounds", roundsDefault),
+        given.number("--connections", CONNECTIONS_DEFAULT),
         given.text("--workload").map(name -> List.of(workload(name))).orElse(Workload.ALL),
         given.text("--systems").map(IngestOptions::contenders).orElse(KNOWN.subList(0, 3)),
         given.path("--data", "data"),
@@ -56,6 +64,10 @@ record IngestOptions(
 
   /** Writes the JSON file. */
   void writeOut(String name, List<JsonObject> figures) throws IOException {
+    writeOut(out, name, figures);
+  }
+
+  static void writeOut(Path out, String name, List<JsonObject> figures) throws IOException {
     JsonObject report =
         new JsonObject()
             .with("processors", Runtime.getRuntime().availableProcessors())
@@ -80,7 +92,7 @@ record IngestOptions(
     return new Workload(value, Integer.parseInt(parts[0]), Integer.parseInt(parts[1]));
   }
 
-  private static List<Contender> contenders(String names) {
+  static List<Contender> contenders(String names) {
     return Arrays.stream(names.split(",", -1)).map(IngestOptions::contender).toList();
   }
 

@@ -11,12 +11,14 @@ import java.util.concurrent.ExecutorCompletionService;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntFunction;
 import java.util.stream.LongStream;
 
 /** Writes one workload to one or more URLs, at the highest rate they accept. */
 final class IngestRun {
 
-  private static final int CONNECTIONS = 2;
+  /** For filling a system with data. */
+  private static final int FILLING_CONNECTIONS = 2;
 
   /**
    * The measurements of a run.
@@ -53,40 +55,46 @@ final class IngestRun {
     this.latencies = new long[workload.requests()];
     this.startMs = workload.startMs(clock.instant());
     for (int g = 0; g < workload.requestsPerStep(); g++) {
-      groups.add(new SeriesGroup(g * Workload.SAMPLES_PER_REQUEST));
+      groups.add(new SeriesGroup(g * Workload.SAMPLES_PER_REQUEST, Workload.SAMPLES_PER_REQUEST));
     }
   }
 
   /** Writes data that ends now. */
   static void write(Workload workload, URI url, InstantSource clock) throws InterruptedException {
-    Result _ = write(workload, List.of(url), clock, () -> {});
+    Result _ = write(workload, FILLING_CONNECTIONS, _ -> List.of(url), clock, () -> {});
   }
 
   /**
-   * Writes the same data to each of the URLs.
+   * Writes with several senders, each of which sends the same data to all of its URLs.
    *
    * @param whenWarm called once, when the {@linkplain Workload#warmUpRequests warm-up} is over
    */
-  static Result write(Workload workload, List<URI> urls, InstantSource clock, Action whenWarm)
+  static Result write(
+      Workload workload,
+      int senders,
+      IntFunction<List<URI>> urlsOf,
+      InstantSource clock,
+      Action whenWarm)
       throws InterruptedException {
     IngestRun run = new IngestRun(workload, clock, whenWarm);
     long start = System.nanoTime();
-    try (ExecutorService threads = Executors.newFixedThreadPool(CONNECTIONS)) {
+    try (ExecutorService threads = Executors.newFixedThreadPool(senders)) {
       // Collect in completion order: if one connection fails, the others block on its series.
       CompletionService<Void> connections = new ExecutorCompletionService<>(threads);
-      for (int c = 0; c < CONNECTIONS; c++) {
+      for (int c = 0; c < senders; c++) {
+        List<URI> urls = urlsOf.apply(c);
         var _ =
             connections.submit(() -> {
               run.send(urls);
               return null;
             });
       }
-      for (int c = 0; c < CONNECTIONS; c++) {
+      for (int c = 0; c < senders; c++) {
         try {
           connections.take().get();
         } catch (ExecutionException e) {
           threads.shutdownNow();
-          throw new IllegalStateException("writing to " + urls, e.getCause());
+          throw new IllegalStateException("writing to " + urlsOf.apply(0), e.getCause());
         }
       }
     }
@@ -96,11 +104,7 @@ final class IngestRun {
   }
 
   private void send(List<URI> urls) throws IOException, InterruptedException {
-    List<HttpConnection> copies = new ArrayList<>();
-    try {
-      for (URI url : urls) {
-        copies.add(new HttpConnection(url));
-      }
+    try (Sender sender = new Sender(urls)) {
       for (int i = nextRequest.getAndIncrement();
           i < latencies.length;
           i = nextRequest.getAndIncrement()) {
@@ -112,25 +116,10 @@ final class IngestRun {
         SeriesGroup group = groups.get(i % groups.size());
         byte[] body = group.await(step, startMs + step * Workload.STEP_MS);
         long start = System.nanoTime();
-        post(copies, body);
+        retries.addAndGet(sender.write(body));
         latencies[i] = System.nanoTime() - start;
         group.sent();
       }
-    } finally {
-      for (HttpConnection copy : copies) {
-        copy.close();
-      }
-    }
-  }
-
-  /** Sends to all servers before waiting for any, so that they work concurrently. */
-  private void post(List<HttpConnection> copies, byte[] body)
-      throws IOException, InterruptedException {
-    for (HttpConnection copy : copies) {
-      copy.send(body);
-    }
-    for (HttpConnection copy : copies) {
-      retries.addAndGet(copy.awaitStored(body));
     }
   }
 
@@ -144,9 +133,9 @@ final class IngestRun {
     private final DevopsSeries.Values values;
     private int nextStep;
 
-    SeriesGroup(int firstSeries) {
-      this.template = SnappyTemplate.of(firstSeries, Workload.SAMPLES_PER_REQUEST);
-      this.values = new DevopsSeries.Values(firstSeries, Workload.SAMPLES_PER_REQUEST);
+    SeriesGroup(int firstSeries, int count) {
+      this.template = SnappyTemplate.of(firstSeries, count);
+      this.values = new DevopsSeries.Values(firstSeries, count);
     }
 
     /** Waits until all earlier steps have been {@link #sent}, then builds the body for this one. */

@@ -90,9 +90,16 @@ final class RunningContender implements AutoCloseable {
     return urls.getFirst();
   }
 
-  /** The URLs that must each receive every write. */
-  List<URI> urls() {
-    return urls;
+  /**
+   * The URLs to which the sender with this number sends each of its writes. Senders are spread over
+   * our nodes, as by a load balancer; the first two use the leader and a follower.
+   */
+  List<URI> urlsOf(int sender) {
+    if (!(contender instanceof Contender.RaftTsdb)) {
+      return urls;
+    }
+    int node = (url().getPort() - port + sender) % contender.copies();
+    return List.of(URI.create("http://127.0.0.1:" + (port + node) + url().getPath()));
   }
 
   /** The data directory. */

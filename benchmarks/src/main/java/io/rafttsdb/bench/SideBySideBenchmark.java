@@ -80,8 +80,8 @@ final class SideBySideBenchmark {
     try (RunningContender first = RunningContender.start(pair.getFirst(), options.data());
         RunningContender second = RunningContender.start(pair.getLast(), options.data());
         ExecutorService senders = Executors.newFixedThreadPool(2)) {
-      Future<Cost> ofFirst = senders.submit(() -> write(first, workload));
-      Future<Cost> ofSecond = senders.submit(() -> write(second, workload));
+      Future<Cost> ofFirst = senders.submit(() -> write(first, workload, options.connections()));
+      Future<Cost> ofSecond = senders.submit(() -> write(second, workload, options.connections()));
       List<Cost> costs = List.of(ofFirst.get(), ofSecond.get());
       for (int i = 0; i < costs.size(); i++) {
         Cost cost = costs.get(i);
@@ -93,7 +93,7 @@ final class SideBySideBenchmark {
     }
   }
 
-  private static Cost write(RunningContender running, Workload workload)
+  private static Cost write(RunningContender running, Workload workload, int connections)
       throws IOException, InterruptedException {
     ProcessTree tree = running.tree();
     ThreadCpu threadsBefore = ThreadCpu.of(tree);
@@ -101,7 +101,11 @@ final class SideBySideBenchmark {
     AtomicReference<Double> cpuWarm = new AtomicReference<>(cpuBefore);
     IngestRun.Result result =
         IngestRun.write(
-            workload, running.urls(), InstantSource.system(), () -> cpuWarm.set(tree.cpuSeconds()));
+            workload,
+            connections,
+            running::urlsOf,
+            InstantSource.system(),
+            () -> cpuWarm.set(tree.cpuSeconds()));
     double cpuAfter = tree.cpuSeconds();
     return new Cost(
         cpuAfter - cpuBefore,

@@ -32,11 +32,15 @@ record ThreadCpu(ProcessTree tree, Map<String, Double> seconds) {
       List.of(
           JIT,
           GC,
-          new Kind("requests: HTTP, snappy, decoding, look-up", "http-.*|ForkJoinPool-.*"),
+          new Kind(
+              "requests: HTTP, forwarding, decoding",
+              "http-.*|HttpClient-.*|ForkJoinPool-.*|VirtualThread-.*"),
           new Kind("apply", ".*StateMachineUpdater.*"),
           new Kind("log: write and force", ".*RaftLogWorker.*"),
           new Kind("entries: join and submit", ".*-batcher"),
-          new Kind("replication", "grpc-.*|.*AppendLog.*|.*Grpc.*|.*appender.*|.*-server-.*"),
+          new Kind(
+              "replication",
+              "grpc-.*|.*LogAppender.*|.*LeaderStateImpl|.*-(server|client)-.*|timer[0-9]+"),
           new Kind("blocks, chunks, snapshots", ".*-(blocks|scrub|flush|snapshot|unmapper)"),
           OTHER);
 

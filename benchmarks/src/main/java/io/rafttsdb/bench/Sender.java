@@ -1,0 +1,40 @@
+package io.rafttsdb.bench;
+
+import java.io.IOException;
+import java.net.URI;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Sends one request at a time, to each of its servers. Not thread-safe. */
+final class Sender implements AutoCloseable {
+
+  private final List<HttpConnection> copies = new ArrayList<>();
+
+  Sender(List<URI> urls) throws IOException {
+    for (URI url : urls) {
+      copies.add(new HttpConnection(url));
+    }
+  }
+
+  /**
+   * Sends to all servers before waiting for any, so that they work concurrently. Returns the number
+   * of 503 responses.
+   */
+  int write(byte[] body) throws IOException, InterruptedException {
+    for (HttpConnection copy : copies) {
+      copy.send(body);
+    }
+    int retries = 0;
+    for (HttpConnection copy : copies) {
+      retries += copy.awaitStored(body);
+    }
+    return retries;
+  }
+
+  @Override
+  public void close() throws IOException {
+    for (HttpConnection copy : copies) {
+      copy.close();
+    }
+  }
+}
