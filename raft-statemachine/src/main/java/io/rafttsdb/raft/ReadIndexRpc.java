@@ -35,6 +35,7 @@ import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
+import org.apache.ratis.util.AwaitForSignal;
 import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 
@@ -111,6 +112,8 @@ public final class ReadIndexRpc implements RpcType {
   static final class Appender extends GrpcLogAppender {
     private final ReadIndexQuorum quorum;
 
+    private final AwaitForSignal work = new LastingSignal("appender");
+
     // Ratis has a connection for each, and either may go silent alone.
     final Silence heartbeats;
     final Silence entries;
@@ -174,6 +177,24 @@ public final class ReadIndexRpc implements RpcType {
         heartbeats.asked(System.nanoTime()); // the next one waits for the reply to this request
       }
       return should;
+    }
+
+    @Override
+    public AwaitForSignal getEventAwaitForSignal() {
+      return work;
+    }
+
+    /** Ratis calls this for each reply and each commit too, mostly with nothing to send. */
+    @Override
+    public void notifyLogAppender() {
+      try {
+        if (!shouldSendAppendEntries()) {
+          return;
+        }
+      } catch (IllegalStateException e) {
+        // The log was closed, which is for the appender's own thread to handle.
+      }
+      work.signal();
     }
 
     @Override
