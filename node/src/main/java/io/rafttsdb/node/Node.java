@@ -461,6 +461,11 @@ public final class Node implements AutoCloseable {
       }
       closed = true;
     }
+    // An interrupt of the caller would close the storage under Ratis's apply thread.
+    CompletableFuture.runAsync(this::stop, Thread.ofPlatform().name("node-stop")::start).join();
+  }
+
+  private void stop() {
     raft.interrupt();
     backupSchedule.close();
     rules.close();
