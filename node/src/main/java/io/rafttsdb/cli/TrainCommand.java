@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.channels.ClosedByInterruptException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -51,7 +52,7 @@ import picocli.CommandLine.Spec;
 final class TrainCommand implements Callable<Integer> {
 
   /** On a busy machine, training stops after this long with what it has so far. */
-  private static final Duration TRAINING_MAX = Duration.ofSeconds(40);
+  private static final Duration TRAINING_MAX = Duration.ofSeconds(90);
 
   @Spec private CommandSpec spec;
 
@@ -68,7 +69,7 @@ final class TrainCommand implements Callable<Integer> {
         CompletableFuture.runAsync(Thread.currentThread()::interrupt, late);
     try (TrainingRun run = new TrainingRun(directory, InstantSource.system())) {
       run.run();
-    } catch (InterruptedException e) {
+    } catch (InterruptedException | ClosedByInterruptException e) {
       out.println("This machine is busy: what was learnt until now is kept.");
     } finally {
       alarm.cancel(false);
@@ -93,6 +94,8 @@ final class TrainCommand implements Callable<Integer> {
 
     /** Limits the write and query phases separately, so that a slow machine trains on both. */
     private static final Duration PHASE_MAX = Duration.ofSeconds(12);
+
+    private static final Duration AGENTS_MAX = Duration.ofSeconds(30);
 
     private static final int QUERY_ROUNDS = 20;
     private static final List<String> QUERIES =
@@ -137,6 +140,7 @@ final class TrainCommand implements Callable<Integer> {
       try (RaftTsdbClient client = new RaftTsdbClient(ClientOptions.of(layout.urls()))) {
         startAll();
         long newestMs = write(client, clock.millis());
+        new TrainingAgents(layout.urls(), newestMs).run(AGENTS_MAX);
         stopAll();
         deleteSnapshots();
         startAll();
