@@ -218,7 +218,9 @@ final class RaftLifecycle implements AutoCloseable {
 
   /** The limits for all shards together. */
   static ReplicaLimits limits(NodeConfig config) {
-    return ReplicaLimits.DEFAULT.withSnapshotLogBytes(config.snapshotLogBytes());
+    return ReplicaLimits.DEFAULT
+        .withSnapshotLogBytes(config.snapshotLogBytes())
+        .withGroupWaitMax(config.groupCommitWaitMax());
   }
 
   private synchronized void serve(RaftNode started) throws IOException {

@@ -17,6 +17,7 @@ import java.time.Duration;
  * @param purgeGap entries that must have become superfluous before a purge begins
  * @param checkInterval between consistency checks, if anything was applied; a new leader runs its
  *     first after a sixtieth of it
+ * @param groupWaitMax longest that an entry waits for more requests; zero if it never does
  */
 public record ReplicaLimits(
     Duration electionMin,
@@ -28,7 +29,8 @@ public record ReplicaLimits(
     long waitingBytesMax,
     int segmentBytes,
     int purgeGap,
-    Duration checkInterval) {
+    Duration checkInterval,
+    Duration groupWaitMax) {
 
   private static final int SEGMENT_BYTES_MIN = 64 << 10;
 
@@ -43,7 +45,8 @@ public record ReplicaLimits(
           64L << 20,
           32 << 20,
           128,
-          Duration.ofMinutes(10));
+          Duration.ofMinutes(10),
+          Duration.ofMillis(50));
 
   public ReplicaLimits {
     if (electionMin.toMillis() < 100 || electionMax.compareTo(electionMin) <= 0) {
@@ -79,7 +82,23 @@ public record ReplicaLimits(
         Math.max(1, waitingBytesMax / shards),
         Math.max(SEGMENT_BYTES_MIN, segmentBytes / shards),
         purgeGap,
-        checkInterval);
+        checkInterval,
+        groupWaitMax);
+  }
+
+  public ReplicaLimits withGroupWaitMax(Duration wait) {
+    return new ReplicaLimits(
+        electionMin,
+        electionMax,
+        snapshotLogBytes,
+        snapshotInterval,
+        snapshotRetry,
+        pullBytesPerSecond,
+        waitingBytesMax,
+        segmentBytes,
+        purgeGap,
+        checkInterval,
+        wait);
   }
 
   /** With snapshots after so many log bytes, and segments small enough that a purge frees some. */
@@ -95,6 +114,7 @@ public record ReplicaLimits(
         waitingBytesMax,
         segment,
         purgeGap,
-        checkInterval);
+        checkInterval,
+        groupWaitMax);
   }
 }

@@ -56,6 +56,10 @@ public final class ReplicaMetrics {
     counter("raft_entries_submitted_total", "Entries submitted here.", batcher.entries::sum);
     counter("raft_requests_submitted_total", "Requests in them.", batcher.requests::sum);
     counter("raft_bytes_submitted_total", "Bytes in them.", batcher.bytes::sum);
+    counter(
+        "raft_group_commit_wait_seconds_total",
+        "Time that entries waited for more requests.",
+        () -> batcher.heldNanos.sum() / 1e9);
     gauge("raft_waiting_bytes", "Bytes of requests without answer.", batcher::waitingBytes);
     counter("raft_entries_applied_total", "Command entries applied.", machine.applied::sum);
     counter("raft_apply_seconds_total", "Time spent applying.", machine::applySeconds);

@@ -110,6 +110,7 @@ public final class ShardReplica implements AutoCloseable {
             config.threadName(),
             raft,
             config.limits().waitingBytesMax(),
+            config.limits().groupWaitMax(),
             (thread, error) -> fatal.fatal("no entries can be submitted any more", error));
     this.barrier = new ReadBarrier(raft::barrier);
     this.version = new VersionDuty(storage, raft, System::nanoTime);
@@ -189,10 +190,16 @@ public final class ShardReplica implements AutoCloseable {
    * appended after its deadline, a System.nanoTime.
    */
   public CompletableFuture<AppendResult> append(SampleBatch batch, long deadlineNanos) {
+    return append(batch, Urgency.AT_ONCE, deadlineNanos);
+  }
+
+  /** The same for a sender's request, which may be worth holding back for a group commit. */
+  public CompletableFuture<AppendResult> append(
+      SampleBatch batch, Urgency urgency, long deadlineNanos) {
     ReplicaFailure failure = whyNotLeading();
     return failure != null
         ? CompletableFuture.failedFuture(failure)
-        : batcher.append(storage.forLog(batch, decisions.agreedNextRef()), deadlineNanos);
+        : batcher.append(storage.forLog(batch, decisions.agreedNextRef()), urgency, deadlineNanos);
   }
 
   /**

@@ -11,6 +11,7 @@ import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.raft.WriteBatcher.PendingAppend;
 import io.rafttsdb.storage.model.AppendResult;
 import io.rafttsdb.storage.model.SampleBatch;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,10 +25,10 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Batches write requests into log entries, in arrival order and without a timer. A request is sent
- * at once while fewer than {@link #IMMEDIATE_MAX} entries are in flight; otherwise it waits until
- * one completes or the queue fills an entry (1 MiB), up to {@link #IN_FLIGHT_MAX} entries. A
- * request too large for an entry is refused, and the caller splits it.
+ * Batches write requests into log entries, in arrival order. Unless {@link GroupCommit} holds it
+ * back, a request is sent at once while fewer than {@link #IMMEDIATE_MAX} entries are in flight;
+ * otherwise it waits until one completes or the queue fills an entry (1 MiB), up to {@link
+ * #IN_FLIGHT_MAX} entries. A request too large for an entry is refused, and the caller splits it.
  *
  * <p>The caller's thread encodes a request. A dedicated thread submits the entries, and drops
  * requests past their deadline. Results are delivered on the apply thread.
@@ -42,6 +43,9 @@ final class WriteBatcher implements AutoCloseable {
 
   /** Target length of an entry; only a single request may be longer. */
   static final int ENTRY_BYTES = 1 << 20;
+
+  /** More would save little, and each counts against the HTTP server's limit on requests. */
+  static final int HELD_REQUESTS_MAX = 64;
 
   /** Where entries go: Ratis, or a test. */
   interface Log {
@@ -67,14 +71,24 @@ final class WriteBatcher implements AutoCloseable {
   private long waitingBytes; // not yet answered, guarded by lock
   private int inFlight; // guarded by lock
   private boolean closed; // guarded by lock
+  private final GroupCommit groupCommit; // guarded by lock
+  private boolean isHolding; // whether the queue waits for more requests, guarded by lock
+  private long holdEndNanos; // guarded by lock
 
   final LongAdder entries = new LongAdder();
   final LongAdder requests = new LongAdder();
   final LongAdder bytes = new LongAdder();
+  final LongAdder heldNanos = new LongAdder();
 
   /** {@code died} is called if the submitting thread fails. */
-  WriteBatcher(String name, Log log, long waitingBytesMax, Thread.UncaughtExceptionHandler died) {
+  WriteBatcher(
+      String name,
+      Log log,
+      long waitingBytesMax,
+      Duration groupWaitMax,
+      Thread.UncaughtExceptionHandler died) {
     this.log = log;
+    this.groupCommit = new GroupCommit(groupWaitMax, System.nanoTime());
     this.waitingBytesMax = waitingBytesMax;
     this.thread =
         Thread.ofPlatform()
@@ -89,7 +103,7 @@ final class WriteBatcher implements AutoCloseable {
   }
 
   /** Encodes the batch on the caller's thread and queues it. Never blocks. */
-  CompletableFuture<AppendResult> append(SampleBatch batch, long deadlineNanos) {
+  CompletableFuture<AppendResult> append(SampleBatch batch, Urgency urgency, long deadlineNanos) {
     PendingAppend pending = new PendingAppend(batch, deadlineNanos);
     int size = pending.joinedBytes();
     if (CommandCodec.entryBytesMax(size) > RatisProperties.PAYLOAD_BYTES_MAX) {
@@ -105,14 +119,59 @@ final class WriteBatcher implements AutoCloseable {
         return CompletableFuture.failedFuture(
             new Overloaded(waitingBytes + " bytes wait for the log, at most " + waitingBytesMax));
       }
-      queue.add(pending);
-      queuedBytes += size;
-      waitingBytes += size;
-      changed.signal();
+      enqueue(pending, urgency);
     } finally {
       lock.unlock();
     }
     return pending.result;
+  }
+
+  private void enqueue(PendingAppend pending, Urgency urgency) {
+    long now = System.nanoTime();
+    pending.arrivalNanos = now;
+    long waitNanos = urgency == Urgency.MAY_WAIT ? groupCommit.arrived(now) : 0;
+    boolean mayWait = waitNanos > 0 && !pending.isTooLate(now + 2 * waitNanos);
+    boolean beginsHold = mayWait && queue.isEmpty();
+    if (beginsHold) {
+      isHolding = true;
+      holdEndNanos = now + waitNanos;
+    } else if (isHolding
+        && (!mayWait || queue.size() >= HELD_REQUESTS_MAX || queuedBytes >= ENTRY_BYTES)) {
+      endHold(now);
+    }
+    queue.add(pending);
+    queuedBytes += pending.joinedBytes();
+    waitingBytes += pending.joinedBytes();
+    if (beginsHold || mayGo()) {
+      changed.signal();
+    }
+  }
+
+  private void endHold(long now) {
+    isHolding = false;
+    long[] arrivals = new long[queue.size()];
+    int count = 0;
+    for (PendingAppend held : queue) {
+      arrivals[count++] = held.arrivalNanos;
+    }
+    heldNanos.add(now - arrivals[0]);
+    // If this process was paused, the silence after the planned end says nothing about senders.
+    groupCommit.waited(arrivals, now - holdEndNanos > 0 ? holdEndNanos : now);
+  }
+
+  private void awaitChange() {
+    long now = System.nanoTime();
+    if (!isHolding) {
+      changed.awaitUninterruptibly();
+    } else if (now - holdEndNanos >= 0) {
+      endHold(now);
+    } else {
+      try {
+        long _ = changed.awaitNanos(holdEndNanos - now);
+      } catch (InterruptedException e) {
+        // Only close() ends this thread, or queued requests would never be answered.
+      }
+    }
   }
 
   private void run() {
@@ -128,7 +187,7 @@ final class WriteBatcher implements AutoCloseable {
     lock.lock();
     try {
       while (!closed && !mayGo()) {
-        changed.awaitUninterruptibly();
+        awaitChange();
       }
       if (closed) {
         return null;
@@ -160,6 +219,7 @@ final class WriteBatcher implements AutoCloseable {
 
   private boolean mayGo() {
     return !queue.isEmpty()
+        && !isHolding
         && (inFlight < IMMEDIATE_MAX || (inFlight < IN_FLIGHT_MAX && queuedBytes >= ENTRY_BYTES));
   }
 
@@ -179,7 +239,9 @@ final class WriteBatcher implements AutoCloseable {
       for (PendingAppend request : joined) {
         waitingBytes -= request.joinedBytes();
       }
-      changed.signal();
+      if (mayGo()) {
+        changed.signal();
+      }
     } finally {
       lock.unlock();
     }
@@ -227,6 +289,7 @@ final class WriteBatcher implements AutoCloseable {
     private final SampleBatch batch;
     private final byte[] encoded;
     private final long deadlineNanos;
+    private long arrivalNanos; // guarded by the batcher's lock
     private final CompletableFuture<AppendResult> result = new CompletableFuture<>();
 
     /** The request must not be appended after its deadline, a System.nanoTime. */

@@ -68,7 +68,8 @@ class LogDamageTest {
             1 << 20,
             1200,
             1,
-            Duration.ofDays(1));
+            Duration.ofDays(1),
+            Duration.ZERO);
     cluster.startAll();
     for (int i = 0; i < WRITES; i++) {
       cluster.write(batch("a", i, i));

@@ -102,7 +102,8 @@ final class SimulatedNode implements SimulatedProcess.Surroundings, AutoCloseabl
             1 << 20,
             1,
             1,
-            Duration.ofDays(1));
+            Duration.ofDays(1),
+            Duration.ZERO);
     return new ReplicaConfig(
         CLUSTER,
         0,

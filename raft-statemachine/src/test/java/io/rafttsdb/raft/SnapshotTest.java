@@ -36,7 +36,8 @@ class SnapshotTest {
         1 << 20,
         1200,
         1,
-        Duration.ofDays(1));
+        Duration.ofDays(1),
+        Duration.ZERO);
   }
 
   @BeforeEach

@@ -54,6 +54,7 @@ final class TestLimits {
         limits.waitingBytesMax(),
         limits.segmentBytes(),
         limits.purgeGap(),
-        check);
+        check,
+        limits.groupWaitMax());
   }
 }

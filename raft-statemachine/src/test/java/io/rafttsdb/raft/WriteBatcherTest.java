@@ -14,6 +14,7 @@ import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.raft.WriteBatcher.RaftEntry;
 import io.rafttsdb.storage.model.AppendResult;
 import io.rafttsdb.storage.model.SampleBatch;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -24,6 +25,9 @@ import org.junit.jupiter.api.Test;
 
 class WriteBatcherTest {
   private static final long BYTES_MAX = 64 << 20;
+
+  /** Never over during a test. */
+  private static final Duration GROUP_WAIT = Duration.ofHours(1);
 
   /** A log that answers when the test says so. */
   private static final class ScriptedLog implements WriteBatcher.Log {
@@ -56,7 +60,7 @@ class WriteBatcherTest {
   private final ScriptedLog log = new ScriptedLog();
   private final List<Throwable> deaths = new CopyOnWriteArrayList<>();
   private final WriteBatcher batcher =
-      new WriteBatcher("test", log, BYTES_MAX, (thread, error) -> deaths.add(error));
+      new WriteBatcher("test", log, BYTES_MAX, GROUP_WAIT, (thread, error) -> deaths.add(error));
 
   @AfterEach
   void close() {
@@ -73,7 +77,8 @@ class WriteBatcherTest {
   }
 
   private CompletableFuture<AppendResult> append(long ref, int samples) {
-    return batcher.append(batch(ref, samples), System.nanoTime() + TestCluster.PATIENCE.toNanos());
+    return batcher.append(
+        batch(ref, samples), Urgency.AT_ONCE, System.nanoTime() + TestCluster.PATIENCE.toNanos());
   }
 
   private void awaitEntries(int count) {
@@ -159,7 +164,8 @@ class WriteBatcherTest {
 
   @Test
   void aRequestWhoseTimeIsOverIsNotAppended() {
-    CompletableFuture<AppendResult> late = batcher.append(batch(1, 1), System.nanoTime() - 1);
+    CompletableFuture<AppendResult> late =
+        batcher.append(batch(1, 1), Urgency.AT_ONCE, System.nanoTime() - 1);
     var _ = append(2, 1);
     batcher.start();
     awaitEntries(1);
@@ -201,5 +207,56 @@ class WriteBatcherTest {
     batcher.close();
     assertThatThrownBy(queued::join).hasCauseInstanceOf(Unavailable.class);
     assertThatThrownBy(append(2, 1)::join).hasCauseInstanceOf(Unavailable.class);
+  }
+
+  private CompletableFuture<AppendResult> appendPatiently(long ref) {
+    return batcher.append(
+        batch(ref, 1), Urgency.MAY_WAIT, System.nanoTime() + 10 * GROUP_WAIT.toNanos());
+  }
+
+  /** Three requests go at once, and the fourth begins a wait. */
+  private CompletableFuture<AppendResult> beginHolding() {
+    batcher.start();
+    for (int i = 0; i < 3; i++) {
+      var _ = appendPatiently(i + 1);
+      awaitEntries(i + 1);
+      log.apply(i);
+    }
+    return appendPatiently(4);
+  }
+
+  @Test
+  void anUrgentRequestTakesTheHeldOnesAlong() {
+    var _ = beginHolding();
+    var _ = appendPatiently(5);
+    var _ = append(6, 1);
+    awaitEntries(4);
+    assertThat(log.batches(3)).extracting(batch -> batch.ref(0)).containsExactly(4L, 5L, 6L);
+    assertThat(batcher.heldNanos.sum()).isPositive();
+  }
+
+  @Test
+  void aRequestIsNotHeldUntilItsDeadline() {
+    var _ = beginHolding();
+    var _ = batcher.append(batch(5, 1), Urgency.MAY_WAIT, System.nanoTime() + GROUP_WAIT.toNanos());
+    awaitEntries(4);
+    assertThat(log.batches(3)).hasSize(2);
+  }
+
+  @Test
+  void heldRequestsAreLimited() {
+    var _ = beginHolding();
+    for (int i = 0; i < WriteBatcher.HELD_REQUESTS_MAX; i++) {
+      var _ = appendPatiently(5 + i);
+    }
+    awaitEntries(4);
+    assertThat(log.batches(3)).hasSize(WriteBatcher.HELD_REQUESTS_MAX + 1);
+  }
+
+  @Test
+  void closingFailsHeldRequests() {
+    CompletableFuture<AppendResult> held = beginHolding();
+    batcher.close();
+    assertThatThrownBy(held::join).hasCauseInstanceOf(Unavailable.class);
   }
 }

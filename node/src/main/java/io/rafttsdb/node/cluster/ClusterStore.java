@@ -8,6 +8,8 @@ import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.PeerName.PeerAddress;
+import io.rafttsdb.node.http.PeerReply;
+import io.rafttsdb.node.http.PeerRequest;
 import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.raft.Member;
@@ -20,10 +22,9 @@ import io.rafttsdb.storage.model.Transaction;
 import io.rafttsdb.storage.model.Transaction.KeyValue;
 import io.rafttsdb.storage.model.Transaction.Outcome;
 import java.io.IOException;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Future;
@@ -174,16 +175,18 @@ public record ClusterStore(ReplicaSlot slot, PeerTransport peers, Proposer propo
             + "&"
             + REASONS_PARAMETER
             + "=true";
-    java.net.http.HttpRequest request =
-        peers
-            .request(PeerAddress.of(home.clusterId(), leader), target)
-            .timeout(LIMIT)
-            .header("Content-Type", HttpReply.BINARY)
-            .POST(BodyPublishers.ofByteArray(entry))
-            .build();
+    PeerRequest request =
+        new PeerRequest(
+            PeerAddress.of(home.clusterId(), leader),
+            "POST",
+            target,
+            Map.of("Content-Type", HttpReply.BINARY),
+            entry,
+            LIMIT,
+            LeaderProxy.whileLeading(home, leader));
     try {
-      HttpResponse<byte[]> response = new LeaderProxy(peers).send(home, leader, request);
-      return read(new Answer(response.statusCode(), new String(response.body(), UTF_8).strip()));
+      PeerReply response = peers.call(request);
+      return read(new Answer(response.status(), new String(response.body(), UTF_8).strip()));
     } catch (IOException e) {
       throw new StoreUnavailable("the leader " + leader.name() + " did not answer: " + e);
     }

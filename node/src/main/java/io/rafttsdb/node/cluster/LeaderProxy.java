@@ -5,17 +5,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.PeerName.PeerAddress;
+import io.rafttsdb.node.http.PeerRequest;
 import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ShardReplica;
 import java.io.IOException;
 import java.net.URLEncoder;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandler;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,12 +31,7 @@ public record LeaderProxy(PeerTransport client) {
    */
   private static final String HOPS_HEADER = "X-Raft-Tsdb-Hops";
 
-  private static final int NO_CONTENT = 204;
   private static final int HOPS_MAX = 3;
-  private static final int ANSWER_BYTES_MAX = 1 << 20;
-
-  /** Has room for the messages, reasons and positions of refused samples, at their limits. */
-  private static final int OUTCOME_BYTES_MAX = 256 << 10;
 
   /** How often to check for a new leader; a check is only a memory read. */
   private static final Duration POLL_PERIOD = Duration.ofMillis(50);
@@ -61,39 +52,16 @@ public record LeaderProxy(PeerTransport client) {
   /** Forwards a request. If the leader does not answer, it may still have executed it. */
   public HttpReply pass(HttpRequest request, PeerAddress leader, Duration limit)
       throws IOException, InterruptedException {
-    java.net.http.HttpRequest passed =
-        client
-            .request(leader, request.path() + query(request.parameters()))
-            .timeout(limit)
-            .header(HOPS_HEADER, Integer.toString(hops(request) + 1))
-            .method(request.method(), BodyPublishers.noBody())
-            .build();
-    return relay(client.send(passed, body(ANSWER_BYTES_MAX)), List.of("Retry-After"));
-  }
-
-  private static BodyHandler<byte[]> body(int bytesMax) {
-    return BodyHandlers.limiting(BodyHandlers.ofByteArray(), bytesMax);
-  }
-
-  /** The leader's response as this node's reply, with those of its headers that are named. */
-  public static HttpReply relay(HttpResponse<byte[]> response, List<String> headers) {
-    String type = response.headers().firstValue("Content-Type").orElse(HttpReply.TEXT);
-    HttpReply reply =
-        response.statusCode() == NO_CONTENT
-            ? HttpReply.noContent()
-            : HttpReply.of(response.statusCode(), type, response.body());
-    Map<String, String> relayed = new HashMap<>();
-    for (String name : headers) {
-      response.headers().firstValue(name).ifPresent(value -> relayed.put(name, value));
-    }
-    return reply.withHeaders(relayed);
-  }
-
-  /** Sends a write or a transaction, and waits as {@link #awaitAnswer} does. */
-  public HttpResponse<byte[]> send(
-      ShardReplica shard, Member leader, java.net.http.HttpRequest request)
-      throws IOException, InterruptedException {
-    return awaitAnswer(shard, leader, () -> client.send(request, body(OUTCOME_BYTES_MAX)));
+    PeerRequest passed =
+        new PeerRequest(
+            leader,
+            request.method(),
+            request.path() + query(request.parameters()),
+            Map.of(HOPS_HEADER, Integer.toString(hops(request) + 1)),
+            new byte[0],
+            limit,
+            PeerRequest.Watch.NONE);
+    return client.call(passed).relayed(List.of("Retry-After"));
   }
 
   /** Forwards a request with its shard parameter set to {@code shard}. */
@@ -127,6 +95,17 @@ public record LeaderProxy(PeerTransport client) {
     }
   }
 
+  /** Ends a call with {@link LeaderChanged} once another node leads the shard. */
+  public static PeerRequest.Watch whileLeading(ShardReplica shard, Member leader) {
+    return () -> requireUnchanged(leader, shard.leader());
+  }
+
+  private static void requireUnchanged(Member leader, @Nullable Member now) throws LeaderChanged {
+    if (now != null && !now.id().equals(leader.id())) {
+      throw new LeaderChanged(leader, now);
+    }
+  }
+
   /**
    * Waits for the call until another node becomes leader: a frozen leader keeps its connections
    * open and never answers. The call must end when its thread is interrupted.
@@ -145,10 +124,7 @@ public record LeaderProxy(PeerTransport client) {
         try {
           return task.get(POLL_PERIOD.toNanos(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
-          Member now = present.get();
-          if (now != null && !now.id().equals(leader.id())) {
-            throw new LeaderChanged(leader, now);
-          }
+          requireUnchanged(leader, present.get());
         }
       }
     } catch (ExecutionException e) {

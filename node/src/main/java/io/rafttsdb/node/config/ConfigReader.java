@@ -152,6 +152,9 @@ public final class ConfigReader {
           value("enable-feature", ConfigReader::features),
           bool("leader-lease"),
           value("leader-priority", Integer::parseInt),
+          value(
+              "group-commit-wait-max",
+              text -> text.equals("0") ? Duration.ZERO : PrometheusDuration.parse(text)),
           bool("self-monitoring.enabled")
               ? value("self-monitoring.interval", PrometheusDuration::parse)
               : null,

@@ -41,6 +41,7 @@ public final class ConfigText {
     values.put("join", config.join());
     values.put("shards", config.shards());
     values.put("admin-api", config.adminApi());
+    values.put("group-commit-wait-max", config.groupCommitWaitMax());
     values.put("leader-priority", config.leaderPriority());
     values.put("leader-lease", config.leaderLease());
     values.put("host-metrics", config.hostMetrics());

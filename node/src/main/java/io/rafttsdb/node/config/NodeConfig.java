@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param blockRange null: the cluster's value, two hours in a new cluster
  * @param shards null: the cluster's value, one in a new cluster
  * @param leaderLease has no effect; accepted for compatibility with earlier releases
+ * @param groupCommitWaitMax zero: no write waits for others
  * @param selfMonitoringInterval null: no self-monitoring
  * @param slowQueryThreshold zero: no query is logged
  * @param queryCacheBytesMax for results of range queries; 0 disables the cache
@@ -47,6 +48,7 @@ public record NodeConfig(
     Set<Feature> features,
     boolean leaderLease,
     int leaderPriority,
+    Duration groupCommitWaitMax,
     @Nullable Duration selfMonitoringInterval,
     boolean hostMetrics,
     QueryPolicy queries,
@@ -63,6 +65,8 @@ public record NodeConfig(
   public static final int LEADER_PRIORITY_DEFAULT = 1;
 
   private static final int LEADER_PRIORITY_MAX = 9;
+
+  private static final Duration GROUP_COMMIT_WAIT_LIMIT = Duration.ofMillis(500);
 
   static final long HEAD_BYTES_MIN = 16L << 20;
   static final long SNAPSHOT_LOG_BYTES_MIN = 64L << 10;
@@ -87,6 +91,9 @@ public record NodeConfig(
     }
     if (leaderPriority < 0 || leaderPriority > LEADER_PRIORITY_MAX) {
       throw wrong("leader-priority", leaderPriority, "0 to " + LEADER_PRIORITY_MAX);
+    }
+    if (groupCommitWaitMax.compareTo(GROUP_COMMIT_WAIT_LIMIT) > 0) {
+      throw wrong("group-commit-wait-max", groupCommitWaitMax, "0 to 500ms");
     }
     if (headBytesMax < HEAD_BYTES_MIN) {
       throw wrong("storage.head-bytes-max", headBytesMax + " bytes", "at least " + HEAD_BYTES_MIN);

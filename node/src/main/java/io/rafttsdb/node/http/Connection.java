@@ -27,6 +27,7 @@ import io.rafttsdb.node.http.ServerSecurity.AccessCheck.Decision;
 import io.rafttsdb.node.http.ServerSecurity.AccessCheck.Pass;
 import io.rafttsdb.node.http.ServerSecurity.AccessCheck.Refusal;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
 import javax.net.ssl.SSLException;
@@ -60,6 +61,12 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
   private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
 
+  /** A request that follows a reply this soon was probably waiting for it. */
+  private static final long PROMPT_NANOS = Duration.ofMillis(5).toNanos();
+
+  /** So many in a row are no accident, as a single one on a proxy's connection may be. */
+  private static final int PROMPT_REQUESTS = 3;
+
   private static final String PREFIX = "/prometheus";
 
   private enum State {
@@ -81,6 +88,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
   private @Nullable RequestTask running;
   private ChannelFuture refusalSent;
   private long discardedBytes;
+  private long promptRequests; // in a row
 
   /** Whether the client has a node's certificate; null before its first request. */
   private @Nullable Boolean hasCertificate;
@@ -89,6 +97,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
   private volatile boolean isNode;
   private volatile boolean isIdle = true;
   private volatile long idleSinceNanos;
+  private volatile boolean isBackToBack;
 
   /** Evicted for a newer connection: closes after the current reply. Written by any thread. */
   private volatile boolean isEvicted;
@@ -133,6 +142,11 @@ final class Connection extends ChannelInboundHandlerAdapter {
   /** On any thread. */
   boolean isNode() {
     return isNode;
+  }
+
+  /** Any thread. */
+  boolean isBackToBack() {
+    return isBackToBack;
   }
 
   /** Whether the connection may stay open after a reply. Any thread. */
@@ -204,6 +218,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
       return;
     }
     state = State.READING;
+    boolean isPrompt = idleNanos(server.node.limiter().nanoTime()) < PROMPT_NANOS;
+    promptRequests = isPrompt ? promptRequests + 1 : 0;
+    isBackToBack = promptRequests >= PROMPT_REQUESTS;
     isIdle = false;
     var _ = request.setUri(withoutPrefix(request.uri())); // before any check uses the path
     RequestTask task = new RequestTask(server, this, channel, request);

@@ -78,6 +78,12 @@ public record HttpRequest(
     String address();
 
     /**
+     * Whether each of the client's last requests came right after the reply to the one before. A
+     * slower reply would then slow the client down.
+     */
+    boolean sendsBackToBack();
+
+    /**
      * Registers a quick action to run if the client closes its side of the connection before the
      * reply, or at once if it already has. Replaces any earlier action. It may run on any thread,
      * and more than once.

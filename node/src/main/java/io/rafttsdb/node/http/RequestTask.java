@@ -20,15 +20,17 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * One request. The event loop receives it and takes its permits; after {@link #start} it is handled
- * on its own thread. That thread does not wait for the reply's last bytes; the connection continues
- * as soon as they are written.
+ * on its own thread, unless a {@link Relay} answers it. That thread does not wait for the reply's
+ * last bytes; the connection continues as soon as they are written.
  */
 final class RequestTask implements Runnable, HttpRequest.Client {
   private static final Logger LOG = LoggerFactory.getLogger(RequestTask.class);
@@ -56,6 +58,8 @@ final class RequestTask implements Runnable, HttpRequest.Client {
   private byte[] body = NO_BYTES;
   private int bodyLength;
   private Router.@Nullable Route route;
+  private Map<String, String> headers = Map.of();
+  private long startNanos;
 
   // Guarded by this.
   private @Nullable Runnable whenGone;
@@ -138,11 +142,52 @@ final class RequestTask implements Runnable, HttpRequest.Client {
     body = bodyLength == body.length ? body : Arrays.copyOf(body, bodyLength);
     String path = Connection.path(head);
     route = server.router.find(path);
+    startNanos = System.nanoTime();
+    if (route != null && startRelay(route)) {
+      return;
+    }
     Router.Handler handler = route == null ? null : route.handler(method());
     if (Router.isProbe(path)) {
       server.probes.execute(this);
     } else {
       (handler != null && handler.computes() ? server.computing : server.threads).execute(this);
+    }
+  }
+
+  /** False if the request is left to the handler, as is any whose URL would need decoding. */
+  private boolean startRelay(Router.Route found) {
+    Relay relay = found.relay(method());
+    if (relay == null || !head.uri().equals(found.pattern())) {
+      return false;
+    }
+    pattern = found.pattern();
+    HttpRequest request =
+        new HttpRequest(method(), pattern, Map.of(), headers(), Map.of(), body, this, userLabel);
+    CompletableFuture<Relay.Outcome> relayed;
+    try {
+      relayed = relay.start(request);
+    } catch (RuntimeException e) {
+      relayed = CompletableFuture.failedFuture(e);
+    }
+    if (relayed == null) {
+      return false;
+    }
+    var _ =
+        relayed
+            .exceptionally(e -> new Relay.Unfinished(_ -> failed(request, e)))
+            .thenAccept(outcome -> finishRelay(outcome, request));
+    return true;
+  }
+
+  private void finishRelay(Relay.Outcome outcome, HttpRequest request) {
+    switch (outcome) {
+      case Relay.Answered(HttpReply reply) -> answer(() -> withCors(reply));
+      case Relay.Unfinished(Router.Handler rest) ->
+          server.threads.execute(() ->
+              answer(() -> {
+                track(pattern, Map.of());
+                return withCors(handle(rest, request));
+              }));
     }
   }
 
@@ -184,13 +229,21 @@ final class RequestTask implements Runnable, HttpRequest.Client {
   }
 
   @Override
+  public boolean sendsBackToBack() {
+    return connection.isBackToBack();
+  }
+
+  @Override
   public void run() {
-    long start = System.nanoTime();
+    answer(() -> reply(method()));
+  }
+
+  private void answer(Supplier<HttpReply> replies) {
     String method = method();
     ReplySender sender = new ReplySender(channel, head);
     Runnable afterwards = null;
     try {
-      HttpReply reply = reply(method);
+      HttpReply reply = replies.get();
       afterwards = reply.afterwards();
       boolean keepAlive = HttpUtil.isKeepAlive(head) && mayStay(reply) && sender.hasEnd(reply);
       replyingSinceNanos = System.nanoTime();
@@ -199,9 +252,7 @@ final class RequestTask implements Runnable, HttpRequest.Client {
       // The listener runs on the thread that completes the promise: the event loop, which saves
       // another wake-up, or this thread if the event loop has shut down.
       ChannelPromise sent = new DefaultChannelPromise(channel, ImmediateEventExecutor.INSTANCE);
-      var _ =
-          sent.addListener(
-              _ -> end(release, sender.status(), start, keepAlive && sent.isSuccess()));
+      var _ = sent.addListener(_ -> end(release, sender.status(), keepAlive && sent.isSuccess()));
       sender.send(reply, keepAlive, sent);
       return;
     } catch (IOException e) {
@@ -213,7 +264,7 @@ final class RequestTask implements Runnable, HttpRequest.Client {
       activity.close(); // not before, since a streamed reply is computed while it is sent
       forgetClient();
     }
-    end(afterwards, sender.status(), start, false);
+    end(afterwards, sender.status(), false);
   }
 
   /** The thread moves on to other requests and must no longer be interrupted for this one. */
@@ -222,7 +273,7 @@ final class RequestTask implements Runnable, HttpRequest.Client {
   }
 
   /** Releases the request's resources. Any thread. */
-  private void end(@Nullable Runnable afterwards, int status, long startNanos, boolean keepAlive) {
+  private void end(@Nullable Runnable afterwards, int status, boolean keepAlive) {
     try {
       if (afterwards != null) {
         afterwards.run();
@@ -290,12 +341,18 @@ final class RequestTask implements Runnable, HttpRequest.Client {
         : HttpReply.text(405, "Method Not Allowed");
   }
 
-  private HttpRequest request(String method, Router.Handler handler, Map<String, String> segments) {
-    Map<String, String> headers = new HashMap<>();
-    for (Map.Entry<String, String> header : head.headers()) {
-      headers.merge(
-          header.getKey().toLowerCase(Locale.ROOT), header.getValue(), (a, b) -> a + ", " + b);
+  private Map<String, String> headers() {
+    if (headers.isEmpty()) {
+      headers = new HashMap<>();
+      for (Map.Entry<String, String> header : head.headers()) {
+        headers.merge(
+            header.getKey().toLowerCase(Locale.ROOT), header.getValue(), (a, b) -> a + ", " + b);
+      }
     }
+    return headers;
+  }
+
+  private HttpRequest request(String method, Router.Handler handler, Map<String, String> segments) {
     String path = Connection.path(head);
     String query = path.equals(head.uri()) ? "" : head.uri().substring(path.length() + 1);
     boolean isForm =
@@ -306,7 +363,7 @@ final class RequestTask implements Runnable, HttpRequest.Client {
       track(path, parameters);
     }
     String handled = method.equals("HEAD") ? "GET" : method;
-    return new HttpRequest(handled, path, parameters, headers, segments, body, this, userLabel);
+    return new HttpRequest(handled, path, parameters, headers(), segments, body, this, userLabel);
   }
 
   /** Probes are not recorded, because writing to the mapped file may have to wait for the disk. */
@@ -325,9 +382,13 @@ final class RequestTask implements Runnable, HttpRequest.Client {
       Thread.currentThread().interrupt();
       return HttpReply.unavailable("the server is closing");
     } catch (Exception | Error e) {
-      LOG.error("{} {} failed", request.method(), request.path(), e);
-      return HttpReply.text(500, e.toString());
+      return failed(request, e);
     }
+  }
+
+  private static HttpReply failed(HttpRequest request, Throwable failure) {
+    LOG.error("{} {} failed", request.method(), request.path(), failure);
+    return HttpReply.text(500, failure.toString());
   }
 
   /** Whether this is a CORS preflight, which is answered for any API path. */

@@ -21,7 +21,7 @@ public final class Router {
 
   public static final String NO_ROUTE = "none";
 
-  private record DataHandler(Handler handler) implements Handler {
+  private record DataHandler(Handler handler, @Nullable Relay relay) implements Handler {
     @Override
     public HttpReply handle(HttpRequest request) throws Exception {
       return handler.handle(request);
@@ -43,6 +43,10 @@ public final class Router {
     /** Null if the route does not take the method. */
     @Nullable Handler handler(String method) {
       return byMethod.get(method.equals("HEAD") ? "GET" : method);
+    }
+
+    @Nullable Relay relay(String method) {
+      return handler(method) instanceof DataHandler data ? data.relay : null;
     }
 
     /** The value of the header Allow. */
@@ -161,12 +165,17 @@ public final class Router {
      * default.
      */
     public Builder postData(String pattern, Handler handler) {
-      return add("POST", pattern, new DataHandler(handler));
+      return add("POST", pattern, new DataHandler(handler, null));
+    }
+
+    /** The same, but the relay is asked first. */
+    public Builder postData(String pattern, Relay relay, Handler handler) {
+      return add("POST", pattern, new DataHandler(handler, relay));
     }
 
     /** Like {@link #postData}, for PUT. */
     public Builder putData(String pattern, Handler handler) {
-      return add("PUT", pattern, new DataHandler(handler));
+      return add("PUT", pattern, new DataHandler(handler, null));
     }
 
     /** A route for GET and POST; the fields of a form body are added to the URL's parameters. */

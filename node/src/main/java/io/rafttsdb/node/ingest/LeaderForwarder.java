@@ -3,19 +3,22 @@ package io.rafttsdb.node.ingest;
 import io.rafttsdb.node.cluster.LeaderProxy;
 import io.rafttsdb.node.cluster.LeaderProxy.LeaderChanged;
 import io.rafttsdb.node.http.PeerName.PeerAddress;
+import io.rafttsdb.node.http.PeerReply;
+import io.rafttsdb.node.http.PeerRequest;
 import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.ingest.WriteReply.Written;
+import io.rafttsdb.node.monitor.Instruments;
 import io.rafttsdb.node.query.ReadToken;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.raft.Urgency;
 import java.io.IOException;
 import java.net.ConnectException;
-import java.net.http.HttpConnectTimeoutException;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Forwards a write unchanged to the leader's HTTP port, over pooled connections, and relays the
@@ -38,6 +41,9 @@ final class LeaderForwarder {
    */
   static final String RULES_HEADER = "X-Raft-Tsdb-Relabeled-By";
 
+  /** Present if the write may wait for a group commit, which only the sender's node can tell. */
+  static final String MAY_WAIT_HEADER = "X-Raft-Tsdb-May-Wait";
+
   private static final List<String> RELAYED_HEADERS =
       List.of("Retry-After", ReadToken.HEADER, Refusals.DUPLICATES_HEADER, WriteReply.RETRIED);
 
@@ -45,8 +51,10 @@ final class LeaderForwarder {
   private static final Duration GRACE = Duration.ofSeconds(1);
 
   private final PeerTransport client;
+  private final Instruments instruments;
 
-  LeaderForwarder(PeerTransport client) {
+  LeaderForwarder(PeerTransport client, Instruments instruments) {
+    this.instruments = instruments;
     this.client = client;
   }
 
@@ -55,37 +63,70 @@ final class LeaderForwarder {
     return Integer.toHexString(rules.hashCode());
   }
 
-  /** The leader's response, or 503 if there is none. */
-  WriteReply forward(
-      ShardReplica shard, Member member, String rules, RequestBody body, Duration left)
-      throws LeaderChanged, InterruptedException {
-    PeerAddress leader = PeerAddress.of(shard.clusterId(), member);
-    HttpRequest.Builder request =
-        client
-            .request(leader, WriteEndpoint.PATH)
-            .timeout(left.plus(GRACE))
-            .header("Content-Type", WriteEndpoint.PROTOBUF)
-            .header("Content-Encoding", "snappy")
-            .header(LEFT_HEADER, Long.toString(left.toMillis()))
-            .header(SHARD_HEADER, Integer.toString(shard.shard()))
-            .header(RULES_HEADER, checksum(rules))
-            .POST(BodyPublishers.ofByteArray(body.compressed()));
+  /** Sends a write to the leader. Never blocks. */
+  Forwarded forward(
+      ShardReplica shard, Member member, String rules, RequestBody body, Duration left) {
+    Map<String, String> headers = new HashMap<>();
+    headers.put("Content-Type", WriteEndpoint.PROTOBUF);
+    headers.put("Content-Encoding", "snappy");
+    headers.put(LEFT_HEADER, Long.toString(left.toMillis()));
+    headers.put(SHARD_HEADER, Integer.toString(shard.shard()));
+    headers.put(RULES_HEADER, checksum(rules));
     if (body.wantsPositions()) {
-      request.header(RefusedPositions.HEADER, RefusedPositions.WANTED);
+      headers.put(RefusedPositions.HEADER, RefusedPositions.WANTED);
     }
-    try {
-      HttpResponse<byte[]> response = new LeaderProxy(client).send(shard, member, request.build());
-      return new WriteReply(
-          LeaderProxy.relay(response, RELAYED_HEADERS),
-          Refusals.of(response),
-          Written.of(response.headers()));
-    } catch (LeaderChanged e) {
-      throw e;
-    } catch (ConnectException | HttpConnectTimeoutException e) {
-      return WriteReply.unavailable("the leader " + leader + " can't be reached");
-    } catch (IOException e) {
-      return WriteReply.unavailable(
-          "the leader " + leader + " did not answer, the samples may be stored: " + e);
+    if (body.urgency() == Urgency.MAY_WAIT) {
+      headers.put(MAY_WAIT_HEADER, "true");
+    }
+    PeerAddress leader = PeerAddress.of(shard.clusterId(), member);
+    PeerRequest request =
+        new PeerRequest(
+            leader,
+            "POST",
+            WriteEndpoint.PATH,
+            headers,
+            body.compressed(),
+            left.plus(GRACE),
+            LeaderProxy.whileLeading(shard, member));
+    instruments
+        .counter("raft_tsdb_write_forwarded_total", "Write requests sent on to the leader.")
+        .inc();
+    return new Forwarded(leader, client.startCall(request));
+  }
+
+  /** A write that is on its way to the leader. */
+  record Forwarded(PeerAddress leader, CompletableFuture<PeerReply> call) {
+
+    /** The leader's response, or 503 if there is none. */
+    WriteReply await() throws LeaderChanged, InterruptedException {
+      try {
+        return relayed(PeerTransport.await(call));
+      } catch (LeaderChanged e) {
+        throw e;
+      } catch (ConnectException e) {
+        return named(WriteReply.unavailable("the leader " + leader + " can't be reached"));
+      } catch (IOException e) {
+        return unanswered(e);
+      }
+    }
+
+    WriteReply relayed(PeerReply reply) {
+      try {
+        return named(
+            new WriteReply(reply.relayed(RELAYED_HEADERS), Refusals.of(reply), Written.of(reply)));
+      } catch (IOException e) {
+        return unanswered(e);
+      }
+    }
+
+    private WriteReply unanswered(IOException failure) {
+      return named(
+          WriteReply.unavailable(
+              "the leader " + leader + " did not answer, the samples may be stored: " + failure));
+    }
+
+    private WriteReply named(WriteReply reply) {
+      return reply.withHeader(WriteReply.LEADER, leader.address());
     }
   }
 }

@@ -271,7 +271,7 @@ final class LogAppender {
     }
     CompletableFuture<AppendResult> result = null;
     try {
-      result = write.replica.append(batch, write.deadlineNanos);
+      result = write.replica.append(batch, write.body.urgency(), write.deadlineNanos);
       return ReplicaFailure.await(result, GRACE.plusNanos(write.deadlineNanos - System.nanoTime()));
     } catch (TimeoutException e) {
       throw new TimeoutException("no majority confirmed the samples in time; they may be stored");

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.ha.ReplicaActivity.Duplicates;
 import io.rafttsdb.node.http.HttpReply;
+import io.rafttsdb.node.http.PeerReply;
 import io.rafttsdb.node.ingest.WriteReply.Written;
 import io.rafttsdb.node.monitor.Instruments;
 import io.rafttsdb.node.text.JsonObject;
@@ -12,7 +13,6 @@ import io.rafttsdb.storage.model.AppendResult;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
 import java.io.IOException;
-import java.net.http.HttpResponse;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -145,9 +145,8 @@ public final class Refusals {
   }
 
   /** Parses another node's response to a write. Errors of the whole request list no refusals. */
-  static Refusals of(HttpResponse<byte[]> response) throws IOException {
-    if (response.statusCode() != 400
-        || !response.headers().firstValue("Content-Type").orElse("").equals(HttpReply.JSON)) {
+  static Refusals of(PeerReply response) throws IOException {
+    if (response.status() != 400 || !HttpReply.JSON.equals(response.header("Content-Type"))) {
       return of(response, new String(response.body(), UTF_8));
     }
     JsonObject body = JsonObject.parse(response.body());
@@ -156,11 +155,11 @@ public final class Refusals {
     return refusals;
   }
 
-  private static Refusals of(HttpResponse<byte[]> response, String text) {
+  private static Refusals of(PeerReply response, String text) {
     Refusals refusals = new Refusals();
-    refusals.judgedDuplicates = response.headers().firstValueAsLong(DUPLICATES_HEADER).orElse(0);
-    List<String> lines = text.strip().lines().toList();
-    if (response.statusCode() == 400 && !lines.isEmpty() && lines.getLast().equals(END)) {
+    refusals.judgedDuplicates = response.count(DUPLICATES_HEADER);
+    List<String> lines = response.status() == 400 ? text.strip().lines().toList() : List.of();
+    if (!lines.isEmpty() && lines.getLast().equals(END)) {
       for (String line : lines.subList(0, lines.size() - 1)) {
         Matcher more = MORE.matcher(line);
         if (more.matches()) {

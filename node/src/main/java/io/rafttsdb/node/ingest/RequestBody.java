@@ -1,5 +1,7 @@
 package io.rafttsdb.node.ingest;
 
+import io.rafttsdb.node.http.HttpRequest;
+import io.rafttsdb.raft.Urgency;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
@@ -14,23 +16,37 @@ import org.jspecify.annotations.Nullable;
  * @param wantsPositions whether the sender has asked for {@link RefusedPositions}
  */
 @SuppressWarnings("ArrayRecordComponent") // handed through, never compared
-record RequestBody(byte[] bytes, boolean isCompressed, boolean wantsPositions) {
+record RequestBody(byte[] bytes, boolean isCompressed, boolean wantsPositions, Urgency urgency) {
+
+  /** Some hundred samples. Longer requests come from backlogs and imports, which must not wait. */
+  private static final int WAITING_BYTES_MAX = 128 << 10;
 
   static RequestBody snappy(byte[] block) {
-    return new RequestBody(block, true, false);
+    return new RequestBody(block, true, false, Urgency.AT_ONCE);
   }
 
   static RequestBody plain(byte[] message) {
-    return new RequestBody(message, false, false);
+    return new RequestBody(message, false, false, Urgency.AT_ONCE);
   }
 
   RequestBody wantingPositions() {
-    return new RequestBody(bytes, isCompressed, true);
+    return new RequestBody(bytes, isCompressed, true, urgency);
+  }
+
+  RequestBody with(Urgency other) {
+    return new RequestBody(bytes, isCompressed, wantsPositions, other);
+  }
+
+  /** Lets a small request wait for a group commit, unless that would slow its sender down. */
+  RequestBody sentBy(HttpRequest.Client sender) {
+    return sender.sendsBackToBack() || decodedLength() > WAITING_BYTES_MAX
+        ? this
+        : with(Urgency.MAY_WAIT);
   }
 
   /** A message that was made from this request. */
   RequestBody derived(byte[] message) {
-    return new RequestBody(message, false, wantsPositions);
+    return new RequestBody(message, false, wantsPositions, urgency);
   }
 
   /** The length of the message; 0 if that is invalid, which reading it will report. */

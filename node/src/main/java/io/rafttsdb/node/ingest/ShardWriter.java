@@ -5,8 +5,10 @@ import io.rafttsdb.node.cluster.Pause;
 import io.rafttsdb.node.cluster.ReplicaSlot;
 import io.rafttsdb.node.ha.ReplicaActivity;
 import io.rafttsdb.node.ha.ReplicaFilter;
+import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.PeerTransport;
+import io.rafttsdb.node.http.Relay;
 import io.rafttsdb.node.http.ServerSecurity.UserLabel;
 import io.rafttsdb.node.ingest.RequestSplitter.Part;
 import io.rafttsdb.node.ingest.WriteBudget.Exceeded;
@@ -33,6 +35,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.ExecutionException;
@@ -40,6 +43,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -111,7 +115,7 @@ public final class ShardWriter {
     this.slot = slot;
     this.head = head;
     this.refusal = refusal;
-    this.forwarder = new LeaderForwarder(peers);
+    this.forwarder = new LeaderForwarder(peers, instruments);
     this.instruments = instruments;
     this.decoders = new ArrayBlockingQueue<>(decodersMax);
     SeriesCache cache = new SeriesCache();
@@ -245,6 +249,41 @@ public final class ShardWriter {
     return splits.get() > 1 ? reply.retried() : reply;
   }
 
+  /**
+   * Forwards a request of a user without an enforced label, and never blocks. Returns null unless
+   * {@link #write(RequestBody, UserLabel, long)} would forward it undecoded.
+   */
+  @Nullable CompletableFuture<Relay.Outcome> relay(
+      RequestBody block, Function<WriteReply, HttpReply> answer) {
+    List<ShardReplica> shards = slot.shards();
+    if (shards.size() != 1) {
+      return null;
+    }
+    ShardReplica replica = shards.getFirst();
+    Member leader = replica.isLeader() ? null : replica.leader();
+    if (leader == null || !replica.hasCaughtUp() || !rules(shards).isEmpty()) {
+      return null;
+    }
+    Write write =
+        Write.of(block, replica, "", RequestBudget.UNLIMITED, WriteEndpoint.deadlineNanos());
+    LeaderForwarder.Forwarded sent =
+        forwarder.forward(replica, leader, "", block, WriteEndpoint.DEADLINE);
+    return sent.call()
+        .handle((reply, failure) ->
+            failure == null && reply.status() == 204
+                ? new Relay.Answered(answer.apply(sent.relayed(reply)))
+                : new Relay.Unfinished(_ -> answer.apply(finish(sent, write))));
+  }
+
+  private WriteReply finish(LeaderForwarder.Forwarded sent, Write write)
+      throws InterruptedException {
+    try {
+      return sent.await();
+    } catch (LeaderChanged e) {
+      return write(write).retried();
+    }
+  }
+
   /** {@code rulesChecksum} is as {@link LeaderForwarder#RULES_HEADER} has it. */
   WriteReply writeForwarded(
       RequestBody block, int shard, @Nullable String rulesChecksum, long deadlineNanos)
@@ -265,7 +304,7 @@ public final class ShardWriter {
 
   /** Writes a message that this node built. The caller has charged it to the budget. */
   WriteReply writeMessage(
-      byte[] message, @Nullable UserLabel user, RequestBudget budget, long deadlineNanos)
+      RequestBody message, @Nullable UserLabel user, RequestBudget budget, long deadlineNanos)
       throws InterruptedException {
     List<ShardReplica> shards = slot.shards();
     if (!knowsSettings(shards)) {
@@ -273,10 +312,9 @@ public final class ShardWriter {
     }
     LabelRewriter labels = rewriter(shards, user);
     if (shards.size() == 1 && labels == null) {
-      return write(
-          Write.of(RequestBody.plain(message), shards.getFirst(), "", budget, deadlineNanos));
+      return write(Write.of(message, shards.getFirst(), "", budget, deadlineNanos));
     }
-    return write(RequestBody.plain(message), shards, labels, budget, () -> {}, deadlineNanos);
+    return write(message, shards, labels, budget, () -> {}, deadlineNanos);
   }
 
   /** Relabels, splits and writes a body. Runs {@code whenSplit} before it waits for the log. */
@@ -518,13 +556,8 @@ public final class ShardWriter {
       return WriteReply.unavailable("the request's time is over");
     }
     write.budget.charge(write.body.compressingBytes());
-    instruments
-        .counter("raft_tsdb_write_forwarded_total", "Write requests sent on to the leader.")
-        .inc();
     try {
-      return forwarder
-          .forward(write.replica, leader, write.rules, write.body, left)
-          .withHeader(WriteReply.LEADER, leader.httpAddress());
+      return forwarder.forward(write.replica, leader, write.rules, write.body, left).await();
     } catch (LeaderChanged e) {
       // Retried below; writes are idempotent.
     } finally {

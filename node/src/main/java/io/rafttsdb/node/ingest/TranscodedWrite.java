@@ -147,7 +147,9 @@ public final class TranscodedWrite implements MessageSink {
     }
     long deadlineNanos = WriteEndpoint.deadlineNanos();
     budget.extendDeadline(deadlineNanos);
-    WriteReply reply = writer.writeMessage(message, request.userLabel(), budget, deadlineNanos);
+    RequestBody body = RequestBody.plain(message);
+    body = hasWritten ? body : body.sentBy(request.client()); // a request waits at most once
+    WriteReply reply = writer.writeMessage(body, request.userLabel(), budget, deadlineNanos);
     hasWritten = true;
     budget.release(message.length);
     budget.extendDeadline(WriteEndpoint.deadlineNanos());

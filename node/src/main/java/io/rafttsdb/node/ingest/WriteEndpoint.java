@@ -5,12 +5,14 @@ import io.rafttsdb.node.ha.ReplicaActivity;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.PeerTransport;
+import io.rafttsdb.node.http.Relay;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.http.ServerSecurity.UserLabel;
 import io.rafttsdb.node.monitor.HeadGauge;
 import io.rafttsdb.node.monitor.HeapPlan;
 import io.rafttsdb.node.monitor.Instruments;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
+import io.rafttsdb.raft.Urgency;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
@@ -18,6 +20,7 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -93,7 +96,7 @@ public final class WriteEndpoint {
   }
 
   public void register(Router.Builder router) {
-    router.postData(PATH, this::write);
+    router.postData(PATH, this::relay, request -> counted(answer(request)));
   }
 
   public ShardWriter writer() {
@@ -111,8 +114,23 @@ public final class WriteEndpoint {
     return status / 100 == 2 ? "" : status + " " + reply.text();
   }
 
-  private HttpReply write(HttpRequest request) throws InterruptedException {
-    HttpReply reply = answer(request);
+  private @Nullable CompletableFuture<Relay.Outcome> relay(HttpRequest request) {
+    if (request.userLabel() != null || request.header(LeaderForwarder.LEFT_HEADER) != null) {
+      return null;
+    }
+    try {
+      checkEncoding(request.header("content-encoding"));
+      return isVersion2(request.header("content-type"))
+          ? null
+          : writer.relay(
+              body(request).sentBy(request.client()),
+              reply -> counted(reply.withPositions().plain()));
+    } catch (BadRequest e) {
+      return null; // the handler refuses it
+    }
+  }
+
+  private HttpReply counted(HttpReply reply) {
     instruments
         .counter(
             "raft_tsdb_write_requests_total",
@@ -136,14 +154,16 @@ public final class WriteEndpoint {
         String shard = request.header(LeaderForwarder.SHARD_HEADER);
         int to = shard == null ? 0 : Math.clamp(number(shard), -1, Integer.MAX_VALUE);
         String rules = request.header(LeaderForwarder.RULES_HEADER);
-        return writer
-            .writeForwarded(body(request), to, rules, deadlineNanos)
-            .withPositions()
-            .counted();
+        boolean mayWait = request.header(LeaderForwarder.MAY_WAIT_HEADER) != null;
+        RequestBody body = body(request).with(mayWait ? Urgency.MAY_WAIT : Urgency.AT_ONCE);
+        return writer.writeForwarded(body, to, rules, deadlineNanos).withPositions().counted();
       }
       return isVersion2
-          ? writeVersion2(request.body(), user, deadlineNanos()).counted()
-          : writer.write(body(request), user, deadlineNanos()).withPositions().plain();
+          ? writeVersion2(request, deadlineNanos()).counted()
+          : writer
+              .write(body(request).sentBy(request.client()), user, deadlineNanos())
+              .withPositions()
+              .plain();
     } catch (BadRequest e) {
       return WriteReply.of(e).counted();
     }
@@ -169,8 +189,9 @@ public final class WriteEndpoint {
     return System.nanoTime() + DEADLINE.toNanos();
   }
 
-  private WriteReply writeVersion2(byte[] body, @Nullable UserLabel user, long deadlineNanos)
+  private WriteReply writeVersion2(HttpRequest request, long deadlineNanos)
       throws InterruptedException {
+    byte[] body = request.body();
     long expectedBytes = (long) VERSION_2_FACTOR * RequestBody.snappy(body).decodedLength();
     return writer.withBudget(
         Math.clamp(expectedBytes, VERSION_2_BYTES_MIN, VERSION_2_BYTES_MAX),
@@ -185,7 +206,9 @@ public final class WriteEndpoint {
             transcoders.add(transcoder.recycled());
           }
           budget.keepOnly(message.length);
-          WriteReply reply = writer.writeMessage(message, user, budget, deadlineNanos);
+          RequestBody version1 = RequestBody.plain(message).sentBy(request.client());
+          WriteReply reply =
+              writer.writeMessage(version1, request.userLabel(), budget, deadlineNanos);
           return refusals.isEmpty()
               ? reply
               : WriteReply.joined(writer.clusterId(), List.of(WriteReply.of(refusals), reply));

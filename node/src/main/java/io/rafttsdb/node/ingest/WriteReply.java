@@ -3,6 +3,7 @@ package io.rafttsdb.node.ingest;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.http.HttpReply;
+import io.rafttsdb.node.http.PeerReply;
 import io.rafttsdb.node.ingest.WriteReply.Written;
 import io.rafttsdb.node.query.ReadToken;
 import io.rafttsdb.storage.model.AppendResult;
@@ -10,7 +11,6 @@ import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.wire.ProtoReader;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import io.rafttsdb.wire.SeriesMessage;
-import java.net.http.HttpHeaders;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -167,11 +167,8 @@ public record WriteReply(HttpReply http, Refusals refusals, Written written) {
           Long.toString(exemplars));
     }
 
-    static Written of(HttpHeaders headers) {
-      return new Written(
-          headers.firstValueAsLong(SAMPLES).orElse(0),
-          headers.firstValueAsLong(HISTOGRAMS).orElse(0),
-          headers.firstValueAsLong(EXEMPLARS).orElse(0));
+    static Written of(PeerReply reply) {
+      return new Written(reply.count(SAMPLES), reply.count(HISTOGRAMS), reply.count(EXEMPLARS));
     }
   }
 

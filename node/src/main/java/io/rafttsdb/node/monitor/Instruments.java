@@ -12,6 +12,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
@@ -111,39 +112,55 @@ public final class Instruments implements MetricSource {
   }
 
   /** Counts and times what the HTTP server answers, by the route that matched. */
-  public record HttpMetrics(Instruments instruments) implements HttpServer.Listener {
+  public static final class HttpMetrics implements HttpServer.Listener {
 
     /** A client may send any method name; all but these are counted as "other". */
     private static final Set<String> METHODS =
         Set.of("GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS");
 
+    private record Kind(String route, String method, int status) {}
+
+    private record OfKind(Counter requests, Counter bytes, SummedTimer durations) {}
+
+    private final Instruments instruments;
+    private final Map<Kind, OfKind> kinds = new ConcurrentHashMap<>();
+
+    public HttpMetrics(Instruments instruments) {
+      this.instruments = instruments;
+    }
+
     @Override
     public void answered(Exchange exchange) {
-      instruments
-          .counter(
+      String method = METHODS.contains(exchange.method()) ? exchange.method() : "other";
+      OfKind metrics =
+          kinds.computeIfAbsent(
+              new Kind(exchange.route(), method, exchange.status()), this::register);
+      metrics.requests.inc();
+      metrics.bytes.inc(exchange.requestBytes());
+      metrics.durations.update(exchange.nanos(), TimeUnit.NANOSECONDS);
+    }
+
+    private OfKind register(Kind kind) {
+      return new OfKind(
+          instruments.counter(
               "raft_tsdb_http_requests_total",
               "HTTP requests answered.",
               "handler",
-              exchange.route(),
+              kind.route,
               "method",
-              METHODS.contains(exchange.method()) ? exchange.method() : "other",
+              kind.method,
               "code",
-              Integer.toString(exchange.status()))
-          .inc();
-      instruments
-          .counter(
+              Integer.toString(kind.status)),
+          instruments.counter(
               "raft_tsdb_http_request_bytes_total",
               "Bytes of the bodies of HTTP requests.",
               "handler",
-              exchange.route())
-          .inc(exchange.requestBytes());
-      instruments
-          .timer(
+              kind.route),
+          instruments.timer(
               "raft_tsdb_http_request_duration_seconds",
               "Time from a request's last byte to its answer's.",
               "handler",
-              exchange.route())
-          .update(exchange.nanos(), TimeUnit.NANOSECONDS);
+              kind.route));
     }
   }
 }

@@ -96,6 +96,13 @@ final class ConfigReaderTest {
   }
 
   @Test
+  void zeroTurnsGroupCommitOff() throws Exception {
+    Path file = file("raft-tsdb.group-commit-wait-max = 0");
+
+    assertThat(ConfigReader.read(file, Map.of()).groupCommitWaitMax()).isZero();
+  }
+
+  @Test
   void queryLimitsComeFromKeysAndFlags() throws Exception {
     Path file = file("raft-tsdb.query { timeout = 10s, max-samples = 7, max-concurrency = 3 }");
     Map<String, String> flags = Map.of("--query.timeout", "30s", "--query.lookback-delta", "1h");
@@ -129,6 +136,7 @@ final class ConfigReaderTest {
           storage.min-block-duration = 90           | 1: raft-tsdb.storage.min-block-duration: "90" is not a duration
           storage.min-block-duration = 500ms        | block range of 500 ms, expected 1 s to 31 d
           storage.head-bytes-max = much             | 1: raft-tsdb.storage.head-bytes-max: "much" is not a size
+          group-commit-wait-max = 1s                | group-commit-wait-max of 1s, expected 0 to 500ms
           storage.snapshot-log-bytes = 1            | storage.snapshot-log-bytes of 1 bytes, expected 64KiB
           storage.free-bytes-margin = little        | 1: raft-tsdb.storage.free-bytes-margin: "little" is not a size
           storage.head-bytes-max = 1MiB             | storage.head-bytes-max of 1048576 bytes, expected at least 16777216

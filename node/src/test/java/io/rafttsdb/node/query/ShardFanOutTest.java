@@ -56,6 +56,11 @@ final class ShardFanOutTest {
   private static final HttpRequest.Client SOMEBODY =
       new HttpRequest.Client() {
         @Override
+        public boolean sendsBackToBack() {
+          return false;
+        }
+
+        @Override
         public String address() {
           return "";
         }
