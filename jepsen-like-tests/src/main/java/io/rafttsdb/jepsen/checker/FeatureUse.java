@@ -31,6 +31,7 @@ public final class FeatureUse {
     uses.put("series limits", refusedByLimit(history));
     uses.put("HA pairs", acknowledged(history, Action.WriteReplica.class));
     uses.put("relabeling", acknowledged(history, Kind.RELABELED));
+    uses.put("small requests", acknowledged(history, Kind.SMALL));
     uses.put("backlog", backlog(history));
     uses.put("out-of-order window", acknowledged(history, Kind.OUT_OF_ORDER));
     uses.put("start times", acknowledged(history, Kind.STARTED));
@@ -55,6 +56,16 @@ public final class FeatureUse {
           }
         });
     return findings.verdict("every replicated feature took effect in the run");
+  }
+
+  /** The verdict's count is the number of seconds. */
+  public static Verdict groupCommitIsUsed(double heldSeconds) {
+    Findings findings = new Findings();
+    findings.count((int) Math.ceil(heldSeconds));
+    if (heldSeconds == 0) {
+      findings.add(0, "never took effect: group commit");
+    }
+    return findings.verdict("leaders held entries back for group commits, in seconds");
   }
 
   private static long refusedByLimit(History history) {

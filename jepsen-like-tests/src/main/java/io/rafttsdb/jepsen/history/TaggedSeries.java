@@ -38,7 +38,9 @@ public record TaggedSeries(Kind kind, int key) {
     /** Is recorded by a rule from the {@link #EXEMPLAR} series with the same key. */
     RECORDED,
     /** May be deleted. */
-    DELETED;
+    DELETED,
+    /** Comes in small requests from many senders. */
+    SMALL;
 
     public String metric() {
       return "jepsen_" + name().toLowerCase(Locale.ROOT);

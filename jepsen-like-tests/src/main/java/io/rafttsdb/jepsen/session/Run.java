@@ -75,6 +75,8 @@ record Run(String name, long seed, int nodes, int shards, Path directory, Site s
   /** A run with fewer rounds may end before each feature has had its turn. */
   private static final int ROUNDS_FOR_ALL_FEATURES = 15;
 
+  private static final int ROUNDS_WITHOUT_RELABELING = 12;
+
   /** The configuration of the nodes. */
   List<String> settings() {
     return Stream.concat(SETTINGS.stream(), Stream.of("shards = " + shards)).toList();
@@ -92,7 +94,7 @@ record Run(String name, long seed, int nodes, int shards, Path directory, Site s
         Workloads load = stage.load(new SplittableRandom(seed).nextLong())) {
       load.addFeatures();
       load.addAlerts(site.alertmanagerHost());
-      List<Round> rounds = rounds(schedule, stage, time);
+      List<Round> rounds = rounds(schedule, stage, load, time);
       load.awaitFirstAlerts();
       load.stop();
       if (rounds.stream().allMatch(Round::isPassed)) {
@@ -108,6 +110,7 @@ record Run(String name, long seed, int nodes, int shards, Path directory, Site s
       }
       if (rounds.size() >= ROUNDS_FOR_ALL_FEATURES && rounds.getLast().isPassed()) {
         verdicts.add(FeatureUse.everyFeatureIsUsed(history));
+        verdicts.add(FeatureUse.groupCommitIsUsed(load.observations().heldSeconds()));
       }
       verdicts.add(NodeChecks.oneLeaderPerTerm(states));
       return RunResult.of(name, seed, nodes, shards, rounds, verdicts, history, states);
@@ -121,14 +124,20 @@ record Run(String name, long seed, int nodes, int shards, Path directory, Site s
         name, seed, nodes, shards, List.of(), verdicts, history, stage.watch().states());
   }
 
-  private List<Round> rounds(Schedule schedule, Stage stage, Duration time) {
+  private List<Round> rounds(Schedule schedule, Stage stage, Workloads load, Duration time)
+      throws InterruptedException {
     long endNs = System.nanoTime() + time.toNanos();
     List<Round> rounds = new ArrayList<>();
     for (Schedule.Planned planned : schedule.faults()) {
       if (System.nanoTime() - endNs > 0) {
         break;
       }
+      if (rounds.size() >= Math.min(ROUNDS_WITHOUT_RELABELING, schedule.faults().size() / 2)
+          || endNs - System.nanoTime() < time.toNanos() / 2) {
+        load.addRelabeling();
+      }
       Scene.pause(CALM_MS);
+      load.observations().groupCommits();
       Round round = round(planned, stage);
       rounds.add(round);
       print(rounds.size(), round);

@@ -62,6 +62,8 @@ public final class Observations {
 
   private final Client client;
   private final int shards;
+  private final Map<String, Double> heldSecondsByNode = new TreeMap<>();
+  private double heldSeconds;
 
   Observations(Client client, int shards) {
     this.client = client;
@@ -128,6 +130,30 @@ public final class Observations {
     for (NodeClient node : client.nodes()) {
       add(node.name(), divergence(node.get("/metrics", "", DEADLINE).body()));
     }
+  }
+
+  /** Adds up how long entries waited for group commits. A restart resets a node's own count. */
+  public void groupCommits() throws InterruptedException {
+    for (NodeClient node : client.nodes()) {
+      try {
+        double now =
+            node.get("/metrics", "", QUIET)
+                .body()
+                .lines()
+                .filter(line -> line.startsWith("raft_tsdb_raft_group_commit_wait_seconds_total"))
+                .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
+                .sum();
+        double before = heldSecondsByNode.getOrDefault(node.name(), 0.0);
+        heldSeconds += now < before ? now : now - before;
+        heldSecondsByNode.put(node.name(), now);
+      } catch (IOException e) {
+        // The last fault may have broken a kept connection. The next call catches up.
+      }
+    }
+  }
+
+  public double heldSeconds() {
+    return heldSeconds;
   }
 
   /** Picks the reports from a node's log or metrics. */

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import org.awaitility.Awaitility;
 
@@ -32,12 +33,14 @@ final class SettingsClient implements Worker {
 
   private record Setting(String name, String first, String second) {}
 
+  private static final Setting RELABELING =
+      new Setting("receive_relabel_configs", RENAMING + DROPPING, DROPPING + RENAMING);
+
   private static final List<Setting> SETTINGS =
       List.of(
           // Only the limited kind has this many series; the batch workload has 1,324.
           new Setting("max_global_series_per_metric", "2000", "2400"),
           new Setting("max_global_series_per_user", "50000", "none"),
-          new Setting("receive_relabel_configs", RENAMING + DROPPING, DROPPING + RENAMING),
           new Setting("out_of_order_window", "2m", "150s"),
           new Setting("retention_time", "1h", "90m"),
           new Setting("block_range_factor", "2", "3"),
@@ -66,6 +69,7 @@ final class SettingsClient implements Worker {
                       - new TaggedSeries(Kind.EXEMPLAR, 0).valueAt(0)));
 
   private final Client client;
+  private final List<Setting> inUse = new CopyOnWriteArrayList<>();
   private final Set<Setting> atSecond = new HashSet<>();
 
   SettingsClient(Client client) {
@@ -74,21 +78,32 @@ final class SettingsClient implements Worker {
 
   /** Stores the first settings and the rules, and waits until every replica has the settings. */
   void setUp(int shards) {
+    store(SETTINGS, shards, "50000");
+    await("the rules are stored", () -> client.anyNode().put("/rules/jepsen", RULES, DEADLINE), "");
+  }
+
+  /** The same for the relabeling rules. May be called while the client runs. */
+  void addRelabeling(int shards) {
+    store(List.of(RELABELING), shards, TaggedWriter.RAW_KEY);
+  }
+
+  private void store(List<Setting> settings, int shards, String shownOnceStored) {
     String all =
-        SETTINGS.stream()
+        settings.stream()
             .map(each -> each.name() + "=" + NodeClient.encoded(each.first()))
             .collect(Collectors.joining("&"));
-    await("the settings are stored", () -> client.anyNode().post(PATH + "?" + all, DEADLINE), "");
-    await("the rules are stored", () -> client.anyNode().put("/rules/jepsen", RULES, DEADLINE), "");
+    await(
+        "the settings are stored",
+        () -> client.nodes().getFirst().post(PATH + "?" + all, DEADLINE),
+        "");
     for (NodeClient node : client.nodes()) {
       for (int shard = 0; shard < shards; shard++) {
         String path = PATH + "?shard=" + shard;
         await(
-            node.name() + " has the settings",
-            () -> node.get(path, "", DEADLINE),
-            TaggedWriter.RAW_KEY);
+            node.name() + " has the settings", () -> node.get(path, "", DEADLINE), shownOnceStored);
       }
     }
+    inUse.addAll(settings);
   }
 
   @FunctionalInterface
@@ -107,7 +122,7 @@ final class SettingsClient implements Worker {
 
   @Override
   public void step() throws InterruptedException {
-    Setting setting = client.anyOf(SETTINGS);
+    Setting setting = client.anyOf(inUse);
     boolean isSecond = atSecond.add(setting);
     if (!isSecond) {
       atSecond.remove(setting);

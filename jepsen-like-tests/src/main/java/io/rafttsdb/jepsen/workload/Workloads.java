@@ -51,7 +51,7 @@ public final class Workloads implements AutoCloseable {
   private static final Duration BACKUP_PAUSE = Duration.ofSeconds(15);
   private static final Duration WRITE_PAUSE = Duration.ofMillis(40);
   private static final Duration READ_PAUSE = Duration.ofMillis(120);
-  private static final Duration TAGGED_PAUSE = Duration.ofMillis(150);
+  private static final Duration TAGGED_PAUSE = Duration.ofMillis(200);
   private static final Duration LIMITED_PAUSE = Duration.ofMillis(700);
   private static final Duration IMPORT_PAUSE = Duration.ofSeconds(6);
   private static final Duration ALERT_PAUSE = Duration.ofMillis(500);
@@ -78,6 +78,8 @@ public final class Workloads implements AutoCloseable {
   private final Set<Integer> deletable = ConcurrentHashMap.newKeySet();
   private final BackupClient backups;
   private final Observations observations;
+  private final SettingsClient settings;
+  private boolean isRelabeling;
   private List<Kind> tagged = List.of();
   private @Nullable AlertClient alerts;
 
@@ -115,6 +117,7 @@ public final class Workloads implements AutoCloseable {
     start(new DeleteClient(client("deleter"), deletable), DUEL_PAUSE);
     backups = new BackupClient(client("backups"), directory, deletable);
     start(backups, BACKUP_PAUSE);
+    settings = new SettingsClient(client("settings"));
     observations = new Observations(client("observer"), shards);
     for (int i = 0; i < ReplicaClient.REPLICAS; i++) {
       start(new ReplicaClient(client("replica " + i), i), READ_PAUSE);
@@ -123,22 +126,30 @@ public final class Workloads implements AutoCloseable {
 
   /** Turns on the other replicated features, and starts their clients. Needs 1m blocks. */
   public void addFeatures() {
-    SettingsClient settings = new SettingsClient(client("settings"));
     settings.setUp(shards);
     tagged = List.of(Kind.values());
-    List<Kind> mixed =
-        List.of(
-            Kind.OUT_OF_ORDER,
-            Kind.HISTOGRAM,
-            Kind.EXEMPLAR,
-            Kind.STARTED,
-            Kind.RELABELED,
-            Kind.DROPPED);
+    List<Kind> mixed = List.of(Kind.OUT_OF_ORDER, Kind.HISTOGRAM, Kind.EXEMPLAR, Kind.STARTED);
     start(new TaggedWriter(client("feature writer"), mixed), TAGGED_PAUSE);
     start(new TaggedWriter(client("limited writer"), List.of(Kind.LIMITED)), LIMITED_PAUSE);
     start(new TaggedReader(client("feature reader")), DUEL_PAUSE);
     start(new ImportClient(client("importer"), directory.resolve("imports")), IMPORT_PAUSE);
     start(settings, SETTINGS_PAUSE);
+    for (int i = 0; i < AgentClient.AGENTS; i++) {
+      start(new AgentClient(client("agent " + i), i), Duration.ZERO);
+    }
+  }
+
+  /**
+   * Turns on relabeling, unless it is on. It comes later than the other features, since followers
+   * relay writes unread only without it.
+   */
+  public void addRelabeling() {
+    if (!isRelabeling) {
+      isRelabeling = true;
+      settings.addRelabeling(shards);
+      List<Kind> kinds = List.of(Kind.RELABELED, Kind.DROPPED);
+      start(new TaggedWriter(client("relabeled writer"), kinds), TAGGED_PAUSE.multipliedBy(2));
+    }
   }
 
   /** Starts alerting rules, and an Alertmanager that the nodes reach at {@code host}. */
