@@ -223,12 +223,11 @@ final class PeerConnections {
       try {
         request.watch().check();
         if (System.nanoTime() - deadlineNanos >= 0) {
-          // What silenced this connection has probably silenced the others too.
-          List.copyOf(idle.getOrDefault(address, new ArrayDeque<>()))
-              .forEach(PeerConnection::close);
-          abort(new HttpTimeoutException("request timed out"));
+          throw new HttpTimeoutException("request timed out");
         }
       } catch (IOException | RuntimeException e) {
+        // What silenced this connection has probably silenced the others too.
+        List.copyOf(idle.getOrDefault(address, new ArrayDeque<>())).forEach(PeerConnection::close);
         abort(e);
       }
     }

@@ -136,7 +136,7 @@ final class PeerConnectionsTest {
   }
 
   @Test
-  void theWatchEndsACall() throws Exception {
+  void theWatchEndsACallAndTheIdleConnections() throws Exception {
     AtomicBoolean isPointless = new AtomicBoolean();
     PeerRequest.Watch watch =
         () -> {
@@ -147,7 +147,14 @@ final class PeerConnectionsTest {
     Future<PeerReply> reply = transport.startCall(post(to, new byte[0], watch));
     try (Socket connection = peer.accept()) {
       answer(connection, "");
-      isPointless.set(true);
+      Future<PeerReply> other = get(LONG);
+      try (Socket idle = peer.accept()) {
+        answer(idle, STORED);
+        assertThat(other.get().status()).isEqualTo(204);
+        isPointless.set(true);
+        idle.setSoTimeout(20_000); // before it would be closed for being idle
+        assertThat(idle.getInputStream().read()).isEqualTo(-1);
+      }
       assertThatThrownBy(() -> PeerTransport.await(reply)).hasMessage("another node leads");
       assertThat(connection.getInputStream().read()).isEqualTo(-1);
     }
