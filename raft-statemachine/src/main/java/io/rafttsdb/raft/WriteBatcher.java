@@ -159,17 +159,19 @@ final class WriteBatcher implements AutoCloseable {
     groupCommit.waited(arrivals, now - holdEndNanos > 0 ? holdEndNanos : now);
   }
 
-  private void awaitChange() {
-    long now = System.nanoTime();
-    if (!isHolding) {
-      changed.awaitUninterruptibly();
-    } else if (now - holdEndNanos >= 0) {
-      endHold(now);
-    } else {
-      try {
-        long _ = changed.awaitNanos(holdEndNanos - now);
-      } catch (InterruptedException e) {
-        // Only close() ends this thread, or queued requests would never be answered.
+  private void awaitEntryOrClose() {
+    while (!closed && !mayGo()) {
+      long now = System.nanoTime();
+      if (!isHolding) {
+        changed.awaitUninterruptibly();
+      } else if (now - holdEndNanos >= 0) {
+        endHold(now);
+      } else {
+        try {
+          long _ = changed.awaitNanos(holdEndNanos - now);
+        } catch (InterruptedException e) {
+          // Only close() ends this thread, or queued requests would never be answered.
+        }
       }
     }
   }
@@ -186,9 +188,7 @@ final class WriteBatcher implements AutoCloseable {
   private @Nullable List<PendingAppend> next() {
     lock.lock();
     try {
-      while (!closed && !mayGo()) {
-        awaitChange();
-      }
+      awaitEntryOrClose();
       if (closed) {
         return null;
       }
