@@ -41,6 +41,9 @@ final class CommandApplier {
   /** See {@link ShardReplica#takeOldestWrittenMs}. */
   final AtomicLong oldestWrittenMs = new AtomicLong(Long.MAX_VALUE);
 
+  /** Called after a command that may make background work due; never for samples or rules. */
+  volatile Runnable afterChange = () -> {};
+
   AppliedEntry apply(Shard tsdb, long index, LogCommand command) {
     AppliedEntry applied =
         switch (command) {
@@ -66,6 +69,9 @@ final class CommandApplier {
           }
         };
     tsdb.publish(index);
+    if (!(command instanceof LogCommand.Append || command instanceof LogCommand.Commit)) {
+      afterChange.run();
+    }
     return applied;
   }
 

@@ -41,6 +41,8 @@ import org.slf4j.LoggerFactory;
 final class ConsistencyCheck {
   private static final Logger LOG = LoggerFactory.getLogger(ConsistencyCheck.class);
 
+  static final Duration PAUSE = Duration.ofMillis(500);
+
   // Fractions of the interval between two checks: 10 min / 60 is 10 s.
 
   /** Delay before a new leader's first check. */
@@ -141,6 +143,12 @@ final class ConsistencyCheck {
     return false;
   }
 
+  /** The pause until the next round may have something to do, unless it is woken. */
+  Duration restPause() {
+    boolean proposesSoon = led && proposeNanos - System.nanoTime() < Pace.REST_PAUSE.toNanos();
+    return open != null || proposesSoon || isDiverged() ? PAUSE : Pace.REST_PAUSE;
+  }
+
   private void propose() {
     boolean leads = raft.division().getInfo().isLeaderReady();
     long now = System.nanoTime();
@@ -239,6 +247,7 @@ final class ConsistencyCheck {
   void statesDiffer() {
     diverged.increment();
     retrySoon();
+    wake.run();
   }
 
   /** The {@link DecisionCheck} found that a majority had decided otherwise by this entry. */

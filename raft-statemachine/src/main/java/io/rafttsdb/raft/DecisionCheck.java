@@ -43,6 +43,12 @@ final class DecisionCheck {
   /** First pause while reads or writes wait for a verdict; it grows to {@link #PERIOD}. */
   private static final Duration URGENT_PAUSE = Duration.ofMillis(20);
 
+  /**
+   * First pause of a poll that nothing waits for. A follower can answer only after the leader's
+   * next message has told it of the commit.
+   */
+  private static final Duration ROUTINE_PAUSE = Duration.ofMillis(100);
+
   /** How long a poll without a majority waits for the voters that have not answered. */
   private static final Duration PATIENCE = Duration.ofSeconds(3);
 
@@ -180,15 +186,21 @@ final class DecisionCheck {
   }
 
   private long pauseNanos() {
-    boolean isWaiting =
-        isOpen || !isVerified() || hasOpenDifference() || disputedIndex.get() != NONE;
-    if (healing.isDiverged() || isSplit || !isWaiting) {
+    boolean isUrgent = !isVerified() || hasOpenDifference() || disputedIndex.get() != NONE;
+    if (healing.isDiverged() || isSplit) {
       return PERIOD.toNanos();
     }
+    if (!isUrgent && !isOpen) {
+      // A routine pause within the last poll does not postpone the next one.
+      return PERIOD.toNanos() - Math.min(System.nanoTime() - lookedNanos, ROUTINE_PAUSE.toNanos());
+    }
+    Poll present = poll;
+    boolean isRoutine = !isUrgent && present != null && !present.votes.hasDifferingVoters();
+    Duration shortest = isRoutine ? ROUTINE_PAUSE : URGENT_PAUSE;
     // An unverified replica backs off over all its polls, the others over the present one.
     long sinceNanos = isVerified() ? Math.max(lookedNanos, decidedNanos) : decidedNanos;
     long waitedNanos = System.nanoTime() - sinceNanos;
-    return Math.clamp(waitedNanos / 4, URGENT_PAUSE.toNanos(), PERIOD.toNanos());
+    return Math.clamp(waitedNanos / 4, shortest.toNanos(), PERIOD.toNanos());
   }
 
   private void compare() throws InterruptedException {
@@ -290,12 +302,16 @@ final class DecisionCheck {
     boolean isOver =
         !votes.awaitsVoters() || System.nanoTime() - present.startNanos > PATIENCE.toNanos();
     boolean hasDifferingVoters = votes.hasDifferingVoters();
+    boolean isUnanimous = votes.isUnanimous(membership.present().all());
     switch (votes.verdict()) {
       case Verdict.Agreed _ -> {
         if (isOpen) {
           agree(present);
         }
         helpDiffering(present);
+        if (isUnanimous) {
+          poll = null; // no late answer is left to count
+        }
       }
       case Verdict.Outvoted(List<Member> majority) -> {
         isSplit = false;

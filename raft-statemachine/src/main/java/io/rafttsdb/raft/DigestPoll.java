@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** One comparison of this replica's digest with the other members' at one entry. Thread-safe. */
@@ -47,6 +48,16 @@ final class DigestPoll {
     return !isSelf(member) && !answers.containsKey(member);
   }
 
+  /** Whether all these members have answered with this replica's digest. */
+  boolean isUnanimous(List<Member> members) {
+    for (Member member : members) {
+      if (!isSelf(member) && !agrees(member)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
   boolean isAmong(List<Member> presentVoters) {
     return voters.equals(presentVoters);
   }
@@ -56,7 +67,7 @@ final class DigestPoll {
   }
 
   private boolean isSelf(Member member) {
-    return member.id().equals(self.id());
+    return member.name().equals(self.name()) && member.incarnation().equals(self.incarnation());
   }
 
   Verdict verdict() {
@@ -81,7 +92,7 @@ final class DigestPoll {
   /** Whether a member has answered with a digest, and it is this replica's. */
   boolean agrees(Member member) {
     DigestReport report = answers.get(member);
-    return report != null && report.digest().stream().anyMatch(each -> each == own.digest());
+    return report != null && report.digest().equals(OptionalLong.of(own.digest()));
   }
 
   /** The members, listeners included, that have answered with another digest. */
@@ -94,7 +105,13 @@ final class DigestPoll {
   }
 
   boolean hasDifferingVoters() {
-    return differing().stream().anyMatch(voters::contains);
+    for (Member voter : voters) {
+      DigestReport report = answers.get(voter);
+      if (report != null && report.digest().isPresent() && !agrees(voter)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /**

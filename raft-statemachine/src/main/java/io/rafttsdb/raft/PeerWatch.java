@@ -5,10 +5,13 @@ import io.rafttsdb.raft.ReadIndexRpc.Appender;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Supplier;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
@@ -61,9 +64,9 @@ final class PeerWatch {
     long now = System.nanoTime();
     List<Appender> appenders = quorum.appenders();
     for (Appender appender : appenders) {
-      Member follower = Member.of(appender.getFollower().getPeer());
-      check(appender.heartbeats, now, List.of(follower), "has not answered heartbeats");
-      check(appender.entries, now, List.of(follower), "has not answered log entries");
+      Supplier<List<Member>> follower = () -> List.of(Member.of(appender.getFollower().getPeer()));
+      check(appender.heartbeats, now, follower, "has not answered heartbeats");
+      check(appender.entries, now, follower, "has not answered log entries");
     }
     quorum.reconnectSilent(limit);
     checkLeader(now);
@@ -73,22 +76,22 @@ final class PeerWatch {
   private void checkLeader(long now) {
     DivisionInfo info = division.getInfo();
     RaftPeerId leader = info.getLeaderId();
-    List<Member> others = raft.otherMembers();
     if (leader == null && info.isAlive()) {
       election.asked(now);
-      check(election, now, others, "has not helped to elect a leader");
+      check(election, now, raft::otherMembers, "has not helped to elect a leader");
     } else {
       election.answered(now);
-      List<Member> asked = others.stream().filter(each -> each.peerId().equals(leader)).toList();
+      Supplier<List<Member>> asked =
+          () -> raft.otherMembers().stream().filter(each -> each.peerId().equals(leader)).toList();
       check(raft.reads, now, asked, "has not answered a request for the read index");
     }
   }
 
-  private void check(Silence silence, long now, List<Member> peers, String what) {
+  private void check(Silence silence, long now, Supplier<List<Member>> peers, String what) {
     if (!silence.hasTimedOut(now)) {
       return;
     }
-    for (Member peer : peers) {
+    for (Member peer : peers.get()) {
       if (reconnects.replace(division, peer)) {
         reconnected.increment();
         LOG.atLevel(silence.isFirstTimeout() ? Level.WARN : Level.DEBUG)
@@ -130,10 +133,15 @@ final class PeerWatch {
     if (!division.getInfo().isLeaderReady() || !present.settled()) {
       return Optional.empty();
     }
-    List<RaftPeerId> served = appenders.stream().map(Appender::getFollowerId).toList();
-    return present.all().stream()
-        .filter(each -> !each.peerId().equals(division.getId()) && !served.contains(each.peerId()))
-        .findFirst();
+    Set<RaftPeerId> served = new HashSet<>();
+    served.add(division.getId());
+    appenders.forEach(each -> served.add(each.getFollowerId()));
+    for (Member each : present.all()) {
+      if (!served.contains(each.peerId())) {
+        return Optional.of(each);
+      }
+    }
+    return Optional.empty();
   }
 
   /** Replaces the connections of one Ratis server, which its shards share. Thread-safe. */

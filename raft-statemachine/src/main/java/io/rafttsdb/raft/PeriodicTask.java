@@ -12,11 +12,12 @@ final class PeriodicTask implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PeriodicTask.class);
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
 
-  private final Duration pause;
+  private final Pace pace;
   private final Round round;
   private final Thread thread;
   private final Semaphore woken = new Semaphore(0);
   private volatile boolean ending;
+  private volatile boolean isResting;
 
   @FunctionalInterface
   interface Round {
@@ -24,9 +25,9 @@ final class PeriodicTask implements AutoCloseable {
     boolean run() throws InterruptedException;
   }
 
-  /** The thread runs only after {@link #start}. */
-  PeriodicTask(String name, Duration pause, Round round, FaultHandler fatal) {
-    this.pause = pause;
+  /** The thread runs only after {@link #start}. A skipped pause counts as an event. */
+  PeriodicTask(String name, Pace pace, Round round, FaultHandler fatal) {
+    this.pace = pace;
     this.round = round;
     this.thread =
         Thread.ofPlatform()
@@ -43,20 +44,43 @@ final class PeriodicTask implements AutoCloseable {
 
   /** Ends the current pause, or skips the next one if a round is running. */
   void wake() {
+    pace.noteEvent();
     woken.release();
+  }
+
+  /** Returns to the short pause. Unlike {@link #wake}, frequent calls add no rounds. */
+  void endRest() {
+    pace.noteEvent();
+    if (isResting) {
+      woken.release();
+    }
+  }
+
+  boolean isAtRest() {
+    return pace.isAtRest();
   }
 
   private void run() {
     try {
       while (!ending) {
-        if (!round.run()) {
-          boolean _ = woken.tryAcquire(pause.toNanos(), TimeUnit.NANOSECONDS);
-          int _ = woken.drainPermits();
+        if (round.run()) {
+          pace.noteEvent();
+        } else {
+          pause();
         }
       }
     } catch (InterruptedException e) {
       LOG.debug("{} ends", thread.getName(), e);
     }
+  }
+
+  private void pause() throws InterruptedException {
+    isResting = isAtRest();
+    // Asked again, since an event just before the flag was set has sent no signal.
+    Duration next = isResting && isAtRest() ? pace.restPause.get() : pace.pause;
+    boolean _ = woken.tryAcquire(next.toNanos(), TimeUnit.NANOSECONDS);
+    isResting = false;
+    int _ = woken.drainPermits();
   }
 
   /** Interrupts the current round and ends the thread. */

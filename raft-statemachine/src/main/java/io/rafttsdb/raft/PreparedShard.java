@@ -139,7 +139,16 @@ final class PreparedShard {
 
   /** A background thread of this replica, not yet started; its failure is fatal. */
   PeriodicTask task(String name, Duration pause, PeriodicTask.Round round) {
-    return new PeriodicTask(config.threadName() + "-" + name, pause, round, fatal);
+    return task(name, pause, () -> pause, round);
+  }
+
+  PeriodicTask task(
+      String name, Duration pause, Supplier<Duration> restPause, PeriodicTask.Round round) {
+    return new PeriodicTask(
+        config.threadName() + "-" + name,
+        new Pace(pause, restPause, System::nanoTime),
+        round,
+        fatal);
   }
 
   /** Closes everything; call after Ratis has stopped. */

@@ -59,6 +59,12 @@ public final class RaftGroupAdmin {
   private final ClientId clientId = ClientId.randomId();
   private final AtomicLong callIds = new AtomicLong();
 
+  private volatile @Nullable Parsed parsed;
+
+  /** Members are read for most requests and rounds, and rarely change. */
+  private record Parsed(
+      RaftConfiguration source, Membership membership, Map<RaftPeerId, Member> voters) {}
+
   RaftGroupAdmin(RaftServer.Division division) {
     this.server = division.getRaftServer();
     this.groupId = division.getMemberId().getGroupId();
@@ -69,7 +75,30 @@ public final class RaftGroupAdmin {
    * The members according to the newest configuration entry in this node's log, committed or not.
    */
   public Membership present() {
+    return parsed().membership;
+  }
+
+  /** Null if no voter has this id, neither before nor after a change that is in progress. */
+  @Nullable Member voter(RaftPeerId id) {
+    return parsed().voters.get(id);
+  }
+
+  @SuppressWarnings("ReferenceEquality") // Ratis replaces its immutable configuration
+  private Parsed parsed() {
     RaftConfiguration present = division.getRaftConf();
+    Parsed known = parsed;
+    if (known == null || known.source != present) {
+      Map<RaftPeerId, Member> voters = new HashMap<>();
+      for (RaftPeer each : present.getAllPeers(RaftPeerRole.FOLLOWER)) {
+        voters.put(each.getId(), Member.of(present.getPeer(each.getId())));
+      }
+      known = new Parsed(present, membershipOf(present), voters);
+      parsed = known;
+    }
+    return known;
+  }
+
+  private static Membership membershipOf(RaftConfiguration present) {
     Collection<RaftPeer> voters = present.getAllPeers(RaftPeerRole.FOLLOWER);
     // While a listener becomes a voter it is on both lists.
     Map<String, Member> listeners = new LinkedHashMap<>();
@@ -107,6 +136,9 @@ public final class RaftGroupAdmin {
 
   /** Time since this node last heard from a leader; 0 while it leads. */
   public long leaderSilenceMs() {
+    if (division.getInfo().isLeader()) {
+      return 0;
+    }
     RoleInfoProto role = division.getInfo().getRoleInfoProto();
     if (role.hasFollowerInfo()) {
       return role.getFollowerInfo().getLeaderInfo().getLastRpcElapsedTimeMs();

@@ -171,6 +171,9 @@ final class ReadIndexQuorum {
 
   /** The appenders of this leader, one for each follower, listener and newcomer. */
   synchronized List<ReadIndexRpc.Appender> appenders() {
+    if (appenders.isEmpty()) {
+      return List.of();
+    }
     return appenders.keySet().stream().map(ReadIndexRpc.Appender.class::cast).toList();
   }
 

@@ -45,6 +45,7 @@ final class ReplicaMaintenance implements AutoCloseable {
   private CommitMark mark; // owned by the task's thread, and by close after it
   private boolean isMarkLate; // of the task's thread
   private long markNanos = System.nanoTime() - MARK_PERIOD.toNanos();
+  private long sweptNanos = System.nanoTime(); // of the task's thread
   private final AtomicBoolean probing = new AtomicBoolean();
   private volatile boolean ready;
   private volatile boolean dismissed;
@@ -59,7 +60,7 @@ final class ReplicaMaintenance implements AutoCloseable {
     this.directory = prepared.config.directory();
     this.settings = settings;
     this.mark = prepared.mark;
-    this.task = prepared.task("duties", PERIOD, this::run);
+    this.task = prepared.task("duties", PERIOD, this::restPause, this::run);
     this.flushing = prepared.task("flush", FLUSH_PERIOD, this::flush);
   }
 
@@ -71,6 +72,16 @@ final class ReplicaMaintenance implements AutoCloseable {
   /** Any thread: something changed that should not wait for the next turn. */
   void wake() {
     task.wake();
+  }
+
+  /** Any thread: something changed that the next turns should look at. */
+  void endRest() {
+    task.endRest();
+  }
+
+  /** A listener's timer must be released before its promotion, which nothing announces. */
+  private Duration restPause() {
+    return ready && !raft.division().getInfo().isListener() ? MARK_PERIOD : PERIOD;
   }
 
   boolean isReady() {
@@ -108,6 +119,7 @@ final class ReplicaMaintenance implements AutoCloseable {
       keepMark();
       sweep();
       if (shard.snapshots().isDue(shard.publishedIndex())) {
+        task.endRest(); // the log is purged once the snapshot is written
         var _ =
             raft.requestSnapshot()
                 .whenComplete((reply, error) -> {
@@ -139,6 +151,11 @@ final class ReplicaMaintenance implements AutoCloseable {
 
   /** A failure only leaves files around for longer. */
   private void sweep() {
+    long now = System.nanoTime();
+    if (task.isAtRest() && room.bytes() > 0 && now - sweptNanos < Pace.REST_PAUSE.toNanos()) {
+      return;
+    }
+    sweptNanos = now;
     try {
       shard.blocks().sweep();
     } catch (IOException e) {

@@ -36,7 +36,6 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
@@ -55,9 +54,11 @@ public final class ShardReplica implements AutoCloseable {
   public static final int COMMAND_BYTES_MAX = RatisProperties.PAYLOAD_BYTES_MAX;
 
   private static final Duration BARRIER_RETRY = Duration.ofMillis(50);
-  private static final Duration CHECK_PAUSE = Duration.ofMillis(500);
   private static final Duration VERSION_PAUSE = Duration.ofMillis(200);
   private static final Duration BLOCKS_PAUSE = Duration.ofMillis(500);
+
+  /** Samples and time make cuts and drops due, and wake nobody. */
+  private static final Duration LEADER_REST_PAUSE = Duration.ofSeconds(2);
 
   /** Pause between two scrubs of all blocks. */
   private static final Duration SCRUB_PAUSE = Duration.ofDays(1);
@@ -87,6 +88,8 @@ public final class ShardReplica implements AutoCloseable {
   private final DecisionCheck decisions;
   private final PeriodicTask stallChecks;
   private final PeriodicTask scrubbing;
+  private final PeriodicTask keeping;
+  private final PeriodicTask leading;
 
   /** The threads that a stop interrupts first, in this order. */
   private final List<PeriodicTask> tasks;
@@ -129,7 +132,10 @@ public final class ShardReplica implements AutoCloseable {
         ReplicaMetrics.of(
             prepared, batcher, leaderDuties, check, decisions, peerWatch, raft.division());
     this.stallChecks = prepared.task("watch", StallDetector.INTERVAL, this::watch);
-    this.scrubbing = prepared.task("scrub", SCRUB_PAUSE, storage.blocks()::scrub);
+    this.scrubbing = prepared.task("scrub", SCRUB_PAUSE, this::scrub);
+    this.keeping =
+        prepared.task("blocks", BLOCKS_PAUSE, this::blocksRestPause, storage.blocks()::keep);
+    this.leading = prepared.task("leader", BLOCKS_PAUSE, this::leaderRestPause, this::leaderRound);
     this.tasks = tasks();
     prepared.peers = raft::otherMembers;
     prepared.installer.attach(raft.division().getRaftLog());
@@ -140,10 +146,10 @@ public final class ShardReplica implements AutoCloseable {
 
   /** Creates the tasks, and tells those who wake them. */
   private List<PeriodicTask> tasks() {
-    PeriodicTask checks = prepared.task("check", CHECK_PAUSE, check::round);
-    PeriodicTask versions = prepared.task("version", VERSION_PAUSE, this::raiseVersion);
-    PeriodicTask keeping = prepared.task("blocks", BLOCKS_PAUSE, storage.blocks()::keep);
-    PeriodicTask leading = prepared.task("leader", BLOCKS_PAUSE, this::leaderRound);
+    PeriodicTask checks =
+        prepared.task("check", ConsistencyCheck.PAUSE, check::restPause, check::round);
+    PeriodicTask versions =
+        prepared.task("version", VERSION_PAUSE, this::versionRestPause, this::raiseVersion);
     PeriodicTask comparing = prepared.task("digests", Duration.ZERO, decisions::round);
     check.wakes(checks::wake);
     storage.blocks().watchReads(keeping::wake);
@@ -151,9 +157,39 @@ public final class ShardReplica implements AutoCloseable {
         () -> {
           versions.wake();
           decisions.wake();
+          checks.endRest();
           maintenance.wake();
+          wakeBlockWork();
         };
+    prepared.applier.afterChange = this::wakeBlockWork;
     return List.of(comparing, checks, versions, keeping, scrubbing, leading);
+  }
+
+  private void wakeBlockWork() {
+    keeping.endRest();
+    leading.endRest();
+    maintenance.endRest();
+  }
+
+  private Duration blocksRestPause() {
+    return storage.manifest().pendingBlocks().isEmpty() ? Pace.REST_PAUSE : BLOCKS_PAUSE;
+  }
+
+  private Duration leaderRestPause() {
+    if (!isLeader()) {
+      return Pace.REST_PAUSE;
+    }
+    return leaderDuties.isUrgent() ? BLOCKS_PAUSE : LEADER_REST_PAUSE;
+  }
+
+  private Duration versionRestPause() {
+    return version.isFinished() ? Pace.REST_PAUSE : VERSION_PAUSE;
+  }
+
+  private boolean scrub() throws InterruptedException {
+    boolean goesOn = storage.blocks().scrub();
+    keeping.endRest(); // a damaged block has to be replaced
+    return goesOn;
   }
 
   private boolean watch() {
@@ -359,8 +395,7 @@ public final class ShardReplica implements AutoCloseable {
   /** The leader as this node knows it, or null. */
   public @Nullable Member leader() {
     RaftPeerId id = raft.division().getInfo().getLeaderId();
-    RaftPeer peer = id == null ? null : raft.division().getRaftConf().getPeer(id);
-    return peer == null ? null : Member.of(peer);
+    return id == null ? null : membership.voter(id);
   }
 
   /** The pending blocks built here; a block is committed once a majority reports the same facts. */
@@ -421,6 +456,7 @@ public final class ShardReplica implements AutoCloseable {
 
   /** Completes when samples deleted before the call are gone from all blocks of this shard. */
   public CompletableFuture<CommandResult> cleanTombstones() {
+    leading.endRest();
     return ifLeading(leaderDuties::cleanTombstones);
   }
 
@@ -434,6 +470,9 @@ public final class ShardReplica implements AutoCloseable {
   /** While leading, cuts the Head early: this saves memory, but accepts fewer late samples. */
   public void cutEarly(boolean wanted) {
     leaderDuties.cutEarly(wanted);
+    if (wanted) {
+      leading.endRest();
+    }
   }
 
   /** Whether this shard has settings, or may have its first ones. */

@@ -79,6 +79,11 @@ public final class LeaderDuties {
     isEarly = wanted;
   }
 
+  /** Whether memory is short, or a block or a caller waits for the next rounds. */
+  public boolean isUrgent() {
+    return isEarly || !cleanings.isEmpty() || !storage.manifest().pendingBlocks().isEmpty();
+  }
+
   /** Proposes what is due now, if this node leads. */
   public void round() throws InterruptedException {
     for (int commands = 0; commands < ROUND_MAX && quorum.leads(); commands++) {

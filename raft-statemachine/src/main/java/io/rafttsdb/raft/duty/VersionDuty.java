@@ -41,6 +41,11 @@ public final class VersionDuty {
     return settled;
   }
 
+  /** Whether the shard has the highest version that this release knows. */
+  public boolean isFinished() {
+    return settled && storage.clusterVersion() >= ClusterVersions.KNOWN;
+  }
+
   /** Called several times a second; true if the version was raised and may be raised again. */
   public boolean step() throws InterruptedException {
     Shard tsdb = storage;

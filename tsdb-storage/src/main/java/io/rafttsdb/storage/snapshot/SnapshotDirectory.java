@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
@@ -153,7 +154,8 @@ public final class SnapshotDirectory {
   }
 
   public Optional<SnapshotManifest> newest() {
-    return valid.stream().findFirst();
+    Iterator<SnapshotManifest> newestFirst = valid.iterator();
+    return newestFirst.hasNext() ? Optional.of(newestFirst.next()) : Optional.empty();
   }
 
   public Path pathOf(SnapshotManifest manifest) {
