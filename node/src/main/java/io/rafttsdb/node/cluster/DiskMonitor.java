@@ -7,6 +7,7 @@ import io.rafttsdb.node.monitor.DiskGauge.DiskPlan;
 import io.rafttsdb.node.monitor.DiskGauge.DiskPlan.DiskReports;
 import io.rafttsdb.node.monitor.DiskGauge.DiskState;
 import io.rafttsdb.node.monitor.DiskGauge.FreeSpace;
+import io.rafttsdb.node.monitor.Rounds;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.RaftGroupAdmin;
 import java.io.IOException;
@@ -16,9 +17,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
@@ -33,13 +31,11 @@ public final class DiskMonitor implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(DiskMonitor.class);
 
-  /** Short, since other programs may write a gigabyte a second. */
-  private static final Duration MEASURE_PERIOD = Duration.ofMillis(200);
+  private static final Duration PAUSE_MIN = Duration.ofMillis(200);
+  private static final Duration PAUSE_MAX = Duration.ofSeconds(1);
 
-  /** With this much above the reserve, measuring every fifth period is enough. */
-  private static final long AMPLE_BYTES = 16L << 30;
-
-  private static final int AMPLE_PERIODS = 5;
+  /** How fast other programs may fill the disk: 4 GiB a second. */
+  private static final long FILL_BYTES_PER_MS = (4L << 30) / 1000;
 
   /** How long the last answer of a voter counts; afterwards its disk is unknown. */
   static final Duration ANSWER_MAX_AGE = Duration.ofSeconds(10);
@@ -60,11 +56,9 @@ public final class DiskMonitor implements AutoCloseable {
   private final LongSupplier nanoTime;
   private final Map<String, DiskReport> reports = new HashMap<>(); // of the rounds' thread
   private int fullRounds; // of the rounds' thread
-  private final ScheduledExecutorService measuring =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().name("disk").daemon().factory());
+  private final Rounds measuring = new Rounds("disk", this::round);
+  private LongSupplier bytesOfHeads = () -> -1; // set before the thread starts
   private boolean unreadable; // of the measuring thread
-  private int passedOver = AMPLE_PERIODS - 1; // of the measuring thread; the first one counts
 
   /** {@code stop} gets the reason why the node should stop, possibly more than once. */
   public DiskMonitor(
@@ -84,22 +78,19 @@ public final class DiskMonitor implements AutoCloseable {
 
   /** To be called once. The bytes of the Heads are negative while there is no cluster. */
   void start(LongSupplier headBytes) {
-    var _ =
-        measuring.scheduleWithFixedDelay(
-            () -> {
-              if (isDue()) {
-                measure(headBytes.getAsLong());
-              }
-            },
-            0,
-            MEASURE_PERIOD.toMillis(),
-            TimeUnit.MILLISECONDS);
+    bytesOfHeads = headBytes;
+    measuring.start();
   }
 
-  private boolean isDue() {
-    boolean isAmple = gauge.state().roomBytes() > AMPLE_BYTES;
-    passedOver = isAmple && passedOver + 1 < AMPLE_PERIODS ? passedOver + 1 : 0;
-    return passedOver == 0;
+  private Duration round() {
+    measure(bytesOfHeads.getAsLong());
+    return pause(gauge.state().roomBytes());
+  }
+
+  /** The next measurement comes before the room above the reserve can be used up. */
+  static Duration pause(long roomBytes) {
+    return Duration.ofMillis(
+        Math.clamp(roomBytes / FILL_BYTES_PER_MS, PAUSE_MIN.toMillis(), PAUSE_MAX.toMillis()));
   }
 
   /** Measures what is free. An escaping exception would end the periodic task. */
@@ -211,6 +202,6 @@ public final class DiskMonitor implements AutoCloseable {
 
   @Override
   public void close() {
-    measuring.shutdownNow();
+    measuring.close();
   }
 }

@@ -105,7 +105,12 @@ public sealed interface Identity {
     }
 
     private static Optional<ClusterMember> find(List<ClusterMember> members, String name) {
-      return members.stream().filter(member -> member.name().equals(name)).findFirst();
+      for (ClusterMember member : members) {
+        if (member.name().equals(name)) {
+          return Optional.of(member);
+        }
+      }
+      return Optional.empty();
     }
   }
 

@@ -14,6 +14,8 @@ import io.rafttsdb.node.config.NodeConfig.MemberAddress;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.PeerName;
 import io.rafttsdb.node.http.PeerName.PeerAddress;
+import io.rafttsdb.node.http.PeerReply;
+import io.rafttsdb.node.http.PeerRequest;
 import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.http.PeerTransport.WrongNode;
 import io.rafttsdb.node.text.JsonObject;
@@ -39,8 +41,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLException;
 
 /** The client for requests to other nodes, with one method per request. Thread-safe. */
@@ -221,25 +226,51 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
 
   /** Empty if the member does not answer, or answers with another incarnation. */
   Optional<NodeState> state(UUID cluster, Member member, int shard) throws InterruptedException {
-    long askedNanos = System.nanoTime();
-    try {
-      byte[] answer =
-          get(
-              PeerAddress.of(cluster, member),
-              STATUS_PATH + "?" + ReplicaSlot.SHARD_PARAMETER + "=" + shard);
-      return Optional.of(NodeState.parse(answer, askedNanos, System.nanoTime()))
-          .filter(state -> state.incarnation().equals(member.incarnation()));
-    } catch (IOException | NumberFormatException e) {
-      return Optional.empty();
-    }
+    return Optional.ofNullable(states(cluster, List.of(member), shard).get(member));
   }
 
   /** Asks the members in parallel; those that don't answer are left out. */
   Map<Member, NodeState> states(UUID cluster, List<Member> members) throws InterruptedException {
-    Map<Member, NodeState> states = new HashMap<>();
-    askAll(members, member -> state(cluster, member, 0))
-        .forEach((member, answer) -> answer.ifPresent(state -> states.put(member, state)));
-    return states;
+    return states(cluster, members, 0);
+  }
+
+  private Map<Member, NodeState> states(UUID cluster, List<Member> members, int shard)
+      throws InterruptedException {
+    String target =
+        STATUS_PATH
+            + "?"
+            + StatusEndpoint.BRIEF_PARAMETER
+            + "=true&"
+            + ReplicaSlot.SHARD_PARAMETER
+            + "="
+            + shard;
+    Map<Member, NodeState> states = new ConcurrentHashMap<>();
+    CountDownLatch ended = new CountDownLatch(members.size());
+    for (Member member : members) {
+      long askedNanos = System.nanoTime();
+      var _ =
+          transport
+              .startCall(PeerRequest.get(PeerAddress.of(cluster, member), target, ANSWER_LIMIT))
+              .thenAccept(reply ->
+                  stateIn(reply, askedNanos)
+                      .filter(state -> state.incarnation().equals(member.incarnation()))
+                      .ifPresent(state -> states.put(member, state)))
+              .whenComplete((_, _) -> ended.countDown());
+    }
+    // Calls time out by themselves, unless their event loop has stopped.
+    boolean _ = ended.await(2 * ANSWER_LIMIT.toNanos(), TimeUnit.NANOSECONDS);
+    return new HashMap<>(states);
+  }
+
+  /** To be called when the reply arrives, since clocks are compared by the round trip. */
+  private static Optional<NodeState> stateIn(PeerReply reply, long askedNanos) {
+    try {
+      return reply.status() == OK
+          ? Optional.of(NodeState.parse(reply.body(), askedNanos, System.nanoTime()))
+          : Optional.empty();
+    } catch (IOException | NumberFormatException e) {
+      return Optional.empty();
+    }
   }
 
   @FunctionalInterface

@@ -153,7 +153,12 @@ public final class ReplicaSlot {
   }
 
   private static boolean hasLeader(List<ShardReplica> shards) {
-    return shards.stream().anyMatch(shard -> shard.leader() != null);
+    for (ShardReplica shard : shards) {
+      if (shard.leader() != null) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** The Raft, log and storage metrics of each replica. */

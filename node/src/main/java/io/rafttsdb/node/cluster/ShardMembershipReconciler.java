@@ -1,6 +1,7 @@
 package io.rafttsdb.node.cluster;
 
 import io.rafttsdb.node.cluster.StatusEndpoint.NodeState;
+import io.rafttsdb.node.monitor.Rounds;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.RaftGroupAdmin;
 import io.rafttsdb.raft.RaftGroupAdmin.Membership;
@@ -14,9 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -39,6 +37,10 @@ public final class ShardMembershipReconciler implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(ShardMembershipReconciler.class);
   private static final Duration PERIOD = Duration.ofMillis(500);
+
+  /** There is nothing to do, unless the node joins another cluster. */
+  private static final Duration ONE_SHARD_PERIOD = Duration.ofSeconds(10);
+
   private static final Duration BARRIER_LIMIT = Duration.ofSeconds(2);
   private static final Duration CHANGE_LIMIT = Duration.ofSeconds(20);
   private static final Duration SILENCE_MAX = Duration.ofSeconds(2);
@@ -46,9 +48,7 @@ public final class ShardMembershipReconciler implements AutoCloseable {
 
   private final ReplicaSlot slot;
   private final PeerClient peers;
-  private final ScheduledExecutorService thread =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().name("shard-members").daemon().factory());
+  private final Rounds thread = new Rounds("shard-members", this::round);
 
   public ShardMembershipReconciler(ReplicaSlot slot, PeerClient peers) {
     this.slot = slot;
@@ -56,7 +56,7 @@ public final class ShardMembershipReconciler implements AutoCloseable {
   }
 
   public void start() {
-    var _ = thread.scheduleWithFixedDelay(this::round, 0, PERIOD.toMillis(), TimeUnit.MILLISECONDS);
+    thread.start();
   }
 
   /** Whether all shards have the first one's members, as this node knows them. */
@@ -76,7 +76,7 @@ public final class ShardMembershipReconciler implements AutoCloseable {
   }
 
   /** Catches exceptions, since an uncaught one would cancel the schedule. */
-  private void round() {
+  private Duration round() {
     try {
       List<ShardReplica> shards = slot.shards();
       List<ShardReplica> led = shards.stream().skip(1).filter(ShardReplica::isReadyLeader).toList();
@@ -88,6 +88,7 @@ public final class ShardMembershipReconciler implements AutoCloseable {
     } catch (RuntimeException e) {
       log.error("looking after the members of the shards failed", e);
     }
+    return slot.shards().size() == 1 ? ONE_SHARD_PERIOD : PERIOD;
   }
 
   private void reconcile(ShardReplica home, List<ShardReplica> led) throws InterruptedException {
@@ -205,7 +206,7 @@ public final class ShardMembershipReconciler implements AutoCloseable {
 
   @Override
   public void close() {
-    thread.shutdownNow();
+    thread.close();
   }
 
   /**

@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.rafttsdb.command.Stamp;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.PeerName.PeerAddress;
+import io.rafttsdb.node.http.PeerReply;
+import io.rafttsdb.node.http.PeerRequest;
 import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.ConsistencyReport;
@@ -63,8 +65,11 @@ public record ShardPeers(PeerTransport transport, UUID cluster, int shard, int f
       throws IOException, InterruptedException {
     String path =
         ConsistencyEndpoints.DIGEST_PATH + "?index=" + own.index() + "&digest=" + own.digest();
-    return JsonObject.parse(
-        ask(peer, path, REPORT_LIMIT).body(), ConsistencyEndpoints::digestReport);
+    PeerReply reply =
+        transport.call(
+            PeerRequest.get(PeerAddress.of(cluster, peer), path + "&" + ofShard(), REPORT_LIMIT));
+    requireStatus(peer, path, reply.status(), HttpURLConnection.HTTP_OK);
+    return JsonObject.parse(reply.body(), ConsistencyEndpoints::digestReport);
   }
 
   @Override

@@ -40,8 +40,33 @@ public record StatusEndpoint(
     HeadGauge head,
     int leaderPriority) {
 
+  /** Asks for only the fields of a {@link NodeState}. Earlier releases ignore it. */
+  static final String BRIEF_PARAMETER = "brief";
+
   public void register(Router.Builder router) {
-    router.get("/api/v1/cluster/status", this::status);
+    router.get(
+        "/api/v1/cluster/status",
+        request ->
+            "true".equals(request.parameter(BRIEF_PARAMETER)) ? brief(request) : status(request));
+  }
+
+  /** What each voter asks of every other once a second. */
+  private HttpReply brief(HttpRequest request) {
+    ReplicaStatus raft = slot.replica(request).map(ShardReplica::status).orElse(null);
+    return HttpReply.json(
+        new JsonObject()
+            .with(
+                "incarnation",
+                bootstrap.identity() instanceof Identity.Joined joined
+                    ? joined.self().incarnation()
+                    : null)
+            .with("role", raft == null ? "none" : name(raft.role()))
+            .with("appliedIndex", raft == null ? -1 : raft.appliedIndex())
+            .with("ready", slot.notReadyReason().isEmpty())
+            .with("leaderPriority", leaderPriority)
+            .with("disk", name(disk.state().level()))
+            .with("headBytesMax", head.ownLimitBytes())
+            .with("timeMs", clock.timeMs()));
   }
 
   private HttpReply status(HttpRequest request) {

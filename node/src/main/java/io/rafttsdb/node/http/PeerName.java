@@ -2,7 +2,6 @@ package io.rafttsdb.node.http;
 
 import io.rafttsdb.raft.Member;
 import java.util.UUID;
-import java.util.regex.Pattern;
 
 /**
  * Identifies a node in peer requests. An address is not enough, since another node may have taken
@@ -16,16 +15,28 @@ import java.util.regex.Pattern;
  */
 public record PeerName(String cluster, String member, String incarnation) {
 
-  private static final Pattern PART = Pattern.compile("[A-Za-z0-9._-]{0,63}");
+  private static final int PART_LENGTH_MAX = 63;
   private static final String UNKNOWN = "-"; // no part begins with it
 
   public PeerName {
     for (String part : new String[] {cluster, member, incarnation}) {
-      if (!PART.matcher(part).matches() || part.startsWith(UNKNOWN)) {
+      if (!isPart(part) || part.startsWith(UNKNOWN)) {
         throw new IllegalArgumentException(
             "\"" + part + "\" in a node's name, expected up to 63 letters, digits, dots, dashes");
       }
     }
+  }
+
+  /** Not a pattern, since names are checked several times for each request between nodes. */
+  private static boolean isPart(String part) {
+    for (int i = 0; i < part.length(); i++) {
+      char c = part.charAt(i);
+      boolean isLetterOrDigit = c <= 'z' && Character.isLetterOrDigit(c);
+      if (!isLetterOrDigit && c != '.' && c != '_' && c != '-') {
+        return false;
+      }
+    }
+    return part.length() <= PART_LENGTH_MAX;
   }
 
   /** Matches any member of the cluster. */

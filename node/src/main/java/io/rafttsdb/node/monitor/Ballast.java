@@ -59,8 +59,8 @@ public final class Ballast {
     }
   }
 
-  private boolean isWhole() throws IOException {
-    return Files.exists(file) && Files.size(file) == BYTES;
+  private boolean isWhole() {
+    return file.toFile().length() == BYTES;
   }
 
   /** Every byte is written: a hole would hold nothing. */

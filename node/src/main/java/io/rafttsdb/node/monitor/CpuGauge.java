@@ -1,22 +1,24 @@
 package io.rafttsdb.node.monitor;
 
 import java.time.Duration;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Measures scheduling delay by how late short sleeps end. Readable on any thread. */
+/**
+ * Measures scheduling delay by how late sleeps end: one a second while they end in time, and
+ * otherwise twenty. Readable on any thread.
+ */
 public final class CpuGauge implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(CpuGauge.class);
-  private static final Duration NAP = Duration.ofMillis(50);
 
-  private final Thread thread = Thread.ofPlatform().name("cpu-wait").daemon().unstarted(this::run);
-  private final CountDownLatch closed = new CountDownLatch(1);
+  private final Rounds thread = new Rounds("cpu-wait", this::round);
+  private long beforeNanos; // of the thread, once it runs
+  private Sampling sampling = Sampling.FIRST; // of the thread
   private volatile CpuWait measured = CpuWait.NONE;
 
   public void start() {
+    beforeNanos = System.nanoTime();
     thread.start();
   }
 
@@ -24,34 +26,56 @@ public final class CpuGauge implements AutoCloseable {
     return measured;
   }
 
-  private void run() {
-    long before = System.nanoTime();
-    while (naps()) {
-      long now = System.nanoTime();
-      CpuWait last = measured;
-      CpuWait next = last.after(NAP, Duration.ofNanos(now - before));
-      measured = next;
-      before = now;
-      if (next.isStarved() != last.isStarved()) {
-        log.warn(
-            next.isStarved()
-                ? "this node's threads wait for a processor much of the time"
-                : "this node's threads have their processor again");
-      }
+  private Duration round() {
+    long now = System.nanoTime();
+    sampling = sampling.after(Duration.ofNanos(now - beforeNanos));
+    CpuWait last = measured;
+    CpuWait next = sampling.measured;
+    measured = next;
+    beforeNanos = now;
+    if (next.isStarved() != last.isStarved()) {
+      log.warn(
+          next.isStarved()
+              ? "this node's threads wait for a processor much of the time"
+              : "this node's threads have their processor again");
     }
-  }
-
-  private boolean naps() {
-    try {
-      return !closed.await(NAP.toNanos(), TimeUnit.NANOSECONDS);
-    } catch (InterruptedException e) {
-      return false;
-    }
+    return sampling.nap();
   }
 
   @Override
   public void close() {
-    closed.countDown();
+    thread.close();
+  }
+
+  /** The average so far, and how many short sleeps are still to come. */
+  record Sampling(CpuWait measured, int shortNaps) {
+    static final Sampling FIRST = new Sampling(CpuWait.NONE, 1);
+
+    private static final Duration SHORT_NAP = Duration.ofMillis(50);
+    private static final int NAPS_PER_LONG_NAP = 20;
+    private static final Duration LONG_NAP = SHORT_NAP.multipliedBy(NAPS_PER_LONG_NAP);
+
+    /** Short sleeps that all end this late are still well below {@link CpuWait#STARVED}. */
+    private static final Duration LATE = Duration.ofMillis(20);
+
+    Duration nap() {
+      return shortNaps > 0 ? SHORT_NAP : LONG_NAP;
+    }
+
+    /** After a sleep of {@link #nap} that really took so long. */
+    Sampling after(Duration passed) {
+      Duration delay = passed.minus(nap());
+      boolean isLate = delay.compareTo(LATE) > 0;
+      // Each short sleep would have had the usual delay; a long delay may be a single pause.
+      Duration counted =
+          shortNaps > 0 || isLate ? passed : LONG_NAP.plus(delay.multipliedBy(NAPS_PER_LONG_NAP));
+      CpuWait next = measured.after(nap(), counted);
+      return new Sampling(
+          next,
+          isLate || next.share > CpuWait.RECOVERED
+              ? NAPS_PER_LONG_NAP
+              : Math.max(0, shortNaps - 1));
+    }
   }
 
   /**

@@ -262,7 +262,9 @@ public final class DiskGauge implements DiskRoom {
       return new FreeSpace() {
         @Override
         public long bytes() throws IOException {
-          return Files.getFileStore(directory).getUsableSpace();
+          // Finding the file store reads the mount table, but only it tells a failure from 0.
+          long bytes = directory.toFile().getUsableSpace();
+          return bytes > 0 ? bytes : Files.getFileStore(directory).getUsableSpace();
         }
 
         @Override

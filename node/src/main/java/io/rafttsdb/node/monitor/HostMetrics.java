@@ -9,10 +9,12 @@ import java.io.InputStream;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalDouble;
 import java.util.Set;
+import java.util.StringTokenizer;
 import java.util.regex.Pattern;
 
 /** CPU, memory and load from Linux's /proc, under node_exporter's names. */
@@ -162,10 +164,14 @@ public final class HostMetrics implements MetricSource {
 
     /** The fields of each line of a file that has at least so many. */
     List<String[]> rows(String name, int fieldsMin) {
-      return lines(name).stream()
-          .map(ProcFiles::fields)
-          .filter(row -> row.length >= fieldsMin)
-          .toList();
+      List<String[]> rows = new ArrayList<>();
+      for (String line : lines(name)) {
+        String[] row = fields(line);
+        if (row.length >= fieldsMin) {
+          rows.add(row);
+        }
+      }
+      return rows;
     }
 
     /** The number after a line's first words; empty if there is no such line or number. */
@@ -186,8 +192,14 @@ public final class HostMetrics implements MetricSource {
       }
     }
 
+    /** Splits at white space, without compiling a pattern for each of hundreds of lines. */
     static String[] fields(String line) {
-      return line.strip().split("\\s+");
+      StringTokenizer words = new StringTokenizer(line);
+      String[] fields = new String[words.countTokens()];
+      for (int i = 0; i < fields.length; i++) {
+        fields[i] = words.nextToken();
+      }
+      return fields.length == 0 ? new String[] {""} : fields;
     }
 
     /** Parses a decimal number; NaN if the text is not one. */

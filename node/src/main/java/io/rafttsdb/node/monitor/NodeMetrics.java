@@ -14,8 +14,6 @@ import io.rafttsdb.node.monitor.MetricSink.MetricFamily;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.promql.ast.NumberText;
 import io.rafttsdb.promql.ast.Quoting;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -103,11 +101,9 @@ public final class NodeMetrics {
 
     @Override
     public void collect(MetricSink sink) {
-      try {
-        long bytes = Files.getFileStore(directory).getTotalSpace();
+      long bytes = directory.toFile().getTotalSpace();
+      if (bytes > 0) { // otherwise the directory is going away, or its file system is not there
         sink.gauge("raft_tsdb_disk_size_bytes", "Size of the file system with the data.", bytes);
-      } catch (IOException e) {
-        return; // the directory is going away, or its file system is not there
       }
     }
   }

@@ -4,6 +4,7 @@ import io.rafttsdb.node.cluster.Pause;
 import io.rafttsdb.node.cluster.ReplicaSlot;
 import io.rafttsdb.node.monitor.ClockGauge;
 import io.rafttsdb.node.monitor.ClockGauge.ClockVerdict;
+import io.rafttsdb.node.monitor.Rounds;
 import io.rafttsdb.node.query.ApiError;
 import io.rafttsdb.node.rules.GroupEvaluator.Assignment;
 import io.rafttsdb.node.rules.RuleStore.GroupKey;
@@ -18,10 +19,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -38,7 +38,17 @@ final class RuleScheduler implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(RuleScheduler.class);
 
+  /** The pause while groups are new, late or frequent. */
   private static final Duration POLL_PERIOD = Duration.ofMillis(200);
+
+  /** The longest pause, within which changes of the rules and of the clock are noticed. */
+  private static final Duration REST_PERIOD = Duration.ofSeconds(1);
+
+  /** How long the pause stays short after a group was new or late. */
+  private static final Duration ACTIVE_TIME = Duration.ofSeconds(10);
+
+  /** By then a member has usually heard that a slot is done. Less than the takeover delay. */
+  private static final Duration LATE = Duration.ofSeconds(2);
 
   /** Each time a slot is overdue by this much more, one more member tries it. */
   private static final Duration TAKEOVER_DELAY = Duration.ofSeconds(3);
@@ -80,9 +90,9 @@ final class RuleScheduler implements AutoCloseable {
 
   private long newestSeenNanos;
 
-  private final ScheduledExecutorService thread =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().name("rules").daemon().factory());
+  private long activeNanos = System.nanoTime(); // owned by the polling thread
+
+  private final Rounds thread = new Rounds("rules", this::poll);
   private volatile boolean isClosed;
 
   /**
@@ -108,18 +118,19 @@ final class RuleScheduler implements AutoCloseable {
   }
 
   public void start() {
-    var _ =
-        thread.scheduleWithFixedDelay(this::poll, 0, POLL_PERIOD.toMillis(), TimeUnit.MILLISECONDS);
+    thread.start();
   }
 
-  /** Catches exceptions, since one that escaped would cancel the schedule. */
-  private void poll() {
+  /**
+   * Returns the next pause. Catches exceptions, since one that escaped would cancel the schedule.
+   */
+  private Duration poll() {
     try {
       ShardReplica home = slot.replica().orElse(null);
       if (home == null
           || home.storage().clusterVersion() < ClusterVersions.KEY_VALUES
           || !slot.notReadyReason().isEmpty()) {
-        return;
+        return POLL_PERIOD;
       }
       if (home.leader() != null) {
         backlog.available(clock.millis());
@@ -129,14 +140,15 @@ final class RuleScheduler implements AutoCloseable {
           home.membership().present().voters().stream().map(Member::name).toList();
       String self = home.self().name();
       if (voters.contains(self)) {
-        poll(voters, self, home.isLeader());
+        return poll(voters, self, home.isLeader());
       }
     } catch (RuntimeException e) {
       log.error("looking for rules that are due failed", e);
     }
+    return POLL_PERIOD;
   }
 
-  private void poll(List<String> voters, String self, boolean isLeading) {
+  private Duration poll(List<String> voters, String self, boolean isLeading) {
     Map<GroupKey, Slot> last = state.slots();
     last.values().forEach(each -> backlog.outageEnded(each.status().carryover().outageMs()));
     noteNewest(last);
@@ -162,6 +174,31 @@ final class RuleScheduler implements AutoCloseable {
     if (isLeading) {
       deleted.forEach((key, slot) -> start("ending", key, () -> jobs.deleted.end(key, slot)));
     }
+    return keys.equals(last.keySet()) ? pause(groups, last) : stayActive();
+  }
+
+  private Duration stayActive() {
+    activeNanos = System.nanoTime();
+    return POLL_PERIOD;
+  }
+
+  /** Until the next slot of any group. Slots that follow each other closely share a poll. */
+  private Duration pause(List<StoredGroup> groups, Map<GroupKey, Slot> last) {
+    long nowMs = clock.millis();
+    long pauseMs = REST_PERIOD.toMillis();
+    var settings = store.settings();
+    for (StoredGroup group : groups) {
+      SlotPlan plan = group.plan(settings);
+      long dueMs = plan.dueMs(Objects.requireNonNull(last.get(group.key())).status());
+      if (nowMs - dueMs >= LATE.toMillis()) {
+        return stayActive();
+      }
+      // A slot that is only just due may have been missed by this poll.
+      boolean isUnderWay = nowMs - dueMs >= POLL_PERIOD.toMillis();
+      pauseMs = Math.min(pauseMs, dueMs + (isUnderWay ? plan.intervalMs() : 0) - nowMs);
+    }
+    boolean isActive = System.nanoTime() - activeNanos < ACTIVE_TIME.toNanos();
+    return isActive ? POLL_PERIOD : Duration.ofMillis(Math.max(pauseMs, POLL_PERIOD.toMillis()));
   }
 
   private boolean isLeading() {
@@ -294,6 +331,6 @@ final class RuleScheduler implements AutoCloseable {
   @Override
   public void close() {
     isClosed = true;
-    thread.shutdownNow();
+    thread.close();
   }
 }

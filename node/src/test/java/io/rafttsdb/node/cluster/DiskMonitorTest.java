@@ -74,6 +74,13 @@ final class DiskMonitorTest {
   }
 
   @Test
+  void theLessRoomTheMoreOftenItIsMeasured() {
+    assertThat(DiskMonitor.pause(Long.MAX_VALUE)).hasMillis(1000);
+    assertThat(DiskMonitor.pause(2L << 30)).hasMillis(500);
+    assertThat(DiskMonitor.pause(-1)).hasMillis(200);
+  }
+
+  @Test
   void whoIsSilentIsNotHeldToBeFull() {
     monitor.measure(0);
     assertThat(monitor.decideAsLeader(VOTERS, "n1", SILENCE, heard(3))).isEmpty();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import io.rafttsdb.node.monitor.CpuGauge.CpuWait;
+import io.rafttsdb.node.monitor.CpuGauge.Sampling;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
@@ -18,6 +19,34 @@ class CpuWaitTest {
       wait = wait.after(NAP, Duration.ofMillis(passedMs));
     }
     return wait;
+  }
+
+  /** So many seconds in which each sleep, short or long, ended so late. */
+  private static Sampling sampled(Sampling before, int seconds, int lateMs) {
+    Sampling sampling = before;
+    long ms = 0;
+    while (ms < seconds * 1000L) {
+      Duration passed = sampling.nap().plusMillis(lateMs);
+      ms += passed.toMillis();
+      sampling = sampling.after(passed);
+    }
+    return sampling;
+  }
+
+  @Test
+  void longSleepsMeasureTheSameShareAsShortOnes() {
+    Sampling sampling = sampled(Sampling.FIRST, 120, 5);
+    assertThat(sampling.nap()).isEqualTo(Duration.ofSeconds(1));
+    assertThat(sampling.measured().share())
+        .isCloseTo(after(CpuWait.NONE, 120, 55).share(), within(0.001));
+  }
+
+  @Test
+  void starvationAfterARestIsSeenWithinTenSeconds() {
+    Sampling starved = sampled(sampled(Sampling.FIRST, 60, 0), 10, 150);
+    assertThat(starved.measured().isStarved()).isTrue();
+    assertThat(starved.nap()).isEqualTo(NAP);
+    assertThat(sampled(starved, 20, 0).nap()).isEqualTo(Duration.ofSeconds(1));
   }
 
   @Test
