@@ -42,6 +42,9 @@ final class Demo {
   private static final Duration POLL = Duration.ofMillis(200);
   private static final Duration REDRAW = Duration.ofSeconds(1);
 
+  /** Collecting all metrics costs the leader far more than its status does. */
+  private static final int REDRAWS_PER_RATE = 5;
+
   /** While the cluster is not ready, the reasons are printed at this interval. */
   private static final Duration WAITING_REPORT_INTERVAL = Duration.ofSeconds(15);
 
@@ -191,11 +194,13 @@ final class Demo {
     SampleRate rate = new SampleRate();
     try (HttpClient http = HttpClient.newHttpClient()) {
       boolean isLast;
+      long redraws = 0;
       do {
         isLast = ended.getCount() == 0; // draw once more, to show the final state
         List<DemoTable.Row> rows = ask(client);
+        boolean readsRate = redraws++ % REDRAWS_PER_RATE == 0 || rate.perSecond() == 0;
         for (DemoTable.Row row : rows) {
-          if (row.leads()) {
+          if (readsRate && row.leads()) {
             rate.add(System.nanoTime(), metrics(http, row.member()));
           }
         }
