@@ -193,7 +193,7 @@ public final class Block implements BlockReader, Closeable {
    * sorted by labels. Throws {@link LimitExceeded} above the limit. Here and in the methods below,
    * {@code hidden} counts as deleted.
    */
-  public List<BlockSeries> select(
+  public SelectedBlockSeries select(
       Selection selection, int seriesMax, Tombstones hidden, BudgetScope budget)
       throws IOException {
     return reading(() -> query(hidden).select(selection, seriesMax, budget));

@@ -28,9 +28,6 @@ import java.util.function.Consumer;
 /** One query of one block, using the tombstones as of its start. Not thread-safe. */
 final class BlockQuery {
 
-  /** A {@link BlockSeries} without its labels, and its slot in a list. */
-  private static final int SERIES_BYTES = 32 + BudgetScope.SLOT_BYTES;
-
   private final Path directory;
   private final BlockMeta meta;
   private final IndexReader index;
@@ -58,39 +55,49 @@ final class BlockQuery {
   private void forEach(List<Matcher> matchers, BudgetScope budget, SeriesVisitor visitor)
       throws IOException {
     try (BudgetScope postings = budget.nested()) {
-      Refs found = index.select(matchers, postings);
-      for (int i = 0; i < found.count(); i++) {
-        ReadInterrupted.check();
-        cursor.read(found.get(i));
-        postings.work(1L + cursor.chunkCount());
-        visitor.series(deletedOf(found.get(i)));
-      }
+      forEach(index.select(matchers, postings), postings, visitor);
     }
   }
 
-  private Intervals deletedOf(long series) {
+  private void forEach(Refs found, BudgetScope budget, SeriesVisitor visitor) throws IOException {
+    for (int i = 0; i < found.count(); i++) {
+      visitor.series(moveTo(found.get(i), budget));
+    }
+  }
+
+  /** Puts the cursor on a series and returns its deleted intervals. */
+  private Intervals moveTo(long series, BudgetScope budget) throws IOException {
+    ReadInterrupted.check();
+    cursor.read(series);
+    budget.work(1L + cursor.chunkCount());
+    return deletedOf(series, tombstones, hidden);
+  }
+
+  static Intervals deletedOf(long series, Tombstones tombstones, Tombstones hidden) {
     Intervals own = tombstones.of(series);
     return own.isEmpty() ? hidden.of(series) : own.with(hidden.of(series));
   }
 
-  List<BlockSeries> select(Selection selection, int seriesMax, BudgetScope budget)
+  SelectedBlockSeries select(Selection selection, int seriesMax, BudgetScope budget)
       throws IOException {
-    List<BlockSeries> result = new ArrayList<>();
-    forEach(
-        selection.matchers(),
-        budget,
-        deleted -> {
-          int chunkCount = visibleCount(deleted, selection);
-          if (chunkCount > 0) {
-            if (result.size() == seriesMax) {
-              throw new LimitExceeded(seriesMax);
+    try (BudgetScope postings = budget.nested()) {
+      Refs found = index.select(selection.matchers(), postings);
+      SelectedBlockSeries result =
+          new SelectedBlockSeries(found.count(), tombstones, hidden, budget);
+      forEach(
+          found,
+          postings,
+          deleted -> {
+            int chunkCount = visibleCount(deleted, selection);
+            if (chunkCount > 0) {
+              if (result.size() == seriesMax) {
+                throw new LimitExceeded(seriesMax);
+              }
+              result.append(cursor, deleted, chunkCount);
             }
-            Labels labels = cursor.labels();
-            budget.charge(SERIES_BYTES + BudgetScope.bytesOf(labels));
-            result.add(new BlockSeries(cursor.id(), labels, deleted, chunkCount));
-          }
-        });
-    return result;
+          });
+      return result;
+    }
   }
 
   ChunkSeries read(BlockSeries series, long minMs, long maxMs) throws IOException {
@@ -149,7 +156,7 @@ final class BlockQuery {
 
   ChunkSeries series(long series) throws IOException {
     Labels labels = labels(series);
-    Intervals deleted = deletedOf(series);
+    Intervals deleted = deletedOf(series, tombstones, hidden);
     return new ChunkSeries(labels, chunks(deleted, Long.MIN_VALUE, Long.MAX_VALUE), deleted);
   }
 
@@ -173,6 +180,12 @@ final class BlockQuery {
       throws IOException {
     if (selectsEverything(selection)) {
       index.labelValues(name, to);
+      return;
+    }
+    if (selection.matchers().isEmpty()) {
+      try (BudgetScope postings = budget.nested()) {
+        index.labelValues(name, id -> isVisible(moveTo(id, postings), selection), postings, to);
+      }
       return;
     }
     int[] nameSymbol = {-1};

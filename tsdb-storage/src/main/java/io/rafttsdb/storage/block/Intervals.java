@@ -84,6 +84,9 @@ public record Intervals(List<Interval> ranges) {
   }
 
   public boolean covers(long minMs, long maxMs) {
+    if (isEmpty()) {
+      return false; // asked for every chunk of a selection, so it must not allocate
+    }
     for (Interval range : ranges) {
       if (range.minMs <= minMs && maxMs <= range.maxMs) {
         return true;

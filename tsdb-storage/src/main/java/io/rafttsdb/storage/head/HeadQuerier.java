@@ -4,7 +4,6 @@ import io.rafttsdb.storage.head.ChunkStore.ChunkLease;
 import io.rafttsdb.storage.head.ExemplarBuffer.ExemplarSlice;
 import io.rafttsdb.storage.head.Isolation.NotesSince;
 import io.rafttsdb.storage.head.Isolation.SeriesCounts;
-import io.rafttsdb.storage.index.LabelBytes;
 import io.rafttsdb.storage.index.LabelIndex.Candidate;
 import io.rafttsdb.storage.index.Refs;
 import io.rafttsdb.storage.manifest.Manifest;
@@ -32,7 +31,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BiConsumer;
-import java.util.function.LongFunction;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,9 +45,6 @@ public final class HeadQuerier {
 
   /** Reading the labels of this many series costs as much as probing one postings list. */
   private static final long SERIES_PER_LIST = 8;
-
-  /** The lists that a selection needs even if it finds nothing. */
-  private static final int LISTS_BYTES = 96;
 
   private final Head head;
 
@@ -163,61 +159,58 @@ public final class HeadQuerier {
     Refs find(Selection selection, long endRef, BudgetScope budget);
   }
 
-  private static SelectedHeadSeries selectedSeries(
-      HeadState state,
-      List<SeriesCounts> counts,
-      List<Selection> selections,
-      int seriesMax,
-      ChunkLease lease,
-      BudgetScope budget) {
-    List<List<HeadSeriesView>> result = new ArrayList<>(selections.size());
+  private static List<List<HeadSeriesView>> sorted(
+      List<CapturedSeries> captured, int seriesMax, BudgetScope budget) {
+    List<List<HeadSeriesView>> result = new ArrayList<>(captured.size());
     int left = seriesMax;
     long readBytes = 0; // series are read one after the other
-    for (int k = 0; k < selections.size(); k++) {
-      List<HeadSeriesView> views = views(state, counts.get(k), selections.get(k), lease, budget);
+    for (CapturedSeries series : captured) {
+      List<HeadSeriesView> views = series.sorted(budget);
       left -= views.size();
       if (left < 0) {
         throw new LimitExceeded(seriesMax);
       }
       result.add(views);
-      for (HeadSeriesView view : views) {
-        readBytes = Math.max(readBytes, view.readBytes());
-      }
+      readBytes = Math.max(readBytes, series.readBytes());
     }
     budget.charge(readBytes);
-    return SelectedHeadSeries.of(state, result, lease);
+    return result;
   }
 
-  /** Returns the sorted series of a selection, joining a dropped series with its re-created one. */
-  private static List<HeadSeriesView> views(
-      HeadState state,
-      SeriesCounts counts,
+  /**
+   * Reads series in portions, each while it is in the processor's cache. Returns null if notes were
+   * overwritten too soon.
+   */
+  private @Nullable CapturedSeries read(
+      Refs refs,
       Selection selection,
+      HeadState state,
+      NotesSince notes,
       ChunkLease lease,
       BudgetScope budget) {
-    budget.charge(LISTS_BYTES);
-    List<HeadSeriesView> found = new ArrayList<>();
-    for (int i = 0; i < counts.count(); i++) {
-      HeadSeriesView series = counts.view(i, selection, state, lease);
-      if (series != null) {
-        budget.charge(series.memoryBytes() + 2 * BudgetScope.SLOT_BYTES);
-        found.add(series);
+    CapturedSeries found =
+        new CapturedSeries(refs.count(), selection, state.rangeMs(), lease, budget);
+    try (BudgetScope portions = budget.nested()) {
+      for (int from = 0; from < refs.count(); from += SeriesCounts.PORTION_SERIES) {
+        int size = Math.min(SeriesCounts.PORTION_SERIES, refs.count() - from);
+        int first = from;
+        SeriesCounts counts = new SeriesCounts(size, i -> refs.get(first + i), portions);
+        if (!counts.read(head.contents.table, notes)) {
+          return null;
+        }
+        long countsBytes = portions.usedBytes();
+        for (int i = 0; i < size; i++) {
+          HeadSeriesView series = counts.view(i, selection, state, lease);
+          if (series != null) {
+            found.add(series, budget);
+          }
+        }
+        long hiddenBytes = portions.usedBytes() - countsBytes; // intervals that the views keep
+        portions.shrinkTo(0);
+        budget.charge(hiddenBytes);
       }
     }
-    // The sort is stable, so equal label sets stay in ref order.
-    found.sort(budget.counting((a, b) -> LabelBytes.compare(a.labelBytes(), b.labelBytes())));
-    List<HeadSeriesView> views = new ArrayList<>(found.size());
-    HeadSeriesView last = null;
-    for (HeadSeriesView view : found) {
-      if (last != null && LabelBytes.compare(view.labelBytes(), last.labelBytes()) == 0) {
-        last = last.and(view);
-        views.removeLast();
-      } else {
-        last = view;
-      }
-      views.add(last);
-    }
-    return views;
+    return found;
   }
 
   /** The newest published state, without series. */
@@ -229,7 +222,7 @@ public final class HeadQuerier {
     return labels(
         selections,
         head.contents.index.labelCount(),
-        endRef -> head.contents.index.seriesByName(endRef),
+        (endRef, _) -> head.contents.index.seriesByName(endRef),
         (labels, found) -> labels.forEach((name, _) -> found.add(name)),
         budget);
   }
@@ -238,7 +231,7 @@ public final class HeadQuerier {
     return labels(
         selections,
         head.contents.index.valueCount(name),
-        endRef -> head.contents.index.seriesByValue(name, endRef),
+        (endRef, scope) -> head.contents.index.seriesByValue(name, endRef, scope),
         (labels, found) -> {
           if (labels.has(name)) {
             found.add(labels.get(name));
@@ -254,7 +247,7 @@ public final class HeadQuerier {
   private ChargedStrings labels(
       List<Selection> selections,
       long listCount,
-      LongFunction<Iterator<Candidate>> candidates,
+      BiFunction<Long, BudgetScope, Iterator<Candidate>> candidates,
       BiConsumer<Labels, ChargedStrings> texts,
       BudgetScope budget) {
     long beforeBytes = budget.usedBytes();
@@ -265,6 +258,9 @@ public final class HeadQuerier {
       try (BudgetScope attempt = budget.nested()) {
         NotesSince notes = new NotesSince(head.contents.ring, state.ringPosition(), attempt);
         for (int k = 0; k < selections.size() && complete; k++) {
+          if (state.beginsAfter(selections.get(k).maxMs())) {
+            continue;
+          }
           try (BudgetScope one = budget.nested()) {
             Selection selection = selections.get(k);
             List<Matcher> matchers = selection.matchers();
@@ -276,7 +272,7 @@ public final class HeadQuerier {
             complete =
                 isSmall
                     ? live.addOfSelected(found, texts)
-                    : live.addTo(found, candidates.apply(state.nextRef()));
+                    : live.addTo(found, candidates.apply(state.nextRef(), one));
           }
         }
       }
@@ -323,20 +319,34 @@ public final class HeadQuerier {
     try (BudgetScope attempt = budget.nested()) {
       HeadState state = head.published();
       long endRef = state.nextRef();
-      List<Refs> refs =
-          selections.stream().map(each -> finder.find(each, endRef, attempt)).toList();
+      List<Refs> refs = new ArrayList<>(selections.size());
+      List<Selection> skipped = new ArrayList<>();
+      for (Selection each : selections) {
+        if (state.beginsAfter(each.maxMs())) {
+          skipped.add(each);
+          refs.add(Refs.NONE);
+        } else {
+          refs.add(finder.find(each, endRef, attempt));
+        }
+      }
       HeadState later = head.published();
-      if (later.nextRef() == endRef && later.forgottenCount() == state.forgottenCount()) {
+      if (later.nextRef() == endRef
+          && later.forgottenCount() == state.forgottenCount()
+          && skipped.stream().allMatch(each -> later.beginsAfter(each.maxMs()))) {
         state = later; // same series, fewer notes to read
       }
       NotesSince notes = new NotesSince(head.contents.ring, state.ringPosition(), attempt);
-      List<SeriesCounts> counts =
-          refs.stream().map(each -> new SeriesCounts(each, attempt)).toList();
-      if (!counts.stream().allMatch(each -> each.read(head.contents.table, notes))) {
-        return null;
+      // All are read before any is sorted: the ring of notes might not outlast a sort.
+      List<CapturedSeries> captured = new ArrayList<>(selections.size());
+      for (int k = 0; k < selections.size(); k++) {
+        CapturedSeries found = read(refs.get(k), selections.get(k), state, notes, lease, budget);
+        if (found == null) {
+          return null;
+        }
+        captured.add(found);
       }
       SelectedHeadSeries answer =
-          selectedSeries(state, counts, selections, seriesMax, lease, budget);
+          SelectedHeadSeries.of(state, sorted(captured, seriesMax, budget), lease);
       return head.published().forgottenCount() == state.forgottenCount() ? answer : null;
     }
   }

@@ -32,6 +32,9 @@ public final class HeadSeriesView implements SeriesView {
   /** A view with its list of chunks. */
   private static final int VIEW_BYTES = 72;
 
+  /** A {@link #copy}, which shares the lists. */
+  static final int COPY_BYTES = 48;
+
   /** A {@link CapturedChunk} and its slot. */
   private static final int CHUNK_BYTES = 44;
 
@@ -100,6 +103,18 @@ public final class HeadSeriesView implements SeriesView {
     return bytes;
   }
 
+  /** Its chunk, if it has exactly one and neither deleted nor out-of-order samples. */
+  @Nullable CapturedChunk onlyChunk() {
+    return inOrder.size() == 1 && deleted.isEmpty() && outOfOrder.isEmpty()
+        ? inOrder.getFirst()
+        : null;
+  }
+
+  /** A view for a reader, so that the labels it joins become garbage as soon as it moves on. */
+  HeadSeriesView copy() {
+    return new HeadSeriesView(labelBytes, inOrder, deleted, outOfOrder, selection, rangeMs);
+  }
+
   HeadSeriesView and(HeadSeriesView later) {
     List<CapturedChunk> chunks = new ArrayList<>(inOrder);
     chunks.addAll(later.inOrder);
@@ -111,7 +126,9 @@ public final class HeadSeriesView implements SeriesView {
 
   @Override
   public SampleCursor samples() {
-    return new MergedSeries(parts()).samples();
+    return outOfOrder.isEmpty()
+        ? new HeadPart(this, null).chunks().samples()
+        : new MergedSeries(parts()).samples();
   }
 
   @Override

@@ -96,6 +96,14 @@ record HeadState(
     return Stream.<ImmutableHead>concat(parts.stream(), outOfOrderParts.stream()).toList();
   }
 
+  /** Whether all samples in memory are certainly after this time, so that only blocks matter. */
+  boolean beginsAfter(long timeMs) {
+    long oldestMs = stats.minMs() == Long.MAX_VALUE ? cutUpToMs : stats.minMs();
+    return timeMs < oldestMs
+        && (outOfOrderRanges.isEmpty() || timeMs < outOfOrderRanges.getFirst())
+        && immutableHeads().stream().allMatch(part -> timeMs < part.range().fromMs());
+  }
+
   /** Whether a chunk that begins at this time belongs to the Head or to one of the parts. */
   boolean holds(long chunkMinMs) {
     if (chunkMinMs >= cutUpToMs) {

@@ -15,6 +15,7 @@ import java.lang.invoke.VarHandle;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.IntToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -224,7 +225,7 @@ final class Isolation {
   static final class SeriesCounts {
 
     /** Series read between two checks of the ring. */
-    private static final int PORTION_SERIES = 1024;
+    static final int PORTION_SERIES = 1024;
 
     /** Memory per series: two longs and three references. */
     private static final long SERIES_BYTES = 28;
@@ -232,7 +233,7 @@ final class Isolation {
     /** This object with its empty arrays and list. */
     private static final long OWN_BYTES = 208;
 
-    private final Refs refs;
+    private final IntToLongFunction refs;
     private final BudgetScope budget;
     private final @Nullable MemSeries[] series;
     private final @Nullable HeadChunk[] newest;
@@ -244,14 +245,19 @@ final class Isolation {
     private final List<CapturedChunk> found = new ArrayList<>();
 
     SeriesCounts(Refs refs, BudgetScope budget) {
-      budget.charge(OWN_BYTES + SERIES_BYTES * refs.count());
+      this(refs.count(), refs::get, budget);
+    }
+
+    /** The refs may be in any order, and may repeat. */
+    SeriesCounts(int count, IntToLongFunction refs, BudgetScope budget) {
+      budget.charge(OWN_BYTES + SERIES_BYTES * count);
       this.budget = budget;
       this.refs = refs;
-      this.series = new MemSeries[refs.count()];
-      this.newest = new HeadChunk[refs.count()];
-      this.outOfOrder = new OutOfOrder[refs.count()];
-      this.totals = new long[refs.count()];
-      this.newestMs = new long[refs.count()];
+      this.series = new MemSeries[count];
+      this.newest = new HeadChunk[count];
+      this.outOfOrder = new OutOfOrder[count];
+      this.totals = new long[count];
+      this.newestMs = new long[count];
     }
 
     /**
@@ -262,7 +268,7 @@ final class Isolation {
         int end = Math.min(series.length, i + PORTION_SERIES);
         budget.work(end - i);
         for (; i < end; i++) {
-          MemSeries found = table.series(refs.get(i));
+          MemSeries found = table.series(refs.applyAsLong(i));
           series[i] = found;
           if (found != null) {
             newestMs[i] = found.newestMs();
@@ -285,7 +291,7 @@ final class Isolation {
         return;
       }
       for (int i = 0; i < series.length; i++) {
-        int note = notes.find(refs.get(i));
+        int note = notes.find(refs.applyAsLong(i));
         if (note >= 0) {
           totals[i] = notes.total(note);
           newestMs[i] = notes.newestMs(note);
@@ -308,7 +314,8 @@ final class Isolation {
       Intervals deleted = hidden(i, state);
       List<CapturedChunk> inOrder = inOrder(i, deleted, selection, state, lease);
       List<OutOfOrderSamples> others =
-          state.outOfOrderOf(refs.get(i), outOfOrder[i], selection.minMs(), selection.maxMs());
+          state.outOfOrderOf(
+              refs.applyAsLong(i), outOfOrder[i], selection.minMs(), selection.maxMs());
       return inOrder.isEmpty() && others.isEmpty()
           ? null
           : new HeadSeriesView(
@@ -324,11 +331,11 @@ final class Isolation {
     private Intervals hidden(int i, HeadState state) {
       OutOfOrder others = outOfOrder[i];
       if (others == null || others.replacedBytes() == 0) {
-        return state.deletes().of(refs.get(i));
+        return state.deletes().of(refs.applyAsLong(i));
       }
       budget.charge(others.replacedBytes());
       budget.work(others.sampleCount());
-      return state.hidden(refs.get(i), others);
+      return state.hidden(refs.applyAsLong(i), others);
     }
 
     /** Returns the in-order chunks that are not entirely deleted, oldest first. */
@@ -348,11 +355,12 @@ final class Isolation {
             && state.holds(chunk.minMs)
             && !deleted.covers(chunk.minMs, lastMs)) {
           int count = (int) (end - chunk.samplesBefore());
-          found.add(new CapturedChunk(refs.get(i), chunk, count, lastMs, lease));
+          found.add(new CapturedChunk(refs.applyAsLong(i), chunk, count, lastMs, lease));
         }
         end = chunk.samplesBefore();
       }
-      List<CapturedChunk> chunks = List.copyOf(found.reversed());
+      List<CapturedChunk> chunks =
+          found.size() == 1 ? List.of(found.getFirst()) : List.copyOf(found.reversed());
       found.clear();
       return chunks;
     }

@@ -12,7 +12,6 @@ import io.rafttsdb.storage.model.ChargedStrings;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Selection;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.function.BiConsumer;
@@ -70,7 +69,8 @@ record LiveLabels(
       end = from;
       while (end - start < max) {
         if (next < list.count()) {
-          refs[end++] = list.get(next++);
+          // Newest first: most lookups ask for recent times, in which the oldest series have ended.
+          refs[end++] = list.get(list.count() - 1 - next++);
         } else if (lists.hasNext()) {
           Refs all = lists.next();
           list = within == null ? all : intersect(all, within, budget);
@@ -124,7 +124,7 @@ record LiveLabels(
           }
         }
       }
-      open.removeIf(candidate -> found.contains(candidate.text) || candidate.end < 0);
+      open.removeIf(candidate -> candidate.end < 0);
     }
     return true;
   }
@@ -144,35 +144,28 @@ record LiveLabels(
     return true;
   }
 
-  /** Checks up to {@code each} series per candidate, and marks the exhausted candidates. */
+  /** Checks up to {@code each} series per candidate, and marks those found or exhausted. */
   private boolean look(
       List<Candidate> portion,
       int each,
       ChargedStrings found,
       BudgetScope batch,
       BudgetScope round) {
-    round.charge(3 * Refs.bytesOf((long) portion.size() * each)); // with a copy, which is sorted
+    round.charge(Refs.bytesOf((long) portion.size() * each));
     long[] refs = new long[portion.size() * each];
     int count = 0;
     for (Candidate candidate : portion) {
       count = candidate.take(each, within, refs, count, batch);
     }
-    // Many labels have the same first series.
-    long[] sorted = Arrays.copyOf(refs, count);
-    Arrays.sort(sorted);
-    Refs distinct = Refs.ofSorted(sorted);
-    SeriesCounts counts = new SeriesCounts(distinct, round);
+    SeriesCounts counts = new SeriesCounts(count, i -> refs[i], round);
     if (!counts.read(table, notes)) {
       return false;
     }
-    boolean[] live = new boolean[distinct.count()];
-    for (int i = 0; i < live.length; i++) {
-      live[i] = counts.view(i, selection, state, ChunkLease.MEMORY) != null;
-    }
     for (Candidate candidate : portion) {
       for (int i = candidate.start; i < candidate.end; i++) {
-        if (live[distinct.placeOf(refs[i])]) {
+        if (counts.view(i, selection, state, ChunkLease.MEMORY) != null) {
           found.add(candidate.text);
+          candidate.end = -1;
           break;
         }
       }

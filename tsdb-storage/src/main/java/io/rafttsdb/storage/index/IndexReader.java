@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class IndexReader {
 
-  private static final int POSTINGS_WINDOW_BYTES = 8 << 10;
+  /** Small, because each list gets a window, and a label with many values has short lists. */
+  private static final int POSTINGS_WINDOW_BYTES = 512;
 
   private final ReadableFile file;
   private final Toc toc;
@@ -94,6 +95,32 @@ public final class IndexReader {
             return true;
           });
     }
+  }
+
+  /** In order, the values that have a series which passes the test. Stops at the first of each. */
+  public void labelValues(String name, SeriesTest test, BudgetScope budget, Consumer<String> to)
+      throws IOException {
+    if (name.isEmpty()) {
+      return;
+    }
+    table.forEach(
+        name,
+        "",
+        (value, position) -> {
+          Refs series = postings(file, position, budget);
+          for (int i = 0; i < series.count(); i++) {
+            if (test.accepts(series.get(i))) {
+              to.accept(new String(value, UTF_8));
+              break;
+            }
+          }
+          budget.release(series.ownBytes());
+          return true;
+        });
+  }
+
+  public interface SeriesTest {
+    boolean accepts(long id) throws IOException;
   }
 
   public interface SeriesVisitor {

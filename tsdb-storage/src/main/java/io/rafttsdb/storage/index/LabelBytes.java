@@ -43,7 +43,7 @@ public final class LabelBytes {
     return Integer.compare(one.length, other.length);
   }
 
-  private static int compareLabel(byte[] one, byte[] other) {
+  static int compareLabel(byte[] one, byte[] other) {
     int common = Math.min(one.length, other.length);
     if (one[0] != other[0] || Math.max(one.length, other.length) > SHORT_BYTES) {
       return compareStrings(one, other);

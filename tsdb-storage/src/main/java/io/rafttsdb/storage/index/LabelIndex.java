@@ -16,7 +16,9 @@ import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongFunction;
 import java.util.function.LongPredicate;
 import java.util.function.ObjLongConsumer;
@@ -35,6 +37,9 @@ public final class LabelIndex {
   /** Placeholder bytes for the list of all series, which has no label. */
   private static final byte[] NO_BYTES = {};
 
+  /** Fewer values than this are quickly sorted by each lookup. */
+  private static final int SORTED_VALUES_MIN = 256;
+
   /** Overhead per label of a series, in bytes: two references and spare capacity. */
   public static final int LABEL_BYTES = 9;
 
@@ -42,6 +47,13 @@ public final class LabelIndex {
 
   /** The same lists keyed by label bytes. Writer only. */
   private final LabelTable lists = new LabelTable();
+
+  /**
+   * The values of label names with many, kept in order from one lookup to the next, at 12 bytes per
+   * value. A reader installs the holder before it reads the values, and the writer removes it after
+   * it has changed them, so a holder that is still here has missed no published change.
+   */
+  private final Map<String, AtomicReference<SortedValues>> sortedValues = new ConcurrentHashMap<>();
 
   /** Adds a series with a ref above all others and returns its shared label bytes. Writer only. */
   public byte[][] add(long ref, Labels labels) {
@@ -82,9 +94,11 @@ public final class LabelIndex {
     }
     byte[] label = Arrays.copyOfRange(bytes, start, end);
     String value = Labels.stringAt(label, Labels.endOfString(label, 0));
-    PostingsList list = list(Labels.stringAt(label, 0), value, label);
+    String name = Labels.stringAt(label, 0);
+    PostingsList list = list(name, value, label);
     if (list.labelBytes == label) {
       lists.put(list);
+      sortedValues.remove(name);
     }
     return list;
   }
@@ -121,12 +135,25 @@ public final class LabelIndex {
         .iterator();
   }
 
-  /** For each value of a label, a single list of the series below a ref. Lazy. */
-  public Iterator<Candidate> seriesByValue(String name, long endRef) {
-    return values(name).entrySet().stream()
-        .map(value ->
-            new Candidate(value.getKey(), List.of(value.getValue().below(endRef)).iterator()))
-        .iterator();
+  /** For each value of a label, in order, lists of its series below a ref. Lazy. */
+  public Iterator<Candidate> seriesByValue(String name, long endRef, BudgetScope budget) {
+    Map<String, PostingsList> values = values(name);
+    SortedValues sorted =
+        values.size() < SORTED_VALUES_MIN
+            ? new SortedValues(values, budget)
+            : keptValues(name, budget);
+    return sorted.candidates(values, endRef);
+  }
+
+  private SortedValues keptValues(String name, BudgetScope budget) {
+    AtomicReference<SortedValues> holder =
+        sortedValues.computeIfAbsent(name, _ -> new AtomicReference<>());
+    SortedValues sorted = holder.get();
+    if (sorted == null) {
+      sorted = new SortedValues(values(name), budget);
+      holder.set(sorted);
+    }
+    return sorted;
   }
 
   /** Series counts per label, among the series below a ref. */
@@ -155,7 +182,7 @@ public final class LabelIndex {
     };
   }
 
-  private static Refs refsOf(@Nullable PostingsList list, long endRef) {
+  static Refs refsOf(@Nullable PostingsList list, long endRef) {
     return list == null ? Refs.NONE : list.below(endRef);
   }
 
@@ -263,6 +290,7 @@ public final class LabelIndex {
       if (rest == null) {
         values.remove(value.getKey());
         lists.replace(list, null);
+        sortedValues.remove(Objects.requireNonNull(name));
       } else if (rest != list) {
         values.put(value.getKey(), rest);
         lists.replace(list, rest);

@@ -87,11 +87,6 @@ public final class Refs {
     return new Refs(sorted, n);
   }
 
-  /** The index of a ref that is in this set. */
-  public int placeOf(long ref) {
-    return firstAtOrAfter(ref, 0);
-  }
-
   Refs below(long endRef) {
     if (count == 0 || get(count - 1) < endRef) {
       return this;
@@ -142,11 +137,20 @@ public final class Refs {
       return sets.getFirst();
     }
     int total = 0;
+    long min = Long.MAX_VALUE;
+    long max = 0;
     for (Refs set : sets) {
       total = Math.addExact(total, set.count);
+      if (set.count > 0) {
+        min = Math.min(min, set.get(0));
+        max = Math.max(max, set.get(set.count - 1));
+      }
     }
-    budget.charge(2 * bytesOf(total)); // sorting merges the runs in a second array
+    budget.charge(2 * bytesOf(total)); // with the bitmap, or the array in which a sort merges runs
     budget.work(total);
+    if (total > 0 && (max - min) / Long.SIZE < total) {
+      return denseUnion(sets, total, min, max);
+    }
     long[] all = new long[total];
     int end = 0;
     for (Refs set : sets) {
@@ -156,6 +160,25 @@ public final class Refs {
     }
     Arrays.sort(all);
     return ofSorted(all);
+  }
+
+  /** Takes linear time, by a bitmap of [min, max]. */
+  private static Refs denseUnion(List<Refs> sets, int total, long min, long max) {
+    long[] words = new long[(int) ((max - min) / Long.SIZE) + 1];
+    for (Refs set : sets) {
+      for (int i = 0; i < set.count; i++) {
+        long bit = set.get(i) - min;
+        words[(int) (bit / Long.SIZE)] |= 1L << bit;
+      }
+    }
+    long[] all = new long[total];
+    int n = 0;
+    for (int i = 0; i < words.length; i++) {
+      for (long word = words[i]; word != 0; word &= word - 1) {
+        all[n++] = min + (long) i * Long.SIZE + Long.numberOfTrailingZeros(word);
+      }
+    }
+    return new Refs(all, n);
   }
 
   private int stepTo(long ref, int from) {

@@ -122,14 +122,23 @@ public final class SeriesCursor {
     return id * IndexFormat.SERIES_ALIGNMENT;
   }
 
+  /** The canonical bytes of the i-th label. */
+  byte[] label(int i) throws IOException {
+    return labels(i, i + 1).canonical();
+  }
+
   public Labels labels() throws IOException {
+    return labels(0, labelCount);
+  }
+
+  private Labels labels(int from, int to) throws IOException {
     int length = 0;
-    for (int i = 0; i < 2 * labelCount; i++) {
+    for (int i = 2 * from; i < 2 * to; i++) {
       length += symbol(ordinals[i]).length;
     }
     byte[] canonical = new byte[length];
     int at = 0;
-    for (int i = 0; i < 2 * labelCount; i++) {
+    for (int i = 2 * from; i < 2 * to; i++) {
       byte[] symbol = symbol(ordinals[i]);
       System.arraycopy(symbol, 0, canonical, at, symbol.length);
       at += symbol.length;

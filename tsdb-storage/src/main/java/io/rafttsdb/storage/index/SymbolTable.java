@@ -24,7 +24,7 @@ record SymbolTable(ReadableFile file, int count, long start, long end, int[] pos
 
   private static final int STEP = 8;
 
-  private static final int WINDOW_BYTES = 128;
+  private static final int WINDOW_BYTES = 256;
 
   static SymbolTable read(ReadableFile file, long offset) throws IOException {
     Section section = Section.check(file, offset, "the symbols");

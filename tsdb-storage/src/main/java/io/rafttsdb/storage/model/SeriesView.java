@@ -5,6 +5,7 @@ import org.jspecify.annotations.Nullable;
 /** One series as a query captured it; it does not change while the query reads it. */
 public interface SeriesView {
 
+  /** Reads no file, so it also works after the selection has been closed. */
   Labels labels();
 
   /**

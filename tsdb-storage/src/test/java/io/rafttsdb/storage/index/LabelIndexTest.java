@@ -131,9 +131,6 @@ class LabelIndexTest {
       Refs b = refs(other, random);
       assertThat(list(a.intersect(b))).containsExactlyElementsOf(both);
       assertThat(list(b.intersect(a))).containsExactlyElementsOf(both);
-      for (int place = 0; place < a.count(); place++) {
-        assertThat(a.placeOf(a.get(place))).isEqualTo(place);
-      }
       assertThat(list(a.without(b))).containsExactlyElementsOf(rest);
       assertThat(list(Refs.union(List.of(a, b), BudgetScope.unlimited())))
           .containsExactlyElementsOf(any);

@@ -6,6 +6,7 @@ import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.block.BlockMeta;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.block.Intervals;
+import io.rafttsdb.storage.block.SelectedBlockSeries;
 import io.rafttsdb.storage.block.Tombstones;
 import io.rafttsdb.storage.block.merge.MergedSeries;
 import io.rafttsdb.storage.block.merge.MergedSeries.Part;
@@ -19,6 +20,7 @@ import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.manifest.ManifestPart.Parent;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.ChargedStrings;
+import io.rafttsdb.storage.model.ComputedList;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.QueryFailure.LimitExceeded;
 import io.rafttsdb.storage.model.QueryFailure.MissingBlock;
@@ -189,6 +191,9 @@ public final class BlocksView implements AutoCloseable {
     if (asked.isEmpty()) {
       return Collections.unmodifiableList(head);
     }
+    if (asked.size() == 1 && head.isEmpty()) {
+      return seriesOf(new Source(asked.getFirst(), selection), seriesMax, budget);
+    }
     try (BudgetScope table = budget.nested()) {
       Merge merge = new Merge(seriesMax, budget, table);
       head.forEach(merge::add);
@@ -196,10 +201,28 @@ public final class BlocksView implements AutoCloseable {
       for (Member member : asked) {
         chunks += merge.add(new Source(member, selection));
       }
-      budget.charge(CHUNK_BYTES * Math.max(0, chunks - chargedChunks));
-      chargedChunks = Math.max(chargedChunks, chunks);
+      chargeChunks(chunks, budget);
       return merge.sorted();
     }
+  }
+
+  private void chargeChunks(long chunks, BudgetScope budget) {
+    budget.charge(CHUNK_BYTES * Math.max(0, chunks - chargedChunks));
+    chargedChunks = Math.max(chargedChunks, chunks);
+  }
+
+  /** The series of a single block are already distinct and sorted. */
+  private List<SeriesView> seriesOf(Source source, int seriesMax, BudgetScope budget) {
+    SelectedBlockSeries found = source.select(seriesMax, budget);
+    chargeChunks(found.chunksMax(), budget);
+    budget.charge((long) SERIES_BYTES * found.size()); // a reader may keep them all
+    return new ComputedList<>(
+        found.size(),
+        i -> {
+          BlockSeries series = found.get(i);
+          return new MergedSeries(
+              List.of(new BlockPart(source, series.id(), series.labels(), series.deleted())));
+        });
   }
 
   /** Groups parts by series, block by block, so that each label set is kept only once. */
@@ -223,24 +246,17 @@ public final class BlocksView implements AutoCloseable {
 
     /** Returns the most chunks that a series has in this block. */
     int add(Source source) {
-      Selection asked = source.member.narrowed(source.selection);
       long beforeBytes = result.usedBytes();
-      List<BlockSeries> found =
-          read(
-              source.member,
-              result,
-              (block, hidden) -> block.select(asked, seriesMax, hidden, result));
+      SelectedBlockSeries found = source.select(seriesMax, result);
       long unusedBytes = result.usedBytes() - beforeBytes;
-      int chunksMax = 0;
       for (BlockSeries series : found) {
         List<Part> parts = partsOf(series.labels());
         Labels labels = parts.isEmpty() ? series.labels() : parts.getFirst().labels();
         unusedBytes -= parts.isEmpty() ? BudgetScope.bytesOf(labels) : 0;
         add(parts, new BlockPart(source, series.id(), labels, series.deleted()));
-        chunksMax = Math.max(chunksMax, series.chunkCount());
       }
       result.release(unusedBytes);
-      return chunksMax;
+      return found.chunksMax();
     }
 
     private List<Part> partsOf(Labels labels) {
@@ -283,7 +299,14 @@ public final class BlocksView implements AutoCloseable {
   }
 
   /** What all parts that one selection finds in one block have in common. */
-  private record Source(Member member, Selection selection) {}
+  private record Source(Member member, Selection selection) {
+
+    SelectedBlockSeries select(int seriesMax, BudgetScope budget) {
+      Selection asked = member.narrowed(selection);
+      return read(
+          member, budget, (block, hidden) -> block.select(asked, seriesMax, hidden, budget));
+    }
+  }
 
   private record BlockPart(Source source, long id, Labels labels, Intervals deleted)
       implements Part {
