@@ -40,6 +40,15 @@ record SeriesChoice(Evaluator evaluator, Aggregation aggregation, double[] param
    */
   void best(Grouping grouping, Runnable ignoredHistograms, SeriesSink sink) {
     long[] k = counts();
+    if (grid.count() == 1) {
+      InstantRanking ranking = new InstantRanking(evaluator, grouping, aggregation.op(), k[0]);
+      evaluator.vector(aggregation.operand(), grid, ranking::add);
+      if (ranking.hasIgnoredHistograms()) {
+        ignoredHistograms.run();
+      }
+      ranking.emit(sink);
+      return;
+    }
     List<Series> all = inLabelOrder();
     Kept ofGroups = new Kept(evaluator.budget);
     Map<Labels, List<Series>> groups = new LinkedHashMap<>();
@@ -60,18 +69,6 @@ record SeriesChoice(Evaluator evaluator, Aggregation aggregation, double[] param
                 return new ArrayList<>(1);
               })
           .add(series);
-    }
-    if (grid.count() == 1) {
-      Series.release(evaluator.budget, all);
-      for (List<Series> group : groups.values()) {
-        for (int place : new Ranking(group).best(0, k[0])) {
-          evaluator.budget.work(group.get(place).labels, 1);
-          sink.accept(group.get(place).labels, group.get(place).column);
-        }
-      }
-      Series.drop(evaluator.budget, all);
-      ofGroups.dropAll();
-      return;
     }
     all.clear();
     for (List<Series> group : groups.values()) {

@@ -25,6 +25,9 @@ final class SeriesColumns {
   private static final int BATCH_SERIES_MAX = 1024;
   private static final int BATCH_VALUES_MAX = 1 << 18;
 
+  /** A thread claims this share of a batch at once, so that threads seldom share a cache line. */
+  private static final int RUNS_PER_BATCH = 16;
+
   /** Memory for a value and its sample count. */
   private static final long VALUE_BYTES = Double.BYTES + Integer.BYTES;
 
@@ -47,18 +50,20 @@ final class SeriesColumns {
       BiConsumer<SeriesView, Made> consumer) {
     int next = 0;
     while (next < series.size()) {
-      int size = batchSize(series.size() - next);
+      // Aligned, so that a thread's run is what the storage fetches ahead for it.
+      int size =
+          batchSize(Math.min(series.size() - next, BATCH_SERIES_MAX - next % BATCH_SERIES_MAX));
       if (size < 2) {
         SeriesView view = series.get(next++);
         consumer.accept(view, own.apply(view));
         continue;
       }
-      List<SeriesView> batch = series.subList(next, next + size);
+      SeriesBatch batch = new SeriesBatch(series.subList(next, next + size), makers);
       long batchBytes = VALUE_BYTES * size * steps;
       budget.keep(batchBytes);
-      @Nullable Made[] made = new SeriesBatch(batch, makers).make();
+      @Nullable Made[] made = batch.make();
       for (int i = 0; i < size; i++) {
-        SeriesView view = batch.get(i);
+        SeriesView view = batch.view(i);
         Made column = made[i];
         made[i] = null; // the consumer decides whether to keep it
         isAlone |= column == null;
@@ -74,7 +79,7 @@ final class SeriesColumns {
     if (isAlone || helpers.count() == 0 || budget.done() < LARGE_WORK) {
       return 0;
     }
-    int size = Math.min(Math.min(left, BATCH_SERIES_MAX), BATCH_VALUES_MAX / steps);
+    int size = Math.min(left, BATCH_VALUES_MAX / steps);
     return windowMax() > BATCH_VALUES_MAX ? size : 0;
   }
 
@@ -98,9 +103,9 @@ final class SeriesColumns {
 
   /**
    * A batch of series that the query's thread and the helpers compute together, each claiming the
-   * next series. What a helper can't finish is left to the query's thread. All helpers have left
-   * when {@link #make} returns, so the storage can then be released; on an overloaded machine that
-   * may mean waiting for a descheduled helper.
+   * next run of series. What a helper can't finish is left to the query's thread. All helpers have
+   * left when {@link #make} returns, so the storage can then be released; on an overloaded machine
+   * that may mean waiting for a descheduled helper.
    */
   private final class SeriesBatch {
 
@@ -108,6 +113,7 @@ final class SeriesColumns {
     private final long windowMax = windowMax();
     private final Function<Budget, ColumnMaker> makers;
     private final @Nullable Made[] made;
+    private final @Nullable SeriesView[] views;
     private final AtomicInteger next = new AtomicInteger();
 
     /** Set when a column can't be computed; the rest is then left to the query's thread too. */
@@ -124,6 +130,17 @@ final class SeriesColumns {
       this.series = series;
       this.makers = makers;
       this.made = new Made[series.size()];
+      this.views = new SeriesView[series.size()];
+    }
+
+    /** Kept, since the storage may make a view and its labels on each access. */
+    SeriesView view(int i) {
+      SeriesView view = views[i];
+      if (view == null) {
+        view = series.get(i);
+        views[i] = view;
+      }
+      return view;
     }
 
     /** The columns in the order of the series; null where one is left to the query's thread. */
@@ -154,10 +171,13 @@ final class SeriesColumns {
       Budget own = budget.ofPart(windowMax, () -> isStopped);
       ColumnMaker maker = makers.apply(own);
       try {
-        for (int i = next.getAndIncrement(); i < made.length; i = next.getAndIncrement()) {
-          made[i] = isStopped ? null : make(maker, series.get(i));
-          if (made[i] == null) {
-            isStopped = true;
+        int run = Math.max(1, made.length / RUNS_PER_BATCH);
+        for (int from = next.getAndAdd(run); from < made.length; from = next.getAndAdd(run)) {
+          for (int i = from; i < Math.min(from + run, made.length) && !isStopped; i++) {
+            made[i] = make(maker, view(i));
+            if (made[i] == null) {
+              isStopped = true;
+            }
           }
         }
       } finally {
@@ -167,13 +187,14 @@ final class SeriesColumns {
 
     private static @Nullable Made make(ColumnMaker maker, SeriesView view) {
       try {
+        var _ = view.labels(); // the view keeps them, which takes this work off the query's thread
         return maker.make(view.samples());
       } catch (RuntimeException e) {
         return null; // the query's thread hits it again when it reaches this series
       }
     }
 
-    /** Waits for the active helpers: at most one series each, less if the query is cancelled. */
+    /** Waits for the active helpers: at most one run each, less if the query is cancelled. */
     private void awaitHelpers() {
       int phase = inside.arriveAndDeregister();
       try {
