@@ -9,6 +9,7 @@ import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.ast.Expr.VectorSelector;
 import io.rafttsdb.promql.ast.Quoting;
 import io.rafttsdb.storage.model.BudgetScope;
+import io.rafttsdb.storage.model.ComputedList;
 import io.rafttsdb.storage.model.Exemplar;
 import io.rafttsdb.storage.model.Exemplar.SelectedExemplars;
 import io.rafttsdb.storage.model.Exemplar.SelectedExemplars.SeriesExemplars;
@@ -16,6 +17,7 @@ import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.MetricMetadata.SelectedMetadata;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.SeriesView;
 import java.io.IOException;
@@ -60,18 +62,60 @@ record LookupEndpoints(PromQl engine, Reads reads) {
 
   /** The matching series, sorted and distinct, limited only by memory. */
   private static List<Labels> series(Read read, List<Selection> selections) {
+    return selections.size() == 1
+        ? seriesOfOne(read, selections)
+        : seriesOfSeveral(read, selections);
+  }
+
+  /** Makes each label set only when it is written. The selection stays charged until then. */
+  private static List<Labels> seriesOfOne(Read read, List<Selection> one) {
+    KeptCharges charges = new KeptCharges(read.budget());
+    try (ShardedStorage.Querier querier = read.storage().querier(charges, Integer.MAX_VALUE)) {
+      List<SeriesView> found = querier.select(one).getFirst();
+      charges.isKeeping = true;
+      return new ComputedList<>(found.size(), i -> found.get(i).labels());
+    }
+  }
+
+  /** Once it is keeping, what was charged is given back only when the request ends. */
+  private static final class KeptCharges implements RequestBudget {
+    private final RequestBudget request;
+    private volatile boolean isKeeping;
+
+    KeptCharges(RequestBudget request) {
+      this.request = request;
+    }
+
+    @Override
+    public void charge(long bytes) {
+      request.charge(bytes);
+    }
+
+    @Override
+    public void release(long bytes) {
+      if (!isKeeping) {
+        request.release(bytes);
+      }
+    }
+
+    @Override
+    public void checkDeadline() {
+      request.checkDeadline();
+    }
+  }
+
+  private static List<Labels> seriesOfSeveral(Read read, List<Selection> selections) {
     BudgetScope result = new BudgetScope(read.budget());
     try (ShardedStorage.Querier querier = read.storage().querier(read.budget(), Integer.MAX_VALUE);
         BudgetScope tree = result.nested()) {
       List<List<SeriesView>> found = querier.select(selections);
-      boolean isDistinct = found.size() == 1;
-      Collection<Labels> all = isDistinct ? new ArrayList<>() : new TreeSet<>();
+      Collection<Labels> all = new TreeSet<>();
       long labelsBytes = 0;
       for (List<SeriesView> series : found) {
         for (SeriesView view : series) {
           tree.work(1);
           if (all.add(view.labels())) {
-            tree.charge(isDistinct ? BudgetScope.SLOT_BYTES : BudgetScope.ENTRY_BYTES);
+            tree.charge(BudgetScope.ENTRY_BYTES);
             labelsBytes += BudgetScope.bytesOf(view.labels());
           }
         }
