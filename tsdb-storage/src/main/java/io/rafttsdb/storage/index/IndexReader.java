@@ -63,7 +63,7 @@ public final class IndexReader {
   }
 
   public SeriesCursor cursor() {
-    return new SeriesCursor(file, toc, symbols);
+    return new SeriesCursor(file, toc, symbols, SeriesCursor.CACHE_SLOTS);
   }
 
   /** The ids of all series, ascending, which is the order of their labels. */
@@ -287,7 +287,8 @@ public final class IndexReader {
 
     private int checkSeries(Refs all, SeriesVisitor visitor) throws IOException {
       SeriesScanner scanner = new SeriesScanner(file, toc.series(), toc.seriesEnd());
-      SeriesCursor cursor = new SeriesCursor(new ReadAhead(file), toc, symbols);
+      SeriesCursor cursor =
+          new SeriesCursor(new ReadAhead(file), toc, symbols, SeriesCursor.SCAN_CACHE_SLOTS);
       Labels previous = null;
       int count = 0;
       while (scanner.next()) {

@@ -17,7 +17,13 @@ public final class SeriesCursor {
   /** Longer entries are rejected, so that a damaged length can't exhaust the memory. */
   static final int ENTRY_BYTES_MAX = 64 << 20;
 
-  private static final int CACHE_SLOTS = 1 << 10;
+  static final int CACHE_SLOTS = 1 << 10;
+
+  /** For a pass over all series, in which the values of every target recur with each metric. */
+  static final int SCAN_CACHE_SLOTS = 1 << 16;
+
+  /** Limit on all cached symbols together. */
+  private static final int CACHE_BYTES_MAX = 1 << 20;
 
   /** Longer symbols are not cached, which bounds the memory of a cursor. */
   private static final int CACHED_BYTES_MAX = 512;
@@ -25,11 +31,13 @@ public final class SeriesCursor {
   private final ReadableFile file;
   private final Toc toc;
   private final SymbolTable symbols;
+  private final int cacheSlots; // a power of two
 
   /** A direct-mapped cache of symbols by ordinal, allocated on first use. */
   private byte[][] cachedSymbols = {};
 
   private int[] cachedOrdinals = {};
+  private int cachedBytes;
   private byte[] bytes = new byte[1 << 8];
   private long id;
   private int labelCount;
@@ -37,7 +45,8 @@ public final class SeriesCursor {
   private int chunkCount;
   private long[] chunks = new long[0];
 
-  SeriesCursor(ReadableFile file, Toc toc, SymbolTable symbols) {
+  SeriesCursor(ReadableFile file, Toc toc, SymbolTable symbols, int cacheSlots) {
+    this.cacheSlots = cacheSlots;
     this.file = file;
     this.toc = toc;
     this.symbols = symbols;
@@ -153,16 +162,18 @@ public final class SeriesCursor {
   /** A symbol with its length prefix, which is also its form in a label set. */
   private byte[] symbol(int ordinal) throws IOException {
     if (cachedSymbols.length == 0) {
-      cachedSymbols = new byte[CACHE_SLOTS][];
-      cachedOrdinals = new int[CACHE_SLOTS];
+      cachedSymbols = new byte[Math.min(cacheSlots, symbols.count())][];
+      cachedOrdinals = new int[cachedSymbols.length];
     }
-    int slot = ordinal & CACHE_SLOTS - 1;
+    int slot = ordinal & (cacheSlots - 1);
     byte[] cached = cachedSymbols[slot];
     if (cached != null && cachedOrdinals[slot] == ordinal) {
       return cached;
     }
     byte[] symbol = symbols.entry(ordinal);
-    if (symbol.length <= CACHED_BYTES_MAX) {
+    int bytesWithIt = cachedBytes + symbol.length - (cached == null ? 0 : cached.length);
+    if (symbol.length <= CACHED_BYTES_MAX && bytesWithIt <= CACHE_BYTES_MAX) {
+      cachedBytes = bytesWithIt;
       cachedSymbols[slot] = symbol;
       cachedOrdinals[slot] = ordinal;
     }
