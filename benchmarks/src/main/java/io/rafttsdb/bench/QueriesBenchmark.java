@@ -93,7 +93,7 @@ final class QueriesBenchmark {
   }
 
   /** Waits until the system has finished the background work caused by the writes. */
-  private static void awaitRest(Contender contender, ProcessTree tree)
+  static void awaitRest(Contender contender, ProcessTree tree)
       throws IOException, InterruptedException {
     double before = tree.cpuSeconds();
     for (int second = 0; second < REST_SECONDS_MAX; second += REST_SECONDS) {

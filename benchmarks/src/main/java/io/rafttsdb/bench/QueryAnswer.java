@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.zip.CRC32C;
 
 /** Compares the query API responses of two systems. */
 final class QueryAnswer {
@@ -21,6 +22,31 @@ final class QueryAnswer {
   /** Whether two responses are equal, ignoring the order of series. */
   static boolean areSame(byte[] one, byte[] other) throws IOException {
     return isSame(data(one), data(other));
+  }
+
+  /**
+   * Compares answers of {@code series} that are too large to parse into maps, by checksums and
+   * ignoring the order. Labels must not contain braces.
+   */
+  static boolean haveSameSeries(byte[] one, byte[] other) {
+    return one.length == other.length && seriesChecksum(one) == seriesChecksum(other);
+  }
+
+  private static long seriesChecksum(byte[] answer) {
+    CRC32C crc = new CRC32C();
+    long sum = 0;
+    int start = 0;
+    for (int i = 0; i < answer.length; i++) {
+      if (answer[i] == '{') {
+        start = i;
+      } else if (answer[i] == '}') {
+        crc.reset();
+        crc.update(answer, start, i - start);
+        sum += crc.getValue();
+        start = i;
+      }
+    }
+    return sum;
   }
 
   /** Parses {@code data} into maps, strings and lists. Lists of maps are sorted. */
