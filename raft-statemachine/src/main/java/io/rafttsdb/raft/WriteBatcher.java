@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Batches write requests into log entries, in arrival order. Unless {@link GroupCommit} holds it
- * back, a request is sent at once while fewer than {@link #IMMEDIATE_MAX} entries are in flight;
- * otherwise it waits until one completes or the queue fills an entry (1 MiB), up to {@link
+ * back, a request is sent at once while fewer than {@link #IMMEDIATE_MAX} are in flight. Otherwise
+ * it waits until as many are queued as are in flight, or they fill an entry (1 MiB), up to {@link
  * #IN_FLIGHT_MAX} entries. A request too large for an entry is refused, and the caller splits it.
  *
  * <p>The caller's thread encodes a request. A dedicated thread submits the entries, and drops
@@ -35,10 +35,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class WriteBatcher implements AutoCloseable {
 
-  /** Below this many entries in flight a request is not delayed for others. */
+  /** Below this many requests in flight a request is not delayed for others. */
   static final int IMMEDIATE_MAX = 4;
 
-  /** Above {@link #IMMEDIATE_MAX}, and up to this many in flight, only full entries are sent. */
+  /**
+   * Above {@link #IMMEDIATE_MAX} entries, and up to this many in flight, only full entries are
+   * sent.
+   */
   static final int IN_FLIGHT_MAX = 16;
 
   /** Target length of an entry; only a single request may be longer. */
@@ -69,7 +72,8 @@ final class WriteBatcher implements AutoCloseable {
   private final ArrayDeque<PendingAppend> queue = new ArrayDeque<>(); // guarded by lock
   private long queuedBytes; // not yet submitted, guarded by lock
   private long waitingBytes; // not yet answered, guarded by lock
-  private int inFlight; // guarded by lock
+  private int inFlight; // entries, guarded by lock
+  private int requestsInFlight; // guarded by lock
   private boolean closed; // guarded by lock
   private final GroupCommit groupCommit; // guarded by lock
   private boolean isHolding; // whether the queue waits for more requests, guarded by lock
@@ -211,6 +215,7 @@ final class WriteBatcher implements AutoCloseable {
         queuedBytes -= more;
       }
       inFlight += joined.isEmpty() ? 0 : 1;
+      requestsInFlight += joined.size();
       return joined;
     } finally {
       lock.unlock();
@@ -218,9 +223,15 @@ final class WriteBatcher implements AutoCloseable {
   }
 
   private boolean mayGo() {
-    return !queue.isEmpty()
-        && !isHolding
-        && (inFlight < IMMEDIATE_MAX || (inFlight < IN_FLIGHT_MAX && queuedBytes >= ENTRY_BYTES));
+    if (queue.isEmpty() || isHolding) {
+      return false;
+    }
+    if (queuedBytes >= ENTRY_BYTES) {
+      return inFlight < IN_FLIGHT_MAX;
+    }
+    // Many senders settle into two halves: one is replicated while the other is decoded.
+    return requestsInFlight < IMMEDIATE_MAX
+        || (inFlight < IMMEDIATE_MAX && queue.size() >= requestsInFlight);
   }
 
   private void submit(List<PendingAppend> joined) {
@@ -236,6 +247,7 @@ final class WriteBatcher implements AutoCloseable {
     lock.lock();
     try {
       inFlight--;
+      requestsInFlight -= joined.size();
       for (PendingAppend request : joined) {
         waitingBytes -= request.joinedBytes();
       }

@@ -116,6 +116,27 @@ class WriteBatcherTest {
   }
 
   @Test
+  void behindALargeEntryRequestsWaitUntilTheyAreAsManyOrItReturns() {
+    for (int i = 1; i <= 6; i++) {
+      var _ = append(i, 1);
+    }
+    batcher.start();
+    awaitEntries(1);
+    for (int i = 7; i <= 12; i++) {
+      awaitEntries(1);
+      var _ = append(i, 1);
+    }
+    awaitEntries(2);
+    var _ = append(13, 1);
+    log.apply(0);
+    log.answers.get(1).accept(new NotLeader(null));
+
+    awaitEntries(3);
+    assertThat(log.batches(1)).hasSize(6);
+    assertThat(log.batches(2)).hasSize(1);
+  }
+
+  @Test
   void fullEntriesDoNotWaitAndNoneIsLongerThanItsAim() {
     batcher.start();
     for (int i = 1; i <= 40; i++) {
