@@ -266,8 +266,9 @@ final class ReplySender {
     }
   }
 
-  /** Sends each write as a chunk. Closing it ends the body. */
+  /** Sends each write as a chunk, while the next is produced. Closing it ends the body. */
   private final class ChunkSink extends OutputStream {
+    private ChannelFuture previous = channel.newSucceededFuture();
 
     @Override
     public void write(int b) throws IOException {
@@ -277,7 +278,8 @@ final class ReplySender {
     @Override
     public void write(byte[] bytes, int offset, int length) throws IOException {
       if (length > 0 && !headOnly) {
-        await(channel.writeAndFlush(new DefaultHttpContent(copy(bytes, offset, length))));
+        await(previous);
+        previous = channel.writeAndFlush(new DefaultHttpContent(copy(bytes, offset, length)));
       }
     }
 
@@ -287,6 +289,7 @@ final class ReplySender {
 
     @Override
     public void close() throws IOException {
+      await(previous); // a body that lacks a chunk must not look complete
       await(channel.writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT));
     }
   }

@@ -10,6 +10,9 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +27,11 @@ public final class JsonOutput {
 
   /** Room for a timestamp, a value and their punctuation. */
   private static final int SAMPLE_BYTES_MAX = 2 * FloatText.BYTES_MAX;
+
+  private static final int PLAIN_LABELS_BYTES_MAX = BUFFER_BYTES / 4;
+  private static final long EACH_BYTE = 0x0101010101010101L;
+  private static final VarHandle WORDS =
+      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
   private static final byte[] HEX = "0123456789abcdef".getBytes(US_ASCII);
 
@@ -218,6 +226,61 @@ public final class JsonOutput {
 
   void labels(Labels labels) throws IOException {
     byte[] bytes = labels.canonical();
+    if (!plainLabels(bytes)) {
+      anyLabels(bytes);
+    }
+  }
+
+  /**
+   * Writes labels eight bytes at a time if all are short and need no escapes, as most are.
+   * Otherwise writes nothing, and returns false.
+   */
+  private boolean plainLabels(byte[] bytes) throws IOException {
+    if (bytes.length < Long.BYTES || bytes.length > PLAIN_LABELS_BYTES_MAX) {
+      return false;
+    }
+    reserve(3 * bytes.length + 2 * Long.BYTES); // a length byte becomes two quotes and a separator
+    byte[] to = buffer;
+    int end = length;
+    long special = 0;
+    byte separator = ',';
+    for (int at = 0; at < bytes.length; ) {
+      int size = bytes[at++];
+      if (size < 0) {
+        return false;
+      }
+      to[end++] = separator;
+      to[end++] = '"';
+      for (int left = size; left > 0; left -= Long.BYTES) {
+        int count = Math.min(left, Long.BYTES);
+        int from = Math.min(at, bytes.length - Long.BYTES);
+        long word = (long) WORDS.get(bytes, from) >>> (Byte.SIZE * (at - from));
+        WORDS.set(to, end, word);
+        special |= specialBytes(word) << (Byte.SIZE * (Long.BYTES - count));
+        at += count;
+        end += count;
+      }
+      to[end++] = '"';
+      separator = (byte) (':' + ',' - separator);
+    }
+    if (special != 0) {
+      return false;
+    }
+    to[length] = '{';
+    to[end] = '}';
+    length = end + 1;
+    return true;
+  }
+
+  /** Sets the top bit of the lowest byte that is not plain ASCII, and of none below it. */
+  private static long specialBytes(long word) {
+    long controls = word - EACH_BYTE * ' ';
+    long quotes = (word ^ (EACH_BYTE * '"')) - EACH_BYTE;
+    long backslashes = (word ^ (EACH_BYTE * '\\')) - EACH_BYTE;
+    return (word | controls | quotes | backslashes) & (EACH_BYTE << 7);
+  }
+
+  private void anyLabels(byte[] bytes) throws IOException {
     one('{');
     int name = 0;
     while (name < bytes.length) {
@@ -225,38 +288,12 @@ public final class JsonOutput {
         comma();
       }
       int value = Labels.endOfString(bytes, name);
-      labelText(bytes, name, value);
+      string(Labels.stringAt(bytes, name));
       one(':');
       name = Labels.endOfString(bytes, value);
-      labelText(bytes, value, name);
+      string(Labels.stringAt(bytes, value));
     }
     one('}');
-  }
-
-  /**
-   * Writes the length-prefixed string at an offset of canonical labels; it may be invalid UTF-8.
-   */
-  private void labelText(byte[] bytes, int offset, int end) throws IOException {
-    int start = Labels.startOfString(bytes, offset);
-    int size = end - start;
-    if (size + 2 > buffer.length || !isPlainAscii(bytes, start, end)) {
-      string(new String(bytes, start, size, UTF_8));
-      return;
-    }
-    reserve(size + 2);
-    buffer[length++] = '"';
-    System.arraycopy(bytes, start, buffer, length, size);
-    length += size;
-    buffer[length++] = '"';
-  }
-
-  private static boolean isPlainAscii(byte[] bytes, int start, int end) {
-    for (int i = start; i < end; i++) {
-      if (bytes[i] < ' ' || bytes[i] == '"' || bytes[i] == '\\') {
-        return false;
-      }
-    }
-    return true;
   }
 
   void time(long timeMs) throws IOException {

@@ -14,7 +14,12 @@ import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Native histograms in answers, in the form that Prometheus 3.5 gives them. */
@@ -87,5 +92,38 @@ class ResultJsonTest {
         .write(json);
     json.flush();
     return bytes.toString(UTF_8);
+  }
+
+  @Test
+  void labelsAreWrittenLikeAnyOtherStrings() {
+    Random random = new Random(1);
+    List<Labels> all = new ArrayList<>();
+    List<Map<String, String>> expected = new ArrayList<>();
+    for (int i = 0; i < 20_000; i++) {
+      Map<String, String> pairs = new TreeMap<>();
+      for (int label = random.nextInt(4); label > 0; label--) {
+        pairs.put(label + mostlyPlainText(random), mostlyPlainText(random));
+      }
+      all.add(
+          Labels.of(
+              pairs.entrySet().stream()
+                  .flatMap(each -> Stream.of(each.getKey(), each.getValue()))
+                  .toArray(String[]::new)));
+      expected.add(pairs);
+    }
+
+    assertThat(JsonOutput.bytes(json -> json.array(all, json::labels)))
+        .isEqualTo(
+            JsonOutput.bytes(
+                json -> json.array(expected, each -> json.object(each, json::string))));
+  }
+
+  private static String mostlyPlainText(Random random) {
+    StringBuilder text = new StringBuilder();
+    for (int left = random.nextInt(1, random.nextInt(20) == 0 ? 200 : 20); left > 0; left--) {
+      text.append(
+          (char) (random.nextInt(20) == 0 ? random.nextInt(160) : random.nextInt('a', 'z')));
+    }
+    return text.toString();
   }
 }
