@@ -45,7 +45,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "train",
     description = {
-      "Speeds up later starts on this machine: runs a small cluster for a few seconds,"
+      "Speeds up later starts on this machine: runs a small cluster for about a minute,"
           + " and stores the JVM's ahead-of-time cache next to the program's jar."
     },
     footer = "  raft-tsdb train                      once after an installation or an update")
@@ -59,7 +59,7 @@ final class TrainCommand implements Callable<Integer> {
   @Override
   public Integer call() throws ConfigError, StartRefused, IOException, InterruptedException {
     PrintWriter out = spec.commandLine().getOut();
-    out.println("Running a small cluster for some seconds ...");
+    out.println("Running a small cluster for about a minute ...");
     out.flush();
     Path directory = Files.createTempDirectory("raft-tsdb-train-").toRealPath();
     Executor late =
@@ -70,11 +70,11 @@ final class TrainCommand implements Callable<Integer> {
     try (TrainingRun run = new TrainingRun(directory, InstantSource.system())) {
       run.run();
     } catch (InterruptedException | ClosedByInterruptException e) {
-      out.println("This machine is busy: what was learnt until now is kept.");
+      out.println("This machine is busy: training ends early, and keeps its results.");
     } finally {
       alarm.cancel(false);
     }
-    out.println("The Java machine writes down what it has learnt; that takes some seconds more.");
+    out.println("Writing the cache, which takes a few more seconds ...");
     out.flush();
     return ExitCode.OK;
   }
