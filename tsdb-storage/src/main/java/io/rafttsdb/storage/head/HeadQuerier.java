@@ -31,7 +31,6 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BiConsumer;
-import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -222,7 +221,7 @@ public final class HeadQuerier {
     return labels(
         selections,
         head.contents.index.labelCount(),
-        (endRef, _) -> head.contents.index.seriesByName(endRef),
+        (endRef, _, _) -> head.contents.index.seriesByName(endRef),
         (labels, found) -> labels.forEach((name, _) -> found.add(name)),
         budget);
   }
@@ -231,13 +230,23 @@ public final class HeadQuerier {
     return labels(
         selections,
         head.contents.index.valueCount(name),
-        (endRef, scope) -> head.contents.index.seriesByValue(name, endRef, scope),
+        // The ring of notes might not outlast a sort, which each new value makes necessary again.
+        (endRef, isRetry, scope) ->
+            isRetry
+                ? head.contents.index.seriesByUnsortedValue(name, endRef)
+                : head.contents.index.seriesByValue(name, endRef, scope),
         (labels, found) -> {
           if (labels.has(name)) {
             found.add(labels.get(name));
           }
         },
         budget);
+  }
+
+  /** Lists the label names or values that one attempt of a lookup checks. */
+  @FunctionalInterface
+  private interface Candidates {
+    Iterator<Candidate> below(long endRef, boolean isRetry, BudgetScope budget);
   }
 
   /**
@@ -247,7 +256,7 @@ public final class HeadQuerier {
   private ChargedStrings labels(
       List<Selection> selections,
       long listCount,
-      BiFunction<Long, BudgetScope, Iterator<Candidate>> candidates,
+      Candidates candidates,
       BiConsumer<Labels, ChargedStrings> texts,
       BudgetScope budget) {
     long beforeBytes = budget.usedBytes();
@@ -272,7 +281,7 @@ public final class HeadQuerier {
             complete =
                 isSmall
                     ? live.addOfSelected(found, texts)
-                    : live.addTo(found, candidates.apply(state.nextRef(), one));
+                    : live.addTo(found, candidates.below(state.nextRef(), tries > 0, one));
           }
         }
       }

@@ -145,6 +145,14 @@ public final class LabelIndex {
     return sorted.candidates(values, endRef);
   }
 
+  /** Like {@link #seriesByValue}, in any order, so the first comes without delay. */
+  public Iterator<Candidate> seriesByUnsortedValue(String name, long endRef) {
+    return values(name).entrySet().stream()
+        .map(
+            each -> new Candidate(each.getKey(), List.of(each.getValue().below(endRef)).iterator()))
+        .iterator();
+  }
+
   private SortedValues keptValues(String name, BudgetScope budget) {
     AtomicReference<SortedValues> holder =
         sortedValues.computeIfAbsent(name, _ -> new AtomicReference<>());

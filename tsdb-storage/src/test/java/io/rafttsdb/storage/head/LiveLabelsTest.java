@@ -7,13 +7,17 @@ import io.rafttsdb.storage.index.LabelIndex.Candidate;
 import io.rafttsdb.storage.index.Refs;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.ChargedStrings;
+import io.rafttsdb.storage.model.Labels;
+import io.rafttsdb.storage.model.RequestBudget;
+import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Selection;
+import io.rafttsdb.storage.model.Settings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** How much a lookup does for labels that have no series in its time range. */
+/** How much a lookup of many label values does, and that writes let it finish. */
 class LiveLabelsTest {
 
   private static final int VALUES = 3000;
@@ -59,5 +63,47 @@ class LiveLabelsTest {
 
     assertThat(found.toSorted()).isEmpty();
     assertThat(found.questions).isLessThan(10 * VALUES);
+  }
+
+  @Test
+  void aLookupFinishesWhileSamplesAndNewValuesArrive() {
+    Head busy = new Head(256, ChunkStore.MEMORY);
+    busy.configure(new Settings(1_000_000, 0));
+    SampleBatch.Builder batch = new SampleBatch.Builder();
+    for (int i = 0; i < VALUES * 4; i++) {
+      batch.series(Labels.of("pod", "old-" + i)).sample(1, 0);
+    }
+    busy.append(batch.build());
+    busy.publish(1);
+
+    ChargedStrings found =
+        new HeadQuerier(busy)
+            .labelValues(
+                "pod",
+                List.of(new Selection(List.of(), 0, 1)),
+                new BudgetScope(new SteadyWrites(busy)));
+
+    assertThat(found.toSorted()).hasSize(VALUES * 4).isSorted();
+  }
+
+  /** Applies a small entry at each check of the deadline, so in step with the lookup's work. */
+  private record SteadyWrites(Head head) implements RequestBudget {
+    @Override
+    public void charge(long bytes) {}
+
+    @Override
+    public void release(long bytes) {}
+
+    @Override
+    public void checkDeadline() {
+      long entry = head.published().index() + 1;
+      SampleBatch.Builder batch = new SampleBatch.Builder();
+      batch.series(Labels.of("pod", "new-" + entry)).sample(entry, 0);
+      for (int i = 0; i < 4; i++) {
+        batch.series(Labels.of("pod", "old-" + i)).sample(entry, 0);
+      }
+      head.append(batch.build());
+      head.publish(entry);
+    }
   }
 }
