@@ -225,8 +225,10 @@ record ShardedStorage(List<Shard> shards, @Nullable Matcher only) {
       }
       List<SelectedSeries> ofShards = selectInShards(visible(distinct));
       indexes = ofShards.stream().map(SelectedSeries::index).toList();
+      // A shard makes views on each access but charges them once, so repeats must share them.
+      boolean hasRepeats = distinct.size() < selections.size();
       List<List<SeriesView>> found =
-          ofShards.size() == 1 ? ofShards.getFirst().series() : merged(ofShards);
+          ofShards.size() == 1 && !hasRepeats ? ofShards.getFirst().series() : merged(ofShards);
       hasFailed = false;
       return Arrays.stream(placeOf).mapToObj(found::get).toList();
     }
