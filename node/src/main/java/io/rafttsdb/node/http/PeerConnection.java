@@ -17,6 +17,7 @@ import io.netty.handler.timeout.IdleStateEvent;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +32,7 @@ final class PeerConnection extends SimpleChannelInboundHandler<FullHttpResponse>
   private final Channel channel;
   private final Consumer<PeerConnection> whenFree;
   private @Nullable CompletableFuture<PeerReply> awaited;
+  private Predicate<PeerReply> mayKeep = _ -> false;
   private boolean isSent;
 
   PeerConnection(Channel channel, Consumer<PeerConnection> whenFree) {
@@ -39,7 +41,8 @@ final class PeerConnection extends SimpleChannelInboundHandler<FullHttpResponse>
     this.whenFree = whenFree;
   }
 
-  void send(PeerRequest request, CompletableFuture<PeerReply> reply) {
+  void send(PeerRequest request, Predicate<PeerReply> mayKeep, CompletableFuture<PeerReply> reply) {
+    this.mayKeep = mayKeep;
     awaited = reply;
     isSent = false;
     var head =
@@ -80,17 +83,17 @@ final class PeerConnection extends SimpleChannelInboundHandler<FullHttpResponse>
       fail(new IOException("the reply is malformed or incomplete"));
       return;
     }
+    PeerReply received =
+        new PeerReply(
+            response.status().code(), response.headers(), ByteBufUtil.getBytes(response.content()));
+    boolean isReusable = isSent && HttpUtil.isKeepAlive(response) && mayKeep.test(received);
     awaited = null;
-    if (isSent && HttpUtil.isKeepAlive(response) && channel.isActive()) {
+    if (isReusable && channel.isActive()) {
       whenFree.accept(this);
     } else {
       close();
     }
-    reply.complete(
-        new PeerReply(
-            response.status().code(),
-            response.headers(),
-            ByteBufUtil.getBytes(response.content())));
+    reply.complete(received);
   }
 
   @Override

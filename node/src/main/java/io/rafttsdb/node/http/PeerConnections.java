@@ -25,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
@@ -62,9 +63,11 @@ final class PeerConnections {
     return loop.inEventLoop();
   }
 
-  /** Any thread. Never blocks. */
-  CompletableFuture<PeerReply> call(PeerRequest request) {
-    Call call = new Call(request);
+  /**
+   * Any thread. Never blocks. The connection is closed after a reply that fails {@code mayKeep}.
+   */
+  CompletableFuture<PeerReply> call(PeerRequest request, Predicate<PeerReply> mayKeep) {
+    Call call = new Call(request, mayKeep);
     call.onLoop(call::start);
     return call.reply;
   }
@@ -130,13 +133,15 @@ final class PeerConnections {
   private final class Call {
 
     private final PeerRequest request;
+    private final Predicate<PeerReply> mayKeep;
     private final String address;
     private final long deadlineNanos;
     private final CompletableFuture<PeerReply> reply = new CompletableFuture<>();
     private @Nullable PeerConnection connection;
 
-    Call(PeerRequest request) {
+    Call(PeerRequest request, Predicate<PeerReply> mayKeep) {
       this.request = request;
+      this.mayKeep = mayKeep;
       this.address = request.to().address();
       this.deadlineNanos = System.nanoTime() + request.timeout().toNanos();
     }
@@ -216,7 +221,7 @@ final class PeerConnections {
 
     private void send(PeerConnection over) {
       connection = over;
-      over.send(request, reply);
+      over.send(request, mayKeep, reply);
     }
 
     private void watch() {

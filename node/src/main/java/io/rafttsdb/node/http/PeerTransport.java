@@ -99,7 +99,7 @@ public final class PeerTransport implements AutoCloseable {
   /** Like {@link #call}, without blocking. The result completes on an event loop. */
   public CompletableFuture<PeerReply> startCall(PeerRequest request) {
     return nearestConnections()
-        .call(request)
+        .call(request, reply -> mayKeepConnection(request.to(), reply))
         .thenApply(reply -> {
           try {
             requireFrom(request.to(), reply.header(PeerFilter.FROM), reply.status());
@@ -108,6 +108,16 @@ public final class PeerTransport implements AutoCloseable {
             throw new CompletionException(e);
           }
         });
+  }
+
+  /**
+   * Only a new connection resolves the host name again, so one to a server that has taken over the
+   * member's IP address must not be kept. Old nodes don't name themselves, but rarely fail.
+   */
+  private boolean mayKeepConnection(PeerAddress asked, PeerReply reply) {
+    String from = reply.header(PeerFilter.FROM);
+    return found(asked, from, reply.status()).isEmpty()
+        && (from != null || reply.status() / 100 == 2);
   }
 
   /** Waits for the result of {@link #startCall}, which has its own timeout. */

@@ -30,7 +30,8 @@ final class PeerConnectionsTest {
   private static final Duration LONG = Duration.ofMinutes(5);
   private static final String STORED = "HTTP/1.1 204 No Content\r\n\r\n";
 
-  private final PeerTransport transport = new PeerTransport(null, () -> false);
+  private final AtomicBoolean areAllNamed = new AtomicBoolean();
+  private final PeerTransport transport = new PeerTransport(null, areAllNamed::get);
   private final ServerSocket peer;
   private final PeerAddress to;
 
@@ -121,6 +122,23 @@ final class PeerConnectionsTest {
           .as(text)
           .isInstanceOf(IOException.class)
           .isNotInstanceOf(ConnectException.class);
+    }
+  }
+
+  @Test
+  void aConnectionToWhateverTookOverAMembersAddressIsNotKept() throws Exception {
+    assertClosedAfter("HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n");
+    assertClosedAfter("HTTP/1.1 204 No Content\r\nX-Raft-Tsdb-From: - node3 -\r\n\r\n");
+    areAllNamed.set(true);
+    assertClosedAfter(STORED);
+  }
+
+  private void assertClosedAfter(String reply) throws IOException {
+    var _ = get(LONG);
+    try (Socket connection = peer.accept()) {
+      answer(connection, reply);
+      connection.setSoTimeout(20_000); // before it would be closed for being idle
+      assertThat(connection.getInputStream().read()).as(reply).isEqualTo(-1);
     }
   }
 
