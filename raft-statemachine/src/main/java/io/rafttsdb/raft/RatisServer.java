@@ -86,11 +86,6 @@ final class RatisServer {
             .setParameters(parameters)
             .setOption(RaftStorage.StartupOption.RECOVER)
             .build();
-    // Every 300 ms by default, although it acts only on pauses longer than an election timeout.
-    RatisFields.set(
-        RatisFields.get(server, "pauseMonitor"),
-        "sleepTime",
-        RaftServerConfigKeys.Rpc.timeoutMin(properties));
     started.set(server);
     try {
       server.start();
