@@ -56,7 +56,7 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().name("peers").daemon().factory());
 
-  private volatile Map<String, PeerState> peerStates = Map.of();
+  private volatile Map<Member, PeerState> peerStates = Map.of();
 
   // owned by the thread
   private long handedOverNanos = System.nanoTime() - HAND_OVER_PAUSE.toNanos();
@@ -147,20 +147,20 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
   }
 
   /** A voter that has missed only a poll or two keeps its state. */
-  private Map<String, PeerState> states(List<Member> others, Map<String, NodeState> answers) {
+  private Map<Member, PeerState> states(List<Member> others, Map<String, NodeState> answers) {
     Set<String> answering = health.answering();
-    Map<String, PeerState> states = new HashMap<>();
+    Map<Member, PeerState> states = new HashMap<>();
     for (Member other : others) {
       NodeState answer = answers.get(other.name());
       PeerState state;
       if (answer != null) {
         state = answer.isReady() ? PeerState.READY : PeerState.NOT_READY;
       } else if (answering.contains(other.name())) {
-        state = peerStates.getOrDefault(other.httpAddress(), PeerState.READY);
+        state = peerStates.getOrDefault(other, PeerState.READY);
       } else {
         state = PeerState.SILENT;
       }
-      states.put(other.httpAddress(), state);
+      states.put(other, state);
     }
     return Map.copyOf(states);
   }
@@ -196,7 +196,16 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
   /** The other voters by HTTP address; null unless this node leads the first shard. Any thread. */
   public @Nullable Map<String, PeerState> ledVoters() {
     List<ShardReplica> shards = slot.shards();
-    return !shards.isEmpty() && shards.getFirst().isLeader() ? peerStates : null;
+    if (shards.isEmpty() || !shards.getFirst().isLeader()) {
+      return null;
+    }
+    Map<Member, PeerState> polled = peerStates; // first: health knows a new voter before this does
+    Set<String> answering = health.answering();
+    Map<String, PeerState> states = new HashMap<>();
+    polled.forEach((voter, state) ->
+        states.put(
+            voter.httpAddress(), answering.contains(voter.name()) ? state : PeerState.SILENT));
+    return states;
   }
 
   @Override
@@ -236,7 +245,7 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
     private final Map<String, LastAnswer> answers = new ConcurrentHashMap<>();
 
     /** When a voter last answered, or was first polled. */
-    private record LastAnswer(long nanos, boolean isSilent) {}
+    private record LastAnswer(long nanos, boolean missedPoll, boolean isLogged) {}
 
     PeerHealth(LongSupplier nanoTime) {
       this.nanoTime = nanoTime;
@@ -246,26 +255,31 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
       long now = nanoTime.getAsLong();
       answers.keySet().retainAll(voters);
       for (String voter : voters) {
-        LastAnswer last = answers.getOrDefault(voter, new LastAnswer(now, false));
+        LastAnswer last = answers.getOrDefault(voter, new LastAnswer(now, false, false));
         Duration silence = Duration.ofNanos(now - last.nanos);
         if (answering.contains(voter)) {
-          if (last.isSilent) {
+          if (last.isLogged) {
             log.info("{} answers again, after {} s", voter, silence.toSeconds());
           }
-          answers.put(voter, new LastAnswer(now, false));
+          answers.put(voter, new LastAnswer(now, false, false));
         } else {
           boolean isSilent = silence.compareTo(SILENCE_MAX) >= 0;
-          if (isSilent && !last.isSilent) {
+          if (isSilent && !last.isLogged) {
             log.warn("{} has not answered for {} s", voter, silence.toSeconds());
           }
-          answers.put(voter, new LastAnswer(last.nanos, isSilent));
+          answers.put(voter, new LastAnswer(last.nanos, true, isSilent));
         }
       }
     }
 
+    /** Judged when it is asked, since the poll of a frozen voter takes until its timeout. */
+    private boolean isSilent(LastAnswer last) {
+      return last.missedPoll && nanoTime.getAsLong() - last.nanos >= SILENCE_MAX.toNanos();
+    }
+
     Set<String> answering() {
       return answers.entrySet().stream()
-          .filter(each -> !each.getValue().isSilent)
+          .filter(each -> !isSilent(each.getValue()))
           .map(Map.Entry::getKey)
           .collect(Collectors.toSet());
     }
@@ -273,7 +287,7 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
     void collect(MetricSink sink) {
       String help = "Whether another voter has answered this node within the last seconds.";
       answers.forEach((voter, last) ->
-          sink.gauge("raft_tsdb_member_answers", help, last.isSilent ? 0 : 1, "member", voter));
+          sink.gauge("raft_tsdb_member_answers", help, isSilent(last) ? 0 : 1, "member", voter));
     }
   }
 

@@ -42,6 +42,19 @@ class PeerMonitorTest {
   }
 
   @Test
+  void aFrozenNodeCountsAsSilentWhileTheNextPollStillWaits() {
+    callAfter(0, BOTH);
+    callAfter(4, ONE);
+    assertThat(health.answering()).isEqualTo(BOTH);
+
+    nowNanos += Duration.ofSeconds(1).toNanos();
+    assertThat(health.answering()).isEqualTo(ONE);
+    nowNanos +=
+        Duration.ofSeconds(10).toNanos(); // the other one was not asked, so it is not silent
+    assertThat(health.answering()).isEqualTo(ONE);
+  }
+
+  @Test
   void aNodeThatNeverAnsweredIsToldToo() {
     callAfter(0, ONE);
     callAfter(5, ONE);
