@@ -54,27 +54,41 @@ record LookupEndpoints(PromQl engine, Reads reads) {
     if (request.parameterValues("match[]").isEmpty()) {
       throw ApiError.badData("no match[] parameter provided");
     }
+    int limit = new ReadParameters(request).limit();
     return answer(
         request,
-        (read, selections) -> read.call(() -> series(read, selections)),
+        (read, selections) -> read.call(() -> series(read, selections, limit)),
         json -> json::labels);
   }
 
-  /** The matching series, sorted and distinct, limited only by memory. */
-  private static List<Labels> series(Read read, List<Selection> selections) {
+  /** The matching series, sorted and distinct. More than the limit means that there are more. */
+  private static List<Labels> series(Read read, List<Selection> selections, int limit) {
     return selections.size() == 1
-        ? seriesOfOne(read, selections)
+        ? seriesOfOne(read, selections, limit)
         : seriesOfSeveral(read, selections);
   }
 
   /** Makes each label set only when it is written. The selection stays charged until then. */
-  private static List<Labels> seriesOfOne(Read read, List<Selection> one) {
+  private static List<Labels> seriesOfOne(Read read, List<Selection> one, int limit) {
     KeptCharges charges = new KeptCharges(read.budget());
     try (ShardedStorage.Querier querier = read.storage().querier(charges, Integer.MAX_VALUE)) {
       List<SeriesView> found = querier.select(one).getFirst();
+      if (limit < found.size() / 2) { // a short answer must not hold a large selection
+        return labelsOf(found.subList(0, limit + 1), new BudgetScope(read.budget()));
+      }
       charges.isKeeping = true;
       return new ComputedList<>(found.size(), i -> found.get(i).labels());
     }
+  }
+
+  private static List<Labels> labelsOf(List<SeriesView> series, BudgetScope budget) {
+    List<Labels> all = new ArrayList<>();
+    for (SeriesView each : series) {
+      budget.work(1);
+      budget.charge(BudgetScope.SLOT_BYTES + BudgetScope.bytesOf(each.labels()));
+      all.add(each.labels());
+    }
+    return all;
   }
 
   /** Once it is keeping, what was charged is given back only when the request ends. */
