@@ -44,6 +44,9 @@ final class ScalingBenchmark {
           new BenchQuery("series", Kind.SERIES, LOOKUP_MS, 0, ALL),
           new BenchQuery("label values", Kind.LABEL_VALUES, LOOKUP_MS, 0, "hostname"));
 
+  private static final BenchQuery MERGING =
+      new BenchQuery("merge", Kind.INSTANT, 0, 0, "count(last_over_time(" + ALL + "[8h]))");
+
   private final RunningContender small;
   private final RunningContender large;
   private final RunningContender prometheus;
@@ -65,7 +68,7 @@ final class ScalingBenchmark {
 
   /** Runs the benchmark; {@code benchmarks/run} lists the options. */
   public static void main(String[] arguments) throws Exception {
-    Arguments given = Arguments.parse(arguments, "--series", "--rounds", "--data");
+    Arguments given = Arguments.parse(arguments, "--series", "--rounds", "--query", "--data");
     Path data = given.path("--data", "data");
     Contender ours = new Contender.RaftTsdb(1, /* isBaseline= */ false);
     Contender peer = new Contender.Prometheus();
@@ -76,11 +79,11 @@ final class ScalingBenchmark {
         RunningContender large = RunningContender.start(ours, data.resolve("large"));
         RunningContender small = RunningContender.start(ours, data.resolve("small"))) {
       new ScalingBenchmark(small, large, prometheus, given.number("--rounds", 3))
-          .run(given.number("--series", 1_000_000));
+          .run(given.number("--series", 1_000_000), given.text("--query").orElse(""));
     }
   }
 
-  private void run(int series) throws IOException, InterruptedException {
+  private void run(int series, String only) throws IOException, InterruptedException {
     Workload few = new Workload("small", series / FACTOR, SAMPLES_PER_SERIES);
     Workload many = new Workload("large", series, SAMPLES_PER_SERIES);
     writeBlock(prometheus, many);
@@ -95,11 +98,15 @@ final class ScalingBenchmark {
         few.series(),
         many.series());
     System.out.println("|---|---:|---:|---:|---:|---:|");
-    for (BenchQuery query : QUERIES) {
+    List<BenchQuery> queries = QUERIES.stream().filter(each -> each.name().contains(only)).toList();
+    for (BenchQuery query : queries) {
       measure("Head", query, headEnd);
     }
-    for (BenchQuery query : QUERIES) {
+    for (BenchQuery query : queries) {
       measure("block", query, blockEnd);
+    }
+    if (MERGING.name().contains(only)) {
+      measure("both", MERGING, headEnd);
     }
   }
 
