@@ -1,10 +1,12 @@
 package io.rafttsdb.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
+import io.rafttsdb.storage.model.QueryFailure.LimitExceeded;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.Selection;
@@ -45,6 +47,31 @@ final class LargeSelectionTest {
       shard.built(ulid, shard.build(ulid));
       shard.forget(ulid);
       checkRanges(shard.tsdb());
+    }
+  }
+
+  /** A block with many hosts is not packed, and changes how the rest is merged. */
+  @ParameterizedTest
+  @ValueSource(ints = {-1, 1, 2})
+  void severalBlocksAreMergedWithTheHead(int withManyHosts, @TempDir Path directory)
+      throws Exception {
+    Random random = new Random(withManyHosts);
+    try (BlockShard shard = BlockShard.open(directory)) {
+      for (int block = 0; block < 5; block++) {
+        write(
+            shard,
+            random,
+            block == withManyHosts ? 100_000 : 300,
+            OLD_MS + block * BlockShard.RANGE_MS);
+        check(shard.tsdb(), OLD_MS, Long.MAX_VALUE);
+        Ulid ulid = shard.cutOff(block);
+        shard.built(ulid, shard.build(ulid));
+        shard.forget(ulid);
+        check(shard.tsdb(), OLD_MS + 20, Long.MAX_VALUE);
+        List<Selection> all = List.of(new Selection(ALL, OLD_MS, Long.MAX_VALUE));
+        assertThatThrownBy(() -> shard.tsdb().select(all, written.size() - 1))
+            .isInstanceOf(LimitExceeded.class);
+      }
     }
   }
 

@@ -52,6 +52,11 @@ public final class SelectedBlockSeries extends AbstractList<BlockSeries> impleme
     }
   }
 
+  /** Whether it holds no object per series. */
+  public boolean isPacked() {
+    return rest.isEmpty();
+  }
+
   /** The most chunks that one of the series has in the selected range. */
   public int chunksMax() {
     return chunksMax;

@@ -56,6 +56,11 @@ public final class BlocksView implements AutoCloseable {
   /** A chunk of a block while its series is read: its place in the index, and a pointer to it. */
   private static final int CHUNK_BYTES = 112;
 
+  /**
+   * Each block of a union makes all series before it once more, and its selection stays in memory.
+   */
+  private static final int UNION_BLOCKS_MAX = 3;
+
   /** A leased block of a part, or of a parent of it. */
   private record Member(
       ManifestPart part, Blocks store, Lease lease, PartDeletes deletes, int rank) {
@@ -191,12 +196,8 @@ public final class BlocksView implements AutoCloseable {
     if (asked.isEmpty()) {
       return Collections.unmodifiableList(head);
     }
-    if (asked.size() == 1 && head.isEmpty()) {
-      return seriesOf(new Source(asked.getFirst(), selection), seriesMax, budget);
-    }
     try (BudgetScope table = budget.nested()) {
-      Merge merge = new Merge(seriesMax, budget, table);
-      head.forEach(merge::add);
+      Merge merge = new Merge(head, asked.size(), seriesMax, budget, table);
       long chunks = 0;
       for (Member member : asked) {
         chunks += merge.add(new Source(member, selection));
@@ -211,11 +212,7 @@ public final class BlocksView implements AutoCloseable {
     chargedChunks = Math.max(chargedChunks, chunks);
   }
 
-  /** The series of a single block are already distinct and sorted. */
-  private List<SeriesView> seriesOf(Source source, int seriesMax, BudgetScope budget) {
-    SelectedBlockSeries found = source.select(seriesMax, budget);
-    chargeChunks(found.chunksMax(), budget);
-    budget.charge((long) SERIES_BYTES * found.size()); // a reader may keep them all
+  private static List<SeriesView> seriesOf(Source source, SelectedBlockSeries found) {
     return new ComputedList<>(
         found.size(),
         i -> {
@@ -225,23 +222,67 @@ public final class BlocksView implements AutoCloseable {
         });
   }
 
-  /** Groups parts by series, block by block, so that each label set is kept only once. */
+  private static List<? extends Part> partsIn(SeriesView series) {
+    return series instanceof HeadSeriesView inHead
+        ? inHead.parts()
+        : ((MergedSeries) series).parts();
+  }
+
+  /** Adds a block's only part to a series, whose labels it then shares. */
+  private SeriesView joined(SeriesView series, SeriesView ofBlock) {
+    BlockPart part = (BlockPart) partsIn(ofBlock).getFirst();
+    List<? extends Part> known = partsIn(series);
+    List<Part> parts = new ArrayList<>(known.size() + 1);
+    known.forEach(each -> insert(parts, each));
+    insert(parts, new BlockPart(part.source, part.id, series.labels(), part.deleted));
+    return new MergedSeries(parts);
+  }
+
+  /** Keeps the parts in the order of their ranks: on equal timestamps the first wins. */
+  private void insert(List<Part> parts, Part part) {
+    int rank = rankOfPart(part);
+    int place = parts.size();
+    while (place > 0 && rankOfPart(parts.get(place - 1)) > rank) {
+      place--;
+    }
+    parts.add(place, part);
+  }
+
+  private int rankOfPart(Part part) {
+    return part instanceof BlockPart inBlock
+        ? inBlock.source.member.rank
+        : ((HeadPart) part).rank(this::rankOf);
+  }
+
+  /**
+   * Groups parts by series, block by block, so that each label set is kept only once. Large
+   * selections from few blocks become a {@link SortedUnion}, and the others go through a table.
+   */
   private final class Merge {
     private final Map<Labels, List<Part>> partsByLabels = new HashMap<>();
     private final List<SeriesView> merged = new ArrayList<>();
     private final int seriesMax;
     private final BudgetScope result;
     private final BudgetScope table;
+    private final int blocks;
 
-    Merge(int seriesMax, BudgetScope result, BudgetScope table) {
+    /** All series so far, until the table is used. */
+    private List<SeriesView> union;
+
+    /** Charged for the union's views, since a reader may keep them all. */
+    private long viewsBytes;
+
+    Merge(
+        List<HeadSeriesView> head,
+        int blocks,
+        int seriesMax,
+        BudgetScope result,
+        BudgetScope table) {
+      this.union = Collections.unmodifiableList(head);
+      this.blocks = blocks;
       this.seriesMax = seriesMax;
       this.result = result;
       this.table = table;
-    }
-
-    void add(HeadSeriesView series) {
-      List<Part> parts = partsOf(series.labels());
-      series.parts().forEach(part -> add(parts, part));
     }
 
     /** Returns the most chunks that a series has in this block. */
@@ -249,6 +290,12 @@ public final class BlocksView implements AutoCloseable {
       long beforeBytes = result.usedBytes();
       SelectedBlockSeries found = source.select(seriesMax, result);
       long unusedBytes = result.usedBytes() - beforeBytes;
+      boolean isAlone = blocks == 1 && union.isEmpty();
+      if (isAlone || (merged.isEmpty() && blocks <= UNION_BLOCKS_MAX && found.isPacked())) {
+        addToUnion(seriesOf(source, found));
+        return found.chunksMax();
+      }
+      moveUnionToTable();
       for (BlockSeries series : found) {
         List<Part> parts = partsOf(series.labels());
         Labels labels = parts.isEmpty() ? series.labels() : parts.getFirst().labels();
@@ -257,6 +304,36 @@ public final class BlocksView implements AutoCloseable {
       }
       result.release(unusedBytes);
       return found.chunksMax();
+    }
+
+    private void addToUnion(List<SeriesView> series) {
+      if (series.isEmpty()) {
+        return;
+      }
+      long bytes = (long) SERIES_BYTES * series.size();
+      if (union.isEmpty()) {
+        union = series;
+      } else {
+        SortedUnion both = SortedUnion.of(union, series, BlocksView.this::joined, result);
+        result.release(both.sharedLabelsBytes());
+        bytes += (long) PART_BYTES * series.size();
+        union = both.series();
+      }
+      if (union.size() > seriesMax) {
+        throw new LimitExceeded(seriesMax);
+      }
+      result.charge(bytes);
+      viewsBytes += bytes;
+    }
+
+    private void moveUnionToTable() {
+      result.release(viewsBytes);
+      viewsBytes = 0;
+      for (SeriesView series : union) {
+        List<Part> parts = partsOf(series.labels());
+        partsIn(series).forEach(part -> add(parts, part));
+      }
+      union = List.of();
     }
 
     private List<Part> partsOf(Labels labels) {
@@ -274,25 +351,16 @@ public final class BlocksView implements AutoCloseable {
       return parts;
     }
 
-    /** Keeps the parts in the order of their ranks: on equal timestamps the first wins. */
     private void add(List<Part> parts, Part part) {
       result.charge(PART_BYTES);
       result.work(1);
-      int rank = rankOf(part);
-      int place = parts.size();
-      while (place > 0 && rankOf(parts.get(place - 1)) > rank) {
-        place--;
-      }
-      parts.add(place, part);
-    }
-
-    private int rankOf(Part part) {
-      return part instanceof BlockPart inBlock
-          ? inBlock.source.member.rank
-          : ((HeadPart) part).rank(BlocksView.this::rankOf);
+      insert(parts, part);
     }
 
     List<SeriesView> sorted() {
+      if (merged.isEmpty()) {
+        return union;
+      }
       merged.sort(result.counting(Comparator.comparing(SeriesView::labels)));
       return merged;
     }
