@@ -7,6 +7,7 @@ import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.QueryFailure.LimitExceeded;
+import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.Selection;
@@ -21,6 +22,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -73,6 +75,43 @@ final class LargeSelectionTest {
             .isInstanceOf(LimitExceeded.class);
       }
     }
+  }
+
+  @Test
+  void fewerBlocksNeedNoLargerBudget(@TempDir Path directory) throws Exception {
+    List<Long> peaks = new ArrayList<>();
+    try (BlockShard shard = BlockShard.open(directory)) {
+      for (int block = 0; block < 5; block++) {
+        write(shard, new Random(1), 300, OLD_MS + block * BlockShard.RANGE_MS);
+        PeakBudget budget = new PeakBudget();
+        List<Selection> all = List.of(new Selection(ALL, OLD_MS, Long.MAX_VALUE));
+        shard.tsdb().select(all, written.size(), budget).close();
+        peaks.add(budget.peakBytes);
+        Ulid ulid = shard.cutOff(block);
+        shard.built(ulid, shard.build(ulid));
+        shard.forget(ulid);
+      }
+    }
+    assertThat(peaks).isSorted();
+  }
+
+  private static final class PeakBudget implements RequestBudget {
+    private long usedBytes;
+    private long peakBytes;
+
+    @Override
+    public void charge(long bytes) {
+      usedBytes += bytes;
+      peakBytes = Math.max(peakBytes, usedBytes);
+    }
+
+    @Override
+    public void release(long bytes) {
+      usedBytes -= bytes;
+    }
+
+    @Override
+    public void checkDeadline() {}
   }
 
   private void write(BlockShard shard, Random random, int hosts, long startMs) {

@@ -272,6 +272,8 @@ public final class BlocksView implements AutoCloseable {
     /** Charged for the union's views, since a reader may keep them all. */
     private long viewsBytes;
 
+    private int chargedViews;
+
     Merge(
         List<HeadSeriesView> head,
         int blocks,
@@ -310,7 +312,7 @@ public final class BlocksView implements AutoCloseable {
       if (series.isEmpty()) {
         return;
       }
-      long bytes = (long) SERIES_BYTES * series.size();
+      long bytes = 0;
       if (union.isEmpty()) {
         union = series;
       } else {
@@ -322,6 +324,10 @@ public final class BlocksView implements AutoCloseable {
       if (union.size() > seriesMax) {
         throw new LimitExceeded(seriesMax);
       }
+      // A series has one view, however many blocks it is in.
+      int views = Math.min(series.size(), union.size() - chargedViews);
+      chargedViews += views;
+      bytes += (long) SERIES_BYTES * views;
       result.charge(bytes);
       viewsBytes += bytes;
     }
