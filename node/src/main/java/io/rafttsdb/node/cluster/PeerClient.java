@@ -46,6 +46,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import javax.net.ssl.SSLException;
 
 /** The client for requests to other nodes, with one method per request. Thread-safe. */
@@ -226,15 +227,17 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
 
   /** Empty if the member does not answer, or answers with another incarnation. */
   Optional<NodeState> state(UUID cluster, Member member, int shard) throws InterruptedException {
-    return Optional.ofNullable(states(cluster, List.of(member), shard).get(member));
+    return Optional.ofNullable(states(cluster, List.of(member), shard, _ -> {}).get(member));
   }
 
   /** Asks the members in parallel; those that don't answer are left out. */
   Map<Member, NodeState> states(UUID cluster, List<Member> members) throws InterruptedException {
-    return states(cluster, members, 0);
+    return states(cluster, members, 0, _ -> {});
   }
 
-  private Map<Member, NodeState> states(UUID cluster, List<Member> members, int shard)
+  /** Calls {@code onAnswer} as each answer arrives, on any thread. */
+  Map<Member, NodeState> states(
+      UUID cluster, List<Member> members, int shard, Consumer<Member> onAnswer)
       throws InterruptedException {
     String target =
         STATUS_PATH
@@ -254,7 +257,10 @@ public record PeerClient(PeerTransport transport) implements BootstrapPeers {
               .thenAccept(reply ->
                   stateIn(reply, askedNanos)
                       .filter(state -> state.incarnation().equals(member.incarnation()))
-                      .ifPresent(state -> states.put(member, state)))
+                      .ifPresent(state -> {
+                        states.put(member, state);
+                        onAnswer.accept(member);
+                      }))
               .whenComplete((_, _) -> ended.countDown());
     }
     // Calls time out by themselves, unless their event loop has stopped.

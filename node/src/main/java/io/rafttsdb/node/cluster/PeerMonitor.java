@@ -114,8 +114,9 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
     List<Member> others = voters.stream().filter(voter -> !voter.name().equals(self)).toList();
     DiskState ownDisk = disk.state(); // before the others are asked: see DiskPlan.ofFollower
     Map<String, NodeState> answers = new HashMap<>();
+    health.pollStarted();
     peers
-        .states(shards.getFirst().clusterId(), others)
+        .states(shards.getFirst().clusterId(), others, 0, member -> health.answered(member.name()))
         .forEach((member, state) -> answers.put(member.name(), state));
     health.update(others.stream().map(Member::name).collect(Collectors.toSet()), answers.keySet());
     peerStates = states(others, answers);
@@ -244,11 +245,23 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
     private final LongSupplier nanoTime;
     private final Map<String, LastAnswer> answers = new ConcurrentHashMap<>();
 
+    /** The voters for whose answer the current poll still waits. */
+    private final Set<String> awaited = ConcurrentHashMap.newKeySet();
+
     /** When a voter last answered, or was first polled. */
     private record LastAnswer(long nanos, boolean missedPoll, boolean isLogged) {}
 
     PeerHealth(LongSupplier nanoTime) {
       this.nanoTime = nanoTime;
+    }
+
+    void pollStarted() {
+      awaited.addAll(answers.keySet());
+    }
+
+    /** Any thread. */
+    void answered(String voter) {
+      awaited.remove(voter);
     }
 
     void update(Set<String> voters, Set<String> answering) {
@@ -270,16 +283,20 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
           answers.put(voter, new LastAnswer(last.nanos, true, isSilent));
         }
       }
+      awaited.clear();
     }
 
     /** Judged when it is asked, since the poll of a frozen voter takes until its timeout. */
-    private boolean isSilent(LastAnswer last) {
-      return last.missedPoll && nanoTime.getAsLong() - last.nanos >= SILENCE_MAX.toNanos();
+    private boolean isSilent(String voter, LastAnswer last) {
+      return last.isLogged
+          || (last.missedPoll
+              && awaited.contains(voter)
+              && nanoTime.getAsLong() - last.nanos >= SILENCE_MAX.toNanos());
     }
 
     Set<String> answering() {
       return answers.entrySet().stream()
-          .filter(each -> !isSilent(each.getValue()))
+          .filter(each -> !isSilent(each.getKey(), each.getValue()))
           .map(Map.Entry::getKey)
           .collect(Collectors.toSet());
     }
@@ -287,7 +304,8 @@ public final class PeerMonitor implements MetricSource, AutoCloseable {
     void collect(MetricSink sink) {
       String help = "Whether another voter has answered this node within the last seconds.";
       answers.forEach((voter, last) ->
-          sink.gauge("raft_tsdb_member_answers", help, isSilent(last) ? 0 : 1, "member", voter));
+          sink.gauge(
+              "raft_tsdb_member_answers", help, isSilent(voter, last) ? 0 : 1, "member", voter));
     }
   }
 

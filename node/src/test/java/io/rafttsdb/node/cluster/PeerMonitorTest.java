@@ -48,9 +48,28 @@ class PeerMonitorTest {
     assertThat(health.answering()).isEqualTo(BOTH);
 
     nowNanos += Duration.ofSeconds(1).toNanos();
+    health.pollStarted();
     assertThat(health.answering()).isEqualTo(ONE);
     nowNanos +=
-        Duration.ofSeconds(10).toNanos(); // the other one was not asked, so it is not silent
+        Duration.ofSeconds(10).toNanos(); // the other one missed no poll, so it is not silent
+    assertThat(health.answering()).isEqualTo(ONE);
+  }
+
+  @Test
+  void oneMissedPollDoesNotBecomeSilenceWhileNobodyIsPolled() {
+    callAfter(0, BOTH);
+    callAfter(1, ONE);
+    nowNanos += Duration.ofSeconds(10).toNanos(); // a leadership transfer holds up the polls
+    assertThat(health.answering()).isEqualTo(BOTH);
+  }
+
+  @Test
+  void aNodeThatHasAnsweredIsNotSilentWhileThePollWaitsForAnother() {
+    callAfter(0, BOTH);
+    callAfter(4, Set.of());
+    health.pollStarted();
+    health.answered("node2");
+    nowNanos += Duration.ofSeconds(2).toNanos();
     assertThat(health.answering()).isEqualTo(ONE);
   }
 
