@@ -47,6 +47,15 @@ class PackageTest {
           unpack(
               packed("present", Path.of(CommandLineTest.launcher())),
               Files.createDirectory(home.resolve("present")));
+      assertThat(
+              List.of(
+                  "reference.conf",
+                  "docs/operations.md",
+                  "deploy/systemd/raft-tsdb.service",
+                  "deploy/prometheus/alerts.yaml",
+                  "deploy/grafana/raft-tsdb.json"))
+          .allSatisfy(file -> assertThat(present.resolveSibling(file)).isNotEmptyFile());
+      assertThat(present.resolveSibling("node.conf")).content().contains("storage.path = data\n");
       CommandLineTest.assertNoMachineCodeIsCached(
           workshop, List.of("env", "-u", "RAFT_TSDB_JAVA_HOME", present.toString()));
       List<String> anybody = anybody(home);
