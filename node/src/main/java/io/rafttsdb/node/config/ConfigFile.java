@@ -33,8 +33,13 @@ final class ConfigFile {
       throw new ConfigError("configuration file " + file + " is not there");
     }
     try {
+      String text = text(file);
+      if (PrometheusConfig.matches(text)) {
+        throw new ConfigError(
+            file + " looks like a Prometheus configuration.\n" + PrometheusConfig.ADVICE);
+      }
       return ConfigFactory.parseString(
-          text(file),
+          text,
           ConfigParseOptions.defaults()
               .setOriginDescription(file.toString())
               .setIncluder(new ConfigIncludes(file.toAbsolutePath().resolveSibling(""), warnings)));
@@ -62,6 +67,7 @@ final class ConfigFile {
   /** The keys that a configuration may have: those of {@code reference.conf} and of a member. */
   static final class KnownKeys {
 
+    private static final String ROOT_PREFIX = "raft-tsdb.";
     private static final String MEMBERS = "raft-tsdb.members";
     private static final Set<String> MEMBER_KEYS = Set.of("name", "http", "raft");
 
@@ -99,6 +105,9 @@ final class ConfigFile {
         } else if (objects.contains(key)) {
           throw new ConfigError(
               place(value) + ": " + key + " is " + value.unwrapped() + ", expected { ... }");
+        } else if (keys.contains(ROOT_PREFIX + key) || objects.contains(ROOT_PREFIX + key)) {
+          throw new ConfigError(
+              place(value) + ": " + key + " belongs inside raft-tsdb { }: move it there");
         } else if (!keys.contains(key)) {
           throw unknown(value, key, closest(key));
         }

@@ -179,6 +179,27 @@ final class ConfigReaderTest {
   }
 
   @Test
+  void aKeyOutsideTheRootIsToldWhereItBelongs() throws IOException {
+    for (String line : List.of("security { users = x }", "admin-api = true")) {
+      Path file = file("raft-tsdb { name = x }\n" + line);
+
+      assertThatThrownBy(() -> ConfigReader.read(file, Map.of()))
+          .hasMessageContaining("2: " + line.split(" ", 2)[0] + " belongs inside raft-tsdb { }");
+    }
+  }
+
+  @Test
+  void aPrometheusConfigurationLeadsToRemoteWrite() throws IOException {
+    for (String text : List.of("# mine\nglobal:\n  scrape_interval: 15s", "scrape_configs: []")) {
+      Path file = file(text);
+
+      assertThatThrownBy(() -> ConfigReader.read(file, Map.of()))
+          .isInstanceOf(ConfigError.class)
+          .hasMessageContainingAll("does not scrape", "\nremote_write:\n  - url: ");
+    }
+  }
+
+  @Test
   void aMisspelledRootAndAMissingFileAreErrors() throws IOException {
     Path file = file("raft-tsb { name = x }");
 
