@@ -10,7 +10,10 @@ import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.raft.RaftNode.RaftTls;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.nio.charset.CharacterCodingException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
@@ -59,8 +62,21 @@ public final class NodeSecurity implements MetricSource {
     try {
       return new NodeSecurity(files, System::nanoTime);
     } catch (IOException e) {
-      throw new ConfigError("configuration: raft-tsdb.security: " + e);
+      throw new ConfigError("configuration: raft-tsdb.security: " + explain(e), e);
     }
+  }
+
+  /** Java's file exceptions carry only the file's name. */
+  static String explain(IOException failure) {
+    return switch (failure) {
+      case AccessDeniedException denied ->
+          denied.getFile()
+              + ": permission denied. Give the file to the user that runs the node (chown), and let that user enter its directory";
+      case NoSuchFileException missing ->
+          missing.getFile() + ": no such file. Copy it there, or correct the path";
+      case CharacterCodingException _ -> "the users file is not in UTF-8: save it as that";
+      default -> String.valueOf(failure.getMessage());
+    };
   }
 
   private static void warnOfOpenAddresses(NodeConfig config) {
