@@ -92,12 +92,12 @@ final class BackupCommandsTest {
       for (String path : List.of("snapshot", "import?dir=/tmp", "restore?dir=/tmp")) {
         HttpResponse<String> answer = post(node, "/api/v1/admin/tsdb/" + path);
         assertThat(answer.statusCode()).as(path).isEqualTo(500);
-        assertThat(answer.body()).contains("--web.enable-admin-api");
+        assertThat(answer.body()).contains("--web.enable-admin-api", "admin-api = true");
       }
       for (String path : List.of("restore?up_to=2&newest=1", "blocks/enter", "blocks/stage")) {
         HttpResponse<String> answer = post(node, "/api/v1/cluster/" + path);
         assertThat(answer.statusCode()).as(path).isEqualTo(409);
-        assertThat(answer.body()).contains("--web.enable-admin-api");
+        assertThat(answer.body()).contains("--web.enable-admin-api", "admin-api = true");
       }
     }
   }

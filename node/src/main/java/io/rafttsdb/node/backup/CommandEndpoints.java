@@ -70,7 +70,8 @@ public final class CommandEndpoints {
   }
 
   private Router.Handler opened(ShardHandler handler) {
-    String refusal = "admin APIs disabled on this node: start it with --web.enable-admin-api";
+    String refusal =
+        "admin APIs disabled on this node: start it with --web.enable-admin-api, or with admin-api = true in its configuration file";
     return isOpen ? handler(handler) : _ -> HttpReply.text(REFUSED, refusal);
   }
 

@@ -193,7 +193,7 @@ public final class AdminEndpoints {
       if (!isEnabled) {
         throw new ApiError(
             ApiError.Type.DISABLED,
-            "admin APIs disabled: start the node with --web.enable-admin-api");
+            "admin APIs disabled: start the node with --web.enable-admin-api, or with admin-api = true in its configuration file");
       }
     }
   }
