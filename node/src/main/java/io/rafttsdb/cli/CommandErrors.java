@@ -51,13 +51,27 @@ final class CommandErrors
     }
     err.println(Terminal.escaped(text(mistake)));
     if (mistake instanceof UnmatchedArgumentException unmatched) {
-      List<String> first = unmatched.getUnmatched().subList(0, 1);
-      UnmatchedArgumentException.printSuggestions(
-          new UnmatchedArgumentException(command, first), err);
+      suggest(command, unmatched.getUnmatched());
     }
     err.println("Help: " + command.getCommandSpec().qualifiedName() + " --help");
     err.flush();
     return ExitCode.USAGE;
+  }
+
+  private static void suggest(CommandLine command, List<String> unmatched) {
+    PrintWriter err = command.getErr();
+    boolean mayMeanServer = command.getParent() == null || command.getCommandName().equals(SERVER);
+    List<String> first = unmatched.subList(0, 1);
+    if (!mayMeanServer || PrometheusFlags.advice(first).isEmpty()) {
+      UnmatchedArgumentException.printSuggestions(
+          new UnmatchedArgumentException(command, first), err);
+    }
+    if (mayMeanServer) {
+      PrometheusFlags.advice(unmatched).stream()
+          .flatMap(String::lines)
+          .map(Terminal::escaped)
+          .forEach(err::println);
+    }
   }
 
   private static String text(ParameterException mistake) {
@@ -89,6 +103,7 @@ final class CommandErrors
 
   @Override
   public int execute(ParseResult parsed) {
+    parsed.asCommandLineList().forEach(CommandErrors::refuseUnknownCommand);
     CommandLine command = parsed.asCommandLineList().getLast();
     if (!command.getCommandName().equals(SERVER)) {
       command.getParseResult().matchedArgs().forEach(argument -> check(command, argument));
@@ -98,6 +113,16 @@ final class CommandErrors
     } finally {
       command.getOut().flush();
       command.getErr().flush();
+    }
+  }
+
+  /** With {@code --help}, picocli ignores a mistyped command and prints its parent's help. */
+  private static void refuseUnknownCommand(CommandLine command) {
+    List<String> unmatched = command.getUnmatchedArguments();
+    if (!command.getSubcommands().isEmpty()
+        && !unmatched.isEmpty()
+        && !unmatched.getFirst().startsWith("-")) {
+      throw new UnmatchedArgumentException(command, unmatched);
     }
   }
 

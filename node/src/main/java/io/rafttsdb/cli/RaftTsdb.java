@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.net.JarURLConnection;
 import java.net.URL;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -16,13 +17,14 @@ import picocli.CommandLine.IVersionProvider;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
+import picocli.CommandLine.UnmatchedArgumentException;
 
 /** The entry point: parses the command line and runs a command. */
 @Command(
     name = "raft-tsdb",
     description = "A replicated time series database for Prometheus metrics.",
-    versionProvider = RaftTsdb.Version.class,
     footer = {
       "  raft-tsdb demo                       three local nodes with live data",
       "  raft-tsdb server                     a single-node cluster",
@@ -59,7 +61,9 @@ import picocli.CommandLine.Spec;
       RecoveryCommands.Repair.class,
       DropBlockCommand.class,
       TrainCommand.class,
-      RaftTsdb.CompletionCommand.class
+      RaftTsdb.CompletionCommand.class,
+      RaftTsdb.HelpCommand.class,
+      RaftTsdb.VersionCommand.class
     })
 public final class RaftTsdb implements Runnable {
 
@@ -104,6 +108,7 @@ public final class RaftTsdb implements Runnable {
   private static void addHelp(CommandLine command) {
     UsageMessageSpec help =
         command.getCommandSpec().mixinStandardHelpOptions(true).usageMessage().sortOptions(false);
+    command.getCommandSpec().versionProvider(new Version());
     if (help.footer().length > 0) {
       help.footerHeading("%nExamples:%n");
       String[] examples = Stream.of(help.footer()).map(RaftTsdb::example).toArray(String[]::new);
@@ -210,6 +215,39 @@ public final class RaftTsdb implements Runnable {
     @Override
     public void run() {
       spec.commandLine().getOut().print(AutoComplete.bash("raft-tsdb", spec.root().commandLine()));
+    }
+  }
+
+  @Command(name = "help", description = "Lists the commands, or prints the help of one.")
+  static final class HelpCommand implements Runnable {
+
+    @Spec private CommandSpec spec;
+
+    @Parameters(paramLabel = "COMMAND", description = "Such as server, or rules load.")
+    private List<String> names = new ArrayList<>();
+
+    @Override
+    public void run() {
+      CommandLine command = spec.root().commandLine();
+      for (String name : names) {
+        CommandLine next = command.getSubcommands().get(name);
+        if (next == null) {
+          throw new UnmatchedArgumentException(command, List.of(name));
+        }
+        command = next;
+      }
+      command.usage(spec.commandLine().getOut());
+    }
+  }
+
+  @Command(name = "version", description = "Prints the version.")
+  static final class VersionCommand implements Runnable {
+
+    @Spec private CommandSpec spec;
+
+    @Override
+    public void run() {
+      spec.commandLine().printVersionHelp(spec.commandLine().getOut());
     }
   }
 }

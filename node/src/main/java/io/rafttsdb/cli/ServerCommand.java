@@ -304,18 +304,15 @@ final class ServerCommand implements Callable<Integer> {
   private static int awaitAddresses(NodeConfig settings, PreviousProcess before)
       throws InterruptedException {
     for (Address address : List.of(settings.httpBind(), settings.raftBind())) {
-      String taken = before.awaitAddress(address);
+      String setting =
+          address.equals(settings.httpBind())
+              ? "--web.listen-address or http-address"
+              : "raft-address";
+      String taken = before.awaitAddress(address, setting);
       if (!taken.isEmpty()) {
         // A busy Raft address has always given a code after which systemd restarts the node.
         int code = address.equals(settings.httpBind()) ? ExitCode.START_REFUSED : ExitCode.FAILED;
-        log.error(
-            "{}. Expected a free address of this machine: end what has it, or choose another by {}"
-                + " (exit code {})",
-            taken,
-            address.equals(settings.httpBind())
-                ? "--web.listen-address or http-address"
-                : "raft-address",
-            code);
+        log.error("{} (exit code {})", taken, code);
         return code;
       }
     }
@@ -422,9 +419,9 @@ final class ServerCommand implements Callable<Integer> {
       this.endNanos = System.nanoTime() + patience.toNanos();
     }
 
-    /** Empty once the address is free; after the timeout, the reason why it is not. */
-    String awaitAddress(Address address) throws InterruptedException {
-      return await(() -> whyTaken(address));
+    /** Empty once the address is free; after the timeout, why not and which setting changes it. */
+    String awaitAddress(Address address, String setting) throws InterruptedException {
+      return await(() -> whyTaken(address, setting));
     }
 
     /** Returns when the directory is unlocked, or after the timeout; the start then reports it. */
@@ -439,7 +436,8 @@ final class ServerCommand implements Callable<Integer> {
     private String await(Supplier<String> obstacle) throws InterruptedException {
       String reason = obstacle.get();
       if (!reason.isEmpty()) {
-        log.warn("{}; waiting for up to {} s for that to end", reason, patience.toSeconds());
+        log.warn(
+            "{}. Waiting for up to {} s in case it becomes free", reason, patience.toSeconds());
       }
       while (!reason.isEmpty() && System.nanoTime() - endNanos < 0) {
         Pause.of(PAUSE);
@@ -449,13 +447,15 @@ final class ServerCommand implements Callable<Integer> {
     }
 
     /** Binds without listening, so that no client connects meanwhile. */
-    private static String whyTaken(Address address) {
+    private static String whyTaken(Address address, String setting) {
       try (Socket socket = new Socket()) {
         socket.setReuseAddress(true); // ignore old connections in TIME_WAIT
         socket.bind(address.resolve());
         return "";
       } catch (IOException e) {
-        return "can't listen on " + address + ": " + e.getMessage();
+        return ("can't listen on " + address + ": " + e.getMessage())
+            + ". Expected a free address of this machine: stop what uses it, or choose another by "
+            + setting;
       }
     }
   }

@@ -31,10 +31,11 @@ final class PreviousProcessTest {
     ServerSocket before = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
     Address address = new Address("127.0.0.1", before.getLocalPort());
     FutureTask<String> waiting =
-        new FutureTask<>(() -> new PreviousProcess(LONG).awaitAddress(address));
+        new FutureTask<>(() -> new PreviousProcess(LONG).awaitAddress(address, "http-address"));
     Thread.ofVirtual().start(waiting);
     await().until(() -> lines.all().toString().contains("can't listen on " + address));
     assertThat(waiting).isNotDone();
+    assertThat(lines.all().getFirst()).contains("choose another by http-address");
 
     before.close();
 

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
@@ -69,14 +70,12 @@ final class RaftTsdbTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"--version", "demo --version", "server --version"})
+  @ValueSource(strings = {"version", "--version", "demo --version", "server --version"})
   void versionNamesTheProgram(String arguments) {
     Program.Run run = Program.run(arguments.split(" ", -1));
 
     assertThat(run.exitCode()).isZero();
-    if (arguments.equals("--version")) {
-      assertThat(run.out()).startsWith("raft-tsdb ");
-    }
+    assertThat(run.out()).startsWith("raft-tsdb ");
   }
 
   /** Bash itself completes: what may follow a word stands in its variable COMPREPLY. */
@@ -129,6 +128,9 @@ final class RaftTsdbTest {
             "'--time-zone': 'Mars/Base': Unknown time-zone ID: Mars/Base",
             List.of("import", "a", "--time-zone", "Mars/Base")),
         Arguments.of("'latin9x' is not known", List.of("import", "a", "--encoding", "latin9x")),
+        Arguments.of("There is no command 'serve'", List.of("serve", "--help")),
+        Arguments.of("There is no command 'serve'", List.of("help", "serve")),
+        Arguments.of("There is no command 'lod'", List.of("rules", "lod", "--help")),
         Arguments.of("There is no command 'up'", List.of("up")),
         Arguments.of("There is no option '--lst'", List.of("query", "up", "--lst", "5m")),
         Arguments.of("'--url' before the command", List.of("--url", "a", "status")));
@@ -196,5 +198,29 @@ final class RaftTsdbTest {
     assertThat(run.exitCode()).isEqualTo(ExitCode.USAGE);
     assertThat(run.err()).contains(words[words.length == 1 ? 0 : 1]);
     assertThat(run.out()).isEmpty();
+  }
+
+  @Test
+  void helpIsACommandToo() {
+    assertThat(Program.run("help")).isEqualTo(Program.run("--help"));
+    assertThat(Program.run("help", "rules", "load"))
+        .isEqualTo(Program.run("rules", "load", "--help"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "--config.file=prometheus.yml, remote_write:",
+    "server --config.file prometheus.yml, does not scrape",
+    "server --web.external-url=x, raft-tsdb settings external_url=",
+    "server --web.enable-lifecycle --log.level=debug, RAFT_TSDB_LOG_LEVEL",
+    "server --no-storage.tsdb.wal-compression, leave it out",
+    "server --rules.alert.resend-delay=1m, leave it out",
+    "--storage.tsdb.path=x, raft-tsdb server --storage.tsdb.path"
+  })
+  void aPrometheusFlagIsRefusedWithWhatReplacesIt(String arguments, String advice) {
+    Program.Run run = Program.run(arguments.split(" ", -1));
+
+    assertThat(run.exitCode()).isEqualTo(ExitCode.USAGE);
+    assertThat(run.err()).contains(advice).doesNotContain("Possible solutions");
   }
 }
