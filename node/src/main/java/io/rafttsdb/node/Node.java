@@ -58,6 +58,7 @@ import io.rafttsdb.node.monitor.NodeMetrics.DiskSize;
 import io.rafttsdb.node.monitor.NodeMetrics.ResourceMetrics;
 import io.rafttsdb.node.monitor.ProcessMetrics;
 import io.rafttsdb.node.monitor.ProcessMetrics.JvmMetrics;
+import io.rafttsdb.node.monitor.Rounds;
 import io.rafttsdb.node.monitor.SelfMonitor;
 import io.rafttsdb.node.query.AdminEndpoints;
 import io.rafttsdb.node.query.ReadEndpoints;
@@ -94,6 +95,7 @@ public final class Node implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(Node.class);
   private static final Path PROC = Path.of("/proc");
+  private static final Duration READY_CHECK_PERIOD = Duration.ofMillis(100);
   private static final Duration HTTP_CLOSE_LIMIT = Duration.ofSeconds(5);
 
   /**
@@ -134,6 +136,7 @@ public final class Node implements AutoCloseable {
   private final HttpServer server;
   private final RaftLifecycle raft;
   private final CompletableFuture<NodeEnd> end = new CompletableFuture<>();
+  private final Rounds readyWatch = new Rounds("ready-watch", this::logOnceReady);
   private boolean closed;
 
   /**
@@ -314,12 +317,29 @@ public final class Node implements AutoCloseable {
       node.raft.start();
       node.backupSchedule.start();
       node.rules.start();
+      node.readyWatch.start();
       return node;
     } catch (IOException | StartRefused | ConfigError | RuntimeException e) {
       tracker.close();
       directory.close();
       throw e;
     }
+  }
+
+  /** Polls, because readiness is computed on demand from the state of all shards. */
+  private Duration logOnceReady() {
+    if (slot.notReadyReason().isEmpty()) {
+      String version = Node.class.getPackage().getImplementationVersion();
+      log.info(
+          "{} is ready: raft-tsdb {} at {}://{}, TLS is {}",
+          config.name(),
+          version == null ? "(not from a jar)" : version,
+          security == null ? "http" : "https",
+          config.self().http(),
+          security == null ? "off" : "on");
+      readyWatch.close();
+    }
+    return READY_CHECK_PERIOD;
   }
 
   private static HttpLimits httpLimits(NodeConfig config) {
@@ -466,6 +486,7 @@ public final class Node implements AutoCloseable {
   }
 
   private void stop() {
+    readyWatch.close();
     raft.interrupt();
     backupSchedule.close();
     rules.close();

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -24,6 +25,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class NodeTest {
 
   private static final Duration START_MAX = Duration.ofSeconds(30);
+
+  @RegisterExtension final LoggedLines lines = new LoggedLines(Node.class.getName());
 
   @TempDir Path directory;
 
@@ -52,6 +55,13 @@ final class NodeTest {
           .until(() -> connects("127.0.0.1", raft));
       assertThat(node.httpAddress().getPort()).isEqualTo(ports.get(0));
       assertThatThrownBy(() -> connects("127.0.0.2", raft)).isInstanceOf(IOException.class);
+
+      Awaitility.await("the log says ready")
+          .atMost(START_MAX)
+          .until(() -> lines.all().toString().contains("is ready"));
+      assertThat(lines.all().toString())
+          .containsOnlyOnce("node1 is ready: raft-tsdb ")
+          .contains(" at http://127.0.0.2:" + ports.get(0) + ", TLS is off");
     }
   }
 
