@@ -89,7 +89,18 @@ final class SecuredClusterTest {
           .contains("raft_tsdb_certificate_expiry_timestamp_seconds");
       await().atMost(LIMIT).until(() -> nodes.get(follower, "/-/ready").statusCode() == 200);
       assertThatAStrangerGetsNothing(nodes, follower);
+
+      assertThat(nodes.get(follower, "/query", "Authorization", reader).statusCode())
+          .isEqualTo(403);
+      assertThat(nodes.get(follower, "/query", browser(reader)).statusCode()).isEqualTo(302);
+      assertThat(nodes.get(follower, "/query", browser("Bearer x")).statusCode()).isEqualTo(401);
     }
+  }
+
+  private static String[] browser(String authorization) {
+    return new String[] {
+      "Authorization", authorization, "Accept", "text/html", "Sec-Fetch-Mode", "navigate"
+    };
   }
 
   private void assertThatAStrangerGetsNothing(NodesInProcess nodes, int node) throws Exception {

@@ -319,10 +319,17 @@ final class Connection extends ChannelInboundHandlerAdapter {
     }
     SslHandler tls = channel.pipeline().get(SslHandler.class);
     String authorization = tls == null ? null : authorization(request);
-    Decision decision = access.check(request.method().name(), path(request), authorization, isNode);
+    // A reader may open /query in a browser, although InfluxDB's route there is for writers.
+    String path = opensSignpost(request) ? "/" : path(request);
+    Decision decision = access.check(request.method().name(), path, authorization, isNode);
     return tls == null && decision instanceof Refusal
         ? new Refusal(400, "expected HTTPS, got HTTP: ask https://... instead")
         : decision;
+  }
+
+  /** Decides both the access check and the handler, which must agree. */
+  boolean opensSignpost(HttpRequest request) {
+    return Navigation.matches(request) && server.router.signpost(path(request)) != null;
   }
 
   /** The header wins, since a proxy may add it for a client that puts defaults into the URL. */

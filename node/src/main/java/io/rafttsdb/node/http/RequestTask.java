@@ -141,7 +141,8 @@ final class RequestTask implements Runnable, HttpRequest.Client {
   void start() {
     body = bodyLength == body.length ? body : Arrays.copyOf(body, bodyLength);
     String path = Connection.path(head);
-    route = server.router.find(path);
+    route =
+        connection.opensSignpost(head) ? server.router.signpost(path) : server.router.find(path);
     startNanos = System.nanoTime();
     if (route != null && startRelay(route)) {
       return;

@@ -95,7 +95,10 @@ public final class Router {
   /** The routes with named segments, in the order in which they were added. */
   private final List<Route> patterns;
 
-  private Router(Map<String, Route> routes) {
+  private final Map<String, Route> signposts;
+
+  private Router(Map<String, Route> routes, Map<String, Route> signposts) {
+    this.signposts = Map.copyOf(signposts);
     this.byPattern = Map.copyOf(routes);
     this.patterns = routes.values().stream().filter(route -> route.pattern.contains("{")).toList();
   }
@@ -124,6 +127,11 @@ public final class Router {
     return patterns.stream().filter(route -> route.fits(parts)).findFirst().orElse(null);
   }
 
+  /** Null if the path has no {@link Builder#signpost}. */
+  @Nullable Route signpost(String path) {
+    return signposts.get(path);
+  }
+
   /** The decoded segments of a path; an encoded slash is not a separator. */
   public static List<String> segments(String path) {
     return Stream.of(path.split("/", -1)).skip(1).map(Router::decoded).toList();
@@ -148,12 +156,22 @@ public final class Router {
 
   public static final class Builder {
     private final Map<String, Route> routes = new LinkedHashMap<>();
+    private final Map<String, Route> signposts = new HashMap<>();
 
     private Builder() {}
 
     /** A route for GET, which answers HEAD too. */
     public Builder get(String pattern, Handler handler) {
       return add("GET", pattern, handler);
+    }
+
+    /**
+     * Answers only a browser that opens this exact path; other requests are routed as if it did not
+     * exist. Whoever may open {@code /} may open it, so it must not serve any data.
+     */
+    public Builder signpost(String path, Handler handler) {
+      signposts.put(path, new Route(path, List.of(path.split("/", -1)), Map.of("GET", handler)));
+      return this;
     }
 
     public Builder post(String pattern, Handler handler) {
@@ -194,7 +212,7 @@ public final class Router {
     }
 
     public Router build() {
-      return new Router(routes);
+      return new Router(routes, signposts);
     }
   }
 

@@ -47,6 +47,7 @@ public final class WebPage {
   public static void register(Router.Builder router) {
     router.get("/", request -> file(PAGE, request)).get("/graph", request -> file(PAGE, request));
     FILES.keySet().forEach(name -> router.get("/" + name, request -> file(name, request)));
+    PrometheusPages.register(router);
   }
 
   /** The browser revalidates by ETag on every load, since the node may have been upgraded. */

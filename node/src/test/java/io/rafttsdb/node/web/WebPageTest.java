@@ -2,6 +2,7 @@ package io.rafttsdb.node.web;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpServer;
 import io.rafttsdb.node.http.PlainServer;
 import io.rafttsdb.node.http.Router;
@@ -11,6 +12,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
@@ -49,6 +51,53 @@ final class WebPageTest {
             .doesNotContain("http://", "https://");
       }
     }
+  }
+
+  @Test
+  void prometheusAddressesLeadBrowsersToViewsAndLeaveProgramsAlone() throws Exception {
+    Router.Builder router = Router.builder().getOrPost("/rules", _ -> HttpReply.text(200, "yaml"));
+    WebPage.register(router);
+    try (HttpServer server = PlainServer.start(router.build());
+        HttpClient client = HttpClient.newHttpClient()) {
+      URI page = URI.create("http://127.0.0.1:" + server.address().getPort() + "/");
+      Map<String, String> locations =
+          Map.of(
+              "/rules", "./#rules",
+              "/prometheus/alerts", "./#rules",
+              "/status", "./#cluster",
+              "/config", "./#configuration",
+              "/tsdb-status", "./#metrics",
+              "/query?g0.expr=a%2B%0Ab&p=secret", "./?g0.expr=a%2B%0Ab#query");
+      for (Map.Entry<String, String> each : locations.entrySet()) {
+        HttpResponse<String> answer = send(client, browser(page.resolve(each.getKey())));
+        assertThat(answer.statusCode()).isEqualTo(302);
+        assertThat(answer.headers().firstValue("Location")).contains(each.getValue());
+        assertThat(answer.headers().firstValue("Cache-Control")).contains("no-store");
+      }
+      assertThat(send(client, browser(page.resolve("/targets"))).body()).contains("remote_write:");
+
+      for (String path : List.of("/rules", "/alerts", "/targets")) {
+        URI uri = page.resolve(path);
+        for (HttpRequest.Builder program :
+            List.of(
+                HttpRequest.newBuilder(uri),
+                HttpRequest.newBuilder(uri).header("Accept", "text/html, image/gif, */*"),
+                browser(uri).POST(HttpRequest.BodyPublishers.noBody()))) {
+          assertThat(send(client, program).body())
+              .isEqualTo(path.equals("/rules") ? "yaml\n" : "404 page not found\n");
+        }
+      }
+    }
+  }
+
+  private static HttpRequest.Builder browser(URI uri) {
+    return HttpRequest.newBuilder(uri)
+        .headers("Accept", "text/html,*/*;q=0.8", "Upgrade-Insecure-Requests", "1");
+  }
+
+  private static HttpResponse<String> send(HttpClient client, HttpRequest.Builder request)
+      throws Exception {
+    return client.send(request.build(), BodyHandlers.ofString());
   }
 
   private static HttpResponse<String> get(HttpClient client, URI uri) throws Exception {

@@ -1,0 +1,72 @@
+package io.rafttsdb.node.web;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.rafttsdb.node.config.PrometheusConfig;
+import io.rafttsdb.node.http.HttpReply;
+import io.rafttsdb.node.http.HttpRequest;
+import io.rafttsdb.node.http.Router;
+import java.net.URLEncoder;
+import java.util.Map;
+import java.util.StringJoiner;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+
+/** Leads a browser from the addresses of Prometheus's pages to the matching views. */
+final class PrometheusPages {
+
+  private static final Map<String, String> VIEWS =
+      Map.of(
+          "/query", "query",
+          "/alerts", "rules",
+          "/rules", "rules",
+          "/status", "cluster",
+          "/tsdb-status", "metrics",
+          "/config", "configuration",
+          "/flags", "configuration");
+
+  /** Only a query panel's parameters are passed on: others may be InfluxDB's credentials. */
+  private static final Pattern PANEL_PARAMETER = Pattern.compile("g\\d+\\.\\w+");
+
+  private static final String NO_TARGETS =
+      """
+      <!doctype html>
+      <html lang="en">
+      <meta name="viewport" content="width=device-width, initial-scale=1">
+      <meta name="color-scheme" content="light dark">
+      <title>No targets - raft-tsdb</title>
+      <h1>The targets are in your Prometheus</h1>
+      <pre style="white-space: pre-wrap">{advice}</pre>
+      <p><a href="./?g0.expr=up">Show the targets whose samples arrive here</a></p>
+      </html>
+      """
+          .replace("{advice}", PrometheusConfig.ADVICE);
+
+  private PrometheusPages() {}
+
+  static void register(Router.Builder router) {
+    VIEWS.forEach((path, view) -> router.signpost(path, request -> redirect(request, view)));
+    router.signpost("/targets", _ -> noTargets()).signpost("/service-discovery", _ -> noTargets());
+  }
+
+  /** The location is relative, so that it keeps a proxy's prefix. */
+  private static HttpReply redirect(HttpRequest request, String view) {
+    StringJoiner query = new StringJoiner("&", "?", "").setEmptyValue("");
+    for (String name : new TreeSet<>(request.parameters().keySet())) {
+      String value = request.parameter(name);
+      if (value != null && PANEL_PARAMETER.matcher(name).matches()) {
+        query.add(name + "=" + URLEncoder.encode(value, UTF_8));
+      }
+    }
+    return uncached(HttpReply.text(302, "Found").withHeader("Location", "./" + query + "#" + view));
+  }
+
+  private static HttpReply noTargets() {
+    return uncached(HttpReply.of(200, "text/html; charset=utf-8", NO_TARGETS.getBytes(UTF_8)));
+  }
+
+  /** A cache must never give a program the answer that a browser got. */
+  private static HttpReply uncached(HttpReply reply) {
+    return reply.withHeader("Cache-Control", "no-store");
+  }
+}
