@@ -3,9 +3,7 @@ name: raft-tsdb
 
 x-node: &node
   image: raft-tsdb
-  build:
-    context: ../..
-    dockerfile: deploy/docker/Dockerfile
+  pull_policy: never
   command: ["server", "--config=/etc/raft-tsdb/node.conf"]
   restart: unless-stopped
   stop_grace_period: 40s
@@ -13,6 +11,10 @@ x-node: &node
 services:
   node1:
     <<: *node
+    # Only here: services that build the same tag at once fail with "image already exists".
+    build:
+      context: ../..
+      dockerfile: deploy/docker/Dockerfile
     environment: { RAFT_TSDB_NAME: node1 }
     ports: ["127.0.0.1:9090:9090"]
     volumes: ["./node.conf:/etc/raft-tsdb/node.conf:ro", "node1:/var/lib/raft-tsdb"]
