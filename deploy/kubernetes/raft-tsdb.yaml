@@ -1,4 +1,15 @@
 # Three nodes in the current namespace: kubectl apply -f deploy/kubernetes/raft-tsdb.yaml
+# Generated from the Helm chart by deploy/helm/generate.
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: raft-tsdb
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: { app.kubernetes.io/name: raft-tsdb }
+---
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -16,16 +27,26 @@ data:
         { name = raft-tsdb-2, http = "raft-tsdb-2.raft-tsdb-nodes:9090", raft = "raft-tsdb-2.raft-tsdb-nodes:10090" }
       ]
       storage.path = /var/lib/raft-tsdb/data
-      # The nodes' own node_* metrics would double those of a node_exporter.
-      host-metrics = false
     }
+  wait-for-majority: |
+    # Runs before a pod stops: waits up to $1 seconds while the other nodes have no majority without this one.
+    ready() { timeout 3 /opt/raft-tsdb/ready 9090 "$1" 2>/dev/null; }
+    while ((SECONDS < $1)) && ready 127.0.0.1; do
+      members=0 others=0
+      for host in $(sed -n 's/.* http = "\([^:]*\):.*/\1/p' /etc/raft-tsdb/node.conf); do
+        members=$((members + 1))
+        if [ "${host%%.*}" != "$POD_NAME" ] && ready "$host"; then others=$((others + 1)); fi
+      done
+      if ((members == 1 || others > members / 2)); then break; fi
+      sleep 1
+    done
 ---
 # The nodes' own names. They must find each other before any of them is ready.
 apiVersion: v1
 kind: Service
 metadata:
   name: raft-tsdb-nodes
-  labels: { app.kubernetes.io/name: raft-tsdb }
+  labels: { app.kubernetes.io/name: raft-tsdb, app.kubernetes.io/component: nodes }
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -45,15 +66,6 @@ spec:
   ports:
     - { name: http, port: 9090, targetPort: http }
 ---
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: raft-tsdb
-spec:
-  maxUnavailable: 1
-  selector:
-    matchLabels: { app.kubernetes.io/name: raft-tsdb }
----
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -64,19 +76,30 @@ spec:
   serviceName: raft-tsdb-nodes
   # The cluster comes into being when all three answer, so they must start side by side.
   podManagementPolicy: Parallel
+  updateStrategy:
+    type: RollingUpdate
+    # With the feature gate MaxUnavailableStatefulSet, a rollout waits while any pod is not ready.
+    rollingUpdate: { partition: 0, maxUnavailable: 1 }
   selector:
     matchLabels: { app.kubernetes.io/name: raft-tsdb }
   template:
     metadata:
       labels: { app.kubernetes.io/name: raft-tsdb }
+      annotations:
+        # Nodes read their configuration only at startup, so a change must restart them.
+        checksum/config: "cebcd03acce4a3ac3eb0625ac29748b4b792d1067fb7dcd87adfc4e75f4810ea"
     spec:
-      # A stop takes a snapshot first.
-      terminationGracePeriodSeconds: 60
+      # The preStop hook's wait, and a minute for the snapshot that a stop takes.
+      terminationGracePeriodSeconds: 360
+      automountServiceAccountToken: false
+      enableServiceLinks: false
       securityContext:
         runAsNonRoot: true
         runAsUser: 10001
         runAsGroup: 10001
         fsGroup: 10001
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: { type: RuntimeDefault }
       affinity:
         podAntiAffinity:
           # A machine that is lost takes one node with it, not two. For a trial on a single machine leave `affinity` out.
@@ -88,6 +111,9 @@ spec:
         - name: raft-tsdb
           image: raft-tsdb
           imagePullPolicy: IfNotPresent
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities: { drop: [ALL] }
           args: ["server", "--config=/etc/raft-tsdb/node.conf"]
           env:
             - name: POD_NAME
@@ -97,6 +123,9 @@ spec:
           ports:
             - { name: http, containerPort: 9090 }
             - { name: raft, containerPort: 10090 }
+          lifecycle:
+            preStop:
+              exec: { command: [bash, /etc/raft-tsdb/wait-for-majority, "300"] }
           # Ready: can serve. Healthy: a restart would not help; a node that waits for others is healthy.
           readinessProbe:
             httpGet: { path: /-/ready, port: http }

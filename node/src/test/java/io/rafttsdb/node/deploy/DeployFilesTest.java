@@ -106,6 +106,32 @@ final class DeployFilesTest {
   }
 
   @Test
+  void oneServiceBuildsTheImageAndNonePullsIt() {
+    Map<?, ?> services = (Map<?, ?>) at(compose(), "services");
+
+    assertThat(services.values())
+        .allMatch(service -> string(service, "pull_policy").equals("never"))
+        .filteredOn(service -> ((Map<?, ?>) service).containsKey("build"))
+        .hasSize(1);
+  }
+
+  @Test
+  void thePodsMeetTheRestrictedSecurityLevel() {
+    assertThat(at(pod(), "spec.securityContext.runAsNonRoot")).isEqualTo(true);
+    assertThat(at(pod(), "spec.securityContext.seccompProfile.type")).isEqualTo("RuntimeDefault");
+    assertThat(at(container(), "securityContext.allowPrivilegeEscalation")).isEqualTo(false);
+    assertThat(strings(container(), "securityContext.capabilities.drop")).containsExactly("ALL");
+  }
+
+  @Test
+  void onlyTheChartTurnsHostMetricsOff() {
+    assertThat(at(yaml("helm/raft-tsdb/values.yaml").getFirst(), "hostMetrics")).isEqualTo(false);
+    assertThat(text("kubernetes/raft-tsdb.yaml"))
+        .as("a pod of 0.1.0 that restarts during an upgrade would refuse the key")
+        .doesNotContain("host-metrics");
+  }
+
+  @Test
   void theImagesOwnCommandIsOneNode() throws Exception {
     ParseResult server = Program.parse(words(found("^CMD (\\[.*])$", dockerfile())));
 
@@ -278,13 +304,7 @@ final class DeployFilesTest {
   }
 
   @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "docker/node.conf",
-        "package/node.conf",
-        "systemd/node.conf",
-        "kubernetes/raft-tsdb.yaml"
-      })
+  @ValueSource(strings = {"docker/node.conf", "package/node.conf", "systemd/node.conf"})
   void aNewInstallationHasNoHostMetrics(String file) {
     assertThat(text(file)).contains("  host-metrics = false\n");
   }

@@ -1,0 +1,23 @@
+{{- $name := include "raft-tsdb.name" . -}}
+{{- if .Values.alerts.enabled -}}
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  name: {{ $name }}
+  labels: {{ merge (dict "app.kubernetes.io/name" $name) .Values.alerts.labels | toJson }}
+spec:
+  groups:
+    {{- (.Files.Get "files/alerts.yaml" | fromYaml).groups | toYaml | nindent 4 }}
+    {{- if .Values.serviceMonitor.enabled }}
+    # Service discovery forgets a pod that is gone, so RaftTsdbNodeDown does not fire for it.
+    - name: raft-tsdb-pods
+      rules:
+        - alert: RaftTsdbPodMissing
+          expr: (count(up{namespace="{{ .Release.Namespace }}", service="{{ $name }}-nodes"}) or vector(0)) < {{ .Values.replicas }}
+          for: 5m
+          labels: { severity: critical }
+          annotations:
+            summary: A pod of {{ $name }} is missing
+            description: Run kubectl describe on the StatefulSet and its pending pods to see why.
+    {{- end }}
+{{- end }}

@@ -1,0 +1,39 @@
+{{- $name := include "raft-tsdb.name" . -}}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}
+  labels: { app.kubernetes.io/name: {{ $name }} }
+data:
+  node.conf: |
+    raft-tsdb {
+      name = ${POD_NAME}
+      http-address = "0.0.0.0:9090"
+      raft-address = "0.0.0.0:10090"
+      members = [
+        {{- range until (int .Values.replicas) }}
+        {{- $host := printf "%s-%d.%s-nodes" $name . $name }}
+        { name = {{ $name }}-{{ . }}, http = "{{ $host }}:9090", raft = "{{ $host }}:10090" }
+        {{- end }}
+      ]
+      storage.path = /var/lib/raft-tsdb/data
+      {{- if not .Values.hostMetrics }}
+      host-metrics = false
+      {{- end }}
+      {{- if .Values.security.tlsSecret }}
+      security {
+        certificate = "/etc/raft-tsdb-tls/"${POD_NAME}".crt"
+        private-key = "/etc/raft-tsdb-tls/"${POD_NAME}".key"
+        node-authorities = /etc/raft-tsdb-tls/authority.crt
+        users = /etc/raft-tsdb-users/users
+      }
+      {{- end }}
+      {{- if .Values.backup.claim }}
+      backup { directory = /var/backups/raft-tsdb, interval = {{ .Values.backup.interval }}, keep = {{ int .Values.backup.keep }} }
+      {{- end }}
+      {{- with .Values.extraConfig }}
+      {{- trim . | nindent 6 }}
+      {{- end }}
+    }
+  wait-for-majority: |
+    {{- .Files.Get "files/wait-for-majority" | trim | nindent 4 }}

@@ -1,0 +1,118 @@
+{{- $name := include "raft-tsdb.name" . -}}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ $name }}
+  labels: { app.kubernetes.io/name: {{ $name }} }
+spec:
+  replicas: {{ .Values.replicas }}
+  serviceName: {{ $name }}-nodes
+  # The cluster comes into being when all three answer, so they must start side by side.
+  podManagementPolicy: Parallel
+  updateStrategy:
+    type: {{ .Values.rollout.strategy }}
+    {{- if eq .Values.rollout.strategy "RollingUpdate" }}
+    # With the feature gate MaxUnavailableStatefulSet, a rollout waits while any pod is not ready.
+    rollingUpdate: { partition: 0, maxUnavailable: 1 }
+    {{- end }}
+  selector:
+    matchLabels: { app.kubernetes.io/name: {{ $name }} }
+  template:
+    metadata:
+      labels: { app.kubernetes.io/name: {{ $name }} }
+      annotations:
+        # Nodes read their configuration only at startup, so a change must restart them.
+        checksum/config: {{ include (print .Template.BasePath "/configmap.yaml") . | sha256sum | quote }}
+    spec:
+      # The preStop hook's wait, and a minute for the snapshot that a stop takes.
+      terminationGracePeriodSeconds: {{ add .Values.rollout.holdSeconds 60 }}
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      {{- range $key := list "imagePullSecrets" "nodeSelector" "tolerations" }}
+      {{- with get $.Values $key }}
+      {{ $key }}: {{ toJson . }}
+      {{- end }}
+      {{- end }}
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 10001
+        runAsGroup: 10001
+        fsGroup: 10001
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: { type: RuntimeDefault }
+      {{- with .Values.topologyKey }}
+      affinity:
+        podAntiAffinity:
+          # A machine that is lost takes one node with it, not two. For a trial on a single machine leave `affinity` out.
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: {{ . }}
+              labelSelector:
+                matchLabels: { app.kubernetes.io/name: {{ $name }} }
+      {{- end }}
+      containers:
+        - name: raft-tsdb
+          image: {{ .Values.image }}
+          imagePullPolicy: {{ .Values.imagePullPolicy }}
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities: { drop: [ALL] }
+          args: ["server", "--config=/etc/raft-tsdb/node.conf"]
+          env:
+            - name: POD_NAME
+              valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            - name: RAFT_TSDB_JAVA_OPTS
+              value: {{ quote .Values.javaOptions }}
+          ports:
+            - { name: http, containerPort: 9090 }
+            - { name: raft, containerPort: 10090 }
+          lifecycle:
+            preStop:
+              exec: { command: [bash, /etc/raft-tsdb/wait-for-majority, "{{ int .Values.rollout.holdSeconds }}"] }
+          # Ready: can serve. Healthy: a restart would not help; a node that waits for others is healthy.
+          readinessProbe:
+            httpGet: { path: /-/ready, port: http }
+            periodSeconds: 5
+          livenessProbe:
+            httpGet: { path: /-/healthy, port: http }
+            periodSeconds: 10
+            failureThreshold: 6
+          startupProbe:
+            httpGet: { path: /-/healthy, port: http }
+            periodSeconds: 2
+            failureThreshold: 60
+          # All of the memory is asked for: a machine that promised more than it has would kill nodes.
+          resources:
+            requests: { cpu: {{ quote .Values.cpu }}, memory: {{ .Values.memory }} }
+            limits: { memory: {{ .Values.memory }} }
+          volumeMounts:
+            - { name: data, mountPath: /var/lib/raft-tsdb }
+            - { name: config, mountPath: /etc/raft-tsdb }
+            {{- if .Values.security.tlsSecret }}
+            - { name: tls, mountPath: /etc/raft-tsdb-tls, readOnly: true }
+            - { name: users, mountPath: /etc/raft-tsdb-users, readOnly: true }
+            {{- end }}
+            {{- if .Values.backup.claim }}
+            - { name: backup, mountPath: /var/backups/raft-tsdb }
+            {{- end }}
+      volumes:
+        - name: config
+          configMap: { name: {{ $name }} }
+        {{- if .Values.security.tlsSecret }}
+        - name: tls
+          secret: { secretName: {{ quote .Values.security.tlsSecret }}, defaultMode: 0440 }
+        - name: users
+          secret: { secretName: {{ quote .Values.security.usersSecret }}, defaultMode: 0440 }
+        {{- end }}
+        {{- with .Values.backup.claim }}
+        - name: backup
+          persistentVolumeClaim: { claimName: {{ quote . }} }
+        {{- end }}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources: { requests: { storage: {{ .Values.storage.size }} } }
+        {{- with .Values.storage.className }}
+        storageClassName: {{ quote . }}
+        {{- end }}

@@ -1,0 +1,65 @@
+# The image that you built from deploy/docker/Dockerfile and pushed, with its tag.
+image: raft-tsdb
+imagePullPolicy: IfNotPresent
+# For example [{ name: my-registry }].
+imagePullSecrets: []
+
+# 1, 3, 5 or 7. Changing it later also takes `add-node` or `remove-node`: see deploy/README.md.
+replicas: 3
+
+# For each node. Memory is both request and limit, since an overcommitted machine would kill nodes.
+cpu: "1"
+memory: 4Gi
+javaOptions: -XX:MaxRAMPercentage=60
+
+# Each node's volume. Kubernetes does not let an upgrade change these values.
+storage:
+  size: 20Gi
+  # Empty for the default storage class.
+  className: ""
+
+# TLS and users: name both Secrets or neither.
+security:
+  # Holds authority.crt, and POD.crt and POD.key for each pod, from `raft-tsdb certificates`.
+  tlsSecret: ""
+  # Holds the file `users`, from `raft-tsdb user`.
+  usersSecret: ""
+
+backup:
+  # An existing ReadWriteMany claim that user 10001 can write to. Empty for no scheduled backups.
+  claim: ""
+  interval: 6h
+  keep: 28
+
+# Whether nodes export node_* metrics, which would double those of a node_exporter. Release 0.1.0 needs true.
+hostMetrics: false
+
+# More lines for the raft-tsdb section of node.conf, such as "admin-api = true".
+extraConfig: ""
+
+# No two pods share a value of this machine label. Empty allows a trial on one machine.
+topologyKey: kubernetes.io/hostname
+nodeSelector: {}
+tolerations: []
+
+rollout:
+  # RollingUpdate, or OnDelete to restart the pods yourself: see deploy/README.md.
+  strategy: RollingUpdate
+  # Refuse `helm upgrade` while a pod is not ready. Turn it off for an upgrade that repairs that pod.
+  requireReady: true
+  # How long a deleted pod keeps running while the others have no majority without it.
+  holdSeconds: 300
+
+# Lets evictions, as by `kubectl drain`, take one pod at a time.
+disruptionBudget:
+  enabled: true
+
+# The next two need the Prometheus Operator. Set `labels` to those that your Prometheus selects.
+serviceMonitor:
+  enabled: false
+  labels: {}
+  # With TLS: a Secret whose key `secret` holds the secret of a user with the role read.
+  userSecret: ""
+alerts:
+  enabled: false
+  labels: {}
