@@ -95,7 +95,7 @@ public final class ConfigText {
   public static String yaml(NodeConfig config, @Nullable Settings settings) {
     StringBuilder yaml = new StringBuilder("raft-tsdb:\n");
     String object = "";
-    for (Map.Entry<String, String> entry : of(config).entrySet()) {
+    for (Map.Entry<String, String> entry : inForce(config, settings).entrySet()) {
       String key = entry.getKey();
       int dot = key.indexOf('.');
       String within = dot < 0 ? "" : key.substring(0, dot);
@@ -119,6 +119,20 @@ public final class ConfigText {
               yaml.append("  ").append(name).append(": ").append(scalar(value)).append('\n'));
     }
     return yaml.toString();
+  }
+
+  /** The cluster's settings apply, whatever this node's file says or leaves out. */
+  private static Map<String, String> inForce(NodeConfig config, @Nullable Settings settings) {
+    Map<String, String> texts = of(config);
+    if (settings != null) {
+      texts.put("storage.min-block-duration", SettingsText.duration(settings.blockRangeMs()));
+      texts.put("storage.retention-time", SettingsText.retentionTime(settings, "none"));
+      texts.put("storage.retention-size", SettingsText.retentionSize(settings, "none"));
+      texts.put(
+          "storage.out-of-order-window", SettingsText.duration(settings.outOfOrderWindowMs()));
+      texts.put("storage.block-range-factor", Integer.toString(settings.rangeFactor()));
+    }
+    return texts;
   }
 
   private static String scalar(String text) {

@@ -56,6 +56,8 @@ class ConfigTextTest {
                 raft: "127.0.0.1:10090"
             """);
     assertThat(ConfigText.yaml(config, new Settings(7_200_000, 0)))
+        .contains("\n    min-block-duration: 2h\n    retention-time: 15d\n")
+        .contains("\n    retention-size: none\n")
         .contains("\ncluster-settings:\n  block_range: 2h\n")
         .contains("\n  retention_time: 15d\n");
   }
