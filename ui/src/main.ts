@@ -1,7 +1,8 @@
 /** The page of a node: by the same API that everybody has. */
 
+import { configuration } from "./cluster/configuration";
 import { type Cluster, cluster, isBlank, leaders, summary } from "./cluster/state";
-import { ClusterView, configuration } from "./cluster/view";
+import { ClusterView } from "./cluster/view";
 import { byId, h, put } from "./lib/dom";
 import { clock, showUtc } from "./lib/format";
 import { MetricsView } from "./metrics/view";
@@ -82,7 +83,7 @@ async function open(): Promise<void> {
     look();
     nodes.showBlocks();
   } else {
-    put(place, h("p", { class: "quiet", role: "status" }, "Asking this node…"));
+    put(place, h("p", { class: "quiet", role: "status" }, "Loading…"));
     const found = await configuration().catch((failure: Error) => h("p", { class: "bad", role: "alert" }, failure.message));
     if (location.hash === "#configuration") put(place, found);
   }

@@ -218,7 +218,7 @@ test("a link to Prometheus's page opens here", async () => {
   await becomes(() => field("Range").inputValue(), "2h");
   await becomes(() => field("End").inputValue(), "2026-01-02 04:04:05");
   await becomes(() => page.getByRole("button", { name: "Stacked" }).first().getAttribute("aria-pressed"), "true");
-  await see(/No series has a sample in this time/);
+  await see(/No data in this time range/);
   await until("a scalar", async () => (await page.locator(".table .number").last().textContent()) === "2");
 });
 
@@ -279,7 +279,8 @@ test("the legend hides and isolates, and shows what is pointed at", async () => 
   }
   await becomes(() => page.locator(".tip strong").textContent(), "1234567.891");
   assert.match(await page.locator(".tip time").textContent(), /^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d$/);
-  await becomes(() => rows().nth(2).locator(".number").first().textContent(), "1234567.891");
+  await becomes(() => rows().nth(2).locator(".number").first().getAttribute("title"), "1234567.891");
+  assert.equal(await rows().nth(2).locator(".number").first().textContent(), "1.235M");
   await click("Stacked");
   await addressed("display_mode=stacked");
 });
@@ -288,11 +289,11 @@ test("a legend is sorted by its values", async () => {
   await open(link({ "g0.expr": 'many_things{item=~"i[1-9]"}', "g0.tab": "graph", "g0.range_input": "5m" }));
   await until("nine curves", async () => (await rows().count()) === 9);
   const values = async () =>
-    (await page.locator(".legend tbody .number:nth-child(3)").allTextContents()).map((text) => Number(text.split(" ").pop()));
-  await click("Newest");
+    page.locator(".legend tbody .number:nth-child(3)").evaluateAll((cells) => cells.map((cell) => Number(cell.title)));
+  await click("Last");
   const down = (await values()).toSorted((a, b) => b - a);
   assert.deepEqual(await values(), down);
-  await click("Newest");
+  await click("Last");
   assert.deepEqual(await values(), down.toReversed());
 });
 
@@ -324,14 +325,14 @@ test("what loads is seen to load, and what is old is not shown as new", async ()
   await click("Run");
   await page.locator(".panel.asking").waitFor();
   await page.locator(".answer.old").waitFor();
-  await see(/Asking/);
+  await see(/Running/);
   go();
   await page.locator(".answer:not(.old)").waitFor();
   await page.context().unrouteAll();
   await page.context().route(/api/, (route) => route.abort());
   await click("Run");
   await until("that there is no answer", async () =>
-    /No answer from this node. Below is what it answered at/.test(await told().textContent()),
+    /No answer from this node. Showing the result from/.test(await told().textContent()),
   );
   await becomes(() => page.locator(".answer.old").count(), 1);
   await see(/This node has not answered since/);
@@ -390,7 +391,8 @@ test("metrics have type, help, series and growth, and the labels that make so ma
   );
   await page.locator(".cardinality", { hasText: "item" }).waitFor();
   await page.getByRole("searchbox", { name: "Search metrics" }).fill("samples stored");
-  await until("found by its help", async () => /^raft_tsdb_samples_stored_total\s*counter/.test(await first.textContent()));
+  await page.locator(".listed tr", { hasText: "many_things" }).waitFor({ state: "hidden" });
+  await page.locator(".listed tr", { hasText: /^raft_tsdb_samples_stored_total\s*counter/ }).waitFor();
   await page.getByRole("link", { name: "raft_tsdb_samples_stored_total" }).click();
   await page.locator(".detail", { hasText: "instance 3 values" }).waitFor();
   await click("Graph");
@@ -417,7 +419,10 @@ test("the cluster, its blocks and the configuration", async () => {
     await page.locator(".blocks .absent title").textContent(),
     /360,000 samples of 500 series, 1.91 MiB.*not on this node yet/s,
   );
+  await see("3 blocks with 1,080,000 samples, 5.72 MiB in total. Retention: 15d.");
+  assert.equal(await page.getByRole("cell", { name: "1.91 MiB" }).count(), 3);
   await page.getByRole("link", { name: "Configuration" }).click();
+  await page.getByRole("row", { name: "retention_time 15d" }).waitFor();
   await page.locator("pre", { hasText: "http-address" }).waitFor();
   await see("web.enable-admin-api");
 });
@@ -445,7 +450,7 @@ test("dark or light, by the system or by choice; and times in UTC", async () => 
   await open(link({ "g0.expr": "up", "g0.tab": "table", "g0.end_input": "2026-01-02 03:04:05" }));
   const ground = () => page.evaluate(() => getComputedStyle(document.documentElement).backgroundColor);
   const dark = await ground();
-  await page.getByRole("combobox", { name: "Colors" }).selectOption("light");
+  await page.getByRole("combobox", { name: "Theme" }).selectOption("light");
   await until("light", async () => (await ground()) !== dark);
   await page.reload();
   assert.notEqual(await ground(), dark, "kept");
@@ -456,7 +461,7 @@ test("dark or light, by the system or by choice; and times in UTC", async () => 
 
 test("a narrow window needs no scrolling to the side, and every control has a name", async () => {
   await page.setViewportSize({ width: 360, height: 700 });
-  for (const view of ["query", "metrics", "cluster", "configuration"]) {
+  for (const view of ["query", "metrics", "rules", "cluster", "configuration"]) {
     await open(`/#${view}`);
     await page.reload();
     await until(`${view} to be there`, async () => (await page.locator("main tbody tr, main .node").count()) > 2);
@@ -556,4 +561,48 @@ test("a group that is late or fails says why, above the alerts and at its rules"
   await page.getByText("page / slow is late: 2m behind").waitFor();
   await page.getByText("page / full fails: <b>refused</b>").waitFor();
   assert.equal(await page.getByText("This group").count(), 2);
+});
+
+test("rules are searched, filtered and collapsed, also on a phone", async () => {
+  const now = new Date().toISOString();
+  const alert = (state, host) => ({ state, labels: { alertname: "Hot", host }, annotations: {}, activeAt: now, value: "1" });
+  const group = (name, rule) => ({ name, file: "page", interval: 60, lastEvaluation: now, rules: [rule] });
+  const alerts = [alert("firing", "db1"), alert("pending", "db2")];
+  const groups = [
+    group("heat", { type: "alerting", name: "Hot", query: "long_".repeat(40), health: "ok", state: "firing", alerts }),
+    group("sums", { type: "recording", name: "total", query: "sum(up)", health: "err", lastError: "refused" }),
+  ];
+  await page.route("**/api/v1/rules*", (route) => route.fulfill({ json: { data: { groups } } }));
+  await page.setViewportSize({ width: 360, height: 700 });
+  await open("/#rules");
+  const listed = async () => (await page.locator(".group td b, .rules .label").allTextContents()).join(" ");
+  await becomes(listed, "host=db1 host=db2 Hot total");
+  const { x, width } = await page.locator(".group code").first().boundingBox();
+  assert.ok(x + width <= 360, "the whole expression is visible");
+  await click("pending 1");
+  await becomes(listed, "host=db2 Hot");
+  await click("failing 1");
+  await becomes(listed, "total");
+  await click("all 2");
+  await click("page / heat");
+  groups[1].rules[0].name = "refreshed";
+  await becomes(listed, "host=db1 host=db2 refreshed");
+  assert.equal(await page.locator(":focus").textContent(), "page / heat");
+  await page.getByRole("searchbox").fill("HOT host=db1");
+  await becomes(listed, "host=db1 Hot");
+  await click("Collapse all");
+  await becomes(listed, "host=db1");
+  await page.getByRole("searchbox").fill("absent");
+  await see("No rules match.");
+});
+
+test("a dead node's card says when it was last seen and what to do", async () => {
+  const json = await (await fetch(`${node}/api/v1/cluster/members`)).json();
+  json.members[1].lag = null;
+  Object.assign(json.members[2], { lag: null, http: "without-samples" });
+  await page.route(/cluster\/members$/, (route) => route.fulfill({ json }));
+  await open("/#cluster");
+  await page.locator(".silent", { hasText: /Last seen\d{4}-.* ago/ }).waitFor();
+  await page.locator(".silent", { hasText: /without-samplesLast seenbefore \d{4}-/ }).waitFor();
+  await see(`raft-tsdb replace-node ${json.members[1].name}`);
 });

@@ -121,3 +121,10 @@ test("a metric is asked for by its type", () => {
   const families = page.ownFamilies("# HELP a Two\\\\n lines.\n# TYPE a counter\na 1\n");
   assert.deepEqual(families.get("a"), { type: "counter", help: "Two\\n lines." });
 });
+
+test("numbers shown together have one notation", () => {
+  const shown = (...values) => values.map(page.commonFormat(values)).join(" ");
+  assert.equal(shown(64_751_824, 36_990_000, 999_999), "64.75M 36.99M 1M");
+  assert.equal(shown(0.007998080460689408, -5.13e-4, 0, Infinity, NaN), "0.007998 -0.000513 0 +Inf NaN");
+  assert.equal(shown(0.5, 2e-9), "5.000e-1 2.000e-9");
+});

@@ -1,6 +1,7 @@
-/** Blocks by time, a lane for each shard. */
+/** Blocks: their totals, a timeline with a lane for each shard, and a table. */
 import { h, svg } from "../lib/dom";
-import { bytes, many, time, zoned } from "../lib/format";
+import { bytes, count, duration, many, time, zoned } from "../lib/format";
+import type { Settings } from "./state";
 
 export interface Block {
   ulid: string;
@@ -14,6 +15,8 @@ export interface Block {
 }
 
 const LANE = 30;
+const LABEL_WIDTH = 64;
+const ROWS_MAX = 200;
 const DAY = 86_400;
 const STEPS = [300, 900, 3600, 10_800, 21_600, 43_200, DAY, 2 * DAY, 7 * DAY, 30 * DAY, 90 * DAY, 365 * DAY];
 
@@ -38,10 +41,21 @@ export function drawBlocks(lanes: Block[][], width: number): Element {
     const head = svg("rect", { class: "head", x: x(newest), y, width: Math.max(0, x(now) - x(newest)), height: LANE - 6 });
     head.append(svg("title", {}, "Head: in memory, and in the Raft log"));
     picture.append(head, ...blocks.map((block) => shape(block, x, y)));
+    const label = (from: number, to: number, text: string) => {
+      if (x(to) - x(from) >= LABEL_WIDTH) picture.append(svg("text", { class: "size", x: x(from) + 6, y: y + 16 }, text));
+    };
+    label(newest, now, "Head");
+    let labelledTo = -Infinity; // blocks may overlap, their labels must not
+    for (const { minTimeMs, maxTimeMs, sizeBytes } of blocks.toSorted((a, b) => a.minTimeMs - b.minTimeMs)) {
+      if (sizeBytes === undefined || minTimeMs < labelledTo) continue;
+      label(minTimeMs / 1000, maxTimeMs / 1000, bytes(sizeBytes));
+      labelledTo = maxTimeMs;
+    }
   });
   const step = STEPS.find((each) => (now - start) / each <= width / 110) ?? STEPS.at(-1)!;
   const shift = zoned(0).getTimezoneOffset() * 60;
   for (let at = Math.ceil((start - shift) / step) * step + shift; at <= now; at += step) {
+    if (x(at) < LABEL_WIDTH / 3 || x(at) > width - LABEL_WIDTH / 3) continue; // it would be cut off
     picture.append(
       svg(
         "text",
@@ -55,7 +69,7 @@ export function drawBlocks(lanes: Block[][], width: number): Element {
 
 function shape(block: Block, x: (at: number) => number, y: number): SVGElement {
   const [from, to] = [block.minTimeMs / 1000, block.maxTimeMs / 1000];
-  const opacity = Math.min(1, 0.4 + 0.15 * block.level);
+  const opacity = Math.min(0.6, 0.3 + 0.08 * block.level);
   const rect = svg("rect", {
     class: `block${block.here ? "" : " absent"}`,
     x: x(from),
@@ -77,4 +91,46 @@ function shape(block: Block, x: (at: number) => number, y: number): SVGElement {
     ),
   );
   return rect;
+}
+
+export function blockTotals(lanes: Block[][], settings: Settings | null): HTMLElement {
+  const all = lanes.flat();
+  const sum = (field: "sizeBytes" | "samples") => all.reduce((total, block) => total + (block[field] ?? 0), 0);
+  const limits = settings ? [settings.retention_time, settings.retention_size].filter((limit) => limit !== "none") : ["unknown"];
+  return h(
+    "p",
+    { class: "totals" },
+    all.length > 0 &&
+      `${many(all.length, "block")} with ${many(sum("samples"), "sample")}, ${bytes(sum("sizeBytes"))} in total. `,
+    `Retention: ${limits.join(" or ") || "unlimited"}.`,
+  );
+}
+
+/** The newest blocks first; null if there are none. */
+export function blockRows(lanes: Block[][]): HTMLElement | null {
+  const all = lanes.flatMap((blocks, shard) => blocks.map((block) => ({ ...block, shard })));
+  if (all.length === 0) return null;
+  all.sort((a, b) => b.minTimeMs - a.minTimeMs);
+  const columns: [title: string, style: string, text: (block: Block & { shard: number }) => string][] = [
+    ["Start", "", ({ minTimeMs, here }) => time(minTimeMs / 1000) + (here ? "" : " (not on this node yet)")],
+    ["Duration", "word", ({ minTimeMs, maxTimeMs }) => duration(Math.ceil((maxTimeMs - minTimeMs) / 60_000) * 60)],
+    ["ID", "extra", ({ ulid }) => ulid],
+    ["Series", "number extra", ({ series }) => (series === undefined ? "" : count(series))],
+    ["Samples", "number extra", ({ samples }) => (samples === undefined ? "" : count(samples))],
+    ["Size", "number", ({ sizeBytes }) => (sizeBytes === undefined ? "being built" : bytes(sizeBytes))],
+  ];
+  if (lanes.length > 1) columns.unshift(["Shard", "", ({ shard }) => String(shard)]);
+  return h(
+    "table",
+    {},
+    all.length > ROWS_MAX && h("caption", { class: "quiet" }, `The newest ${ROWS_MAX} blocks`),
+    h("thead", {}, h("tr", {}, ...columns.map(([title, style]) => h("th", { class: style }, title)))),
+    h(
+      "tbody",
+      {},
+      ...all
+        .slice(0, ROWS_MAX)
+        .map((block) => h("tr", {}, ...columns.map(([, style, text]) => h("td", { class: style }, text(block))))),
+    ),
+  );
 }

@@ -24,7 +24,7 @@ const SILENT_MS = 5 * 60_000;
 export const pairs = async (): Promise<Pair[]> => (await ask<{ clusters: Pair[] }>("cluster/ha")).clusters;
 
 export function drawPairs(all: Pair[]): HTMLElement {
-  const head = ["Cluster", "Replica", "Last seen", "Owned series", "Samples left out", "Take-overs"];
+  const head = ["Cluster", "Replica", "Last seen", "Owned series", "Deduplicated samples", "Failovers"];
   return h(
     "table",
     {},

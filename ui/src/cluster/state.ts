@@ -45,6 +45,15 @@ export async function cluster(): Promise<Cluster> {
   return { status, members, change };
 }
 
+export type Settings = Record<string, string>;
+
+/** The settings in force; null if the node can't tell, as before it has joined. */
+export const settings = (): Promise<Settings | null> =>
+  ask<{ settings: Settings }>("cluster/settings").then(
+    (answer) => answer.settings,
+    () => null,
+  );
+
 /** Who leads each shard. */
 export const leaders = ({ status }: Cluster): (string | undefined)[] => status.shards.map((shard) => shard.leader?.name);
 
@@ -72,5 +81,5 @@ export function summary(state: Cluster): Summary {
   if (!status.ready) return { text: `${status.node} is not ready: ${status.reason}`, mood: "warn" };
   if (change) return { text: change, mood: "warn" };
   const leads = new Set(leading).size === 1 && members.length > 1 ? `, ${leading[0]} leads` : "";
-  return { text: (members.length === 1 ? "The node serves" : `All ${members.length} nodes answer`) + leads, mood: "good" };
+  return { text: (members.length === 1 ? "The node is ready" : `All ${members.length} nodes answer`) + leads, mood: "good" };
 }

@@ -1,10 +1,11 @@
 /** The nodes and the blocks. */
-import { ask, askData, values } from "../lib/api";
+import { ask, values } from "../lib/api";
 import { h, put } from "../lib/dom";
-import { bytes, clock, many, time } from "../lib/format";
-import { type Block, drawBlocks } from "./blocks";
+import { bytes, clock, many } from "../lib/format";
+import { type Block, blockRows, blockTotals, drawBlocks } from "./blocks";
+import { Outages } from "./outages";
 import { drawPairs, pairs } from "./pairs";
-import { type Cluster, leaders, type Member, type Status } from "./state";
+import { type Cluster, leaders, type Member, type Settings, type Status, settings } from "./state";
 
 const MEASURED = ["raft_tsdb_disk_free_bytes", "raft_tsdb_disk_size_bytes"];
 
@@ -19,10 +20,23 @@ export class ClusterView {
   private readonly statuses = new Map<string, Status>();
   private measures = new Map<string, Measures>();
   private state: Cluster | null = null;
+  private readonly outages = new Outages();
+  private readonly blockTable = h("div", { class: "scrolled" });
+  private settings: Settings | null = null;
   private lanes: Block[][] = [];
 
   constructor() {
-    this.element = h("div", {}, this.since, h("h2", {}, "Nodes"), this.nodes, this.pairs, h("h2", {}, "Blocks"), this.blocks);
+    this.element = h(
+      "div",
+      {},
+      this.since,
+      h("h2", {}, "Nodes"),
+      this.nodes,
+      this.pairs,
+      h("h2", {}, "Blocks"),
+      this.blocks,
+      this.blockTable,
+    );
     new ResizeObserver(() => this.redraw()).observe(this.blocks);
   }
 
@@ -31,18 +45,22 @@ export class ClusterView {
     this.nodes.classList.toggle("old", state === null);
     if (state === null) this.pairs.classList.add("old");
     this.blocks.classList.toggle("old", state === null);
+    this.blockTable.classList.toggle("old", state === null);
     this.since.hidden = state !== null;
     this.since.textContent =
-      answeredAt > 0 ? `This node does not answer. Below is how it was at ${clock(answeredAt)}.` : "This node does not answer.";
+      answeredAt > 0 ? `This node does not answer. Showing the state at ${clock(answeredAt)}.` : "This node does not answer.";
     if (!state) return;
     this.state = state;
+    this.outages.observe(state.members, answeredAt);
     this.draw();
     if (this.element.isConnected) this.details(state);
   }
 
   /** What each node tells of itself, as soon as it does. */
   private details(state: Cluster): void {
-    for (const { name, lag } of state.members) {
+    for (const member of state.members) {
+      const { name, lag } = member;
+      if (lag === null) this.outages.lookUp(member).then(() => this.draw());
       if (lag === null || name === state.status.node) continue;
       ask<Status>(`cluster/members/${encodeURIComponent(name)}/status`).then(
         (status) => {
@@ -72,6 +90,7 @@ export class ClusterView {
   async showBlocks(): Promise<void> {
     try {
       const { shards } = await ask<Status>("cluster/status");
+      this.settings = await settings();
       this.lanes = await Promise.all(
         shards.map(async (_, shard) => (await ask<{ blocks: Block[] }>("cluster/blocks", { shard })).blocks),
       );
@@ -82,7 +101,9 @@ export class ClusterView {
   }
 
   redraw(): void {
-    if (this.lanes.length > 0 && this.blocks.clientWidth > 0) put(this.blocks, drawBlocks(this.lanes, this.blocks.clientWidth));
+    if (this.lanes.length === 0 || this.blocks.clientWidth === 0) return;
+    put(this.blocks, blockTotals(this.lanes, this.settings), drawBlocks(this.lanes, this.blocks.clientWidth));
+    put(this.blockTable, blockRows(this.lanes));
   }
 
   private draw(): void {
@@ -99,6 +120,7 @@ export class ClusterView {
           leading,
           this.measures.get(member.http) ?? {},
           state.status.node,
+          this.outages.describe(member.name, Date.now() / 1000),
         );
       }),
     );
@@ -122,6 +144,7 @@ function card(
   leading: (string | undefined)[],
   measures: Measures,
   own: string,
+  lastSeen: string,
 ): HTMLElement {
   const led = leading.flatMap((leader, shard) => (leader === member.name ? [shard] : []));
   const isSilent = member.lag === null;
@@ -133,71 +156,42 @@ function card(
       : member.role === "voter"
         ? leading.some(Boolean)
           ? "follows"
-          : "knows no leader"
+          : "has no leader"
         : "is being added";
   const facts: [string, ...(Node | string)[]][] = [["Address", member.http]];
   if (member.lag !== null) facts.push(["Behind", many(member.lag, "entry", "entries")]);
+  else facts.push(["Last seen", lastSeen]);
   if (status && !status.ready) facts.push(["Not ready", status.reason]);
   if (status?.headBytes !== undefined && status.headBytesMax) {
     const share = meter(
       status.headBytes / status.headBytesMax,
-      `${bytes(status.headBytes)} of ${bytes(status.headBytesMax)} taken`,
+      `${bytes(status.headBytes)} of ${bytes(status.headBytesMax)} used`,
     );
     facts.push(["Head", share, ` ${many(status.series ?? 0, "series", "series")}, ${bytes(status.headBytes)}`]);
   }
   if (status?.headFilledBy) facts.push(["Filled by", status.headFilledBy]);
   const { raft_tsdb_disk_free_bytes: free, raft_tsdb_disk_size_bytes: size } = measures;
   if (!isSilent && size > 0)
-    facts.push(["Disk", meter(1 - free / size, `${bytes(size - free)} of ${bytes(size)} taken`), ` ${bytes(free)} free`]);
+    facts.push(["Disk", meter(1 - free / size, `${bytes(size - free)} of ${bytes(size)} used`), ` ${bytes(free)} free`]);
   if (status?.disk && status.disk !== "room") facts.push(["Disk", bad(status.disk)]);
   if (status?.clock === "unfit" || status?.clock === "disputed")
     facts.push(["Clock", bad(`${status.clock}, ${status.clockOffsetMs ?? "?"} ms off`)]);
-  if (status?.cpu === "starved") facts.push(["Processor", bad("starved: threads wait for it")]);
+  if (status?.cpu === "starved") facts.push(["CPU", bad("overloaded")]);
   if (status?.version) facts.push(["Version", status.version]);
   return h(
     "article",
     { class: `node${led.length > 0 ? " leads" : ""}${isSilent ? " silent" : ""}` },
     h("h3", {}, member.name, h("span", {}, ` ${role}${member.name === own ? " · this node" : ""}`)),
     h("dl", {}, ...facts.flatMap(([name, ...what]) => [h("dt", {}, name), h("dd", {}, ...what)])),
+    isSilent && advice(member, leading),
   );
 }
 
-/** Configuration, flags and what runs, of this node. */
-export async function configuration(): Promise<HTMLElement> {
-  const [{ yaml }, flags, runtime, build] = await Promise.all([
-    askData<{ yaml: string }>("status/config"),
-    askData<Record<string, string>>("status/flags"),
-    askData<Record<string, string | number>>("status/runtimeinfo"),
-    askData<Record<string, string>>("status/buildinfo"),
-  ]);
-  const facts = (title: string, all: [string, string | number][]) =>
-    h(
-      "section",
-      {},
-      h("h2", {}, title),
-      h(
-        "table",
-        {},
-        h("tbody", {}, ...all.map(([name, value]) => h("tr", {}, h("th", { scope: "row" }, name), h("td", {}, value)))),
-      ),
-    );
-  const own = facts("This node", [
-    ["Version", build.raftTsdbVersion],
-    ["API of Prometheus", build.version],
-    ["Runs since", time(Date.parse(String(runtime.startTime)) / 1000)],
-    ["Host", runtime.hostname],
-    ["Directory", runtime.CWD],
-    ["Processors", runtime.GOMAXPROCS],
-    ["Threads", runtime.goroutineCount],
-    ["Heap, at most", bytes(Number(runtime.GOMEMLIMIT))],
-    ["Damaged blocks since then", runtime.corruptionCount],
-  ]);
-  return h(
-    "div",
-    { class: "configuration" },
-    h("section", {}, h("h2", {}, "Configuration in force"), h("pre", { tabindex: 0 }, yaml)),
-    h("div", {}, own, facts("Flags", Object.entries(flags))),
-  );
+function advice({ name }: Member, leading: (string | undefined)[]): HTMLElement {
+  const next = leading.every(Boolean)
+    ? ["If its data is lost, start it with an empty data directory and run ", h("code", {}, `raft-tsdb replace-node ${name}`)]
+    : ["Writes need a majority of the nodes. If the majority is lost for good, see ", h("code", {}, "raft-tsdb recover --help")];
+  return h("p", { class: "advice" }, "Check its log and network, and restart it: it catches up by itself. ", ...next);
 }
 
 const bad = (text: string) => h("span", { class: "bad" }, text);

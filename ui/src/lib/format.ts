@@ -52,6 +52,18 @@ export function short(value: number, digits = 4): string {
   return Number((value / 1000 ** power).toPrecision(digits)) + PREFIXES[power];
 }
 
+/** One notation, of four digits, for numbers shown together: if any of them needs an exponent, all get one. */
+export function commonFormat(values: number[]): (value: number) => string {
+  const hasDigits = (value: number) => Number.isFinite(value) && value !== 0;
+  const needsExponent = values.filter(hasDigits).some((value) => Math.abs(value) < 1e-6 || Math.abs(value) >= 1e21);
+  return (value) => {
+    if (!hasDigits(value)) return plain(value);
+    if (needsExponent) return value.toExponential(3);
+    const rounded = Number(value.toPrecision(4));
+    return Math.abs(rounded) < 1 ? String(rounded) : short(rounded);
+  };
+}
+
 /** Every digit, as Prometheus writes it. */
 export const plain = (value: number): string => (value === Infinity ? "+Inf" : value === -Infinity ? "-Inf" : String(value));
 

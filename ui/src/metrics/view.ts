@@ -53,7 +53,7 @@ export class MetricsView {
   private sorted: { by: Column; isDown: boolean } = { by: "series", isDown: true };
   private readonly body = h("tbody");
   private readonly found = h("p", { class: "quiet", role: "status" });
-  private readonly detail = h("aside", { class: "detail", hidden: true, "aria-label": "One metric" });
+  private readonly detail = h("aside", { class: "detail", hidden: true, "aria-label": "Metric details" });
   private readonly search = h("input", {
     type: "search",
     placeholder: "Search names and help",
@@ -127,7 +127,7 @@ export class MetricsView {
                 head("series", "Series", { class: "number" }),
                 head("grown", `In ${duration(growthSeconds(tsdb.headStats))}`, {
                   class: "number",
-                  title: "How many more series it has since then",
+                  title: "Change in the number of series",
                 }),
                 h("th", { scope: "col", class: "extra" }, "Help"),
               ),
@@ -174,14 +174,14 @@ export class MetricsView {
     this.fill();
   }
 
-  /** One metric: its labels, with the values that most series have. */
+  /** Metric details: its labels, with the values that most series have. */
   private async showOne(name: string): Promise<void> {
     const metric = this.metrics.find((each) => each.name === name);
     const type = metric?.type;
     const query = usualQuery(name, type);
     const selector = `{__name__=${JSON.stringify(name)}}`;
     this.detail.hidden = false;
-    const labels = h("div", {}, h("p", { class: "quiet" }, "Reading its series…"));
+    const labels = h("div", {}, h("p", { class: "quiet" }, "Loading series…"));
     put(
       this.detail,
       h("h2", {}, name),
@@ -256,15 +256,15 @@ function cardinality({ headStats, ...lists }: Cardinality): HTMLElement {
   return h(
     "div",
     { class: "cardinality" },
-    h("h2", {}, "What takes the most"),
+    h("h2", {}, "Cardinality"),
     h(
       "p",
       { class: "quiet" },
       `${many(headStats.numSeries, "series", "series")} and ${many(headStats.chunkCount, "chunk")} in the Head`,
     ),
-    part("Labels by their values", lists.labelValueCountByLabelName, count),
-    part("Pairs by their series", lists.seriesCountByLabelValuePair, count),
-    part("Labels by their memory", lists.memoryInBytesByLabelName, bytes),
+    part("Labels with the most values", lists.labelValueCountByLabelName, count),
+    part("Label pairs with the most series", lists.seriesCountByLabelValuePair, count),
+    part("Labels using the most memory", lists.memoryInBytesByLabelName, bytes),
   );
 }
 

@@ -1,6 +1,6 @@
 /** The series of a graph: which color each has, its values, and what is hidden. */
 import { button, growing, h, put } from "../lib/dom";
-import { clock, many, plain, short } from "../lib/format";
+import { clock, commonFormat, many, plain } from "../lib/format";
 import { compare, seriesElement, seriesText } from "../lib/labels";
 import type { Curves } from "./answers";
 import { valuesOf } from "./graph";
@@ -36,6 +36,7 @@ export class Legend {
   private cells = new Map<number, HTMLElement>();
   private buttons = new Map<number, HTMLElement>();
   private extents: Extent[] = [];
+  private format = plain;
   private answer: Curves | null = null;
   private readonly newest = button("", () => this.sort("last"));
   private readonly heads: Record<Column, HTMLElement> = {
@@ -73,12 +74,13 @@ export class Legend {
     this.place = null;
     this.extents = [];
     for (const curve of drawn) this.extents[curve] = extent(valuesOf(answer, curve));
+    this.format = commonFormat(this.extents.flatMap(({ last, low, high }, curve) => [valuesOf(answer, curve)[last], low, high]));
     const { common, names } = compare(answer.curves.map((curve) => curve.labels));
     const body = h("tbody");
     const isCommon = Object.keys(common).length > 0;
     put(
       this.element,
-      isCommon && h("p", { class: "common" }, h("span", { class: "quiet" }, "all: "), seriesElement(common)),
+      isCommon && h("p", { class: "common" }, h("span", { class: "quiet" }, "Common labels: "), seriesElement(common)),
       h(
         "table",
         {},
@@ -155,8 +157,8 @@ export class Legend {
       h("td", {}, swatch),
       h("td", {}, name),
       cell,
-      h("td", { class: "number extra", title: plain(low) }, Number.isNaN(low) ? "" : short(low)),
-      h("td", { class: "number extra", title: plain(high) }, Number.isNaN(high) ? "" : short(high)),
+      h("td", { class: "number extra", title: plain(low) }, Number.isNaN(low) ? "" : this.format(low)),
+      h("td", { class: "number extra", title: plain(high) }, Number.isNaN(high) ? "" : this.format(high)),
     );
     row.classList.toggle("off", this.hidden.has(curve));
     return row;
@@ -193,7 +195,7 @@ export class Legend {
 
   private head(): void {
     const { grid } = this.answer!;
-    this.newest.textContent = this.place === null ? "Newest" : clock(grid.start + this.place * grid.step);
+    this.newest.textContent = this.place === null ? "Last" : clock(grid.start + this.place * grid.step);
   }
 
   private fill(curve: number): void {
@@ -203,6 +205,8 @@ export class Legend {
     const isNothing = Number.isNaN(value) && !answer.curves[curve].nans.includes(place);
     const isOver = this.place === null && place >= 0 && place < answer.grid.size - 1; // the series ended before
     const ended = isOver && h("span", { class: "quiet" }, `${clock(answer.grid.start + place * answer.grid.step)} `);
-    put(this.cells.get(curve)!, ended, isNothing ? "–" : plain(value));
+    const cell = this.cells.get(curve)!;
+    cell.title = isNothing ? "" : plain(value);
+    put(cell, ended, isNothing ? "–" : this.format(value));
   }
 }

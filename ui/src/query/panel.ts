@@ -172,7 +172,7 @@ export class Panel {
     const began = performance.now();
     const showWait = () => {
       const seconds = Math.floor((performance.now() - began) / 1000);
-      this.say(seconds > 0 ? `Asking for ${seconds} s` : "Asking…");
+      this.say(seconds > 0 ? `Running for ${seconds} s` : "Running…");
       this.told.append(
         " ",
         button("Stop", () => this.stop(control), { class: "link" }),
@@ -193,8 +193,7 @@ export class Panel {
       this.answered = expression;
       this.took = performance.now() - began;
       this.answeredAt = Date.now() / 1000;
-      if (consistency === "stale")
-        answer.warnings.unshift("Read from this node alone: what the others have stored since is missing");
+      if (consistency === "stale") answer.warnings.unshift("Read from this node alone: recent samples may be missing");
       this.take(answer, moment);
     } catch (failure) {
       if (control.signal.aborted) return;
@@ -215,7 +214,7 @@ export class Panel {
   private stop(control: AbortController): void {
     control.abort();
     this.element.classList.remove("asking");
-    this.say(this.answer ? `Stopped. Below is the answer of ${clock(this.answeredAt)}` : "Stopped");
+    this.say(this.answer ? `Stopped. Showing the result from ${clock(this.answeredAt)}` : "Stopped");
   }
 
   private take(answer: Answer, moment: number): void {
@@ -256,7 +255,7 @@ export class Panel {
     if (this.graph.element.parentElement !== this.place) put(this.place, this.graph.element, this.legend.element);
     this.shown = this.drawn;
     if (curves.length > 0) this.shown = this.legend.show(answer, this.shownColors, this.drawn);
-    else put(this.legend.element, h("p", { class: "nothing" }, "No series has a sample in this time."));
+    else put(this.legend.element, h("p", { class: "nothing" }, "No data in this time range."));
     this.draw();
   }
 
@@ -272,7 +271,7 @@ export class Panel {
   private fail(failure: Error): void {
     const isOld = failure instanceof NoAnswer && this.answer !== null;
     if (!isOld) this.clear();
-    this.say(isOld ? `${failure.message}. Below is what it answered at ${clock(this.answeredAt)}` : failure.message, true);
+    this.say(isOld ? `${failure.message}. Showing the result from ${clock(this.answeredAt)}` : failure.message, true);
     if (failure instanceof Refusal && failure.isUnavailable) {
       this.told.append(
         " ",

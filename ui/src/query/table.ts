@@ -16,7 +16,7 @@ export class Table {
 
   show({ rows }: Rows): void {
     if (rows.length === 0) {
-      put(this.element, h("p", { class: "nothing" }, "No series has a sample at this time."));
+      put(this.element, h("p", { class: "nothing" }, "No data at this time."));
       return;
     }
     const { common, names } = compare(rows.map((row) => row.labels));
@@ -68,7 +68,7 @@ export class Table {
         "div",
         { class: "above" },
         Object.keys(common).length > 0 &&
-          h("p", { class: "common" }, h("span", { class: "quiet" }, "all: "), seriesElement(common)),
+          h("p", { class: "common" }, h("span", { class: "quiet" }, "Common labels: "), seriesElement(common)),
         rows.length >= FILTER_FROM && search,
         found,
       ),

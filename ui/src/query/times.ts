@@ -43,7 +43,7 @@ export class Times {
   private timer = 0;
   private readonly range = field("Range", "range", "How far back, such as 1h30m");
   private readonly end = field("End", "end", "Such as 2026-12-31 23:59:59; empty: now");
-  private readonly step = field("Step", "step", "Time between two points, such as 15s; empty: by the range");
+  private readonly step = field("Step", "step", "Time between two points, such as 15s; empty: automatic");
   private readonly now = button("Now", () => this.choose({ end: null }), { title: "Up to now" });
 
   constructor(private readonly listener: Listener) {
@@ -53,7 +53,7 @@ export class Times {
     this.onEntered(this.step, parseDuration, (step) => ({ step: step || null }));
     const refresh = h(
       "select",
-      { "aria-label": "Ask again", title: "Ask again by itself" },
+      { "aria-label": "Refresh", title: "Refresh automatically" },
       ...REFRESHES.map((seconds) =>
         h("option", { value: seconds }, seconds === 0 ? "Refresh: off" : `every ${duration(seconds)}`),
       ),

@@ -8,16 +8,16 @@ import { Times } from "./times";
 
 /** Worth a look on every node: it writes these itself. The first needs one sample only, and differs between nodes. */
 const EXAMPLES: [string, string][] = [
-  ["Memory of the nodes", "sum by (instance) (jvm_memory_used_bytes)"],
-  ["Samples stored a second", "sum by (instance) (rate(raft_tsdb_samples_stored_total[1m]))"],
-  ["Processors in use", "rate(process_cpu_seconds_total[1m])"],
-  ["HTTP requests a second", "topk(10, sum by (handler, code) (rate(raft_tsdb_http_requests_total[1m])))"],
+  ["Memory usage", "sum by (instance) (jvm_memory_used_bytes)"],
+  ["Samples stored per second", "sum by (instance) (rate(raft_tsdb_samples_stored_total[1m]))"],
+  ["CPU usage", "rate(process_cpu_seconds_total[1m])"],
+  ["HTTP requests per second", "topk(10, sum by (handler, code) (rate(raft_tsdb_http_requests_total[1m])))"],
   ["Free disk space", "raft_tsdb_disk_free_bytes"],
   // Without a majority nobody can write a 0, so a node whose samples have stopped counts as down too.
   ["Is everything up?", '0 * (up{job="raft-tsdb"} unless last_over_time(up{job="raft-tsdb"}[1m])) or up'],
 ];
 
-const HELP = "In a graph: drag to zoom in, double click to zoom out, drag the time axis to move. The key / leads to the query.";
+const HELP = "In a graph: drag to zoom in, double click to zoom out, drag the time axis to move. Press / to edit the query.";
 
 const FIRST_PAUSE_MS = 2000;
 const FIRST_RANGE = 300; // a new cluster has something to show there, too
@@ -101,7 +101,7 @@ export class QueryView {
   stored(isBlank: boolean): void {
     if (isBlank === !this.hint.hidden) return;
     const address = new URL("api/v1/write", location.href).href;
-    put(this.hint, "Nothing is stored yet. Prometheus's remote write, for one, takes this address: ", h("code", {}, address));
+    put(this.hint, "Nothing is stored yet. Point Prometheus's remote_write at: ", h("code", {}, address));
     this.hint.hidden = !isBlank;
     if (!isBlank) this.runAll();
   }

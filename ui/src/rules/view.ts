@@ -1,50 +1,45 @@
 /** The rules of the cluster, how they fare, and their alerts. */
-import { askData, type Labels } from "../lib/api";
-import { h, put } from "../lib/dom";
-import { duration, many, roughly, time } from "../lib/format";
+import { askData, toNumber } from "../lib/api";
+import { button, h, put } from "../lib/dom";
+import { count, duration, many, roughly, short, time } from "../lib/format";
 import { seriesElement } from "../lib/labels";
+import { type Alert, filterGroups, type Group, isIn, type Rule, STATES, type State } from "./groups";
 
-interface Alert {
-  labels: Labels;
-  annotations: Labels;
-  state: string;
-  activeAt: string;
-  value: string;
-}
+const MOODS: Record<string, string> = { firing: "bad", pending: "warn", failing: "bad" };
 
-interface Rule {
-  type: "alerting" | "recording";
-  name: string;
-  query: string;
-  health: string;
-  lastError?: string;
-  /** By its selectors; absent where it has none. */
-  lastSeriesFetched?: number;
-  /** Of alerting ones only, as the next two. */
-  state?: string;
-  duration?: number;
-  alerts?: Alert[];
-}
+/** With more rules than this to show, groups start collapsed. */
+const EXPANDED_RULES_MAX = 100;
 
-interface Group {
-  name: string;
-  /** Its namespace. */
-  file: string;
-  interval: number;
-  lastEvaluation: string;
-  /** Nodes of earlier releases leave it out. */
-  health?: "unknown" | "ok" | "late" | "err";
-  /** Why it is late or fails. */
-  lastError?: string;
-  rules: Rule[];
-}
-
-const MOODS: Record<string, string> = { firing: "bad", pending: "warn", err: "bad" };
+const idOf = ({ file, name }: Group): string => `group:${encodeURIComponent(file)}/${encodeURIComponent(name)}`;
 
 const ago = (at: string): string => roughly(Math.max(0, Date.now() - Date.parse(at)) / 1000);
 
 export class RulesView {
-  readonly element = h("div", {});
+  private groups: Group[] = [];
+  private state: State | null = null;
+  /** What the user expanded or collapsed, which a refresh must keep. */
+  private readonly expanded = new Map<string, boolean>();
+  private readonly search = h("input", {
+    type: "search",
+    placeholder: "Search names, expressions and labels",
+    "aria-label": "Search rules",
+    oninput: () => this.filter(this.state),
+  });
+  private readonly filters = [null, ...STATES].map((state) => ({
+    state,
+    toggle: button("", () => this.filter(state), { class: "toggle" }),
+  }));
+  private readonly controls = h(
+    "div",
+    { class: "above", hidden: true },
+    this.search,
+    ...this.filters.map(({ toggle }) => toggle),
+    button("Expand all", () => this.expand(this.groups, true), { class: "link" }),
+    button("Collapse all", () => this.expand(this.groups, false), { class: "link" }),
+  );
+  private readonly failure = h("p", { class: "bad", role: "alert" });
+  private readonly list = h("div");
+  readonly element = h("div", { class: "rules" }, this.controls, this.failure, this.list);
 
   /** `ask` opens an expression as a query. */
   constructor(private readonly ask: (expression: string) => void) {}
@@ -52,55 +47,92 @@ export class RulesView {
   async show(): Promise<void> {
     try {
       const { groups } = await askData<{ groups: Group[] }>("rules");
-      this.draw(groups);
+      this.groups = groups;
+      put(this.failure);
+      this.list.classList.remove("old");
+      this.draw();
     } catch (failure) {
-      put(this.element, h("p", { class: "bad", role: "alert" }, (failure as Error).message));
+      put(this.failure, (failure as Error).message);
+      this.list.classList.add("old");
     }
   }
 
-  private draw(groups: Group[]): void {
-    if (groups.length === 0) {
+  private filter(state: State | null): void {
+    this.state = state;
+    this.expanded.clear(); // or a collapsed group would hide what was found
+    this.draw();
+  }
+
+  private expand(groups: Group[], isExpanded: boolean): void {
+    for (const group of groups) this.expanded.set(idOf(group), isExpanded);
+    this.draw();
+  }
+
+  private drawFilters(): void {
+    for (const { state, toggle } of this.filters) {
+      const found = filterGroups(this.groups, this.search.value, state).flatMap(({ rules }) => rules);
+      toggle.textContent = `${state ?? "all"} ${count(found.length)}`;
+      toggle.setAttribute("aria-pressed", String(state === this.state));
+    }
+  }
+
+  private draw(): void {
+    this.controls.hidden = this.groups.length === 0;
+    if (this.groups.length === 0) {
       put(
-        this.element,
+        this.list,
         h("h2", {}, "Rules"),
-        h(
-          "p",
-          {},
-          "The cluster has no rules. To bring in those that a Prometheus reads: ",
-          h("code", {}, "raft-tsdb rules load FILE"),
-        ),
+        h("p", {}, "The cluster has no rules. To load a Prometheus rule file: ", h("code", {}, "raft-tsdb rules load FILE")),
       );
       return;
     }
-    const alerts = groups.flatMap(({ rules }) => rules.flatMap((rule) => rule.alerts ?? []));
+    this.drawFilters();
+    const groups = filterGroups(this.groups, this.search.value, this.state);
+    const rules = groups.flatMap((group) => group.rules);
+    const alerts = rules.flatMap((rule) => rule.alerts ?? []);
+    const focused = document.activeElement?.id;
     alerts.sort((a, b) => a.state.localeCompare(b.state) || Date.parse(b.activeAt) - Date.parse(a.activeAt));
     put(
-      this.element,
+      this.list,
       h("h2", {}, "Alerts"),
-      ...groups.filter(({ lastError }) => lastError).map((group) => trouble(group, `${group.file} / ${group.name}`)),
+      ...this.groups.filter(({ lastError }) => lastError).map((group) => trouble(group, `${group.file} / ${group.name}`)),
       alerts.length === 0
-        ? h("p", { class: "quiet" }, "None is active.")
-        : scrolled(["State", "Alert", "For", "Value"], alerts.map(alertRow)),
-      ...groups.flatMap((group) => this.group(group)),
+        ? h("p", { class: "quiet" }, groups === this.groups ? "No active alerts." : "No active alerts match.")
+        : table(["State", "Alert", "Active for", "Value"], alerts.map(alertRow)),
+      h("h2", {}, "Rules"),
+      groups.length === 0 && h("p", { class: "quiet" }, "No rules match."),
+      ...groups.map((group) => this.group(group, this.expanded.get(idOf(group)) ?? rules.length <= EXPANDED_RULES_MAX)),
     );
+    if (focused) document.getElementById(focused)?.focus({ preventScroll: true });
   }
 
-  private group(group: Group): HTMLElement[] {
+  private group(group: Group, isExpanded: boolean): HTMLElement {
     const { file, name, interval, lastEvaluation, lastError, rules } = group;
     const isNew = Date.parse(lastEvaluation) < 0;
     const told = `${many(rules.length, "rule")} every ${duration(interval)}, ${isNew ? "not evaluated yet" : `evaluated ${ago(lastEvaluation)} ago`}`;
-    return [
-      h("h2", {}, `${file} / ${name} `, h("span", { class: "quiet" }, told)),
-      ...(lastError ? [trouble(group, "This group")] : []),
-      scrolled(
-        ["State", "Rule", "Expression"],
-        rules.map((rule) => this.rule(rule.lastError === lastError ? { ...rule, lastError: undefined } : rule)),
-      ),
-    ];
+    const counts = STATES.filter((state) => state in MOODS).map((state) => {
+      const found = rules.filter((rule) => isIn(rule, state)).length;
+      return found > 0 && h("span", { class: MOODS[state] }, `${count(found)} ${state}`);
+    });
+    const toggle = button(`${file} / ${name}`, () => this.expand([group], !isExpanded), {
+      id: idOf(group),
+      "aria-expanded": String(isExpanded),
+    });
+    return h(
+      "section",
+      { class: "group" },
+      h("div", { class: "above" }, h("h3", {}, toggle), ...counts, h("span", { class: "quiet" }, told)),
+      lastError && trouble(group, "This group"),
+      isExpanded &&
+        table(
+          ["State", "Rule", "Expression"],
+          rules.map((rule) => this.rule(rule.lastError === lastError ? { ...rule, lastError: undefined } : rule)),
+        ),
+    );
   }
 
-  private rule({ type, name, query, health, lastError, lastSeriesFetched, state, duration: held }: Rule): HTMLElement {
-    const word = health === "ok" ? (state ?? "ok") : health === "unknown" ? "not evaluated yet" : "fails";
+  private rule({ name, query, health, lastError, lastSeriesFetched, state, duration: held }: Rule): HTMLElement {
+    const word = health === "ok" ? (state ?? "recording") : health === "unknown" ? "not evaluated yet" : "failing";
     const open = (event: MouseEvent) => {
       event.preventDefault();
       this.ask(query);
@@ -108,20 +140,16 @@ export class RulesView {
     return h(
       "tr",
       {},
-      h("td", { class: `${MOODS[health === "ok" ? (state ?? "") : health] ?? ""} word` }, word),
+      h("td", { class: `${MOODS[word] ?? ""} word` }, word),
       h(
         "td",
         {},
-        h("span", { class: "word" }, name),
-        type === "alerting" && h("span", { class: "quiet" }, held ? ` alert after ${duration(held)}` : " alert"),
+        h("b", {}, name),
+        held ? h("span", { class: "quiet word" }, ` for ${duration(held)}`) : null,
         lastError !== undefined && h("div", { class: "bad" }, lastError),
-        lastSeriesFetched === 0 && h("div", { class: "warn" }, "its selectors find no series"),
+        lastSeriesFetched === 0 && h("div", { class: "warn" }, "No matching series"),
       ),
-      h(
-        "td",
-        { class: "long" },
-        h("a", { href: `graph?g0.expr=${encodeURIComponent(query)}&g0.tab=1`, onclick: open }, h("code", {}, query)),
-      ),
+      h("td", {}, h("a", { href: `graph?g0.expr=${encodeURIComponent(query)}&g0.tab=1`, onclick: open }, h("code", {}, query))),
     );
   }
 }
@@ -147,15 +175,15 @@ function alertRow({ labels, annotations, state, activeAt, value }: Alert): HTMLE
       summary !== undefined && h("div", {}, summary),
       ...Object.values(details).map((text) => h("div", { class: "quiet" }, text)),
     ),
-    h("td", { title: time(Date.parse(activeAt) / 1000) }, ago(activeAt)),
-    h("td", {}, String(Number(value))),
+    h("td", { "data-label": "Active for", title: time(Date.parse(activeAt) / 1000) }, ago(activeAt)),
+    h("td", { "data-label": "Value", title: value }, short(toNumber(value))),
   );
 }
 
-function scrolled(head: string[], rows: HTMLElement[]): HTMLElement {
+function table(head: string[], rows: HTMLElement[]): HTMLElement {
   return h(
     "div",
-    { class: "scrolled" },
+    { class: "rows" },
     h("table", {}, h("thead", {}, h("tr", {}, ...head.map((name) => h("th", {}, name)))), h("tbody", {}, ...rows)),
   );
 }
