@@ -34,11 +34,11 @@ final class SecurityCommands {
   private SecurityCommands() {}
 
   @FunctionalInterface
-  private interface Work {
+  interface Work {
     void run(PrintWriter out) throws IOException, InterruptedException;
   }
 
-  private static int run(CommandSpec spec, Work work) throws InterruptedException {
+  static int run(CommandSpec spec, Work work) throws InterruptedException {
     PrintWriter out = spec.commandLine().getOut();
     try {
       work.run(out);
@@ -110,7 +110,7 @@ final class SecurityCommands {
       },
       footer = {
         "  raft-tsdb user grafana --may read",
-        "  raft-tsdb user prometheus --may read,write --users /etc/raft-tsdb/users",
+        "  raft-tsdb user prometheus --may send --users /etc/raft-tsdb/users",
         "  raft-tsdb user team-x --may read,write --label tenant=x"
       })
   static final class AddUser implements Callable<Integer> {
@@ -124,8 +124,8 @@ final class SecurityCommands {
         split = ",",
         required = true,
         description =
-            "read: query data and the cluster's status; write: write samples and change"
-                + " rules; admin: everything.")
+            "read: query data and the cluster's status; send: write samples;"
+                + " write: write samples and change rules; admin: everything.")
     private Set<Role> roles;
 
     @Option(

@@ -86,7 +86,9 @@ public record User(String name, Set<Role> roles, String secretHash, @Nullable Us
   }
 
   boolean may(Role role) {
-    return roles.contains(role) || roles.contains(Role.ADMIN);
+    return roles.contains(role)
+        || roles.contains(Role.ADMIN)
+        || (role == Role.SEND && roles.contains(Role.WRITE));
   }
 
   public enum Role {
@@ -95,7 +97,9 @@ public record User(String name, Set<Role> roles, String secretHash, @Nullable Us
     /** Write samples, and change rules. */
     WRITE,
     /** Everything that a node may do. */
-    ADMIN;
+    ADMIN,
+    /** Write samples, but not change rules. */
+    SEND;
 
     public String word() {
       return name().toLowerCase(Locale.ROOT);
@@ -107,7 +111,8 @@ public record User(String name, Set<Role> roles, String secretHash, @Nullable Us
           return role;
         }
       }
-      throw new IllegalArgumentException("role \"" + word + "\", expected read, write or admin");
+      throw new IllegalArgumentException(
+          "role \"" + word + "\", expected read, send, write or admin");
     }
   }
 }

@@ -27,6 +27,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Users {
 
+  /** The text of a 401 for a request without credentials. */
+  public static final String NO_SECRET =
+      "expected a user's name and secret, or a secret as a bearer token";
+
+  /** The text of a 401 for credentials that match no user. */
+  public static final String WRONG_SECRET = "no user has this name and secret";
+
   private static final int FILE_BYTES_MAX = 1 << 20;
 
   private static final String HEALTH = "/-/";
@@ -194,14 +201,11 @@ public final class Users {
     }
     User user = of(authorization);
     if (user == null) {
-      return new Refusal(
-          401,
-          authorization == null
-              ? "expected a user's name and secret, or a secret as a bearer token"
-              : "no user has this name and secret");
+      return new Refusal(401, authorization == null ? NO_SECRET : WRONG_SECRET);
     }
     if (!user.may(needed)) {
-      return new Refusal(403, "user " + user.name() + " lacks the role " + needed.word());
+      String role = needed == Role.SEND ? "write or send" : needed.word();
+      return new Refusal(403, "user " + user.name() + " lacks the role " + role);
     }
     if (user.label() != null && !WRITES.contains(path) && !isOpenToLabeledUsers(path)) {
       return new Refusal(
@@ -232,7 +236,7 @@ public final class Users {
       return null; // a CORS preflight carries no credentials
     }
     if (WRITES.contains(path)) {
-      return Role.WRITE;
+      return Role.SEND;
     }
     boolean isAsking = method.equals("GET") || method.equals("HEAD");
     if (!isAsking && RULES.stream().anyMatch(path::startsWith)) {

@@ -71,7 +71,7 @@ final class UsersTest {
   @CsvSource({
     "grafana read, 'expected a name, roles, the SHA-256 of a secret and perhaps a label, got 2"
         + " words'",
-    "grafana look HASH, 'role \"look\", expected read, write or admin'",
+    "grafana look HASH, 'role \"look\", expected read, send, write or admin'",
     "grafana read HAS, 'the secret of grafana is no SHA-256'",
     "x read HASH tenant, 'expected a label such as tenant=x'",
     "x read HASH __name__=x, 'expected a label such as tenant=x'",
@@ -111,12 +111,12 @@ final class UsersTest {
     "GET,     /metrics,                              READ",
     "GET,     /federate,                             READ",
     "GET,     /nowhere,                              READ",
-    "POST,    /api/v1/write,                         WRITE",
-    "POST,    /api/v1/otlp/v1/metrics,               WRITE",
-    "POST,    /api/v1/import/prometheus,             WRITE",
-    "POST,    /write,                                WRITE",
-    "POST,    /api/v2/write,                         WRITE",
-    "POST,    /query,                                WRITE",
+    "POST,    /api/v1/write,                         SEND",
+    "POST,    /api/v1/otlp/v1/metrics,               SEND",
+    "POST,    /api/v1/import/prometheus,             SEND",
+    "POST,    /write,                                SEND",
+    "POST,    /api/v2/write,                         SEND",
+    "POST,    /query,                                SEND",
     "HEAD,    /ping,                                 ",
     "GET,     /health,                               ",
     "GET,     /api/v1/cluster/status,                READ",
@@ -143,6 +143,20 @@ final class UsersTest {
   })
   void eachPathNeedsItsRole(String method, String path, @Nullable Role role) {
     assertThat(Users.needed(method, path)).isEqualTo(role);
+  }
+
+  @Test
+  void aSenderWritesSamplesButOnlyAWriterChangesRules() throws Exception {
+    Users users = users("sender send " + User.hash("s"), "writer write " + User.hash("w"));
+
+    assertThat(users.check("POST", "/api/v1/write", "Bearer s", false)).isEqualTo(Pass.TO_ALL);
+    for (String path : new String[] {"/rules/a", "/config/v1/rules/a"}) {
+      for (String method : new String[] {"POST", "PUT", "DELETE"}) {
+        assertThat(users.check(method, path, "Bearer w", false)).isEqualTo(Pass.TO_ALL);
+        assertThat(users.check(method, path, "Bearer s", false))
+            .isEqualTo(new Refusal(403, "user sender lacks the role write"));
+      }
+    }
   }
 
   @Test
