@@ -80,7 +80,7 @@ public final class ConfigReader {
         ConfigFactory.parseResources(ConfigReader.class.getClassLoader(), "reference.conf");
     Config own = file == null ? ConfigFactory.empty() : ConfigFile.parse(file, warnings);
     try {
-      own = own.resolve();
+      own = own.resolve(ConfigDirectory.optionsFor(file));
     } catch (ConfigException e) {
       throw new ConfigError(String.valueOf(e.getMessage()), e);
     }
