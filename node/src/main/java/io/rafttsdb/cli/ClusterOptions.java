@@ -8,6 +8,7 @@ import io.rafttsdb.client.Credentials;
 import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.node.cluster.MembersReport;
 import io.rafttsdb.node.security.Authorities;
+import io.rafttsdb.node.security.Users;
 import io.rafttsdb.node.text.JsonObject;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -31,6 +32,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
+import picocli.CommandLine.TypeConversionException;
 
 /** The options of commands that talk to a cluster (URL, credentials), and their HTTP requests. */
 final class ClusterOptions {
@@ -39,6 +41,9 @@ final class ClusterOptions {
   static final String SETTINGS = "/api/v1/cluster/settings";
   static final String STATUS = "/api/v1/cluster/status";
   private static final String HEALTHY = "/-/healthy";
+  private static final String URL_DEFAULT = "http://127.0.0.1:9090";
+  private static final String URL = "RAFT_TSDB_URL";
+  private static final String AUTHORITIES = "RAFT_TSDB_AUTHORITIES";
   private static final String SECRET = "RAFT_TSDB_SECRET";
   private static final Duration CONNECT_LIMIT = Duration.ofSeconds(5);
   private static final Duration ANSWER_LIMIT = Duration.ofMinutes(2);
@@ -50,9 +55,13 @@ final class ClusterOptions {
   @Option(
       names = "--url",
       paramLabel = "URL",
-      description = "Any node of the cluster (default: ${DEFAULT-VALUE}).",
-      defaultValue = "http://127.0.0.1:9090")
-  private URI url;
+      description =
+          "Any node of the cluster (default: the environment variable "
+              + URL
+              + ", or "
+              + URL_DEFAULT
+              + ").")
+  private @Nullable URI url;
 
   @Option(
       names = "--secret-file",
@@ -67,8 +76,10 @@ final class ClusterOptions {
       names = "--authorities",
       paramLabel = "FILE",
       description =
-          "PEM file with the CAs that sign the nodes' certificates (default: the JVM's"
-              + " trust store).")
+          "PEM file with the CAs that sign the nodes' certificates (default: the environment"
+              + " variable "
+              + AUTHORITIES
+              + ", or the JVM's trust store).")
   private @Nullable Path authorities;
 
   @Spec(Spec.Target.MIXEE)
@@ -93,7 +104,35 @@ final class ClusterOptions {
   }
 
   URI url() {
-    return url;
+    if (url != null) {
+      return url;
+    }
+    String text = variable(URL).orElse(URL_DEFAULT);
+    try {
+      return new ArgumentTypes.UrlConverter().convert(text);
+    } catch (IllegalArgumentException | TypeConversionException e) {
+      throw new ParameterException(
+          command.commandLine(), "the environment variable " + URL + ": " + e.getMessage(), e);
+    }
+  }
+
+  /** An empty value is refused: falling back to the default could address another cluster. */
+  private Optional<String> variable(String name) {
+    String value = System.getenv(name);
+    if (value != null && value.isBlank()) {
+      throw usage("the environment variable " + name + " is empty: give it a value, or unset it");
+    }
+    return Optional.ofNullable(value);
+  }
+
+  /** What to do if a node's message says that it refused the credentials. */
+  static Optional<String> secretHint(String message) {
+    return message.contains(Users.NO_SECRET) || message.contains(Users.WRONG_SECRET)
+        ? Optional.of(
+            "Expected the secret of one of this cluster's users in "
+                + SECRET
+                + " or --secret-file. The file admin.env from init sets that variable.")
+        : Optional.empty();
   }
 
   /**
@@ -109,7 +148,7 @@ final class ClusterOptions {
     var _ = request("GET", HEALTHY).send();
     ClientOptions options =
         new ClientOptions(
-                List.of(url),
+                List.of(url()),
                 attemptTimeout,
                 ClientOptions.BACKOFF_MIN_DEFAULT,
                 ClientOptions.BACKOFF_MAX_DEFAULT)
@@ -118,7 +157,7 @@ final class ClusterOptions {
   }
 
   URI member(String httpAddress) {
-    return URI.create(url.getScheme() + "://" + httpAddress);
+    return URI.create(url().getScheme() + "://" + httpAddress);
   }
 
   MembersReport members() throws IOException, InterruptedException {
@@ -160,8 +199,8 @@ final class ClusterOptions {
         "not done: "
             + switch (e) {
               case FileSystemException file -> CommandErrors.text(file);
-              case IOException other -> url + " " + CommandErrors.text(other);
-              default -> url + " says " + e.getMessage();
+              case IOException other -> url() + " " + CommandErrors.text(other);
+              default -> url() + " says " + e.getMessage();
             });
   }
 
@@ -174,12 +213,27 @@ final class ClusterOptions {
 
   /** Empty means the JVM's default trust store. */
   private Optional<SSLContext> tls() throws IOException {
-    return authorities == null ? Optional.empty() : Optional.of(Authorities.client(authorities));
+    if (authorities != null) {
+      return Optional.of(Authorities.client(authorities));
+    }
+    Optional<Path> file = variable(AUTHORITIES).map(Path::of);
+    if (file.isEmpty()) {
+      return Optional.empty();
+    }
+    if (!Files.isReadable(file.get())) {
+      throw usage(
+          "the environment variable "
+              + AUTHORITIES
+              + " names "
+              + file.get()
+              + ", which can't be read: set it to the path of the cluster's authority.crt");
+    }
+    return Optional.of(Authorities.client(file.get()));
   }
 
   /** Empty means anonymous. A secret is never sent without TLS, which would disclose it. */
   private Optional<String> secret() throws IOException {
-    if (!"https".equals(url.getScheme())) {
+    if (!"https".equals(url().getScheme())) {
       return Optional.empty();
     }
     return secretFile == null
@@ -196,7 +250,7 @@ final class ClusterOptions {
 
     private final String method;
     private String target;
-    private URI node = url;
+    private URI node = url();
     private BodyPublisher body = noBody();
     private String contentType = "application/octet-stream";
     private Duration limit = ANSWER_LIMIT;
@@ -289,6 +343,7 @@ final class ClusterOptions {
           String text = answer.body().strip();
           if (answer.statusCode() != UNDERWAY) {
             say(answer.statusCode() == DONE ? text : "not done: " + text);
+            secretHint(text).ifPresent(command.commandLine().getErr()::println);
             return answer.statusCode() == DONE ? ExitCode.OK : ExitCode.NOT_DONE;
           }
           if (!text.equals(printed)) {
