@@ -180,7 +180,9 @@ final class CommandErrors
             .orElseThrow(() -> failure);
     command.getOut().println(cluster.failure(failure));
     command.getOut().flush();
-    String hint = hint(failure, command, cluster);
+    String hint =
+        ClusterOptions.secretHint(failure.getMessage() + "")
+            .orElseGet(() -> hint(failure, command, cluster));
     if (!hint.isEmpty()) {
       command.getErr().println(Terminal.escaped(hint));
     }
@@ -191,11 +193,11 @@ final class CommandErrors
   private static String hint(Exception failure, CommandLine command, ClusterOptions cluster) {
     if (failure instanceof ConnectException) {
       return ("Expected a running node at " + cluster.url() + ": start one (" + RaftTsdb.calledAs())
-          + " server), or name another with --url";
+          + " server), or name another with --url or RAFT_TSDB_URL";
     }
     if (failure instanceof SSLException && "https".equals(cluster.url().getScheme())) {
       return "Expected a node with TLS: one without has a URL with http://, and one with"
-          + " authorities of its own needs --authorities";
+          + " authorities of its own needs --authorities or RAFT_TSDB_AUTHORITIES";
     }
     return command.getCommand() instanceof QueryCommand query
         ? query.mistake(failure.getMessage() + "")
