@@ -162,6 +162,43 @@ final class BootstrapTest {
     assertThat(nodes.clusterIds()).hasSize(1);
   }
 
+  /**
+   * Without {@code join}: every choice of wiped nodes but all, with every choice of stopped ones.
+   */
+  @Test
+  void noClusterIsFoundedWhileAnyMemberHasItsData() {
+    for (int wiped = 0b001; wiped < 0b111; wiped++) {
+      for (int stopped = 0; stopped < 0b111; stopped++) {
+        SimulatedNodes nodes = wipedAndStopped(wiped, stopped);
+
+        for (int i = 0; i < ROUNDS_MAX; i++) {
+          nodes.nodes.forEach(Node::round);
+        }
+
+        assertThat(nodes.clusterIds())
+            .as("wiped %d, stopped %d", wiped, stopped)
+            .hasSize(3 - Integer.bitCount(wiped));
+      }
+    }
+  }
+
+  private static SimulatedNodes wipedAndStopped(int wipedBits, int stoppedBits) {
+    SimulatedNodes nodes = started(3);
+    runUntilJoined(nodes);
+    for (int i = 0; i < 3; i++) {
+      Node node = nodes.nodes.get(i);
+      assertThat(node.plan.joins()).isFalse();
+      if ((wipedBits & (1 << i)) != 0) {
+        node.wipe();
+        node.start();
+      }
+      if ((stoppedBits & (1 << i)) != 0) {
+        node.crash();
+      }
+    }
+    return nodes;
+  }
+
   @Test
   void aPreparedNodeFindsItselfThroughAnyJoinedMember() {
     SimulatedNodes nodes = started(3);
