@@ -122,6 +122,14 @@
           <include>alerts.yaml</include>
         </includes>
       </resource>
+      <!-- init writes the dashboard into Grafana's provisioning. -->
+      <resource>
+        <directory>../deploy/grafana</directory>
+        <targetPath>grafana</targetPath>
+        <includes>
+          <include>raft-tsdb.json</include>
+        </includes>
+      </resource>
     </resources>
     <plugins>
       <!-- target/lib/raft-tsdb.jar names the jars beside it, so that java -jar needs no class path. -->

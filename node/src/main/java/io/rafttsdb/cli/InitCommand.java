@@ -1,0 +1,184 @@
+package io.rafttsdb.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+
+import io.rafttsdb.node.config.NodeConfig.MemberAddress;
+import io.rafttsdb.node.security.NodeAuthority;
+import io.rafttsdb.node.security.User;
+import io.rafttsdb.node.security.User.Role;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** Writes the files of a new cluster and of its clients, either all of them or none. */
+@Command(
+    name = "init",
+    description = {
+      "Writes the files for a new cluster with TLS and users: a folder for each node, and the"
+          + " configuration for Prometheus, Grafana and the command line."
+    },
+    footer = {
+      "  raft-tsdb init node1=b1.example.org node2=b2.example.org node3=b3.example.org",
+      "  raft-tsdb init --data /var/lib/raft-tsdb a=10.0.0.1 b=10.0.0.2 c=10.0.0.3",
+      "  raft-tsdb init a=127.0.0.1:9091 b=127.0.0.1:9092 c=127.0.0.1:9093"
+    })
+final class InitCommand implements Callable<Integer> {
+
+  private static final String SECRET = "rw-------";
+  private static final String PUBLIC = "rw-r--r--";
+  private static final String DASHBOARD = "/grafana/raft-tsdb.json";
+
+  @Parameters(
+      paramLabel = "NODE=HOST[:PORT]",
+      arity = "1..*",
+      description =
+          "A node, and the address at which others reach it. PORT is for HTTP (default: 9090);"
+              + " Raft uses PORT + 1000.")
+  private Map<String, String> nodes = new LinkedHashMap<>();
+
+  @Option(
+      names = "--out",
+      paramLabel = "DIR",
+      defaultValue = "cluster",
+      description = "Output directory, which must not exist (default: ${DEFAULT-VALUE}).")
+  private Path directory;
+
+  @Option(
+      names = "--data",
+      paramLabel = "DIR",
+      description =
+          "Data directory on each machine; the systemd unit needs /var/lib/raft-tsdb (default:"
+              + " data in the node's folder).")
+  private @Nullable Path dataDirectory;
+
+  @Spec private CommandSpec spec;
+
+  @Override
+  public Integer call() throws InterruptedException {
+    return SecurityCommands.run(spec, this::run);
+  }
+
+  private void run(PrintWriter out) throws IOException, InterruptedException {
+    List<MemberAddress> members =
+        nodes.entrySet().stream()
+            .map(node -> InitPlan.member(node.getKey(), node.getValue()))
+            .toList();
+    InitPlan plan = new InitPlan(members, dataDirectory);
+    if (Files.exists(directory, LinkOption.NOFOLLOW_LINKS)) {
+      throw new IOException(
+          directory + " already exists, and init never overwrites: choose another with --out");
+    }
+    Path parent = Files.createDirectories(directory.toAbsolutePath().resolveSibling(""));
+    Path staging = Files.createTempDirectory(parent, "raft-tsdb-init"); // for its owner only
+    try {
+      writeAll(plan, staging);
+      Files.move(staging, directory);
+    } finally {
+      deleteIfExists(staging);
+    }
+    printNextSteps(plan, out);
+  }
+
+  private void writeAll(InitPlan plan, Path top) throws IOException, InterruptedException {
+    NodeAuthority authority = NodeAuthority.in(top.resolve("certificates"));
+    String pem = Files.readString(authority.certificate());
+    String admin = User.newSecret(ServerCommand.secureRandom());
+    String sender = User.newSecret(ServerCommand.secureRandom());
+    String reader = User.newSecret(ServerCommand.secureRandom());
+    String users =
+        "# Name, roles and the hash of a secret. Keep this file the same on every node.\n"
+            + userLine("admin", Role.ADMIN, admin)
+            + userLine("prometheus", Role.SEND, sender)
+            + userLine("grafana", Role.READ, reader);
+    for (MemberAddress node : plan.members()) {
+      String name = node.name();
+      Path folder = top.resolve(name);
+      write(folder.resolve("node.conf"), PUBLIC, InitTemplates.node(plan, node));
+      write(folder.resolve("authority.crt"), PUBLIC, pem);
+      write(folder.resolve("users"), SECRET, users);
+      var _ = authority.certify(name, List.of(node.http().host()));
+      Files.move(authority.certificate(name), folder.resolve(name + ".crt"));
+      Files.move(authority.privateKey(name), folder.resolve(name + ".key"));
+    }
+    String url = plan.url();
+    write(top.resolve("prometheus/remote_write.yml"), PUBLIC, InitTemplates.remoteWrite(url));
+    write(top.resolve("prometheus/raft-tsdb.secret"), SECRET, sender + "\n");
+    write(top.resolve("prometheus/raft-tsdb-ca.crt"), PUBLIC, pem);
+    writeGrafana(top.resolve("grafana"), InitTemplates.dataSource(url, reader, pem));
+    Path published = directory.toAbsolutePath().resolve(top.relativize(authority.certificate()));
+    write(top.resolve("admin.env"), SECRET, InitTemplates.environment(url, admin, published));
+  }
+
+  private static void writeGrafana(Path folder, String dataSource) throws IOException {
+    write(folder.resolve("datasources/raft-tsdb.yaml"), SECRET, dataSource);
+    write(folder.resolve("dashboards/raft-tsdb.yaml"), PUBLIC, InitTemplates.DASHBOARD_PROVIDER);
+    try (InputStream in = InitCommand.class.getResourceAsStream(DASHBOARD)) {
+      String dashboard = new String(requireNonNull(in, DASHBOARD).readAllBytes(), UTF_8);
+      write(folder.resolve("dashboards/raft-tsdb/raft-tsdb.json"), PUBLIC, dashboard);
+    }
+  }
+
+  private static String userLine(String name, Role role, String secret) {
+    return new User(name, Set.of(role), User.hash(secret), null).line() + "\n";
+  }
+
+  private static void write(Path file, String mode, String text) throws IOException {
+    Files.createDirectories(file.resolveSibling(""));
+    Files.createFile(
+        file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(mode)));
+    Files.writeString(file, text);
+  }
+
+  private static void deleteIfExists(Path top) throws IOException {
+    if (Files.exists(top)) {
+      try (Stream<Path> files = Files.walk(top)) {
+        for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+          Files.delete(file);
+        }
+      }
+    }
+  }
+
+  private void printNextSteps(InitPlan plan, PrintWriter out) {
+    String program = RaftTsdb.calledAs();
+    out.println("Wrote the files of a cluster with TLS and users to " + directory + ".");
+    if (plan.members().size() < 3) {
+      out.println("With fewer than three nodes, it stops when one of them fails.");
+    }
+    out.println();
+    out.println("1. Copy each node's folder to its machine, and start all nodes:");
+    for (MemberAddress node : plan.members()) {
+      out.println("     " + program + " server --config " + shown(node.name() + "/node.conf"));
+    }
+    out.println("2. Check the cluster:");
+    out.println("     . " + shown("admin.env") + " && " + program + " status");
+    out.println("3. Add " + shown("prometheus/remote_write.yml") + " to prometheus.yml,");
+    out.println("   and copy the folder's two other files beside prometheus.yml.");
+    out.println("4. Copy the contents of " + shown("grafana") + " to /etc/grafana/provisioning.");
+    out.println();
+    out.println("Only their owner can read keys and secrets: chown the copies to their service.");
+    out.println("Keep " + shown("certificates") + " safe and off the nodes: it has the CA's key.");
+  }
+
+  private String shown(String file) {
+    return InitTemplates.shellWord(directory.resolve(file).toString());
+  }
+}

@@ -1,0 +1,146 @@
+package io.rafttsdb.cli;
+
+import static com.typesafe.config.ConfigUtil.quoteString;
+
+import io.rafttsdb.node.config.NodeConfig.MemberAddress;
+import java.nio.file.Path;
+import java.util.Locale;
+import java.util.stream.Collectors;
+
+/** The text of the configuration files that {@code init} writes. */
+final class InitTemplates {
+
+  static final String DASHBOARD_PROVIDER =
+      """
+      apiVersion: 1
+      providers:
+        - name: raft-tsdb
+          type: file
+          options:
+            # Change this if Grafana's provisioning directory is elsewhere.
+            path: /etc/grafana/provisioning/dashboards/raft-tsdb
+      """;
+
+  private InitTemplates() {}
+
+  static String node(InitPlan plan, MemberAddress node) {
+    Path data = plan.dataDirectory();
+    return String.format(
+        Locale.ROOT,
+        """
+        # Start this node with: raft-tsdb server --config node.conf
+        # RAFT_TSDB_CONFIG_DIR stands for the folder of this file. reference.conf has all keys.
+        raft-tsdb {
+          name = "%1$s"
+
+          # Clients and nodes connect to the first port, only nodes to the second.
+          http-address = "%2$s"
+          raft-address = "%3$s"
+
+          # The same on every node. The cluster is created once all of them run and none has data,
+          # so a node that has lost its disk waits for `raft-tsdb replace-node`.
+          members = [
+        %4$s
+          ]
+
+          # The node's user must be able to write here. The systemd unit allows /var/lib/raft-tsdb.
+          storage.path = %5$s
+
+          # TLS and users. These files are reloaded when they change.
+          security {
+            certificate = ${RAFT_TSDB_CONFIG_DIR}"/%1$s.crt"
+            private-key = ${RAFT_TSDB_CONFIG_DIR}"/%1$s.key"
+            node-authorities = ${RAFT_TSDB_CONFIG_DIR}"/authority.crt"
+            users = ${RAFT_TSDB_CONFIG_DIR}"/users"
+          }
+
+          # Lets users with the role admin import, restore and delete series.
+          admin-api = true
+
+          # The node's own node_* metrics would duplicate those of a node_exporter.
+          host-metrics = false
+
+          # For scheduled backups, name an existing directory on another volume.
+          # backup.directory = /mnt/backup/raft-tsdb
+        }
+        """,
+        node.name(),
+        InitPlan.listenAddress(node.http()),
+        InitPlan.listenAddress(node.raft()),
+        plan.members().stream().map(InitTemplates::member).collect(Collectors.joining("\n")),
+        data == null ? "${RAFT_TSDB_CONFIG_DIR}\"/data\"" : quoteString(data.toString()));
+  }
+
+  private static String member(MemberAddress member) {
+    return String.format(
+        Locale.ROOT,
+        "    { name = \"%s\", http = \"%s\", raft = \"%s\" }",
+        member.name(),
+        member.http(),
+        member.raft());
+  }
+
+  static String remoteWrite(String url) {
+    return String.format(
+        Locale.ROOT,
+        """
+        # Add this to prometheus.yml, and put raft-tsdb.secret and raft-tsdb-ca.crt beside that file.
+        remote_write:
+          # Any node takes writes. While this one is down, Prometheus keeps retrying it; to fail over,
+          # use a name that leads to all nodes (docs/security.md).
+          - url: "%s/api/v1/write"
+            basic_auth:
+              username: prometheus
+              password_file: raft-tsdb.secret
+            tls_config:
+              ca_file: raft-tsdb-ca.crt
+        """,
+        url);
+  }
+
+  static String dataSource(String url, String secret, String authorityPem) {
+    return String.format(
+        Locale.ROOT,
+        """
+        # Contains a secret: only Grafana's user should be able to read this file.
+        apiVersion: 1
+        datasources:
+          - name: raft-tsdb
+            uid: raft-tsdb
+            type: prometheus
+            access: proxy
+            url: "%s"
+            basicAuth: true
+            basicAuthUser: grafana
+            jsonData:
+              tlsAuthWithCACert: true
+            secureJsonData:
+              basicAuthPassword: "%s"
+              tlsCACert: |
+        %s
+        """,
+        url,
+        secret,
+        authorityPem.indent(8).stripTrailing());
+  }
+
+  static String environment(String url, String secret, Path authority) {
+    return String.format(
+        Locale.ROOT,
+        """
+        # Points the command line at the cluster. Load it with: . ./admin.env
+        export RAFT_TSDB_URL=%s
+        # Change this path if you move the folder.
+        export RAFT_TSDB_AUTHORITIES=%s
+        # Also the password of the user admin in a browser.
+        export RAFT_TSDB_SECRET=%s
+        """,
+        shellWord(url),
+        shellWord(authority.toString()),
+        secret);
+  }
+
+  static String shellWord(String text) {
+    return text.matches("[\\w./:-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
+  }
+}
