@@ -36,6 +36,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
     },
     subcommands = {
       DemoCommand.class,
+      InitCommand.class,
       ServerCommand.class,
       MembersCommand.Status.class,
       QueryCommand.class,
@@ -157,6 +158,7 @@ public final class RaftTsdb implements Runnable {
             "",
             "Run it:",
             "  raft-tsdb server                  one node: HTTP on 127.0.0.1:9090, data in data/",
+            "  raft-tsdb init NODE=HOST ...      the files for a cluster with TLS and users",
             "  raft-tsdb server --config FILE    one member of a cluster",
             "",
             "Ask a running node (another than http://127.0.0.1:9090 with --url):",
