@@ -77,9 +77,12 @@ final class InitCommandTest {
     Files.move(moved("node1").resolve("data"), directory.resolve("lost"));
     nodes.addFirst(start("node1"));
     awaitReadiness(0, "replace-node node1");
-    awaitReadiness(1, "is Ready");
-    assertThat(withEnvironment("", "replace-node node1 --url " + url(1)))
-        .doesNotContain("not done");
+    // It is refused until the others have a leader again.
+    await()
+        .atMost(Duration.ofSeconds(90))
+        .untilAsserted(() ->
+            assertThat(withEnvironment("", "replace-node node1 --url " + url(1)))
+                .doesNotContain("not done"));
     awaitReadiness(0, "is Ready");
     assertThat(as(grafana, "query", "m[1h]").out()).contains("21.5");
   }
