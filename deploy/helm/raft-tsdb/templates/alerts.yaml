@@ -7,7 +7,9 @@ metadata:
   labels: {{ merge (dict "app.kubernetes.io/name" $name) .Values.alerts.labels | toJson }}
 spec:
   groups:
-    {{- (.Files.Get "files/alerts.yaml" | fromYaml).groups | toYaml | nindent 4 }}
+    {{- /* All releases share one job, so a healthy cluster would otherwise hide the failure of another. */}}
+    {{- $alerts := regexReplaceAll `\b(by|on) \(` (.Files.Get "files/alerts.yaml") "${1} (namespace, service, " }}
+    {{- (fromYaml $alerts).groups | toYaml | nindent 4 }}
     {{- if .Values.serviceMonitor.enabled }}
     # Service discovery forgets a pod that is gone, so RaftTsdbNodeDown does not fire for it.
     - name: raft-tsdb-pods
