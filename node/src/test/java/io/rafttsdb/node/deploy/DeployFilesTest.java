@@ -162,7 +162,7 @@ final class DeployFilesTest {
         .contains("jar=$home/lib/raft-tsdb.jar");
     assertThat(contents(TOP.resolve(".dockerignore")).lines())
         .as("what is not sent to the build")
-        .containsExactlyInAnyOrder(".git", "**/target", "**/data", "**/node_modules");
+        .containsExactlyInAnyOrder(".git", "**/target", "**/data", "**/node_modules", "cluster");
   }
 
   @Test
