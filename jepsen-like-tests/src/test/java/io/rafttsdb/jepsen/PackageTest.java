@@ -55,7 +55,7 @@ class PackageTest {
                   "deploy/prometheus/alerts.yaml",
                   "deploy/grafana/raft-tsdb.json"))
           .allSatisfy(file -> assertThat(present.resolveSibling(file)).isNotEmptyFile());
-      assertThat(present.resolveSibling("node.conf")).content().contains("storage.path = data\n");
+      assertThat(present.resolveSibling("local.conf")).content().contains("storage.path = data\n");
       CommandLineTest.assertNoMachineCodeIsCached(
           workshop, List.of("env", "-u", "RAFT_TSDB_JAVA_HOME", present.toString()));
       List<String> anybody = anybody(home);
