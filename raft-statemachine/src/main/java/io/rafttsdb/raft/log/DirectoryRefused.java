@@ -109,7 +109,7 @@ public abstract sealed class DirectoryRefused extends Exception {
      */
     static AccessDenied ofMissing(Path directory) {
       Path there = existing(directory);
-      String user = System.getProperty("user.name");
+      String user = processUser(System.getProperty("user.name"));
       return new AccessDenied(
           String.format(
               Locale.ROOT,
@@ -143,7 +143,7 @@ public abstract sealed class DirectoryRefused extends Exception {
 
     private static String text(Path file) {
       Path there = existing(file);
-      String user = System.getProperty("user.name");
+      String user = processUser(System.getProperty("user.name"));
       return String.format(
           Locale.ROOT,
           "%s belongs to %s, and this process, which runs as %s, may not use it: give"
@@ -152,6 +152,18 @@ public abstract sealed class DirectoryRefused extends Exception {
           owner(there),
           user,
           user);
+    }
+
+    /** The JVM calls a user without a passwd entry "?"; chown takes the numeric id instead. */
+    static String processUser(String name) {
+      if (!name.equals("?")) {
+        return name;
+      }
+      try {
+        return "uid " + Files.getAttribute(Path.of("/proc/self"), "unix:uid");
+      } catch (IOException | UnsupportedOperationException e) {
+        return "the user who started it";
+      }
     }
 
     private static String owner(Path file) {

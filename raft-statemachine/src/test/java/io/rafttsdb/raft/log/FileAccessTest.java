@@ -44,6 +44,16 @@ final class FileAccessTest {
     }
   }
 
+  @Test
+  void aUserWithoutANameIsShownByItsId() throws IOException {
+    assertThat(AccessDenied.processUser("ann")).isEqualTo("ann");
+    assertThat(AccessDenied.processUser("?"))
+        .isEqualTo(
+            Files.exists(Path.of("/proc/self"))
+                ? "uid " + Files.getAttribute(directory, "unix:uid")
+                : "the user who started it");
+  }
+
   @ParameterizedTest
   @ValueSource(
       strings = {
