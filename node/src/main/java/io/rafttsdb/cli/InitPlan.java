@@ -41,7 +41,7 @@ record InitPlan(List<MemberAddress> members, @Nullable Path dataDirectory) {
             "two nodes would listen on " + address + ": give each its own HOST:PORT");
       }
       require(
-          isLoopback(member.http()) == isLoopback(members.getFirst().http()),
+          member.http().isLoopback() == members.getFirst().http().isLoopback(),
           "other machines can't reach a loopback address: use one for all nodes or for none");
     }
     if (dataDirectory != null) {
@@ -79,18 +79,13 @@ record InitPlan(List<MemberAddress> members, @Nullable Path dataDirectory) {
 
   /** All interfaces, since a machine behind NAT does not have the address that others use. */
   static Address listenAddress(Address reached) {
-    return isLoopback(reached)
+    return reached.isLoopback()
         ? reached
         : new Address(reached.host().contains(":") ? "::" : "0.0.0.0", reached.port());
   }
 
   private static String machine(MemberAddress member) {
-    return isLoopback(member.http()) ? "localhost" : member.http().host();
-  }
-
-  /** By its text, because names may resolve differently here than on the nodes, or not yet. */
-  private static boolean isLoopback(Address address) {
-    return address.host().matches("(?i)localhost|127\\.[0-9.]+|::1");
+    return member.http().isLoopback() ? "localhost" : member.http().host();
   }
 
   private static void require(boolean condition, String problem) {

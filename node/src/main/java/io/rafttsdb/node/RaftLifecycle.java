@@ -5,6 +5,7 @@ import io.rafttsdb.node.cluster.Bootstrap.Outcome;
 import io.rafttsdb.node.cluster.DataDirectory;
 import io.rafttsdb.node.cluster.Identity;
 import io.rafttsdb.node.cluster.Identity.ClusterMember;
+import io.rafttsdb.node.cluster.MembersWarnings;
 import io.rafttsdb.node.cluster.MembershipWatch;
 import io.rafttsdb.node.cluster.Pause;
 import io.rafttsdb.node.cluster.PeerClient;
@@ -90,6 +91,7 @@ final class RaftLifecycle implements AutoCloseable {
   }
 
   void start() {
+    MembersWarnings.ofListenAddresses(config).forEach(log::warn);
     thread.start();
   }
 
@@ -231,22 +233,11 @@ final class RaftLifecycle implements AutoCloseable {
     for (ShardReplica shard : started.shards()) {
       shard.repairs().forEach(repair -> log.warn("{}", repair));
     }
-    warnIfConfiguredAlone(started.shards().getFirst());
+    int voters = started.shards().getFirst().membership().present().voters().size();
+    MembersWarnings.ofClusterSize(config, voters).ifPresent(log::warn);
     running = started;
     slot.running(started);
     serving.accept(started.shards().getFirst().self());
-  }
-
-  /** If such a node lost its disk, it would bootstrap a new one-node cluster and accept writes. */
-  private void warnIfConfiguredAlone(ShardReplica started) {
-    if (!config.join()
-        && config.members().size() == 1
-        && started.membership().present().voters().size() > 1) {
-      log.warn(
-          "the cluster has grown, but {} has no other members in its configuration: set join = true"
-              + " there, so that it never begins a cluster anew with an empty disk",
-          config.name());
-    }
   }
 
   /** The latest time at which a previous process can have taken part in Raft. */

@@ -385,7 +385,7 @@ final class MembershipChanges implements AutoCloseable {
           return ("the member " + member.name() + " has one of the addresses " + own + " already: ")
               + (member.httpAddress() + ", " + member.raftAddress());
         }
-        if (isLoopback(member.raftAddress()) != isLoopback(node.raft().toString())) {
+        if (Address.parse(member.raftAddress()).isLoopback() != node.raft().isLoopback()) {
           return ("the member " + member.name() + " is known as " + member.raftAddress())
               + (", the new one as " + node.raft())
               + ": one of them is on loopback, where only the machine itself reaches it";
@@ -395,11 +395,6 @@ final class MembershipChanges implements AutoCloseable {
         return "no other node can reach " + own + "; give a host name or number";
       }
       return "";
-    }
-
-    private static boolean isLoopback(String address) {
-      String host = Address.parse(address).host();
-      return host.startsWith("127.") || host.equals("::1") || host.equals("localhost");
     }
 
     /**

@@ -45,6 +45,11 @@ public record Address(String host, int port) {
     return host.equals("0.0.0.0") || host.equals("::");
   }
 
+  /** Whether the host is written as a loopback address. Names are not resolved. */
+  public boolean isLoopback() {
+    return host.matches("(?i)localhost|127\\.[0-9.]+|::1");
+  }
+
   public Address withPort(int otherPort) {
     return new Address(host, otherPort);
   }

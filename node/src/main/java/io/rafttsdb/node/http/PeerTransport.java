@@ -197,7 +197,7 @@ public final class PeerTransport implements AutoCloseable {
       if (!message.equals(lastLogged.getAndSet(message))) {
         // Callers only report that the node does not answer.
         if (PeerName.called(asked.name().member()).toString().equals(from)) {
-          log.info("{} has not joined the cluster yet, or has lost its data", asked);
+          log.info("{} is running, but has not joined the cluster yet", asked);
         } else {
           log.warn("{}", message);
         }

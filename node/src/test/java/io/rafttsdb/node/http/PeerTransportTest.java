@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.node.LoggedLines;
 import io.rafttsdb.node.http.PeerName.PeerAddress;
 import io.rafttsdb.node.http.PeerTransport.WrongNode;
 import java.io.IOException;
@@ -31,6 +32,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** What a node asks another one is for that one alone, and so is the answer. */
 final class PeerTransportTest {
@@ -38,6 +40,8 @@ final class PeerTransportTest {
   private static final UUID OURS = new UUID(1, 2);
   private static final UUID THEIRS = new UUID(3, 4);
   private static final PeerName NODE = new PeerName(OURS.toString(), "node2", "ab12");
+
+  @RegisterExtension final LoggedLines logged = new LoggedLines(PeerTransport.class.getName());
 
   private final AtomicBoolean areAllNamed = new AtomicBoolean(true);
   private final PeerTransport http = new PeerTransport(null, areAllNamed::get);
@@ -142,6 +146,7 @@ final class PeerTransportTest {
     missed.clear();
     assertThatThrownBy(() -> ask(at(server, NODE))).isInstanceOf(WrongNode.class);
     assertThat(missed).containsExactly(NODE);
+    assertThat(logged.all().getLast()).endsWith("has not joined the cluster yet");
     assertThat(handled).isEmpty();
   }
 
