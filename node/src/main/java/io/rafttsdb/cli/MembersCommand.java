@@ -19,8 +19,10 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 /**
  * {@code raft-tsdb members}. The nested classes are the other commands that administer a cluster.
@@ -189,6 +191,8 @@ final class MembersCommand implements Callable<Integer> {
       footer = "  raft-tsdb add-node node4 --http b4:9090 --url http://b1:9090")
   static final class AddNode implements Callable<Integer> {
 
+    @Spec private CommandSpec command;
+
     @Parameters(paramLabel = "NAME", description = "The node's name, as in its configuration.")
     private String name;
 
@@ -211,12 +215,23 @@ final class MembersCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-      return cluster
-          .request("POST", ClusterOptions.MEMBERS)
-          .with("http", http)
-          .with("name", name)
-          .with("raft", raft)
-          .change();
+      int exitCode =
+          cluster
+              .request("POST", ClusterOptions.MEMBERS)
+              .with("http", http)
+              .with("name", name)
+              .with("raft", raft)
+              .change();
+      if (exitCode == ExitCode.OK) {
+        command
+            .commandLine()
+            .getErr()
+            .println(
+                ("Set join = true on each node whose configured members lack " + name)
+                    + " (no restart is needed). Otherwise, if all the members it lists lose their data,"
+                    + " they create a second, empty cluster.");
+      }
+      return exitCode;
     }
   }
 

@@ -73,16 +73,12 @@ final class InitCommandTest {
     assertThat(withEnvironment("", "query m")).contains("21.5");
     assertThat(withEnvironment("RAFT_TSDB_URL=", "status")).contains("RAFT_TSDB_URL is empty");
 
+    assertThat(withEnvironment("", "move-leader node1")).contains("node1 leads");
     nodes.removeFirst().close();
     Files.move(moved("node1").resolve("data"), directory.resolve("lost"));
     nodes.addFirst(start("node1"));
-    awaitReadiness(0, "replace-node node1");
-    // It is refused until the others have a leader again.
-    await()
-        .atMost(Duration.ofSeconds(90))
-        .untilAsserted(() ->
-            assertThat(withEnvironment("", "replace-node node1 --url " + url(1)))
-                .doesNotContain("not done"));
+    assertThat(withEnvironment("", "replace-node node1 --url " + url(1)))
+        .contains("node1 is a voter now");
     awaitReadiness(0, "is Ready");
     assertThat(as(grafana, "query", "m[1h]").out()).contains("21.5");
   }

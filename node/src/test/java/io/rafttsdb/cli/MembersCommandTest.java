@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.Node;
+import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.cluster.FreePorts;
 import io.rafttsdb.node.config.ConfigReader;
@@ -114,7 +115,9 @@ final class MembersCommandTest {
         asked(first, "add-node", "node2", "--http", http, "--raft", wrong),
         "can't be reached for Raft at " + wrong);
     String[] add = {"add-node", "node2", "--http", http, "--raft", raft};
-    done(asked(first, add), "node2 is a voter now");
+    Program.Run added = asked(first, add);
+    done(added, "node2 is a voter now");
+    assertThat(added.err()).contains("join = true", "members lack node2");
     done(asked(second, add), "node2 is a voter");
     done(asked(second, "replace-node", "node2"), "node2 is a voter");
     assertThat(asked(second, "members").out().lines())
@@ -134,6 +137,21 @@ final class MembersCommandTest {
         .containsPattern("node1 +voter +leads")
         .doesNotContain("node2");
     notDone(asked(first, add), "it was removed from the cluster");
+  }
+
+  @Test
+  void aChangeWaitsForTheSuccessorOfAStoppedLeader() throws Exception {
+    try (NodesInProcess cluster = new NodesInProcess(directory, 3, "")) {
+      cluster.startAll();
+      int leader = cluster.leader();
+      int follower = (leader + 1) % 3;
+      await().atMost(START_MAX).until(() -> cluster.get(follower, "/-/ready").statusCode() == 200);
+      cluster.stop(leader);
+
+      done(
+          Program.run("move-leader", "n" + follower, "--url", cluster.uri(follower, "").toString()),
+          "n" + follower + " leads");
+    }
   }
 
   /** The new one has not answered yet, so that only the lost one is a member. */

@@ -156,6 +156,9 @@ public final class Bootstrap {
 
   private synchronized Outcome peerHasJoined(MemberAddress peer, Identity.Joined joined)
       throws IOException {
+    if (identity instanceof Identity.Joined invited) {
+      return new Outcome.Done(invited);
+    }
     if (identity instanceof Identity.Prepared prepared
         && joined
             .member(plan.name())
@@ -200,7 +203,13 @@ public final class Bootstrap {
 
   /** Runs an attempt, after every member has reported that it is not joined. */
   private Outcome coordinate() throws IOException, InterruptedException {
-    Identity.Prepared own = ownAttempt();
+    Identity.Prepared own;
+    synchronized (this) {
+      if (identity instanceof Identity.Joined invited) {
+        return new Outcome.Done(invited);
+      }
+      own = ownAttempt();
+    }
     PrepareRequest request = new PrepareRequest(own.attempt(), plan.members(), plan.shape());
     List<ClusterMember> members = new ArrayList<>();
     members.add(new ClusterMember(plan.coordinator(), own.incarnation()));
@@ -279,7 +288,31 @@ public final class Bootstrap {
   }
 
   /** Accepts an invitation. The new identity is persisted before the reply. Idempotent. */
-  synchronized PrepareAnswer accept(Invitation invitation) throws IOException {
+  PrepareAnswer accept(Invitation invitation) throws IOException, InterruptedException {
+    // An invitation can arrive before the first round has found the cluster.
+    for (MemberAddress peer : plan.others()) {
+      if (isLookingForCluster() && identityIfReachable(peer) instanceof Identity.Joined joined) {
+        peerHasJoined(peer, joined);
+      }
+    }
+    return answer(invitation);
+  }
+
+  private synchronized boolean isLookingForCluster() {
+    return !plan.joins()
+        && foundCluster == null
+        && (identity instanceof Identity.Empty || identity instanceof Identity.Prepared);
+  }
+
+  private @Nullable Identity identityIfReachable(MemberAddress peer) throws InterruptedException {
+    try {
+      return checked(peer, peers.identityOf(peer));
+    } catch (IOException e) {
+      return null; // the rounds report who does not answer
+    }
+  }
+
+  private synchronized PrepareAnswer answer(Invitation invitation) throws IOException {
     if (identity instanceof Identity.Joined joined) {
       return joined.clusterId().equals(invitation.clusterId())
           ? new PrepareAnswer.Ready(joined.self().incarnation())
@@ -296,7 +329,8 @@ public final class Bootstrap {
     }
     if (!plan.joins() && !invitation.clusterId().equals(foundCluster)) {
       return new PrepareAnswer.Refused(
-          "it was started to bring a cluster into being; set join = true in its configuration");
+          "it has not found this cluster among its configured members; set join = true in its"
+              + " configuration");
     }
     String disagreement = plan.disagreement(invitation.node());
     if (!disagreement.isEmpty()) {

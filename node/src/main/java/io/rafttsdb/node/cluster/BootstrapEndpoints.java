@@ -36,7 +36,7 @@ public record BootstrapEndpoints(Bootstrap bootstrap) {
     return PeerMessage.IDENTITY.reply(request, bootstrap.identity());
   }
 
-  private HttpReply invitation(HttpRequest request) throws IOException {
+  private HttpReply invitation(HttpRequest request) throws IOException, InterruptedException {
     Invitation invitation;
     try {
       invitation = question(PeerMessage.INVITATION, request);

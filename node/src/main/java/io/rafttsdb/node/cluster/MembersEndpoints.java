@@ -8,10 +8,12 @@ import io.rafttsdb.node.config.PrometheusDuration;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.PeerName.PeerAddress;
+import io.rafttsdb.node.http.PeerTransport.WrongNode;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ShardReplica;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -133,12 +135,17 @@ public final class MembersEndpoints implements AutoCloseable {
       Duration wait = wait(request);
       long deadline = System.nanoTime() + wait.toNanos();
       while (true) {
-        HttpReply reply = tryOnce(request, action, wait);
-        if (reply != null) {
-          return reply;
+        String obstacle = "no leader is known";
+        try {
+          HttpReply reply = tryOnce(request, action, wait);
+          if (reply != null) {
+            return reply;
+          }
+        } catch (ConnectException | WrongNode e) {
+          obstacle = "the leader is unreachable, and no other was elected: " + e.getMessage();
         }
         if (System.nanoTime() - deadline >= 0) {
-          return HttpReply.unavailable("no leader is known");
+          return HttpReply.unavailable(obstacle);
         }
         Pause.of(NO_LEADER_PAUSE);
       }
@@ -149,7 +156,7 @@ public final class MembersEndpoints implements AutoCloseable {
 
   /** Null while there is no leader or leadership is moving. */
   private @Nullable HttpReply tryOnce(HttpRequest request, LeaderAction action, Duration wait)
-      throws BadParameter, InterruptedException {
+      throws BadParameter, ConnectException, WrongNode, InterruptedException {
     ShardReplica replica =
         (request.path().equals(LEADER_PATH) ? slot.replica(request) : slot.replica()).orElse(null);
     List<ShardReplica> shards = slot.shards();
@@ -170,6 +177,8 @@ public final class MembersEndpoints implements AutoCloseable {
     }
     try {
       return proxy.pass(request, PeerAddress.of(replica.clusterId(), leader), wait.plus(GRACE));
+    } catch (ConnectException | WrongNode e) {
+      throw e; // a stopped or wiped leader did nothing, so its successor can be asked
     } catch (IOException e) {
       return HttpReply.unavailable(
           "the leader " + leader.name() + " did not answer, it may go on: " + e);

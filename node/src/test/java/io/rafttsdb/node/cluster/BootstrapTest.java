@@ -140,6 +140,17 @@ final class BootstrapTest {
     assertThat(wiped.plan.disagreement(own)).isEmpty();
   }
 
+  @Test
+  void aWipedNodeAcceptsAnInvitationBeforeItsFirstRound() throws Exception {
+    SimulatedNodes nodes = wipedAndStopped(0b001, 0b010);
+    Identity.Joined cluster = (Identity.Joined) nodes.nodes.get(2).disk;
+    Node wiped = nodes.nodes.getFirst();
+
+    assertThat(wiped.accept(invitation(cluster, wiped.plan.coordinator())))
+        .isInstanceOf(PrepareAnswer.Ready.class);
+    assertThat(nodes.clusterIds()).hasSize(3).containsOnly(cluster.clusterId());
+  }
+
   private static Invitation invitation(Identity.Joined cluster, MemberAddress node) {
     return new Invitation(cluster.clusterId(), cluster.shape(), node, cluster.members());
   }

@@ -77,7 +77,9 @@ final class SimulatedNodes {
         assertThat(joined.self().incarnation()).isEqualTo(node.promised);
         if (first != null) {
           assertThat(joined.clusterId()).isEqualTo(first.clusterId());
-          assertThat(joined.members()).isEqualTo(first.members());
+          if (joined.origin() == first.origin()) { // a replacement has a new incarnation
+            assertThat(joined.members()).isEqualTo(first.members());
+          }
         }
         first = joined;
       }
@@ -151,7 +153,7 @@ final class SimulatedNodes {
     }
 
     /** Answers a leader that wants it in its cluster. */
-    PrepareAnswer accept(Invitation invitation) throws IOException {
+    PrepareAnswer accept(Invitation invitation) throws IOException, InterruptedException {
       return Objects.requireNonNull(process).accept(invitation);
     }
 
