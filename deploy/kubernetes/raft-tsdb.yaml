@@ -30,14 +30,18 @@ data:
     }
   wait-for-majority: |
     # Runs before a pod stops: waits up to $1 seconds while the other nodes have no majority without this one.
+    # It gives up once waiting has been useless for $2 seconds, so that one failed probe does not end the wait.
+    limit=$1 patience=${2:-30} last_useful=0
     ready() { timeout 3 /opt/raft-tsdb/ready 9090 "$1" 2>/dev/null; }
-    while ((SECONDS < $1)) && ready 127.0.0.1; do
+    while ((SECONDS < limit && SECONDS - last_useful < patience)); do
       members=0 others=0
       for host in $(sed -n 's/.* http = "\([^:]*\):.*/\1/p' /etc/raft-tsdb/node.conf); do
         members=$((members + 1))
         if [ "${host%%.*}" != "$POD_NAME" ] && ready "$host"; then others=$((others + 1)); fi
       done
       if ((members == 1 || others > members / 2)); then break; fi
+      # The Service lists no pod that is being deleted, so pods that all stop do not wait for each other.
+      if ready 127.0.0.1 && getent hosts "${POD_NAME%-*}-ready" >/dev/null; then last_useful=$SECONDS; fi
       sleep 1
     done
 ---
@@ -66,6 +70,18 @@ spec:
   ports:
     - { name: http, port: 9090, targetPort: http }
 ---
+# For the preStop hook: this name resolves only while some pod is ready and is not being deleted.
+apiVersion: v1
+kind: Service
+metadata:
+  name: raft-tsdb-ready
+  labels: { app.kubernetes.io/name: raft-tsdb }
+spec:
+  clusterIP: None
+  selector: { app.kubernetes.io/name: raft-tsdb }
+  ports:
+    - { name: probe, port: 9090 }
+---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -87,10 +103,10 @@ spec:
       labels: { app.kubernetes.io/name: raft-tsdb }
       annotations:
         # Nodes read their configuration only at startup, so a change must restart them.
-        checksum/config: "cebcd03acce4a3ac3eb0625ac29748b4b792d1067fb7dcd87adfc4e75f4810ea"
+        checksum/config: "4a484f537d08cd66ac820eeea3ffdbdb4d85359ab4ced31570203cec3e8cb093"
     spec:
       # The preStop hook's wait, and a minute for the snapshot that a stop takes.
-      terminationGracePeriodSeconds: 360
+      terminationGracePeriodSeconds: 31536060
       automountServiceAccountToken: false
       enableServiceLinks: false
       securityContext:
@@ -125,7 +141,7 @@ spec:
             - { name: raft, containerPort: 10090 }
           lifecycle:
             preStop:
-              exec: { command: [bash, /etc/raft-tsdb/wait-for-majority, "300"] }
+              exec: { command: [bash, /etc/raft-tsdb/wait-for-majority, "31536000"] }
           # Ready: can serve. Healthy: a restart would not help; a node that waits for others is healthy.
           readinessProbe:
             httpGet: { path: /-/ready, port: http }
@@ -134,10 +150,13 @@ spec:
             httpGet: { path: /-/healthy, port: http }
             periodSeconds: 10
             failureThreshold: 6
+            # A hung node must not get the pod's long grace period.
+            terminationGracePeriodSeconds: 90
           startupProbe:
             httpGet: { path: /-/healthy, port: http }
             periodSeconds: 2
             failureThreshold: 60
+            terminationGracePeriodSeconds: 90
           # All of the memory is asked for: a machine that promised more than it has would kill nodes.
           resources:
             requests: { cpu: "1", memory: 4Gi }

@@ -6,6 +6,8 @@ imagePullSecrets: []
 
 # 1, 3, 5 or 7. Changing it later also takes `add-node` or `remove-node`: see deploy/README.md.
 replicas: 3
+# To lower replicas, list the nodes that you have removed with `remove-node`, such as [raft-tsdb-3, raft-tsdb-4].
+removedNodes: []
 
 # For each node. Memory is both request and limit, since an overcommitted machine would kill nodes.
 cpu: "1"
@@ -47,8 +49,8 @@ rollout:
   strategy: RollingUpdate
   # Refuse `helm upgrade` while a pod is not ready. Turn it off for an upgrade that repairs that pod.
   requireReady: true
-  # How long a deleted pod keeps running while the others have no majority without it.
-  holdSeconds: 300
+  # How long a deleted pod keeps running while the others have no majority without it: a year.
+  holdSeconds: 31536000
 
 # Lets evictions, as by `kubectl drain`, take one pod at a time.
 disruptionBudget:

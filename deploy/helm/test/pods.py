@@ -25,6 +25,15 @@ def create_network():
     run("mount", "--bind", "hosts", "/etc/hosts")
 
 
+def publish_ready_pod(index):
+    """Stands in for the DNS record of the Service raft-tsdb-ready. None removes it."""
+    hosts = Path("hosts")
+    lines = [line for line in hosts.read_text().splitlines(keepends=True) if "raft-tsdb-ready" not in line]
+    if index is not None:
+        lines.append(f"10.77.0.1{index} raft-tsdb-ready\n")
+    hosts.write_text("".join(lines))
+
+
 class Image:
     """An installation, mounted where the Dockerfile puts it."""
 
@@ -97,8 +106,8 @@ class Pod:
         self.api.request(f"/api/v1/namespaces/{self.namespace}/pods/{self.name}/status",
                          {"status": {"phase": "Running", "conditions": [condition]}})
 
-    def pre_stop(self):
-        return spawn("hook", *self.sandbox, *self.container["lifecycle"]["preStop"]["exec"]["command"])
+    def pre_stop(self, patience=""):
+        return spawn("hook", *self.sandbox, *self.container["lifecycle"]["preStop"]["exec"]["command"], str(patience))
 
     def stop(self, how=signal.SIGTERM):
         # bwrap does not pass signals on to the node.

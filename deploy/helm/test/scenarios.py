@@ -5,11 +5,12 @@ import signal
 import subprocess
 import sys
 import time
+from contextlib import suppress
 from pathlib import Path
 from urllib.error import HTTPError
 
 from control_plane import ControlPlane, helm, http, kubectl, run, until
-from pods import NAMES, Image, Pod, create_network
+from pods import NAMES, Image, Pod, create_network, publish_ready_pod
 
 HERE = Path(__file__).resolve().parent
 CHART = HERE.parent / "raft-tsdb"
@@ -41,6 +42,7 @@ def start_pods(api, namespace, image):
 
 def wrong_values():
     for values, refusal in [("replicas=2", "replicas"), ("security.tlsSecrte=a", "tlsSecrte"), ("security.usersSecret=a", "set both"),
+                            ("removedNodes={release-name-raft-tsdb-2}", "take it out of removedNodes"),
                             ("security.tlsSecret=a,security.usersSecret=b,serviceMonitor.enabled=true", "needs a user")]:
         helm("template", CHART, "--set", values, refusal=refusal)
     passed("wrong values are refused")
@@ -100,7 +102,11 @@ def all_options(api, image):
         raise AssertionError("a request without a user was answered")
     except HTTPError as error:
         assert error.code == 401, error
-    Path("alerts.yaml").write_text(json.dumps(api.get("secure", "prometheusrules/raft-tsdb", operator)["spec"]))
+    rules = api.get("secure", "prometheusrules/raft-tsdb", operator)["spec"]
+    alerts = {rule["alert"]: rule for group in rules["groups"] for rule in group["rules"]}
+    assert alerts["RaftTsdbPodMissing"]["labels"].items() >= {"namespace": "secure", "service": "raft-tsdb-nodes"}.items()
+    assert 'namespace="secure", service="raft-tsdb-nodes"' in alerts["RaftTsdbMetricsMissing"]["expr"]
+    Path("alerts.yaml").write_text(json.dumps(rules))
     image.cli("rules", "check", "alerts.yaml")
     until("a backup", lambda: any(file.parent.suffix != ".tmp" for file in Path("secure/backups").glob("*/raft-tsdb.json")))
     passed("TLS, users, valid alerts and a backup")
@@ -120,11 +126,20 @@ def majority(api, pods):
     pods[1].stop()
     pods[1].report(ready=False)
     pods[2].await_ready()
-    hook = pods[2].pre_stop()
+    publish_ready_pod(0)
+    hook, impatient = pods[2].pre_stop(), pods[2].pre_stop(patience=8)
+    assert pods[2].spec["terminationGracePeriodSeconds"] > 365 * 86400
     until("the budget to allow no eviction", lambda: evictions_allowed() == 0)
     helm(*change, refusal="raft-tsdb-1 is not ready")
     evict(pods[2], refusal="disruption budget")
-    assert hook.poll() is None, "the preStop hook let a second node stop"
+    with suppress(subprocess.TimeoutExpired):
+        impatient.wait(timeout=10)
+    assert impatient.poll() is None, "the preStop hook let a second node stop"
+    # As when all pods are being deleted.
+    publish_ready_pod(None)
+    assert impatient.wait() == 0
+    publish_ready_pod(0)
+    assert hook.poll() is None, "a few failed probes ended the preStop hook"
     pods[1].start()
     pods[1].await_ready()
     assert hook.wait() == 0
@@ -136,6 +151,19 @@ def majority(api, pods):
     evict(pods[2])
     until("a new pod", pods[2].replaced)
     passed("while a node is down, helm upgrade, the preStop hook and the disruption budget keep the others running")
+
+
+def fewer_replicas(api):
+    api.create_namespace("shrink")
+    apply = ("-n", "shrink", "upgrade", "--install", "raft-tsdb", CHART, "--set", "rollout.requireReady=false")
+    helm(*apply, "--set", "replicas=5")
+    until("the last claim", lambda: api.get("shrink", "persistentvolumeclaims/data-raft-tsdb-4"))
+    helm(*apply, refusal="raft-tsdb-3 may still be a member")
+    helm(*apply, "--set", "removedNodes={raft-tsdb-3}", refusal="raft-tsdb-4 may still be a member")
+    helm(*apply, "--set", "removedNodes={raft-tsdb-3,raft-tsdb-4}")
+    helm("-n", "shrink", "uninstall", "raft-tsdb")
+    helm(*apply, "--set", "replicas=1", refusal="raft-tsdb-1 may still be a member")
+    passed("fewer replicas are refused until the nodes are listed as removed")
 
 
 def main(work, launcher, earlier_launcher):
@@ -151,6 +179,7 @@ def main(work, launcher, earlier_launcher):
     wrong_values()
     api = ControlPlane()
     passed("Kubernetes " + json.loads(api.request("/version"))["gitVersion"] + " is running")
+    fewer_replicas(api)
     upgrade(api, earlier, current)
     majority(api, all_options(api, current))
 

@@ -3,6 +3,22 @@
   {{- fail "TLS and users go together: set both security.tlsSecret and security.usersSecret" }}
 {{- end }}
 {{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- $maxReplicas := 7 }}
+{{- range until $maxReplicas }}
+  {{- $pod := printf "%s-%d" $name . }}
+  {{- $removed := has $pod $.Values.removedNodes }}
+  {{- if lt . (int $.Values.replicas) }}
+    {{- /* A name left in the list would confirm the next removal in advance. */}}
+    {{- if $removed }}
+      {{- fail (printf "replicas includes %s: take it out of removedNodes" $pod) }}
+    {{- end }}
+  {{- else if not $removed }}
+    {{- /* The claim outlives `helm uninstall` and `kubectl scale`, as the membership does. */}}
+    {{- if or (lt . (dig "spec" "replicas" 0 $running | int)) (lookup "v1" "PersistentVolumeClaim" $.Release.Namespace (print "data-" $pod)) }}
+      {{- fail (printf "%s may still be a member, so running without it could stop all writes. Raise replicas, or run `raft-tsdb remove-node %s` and then list it in removedNodes" $pod $pod) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
 {{- if and $running .Values.rollout.requireReady }}
   {{- /* Pods that this upgrade adds or removes are not members, so they need not be ready. */}}
   {{- range until (int (min $running.spec.replicas .Values.replicas)) }}

@@ -23,3 +23,15 @@ spec:
   selector: { app.kubernetes.io/name: {{ $name }} }
   ports:
     - { name: http, port: 9090, targetPort: http }
+---
+# For the preStop hook: this name resolves only while some pod is ready and is not being deleted.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}-ready
+  labels: { app.kubernetes.io/name: {{ $name }} }
+spec:
+  clusterIP: None
+  selector: { app.kubernetes.io/name: {{ $name }} }
+  ports:
+    - { name: probe, port: 9090 }

@@ -76,10 +76,13 @@ spec:
             httpGet: { path: /-/healthy, port: http }
             periodSeconds: 10
             failureThreshold: 6
+            # A hung node must not get the pod's long grace period.
+            terminationGracePeriodSeconds: 90
           startupProbe:
             httpGet: { path: /-/healthy, port: http }
             periodSeconds: 2
             failureThreshold: 60
+            terminationGracePeriodSeconds: 90
           # All of the memory is asked for: a machine that promised more than it has would kill nodes.
           resources:
             requests: { cpu: {{ quote .Values.cpu }}, memory: {{ .Values.memory }} }
