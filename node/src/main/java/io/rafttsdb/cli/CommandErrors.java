@@ -10,8 +10,12 @@ import java.net.ConnectException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.NoSuchFileException;
+import java.security.cert.CertPathBuilderException;
+import java.security.cert.CertPathValidatorException;
+import java.security.cert.CertPathValidatorException.BasicReason;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -195,6 +199,9 @@ final class CommandErrors
       return ("Expected a running node at " + cluster.url() + ": start one (" + RaftTsdb.calledAs())
           + " server), or name another with --url or RAFT_TSDB_URL";
     }
+    if (failure instanceof SSLException tls && certificateProblem(tls).isPresent()) {
+      return "The file admin.env from init sets RAFT_TSDB_AUTHORITIES to the cluster's CA.";
+    }
     if (failure instanceof SSLException && "https".equals(cluster.url().getScheme())) {
       return "Expected a node with TLS: one without has a URL with http://, and one with"
           + " authorities of its own needs --authorities or RAFT_TSDB_AUTHORITIES";
@@ -211,7 +218,27 @@ final class CommandErrors
       case AccessDeniedException file -> file.getFile() + ": this user may not read or write it";
       case FileAlreadyExistsException file -> file.getFile() + ": is there already";
       case ConnectException _ -> "can't be reached";
+      case SSLException tls -> certificateProblem(tls).orElse(tls.getMessage() + "");
       default -> e.getMessage() + "";
     };
+  }
+
+  /** Replaces the JDK's message for a rejected certificate, which names its internal classes. */
+  private static Optional<String> certificateProblem(SSLException failure) {
+    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+      if (cause instanceof CertPathValidatorException invalid
+          && (invalid.getReason() == BasicReason.EXPIRED
+              || invalid.getReason() == BasicReason.NOT_YET_VALID)) {
+        return Optional.of(
+            "has a certificate that has expired or is not valid yet: check the clock, or renew it");
+      }
+      if (cause instanceof CertPathBuilderException
+          || cause instanceof CertPathValidatorException) {
+        return Optional.of(
+            "needs --authorities or RAFT_TSDB_AUTHORITIES with the cluster's authority.crt:"
+                + " its certificate is not trusted");
+      }
+    }
+    return Optional.empty();
   }
 }

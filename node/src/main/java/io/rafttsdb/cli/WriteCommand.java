@@ -49,7 +49,7 @@ import picocli.CommandLine.Parameters;
     },
     exitCodeList = {
       "0:a majority of the nodes has all samples on disk",
-      "2:wrong options",
+      "2:wrong options, or the input can't be read to its end",
       "5:some were not written or their outcome is unknown; the output says which"
     })
 final class WriteCommand implements Callable<Integer> {
@@ -94,7 +94,8 @@ final class WriteCommand implements Callable<Integer> {
       } catch (InterruptedIOException e) {
         throw new InterruptedException(e.getMessage());
       } catch (IOException e) {
-        out.println(cluster.failure(e));
+        String source = lines.isEmpty() ? "standard input" : "the arguments";
+        cluster.say("not done: can't read " + source + ": " + CommandErrors.text(e));
         isRead = false;
       }
       writer.flush();
@@ -105,8 +106,10 @@ final class WriteCommand implements Callable<Integer> {
                   + Humanize.samples(writer.acknowledged()))
               + (writer.refused() > 0 ? "; refused: " + Humanize.samples(writer.refused()) : "")
               + (writer.unknown() > 0 ? "; unknown: " + Humanize.samples(writer.unknown()) : ""));
-      boolean isAllWell = isRead && report.wrongCount() + writer.refused() + writer.unknown() == 0;
-      return isAllWell ? ExitCode.OK : ExitCode.NOT_DONE;
+      if (report.wrongCount() + writer.refused() + writer.unknown() > 0) {
+        return ExitCode.NOT_DONE;
+      }
+      return isRead ? ExitCode.OK : ExitCode.USAGE;
     }
   }
 

@@ -7,6 +7,7 @@ import io.rafttsdb.node.Node;
 import io.rafttsdb.node.StrictNode;
 import io.rafttsdb.node.cluster.FreePorts;
 import io.rafttsdb.node.config.ConfigReader;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -74,6 +75,25 @@ final class SecurityCommandsTest {
           Program.run("query", "--url", url, "--authorities", path("c/authority.crt"), "m");
       assertThat(nobody.exitCode()).isEqualTo(ExitCode.NOT_DONE);
       assertThat(nobody.out()).contains("expected a user's name and secret");
+
+      assertThat(Program.run("status", "--url", url).out())
+          .startsWith("not done: " + url + " needs --authorities")
+          .doesNotContain("PKIX", "sun.security");
+      unreadableInputIsNotBlamedOnTheNode(url);
+    }
+  }
+
+  private void unreadableInputIsNotBlamedOnTheNode(String url) throws Exception {
+    InputStream original = System.in;
+    InputStream closed = InputStream.nullInputStream();
+    closed.close();
+    System.setIn(closed);
+    try {
+      Program.Run run = asked("write", url);
+      assertThat(run.out()).contains("can't read standard input").doesNotContain(url);
+      assertThat(run.exitCode()).isEqualTo(ExitCode.USAGE);
+    } finally {
+      System.setIn(original);
     }
   }
 
