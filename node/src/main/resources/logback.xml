@@ -16,7 +16,7 @@
     <encoder class="io.rafttsdb.cli.LogLines">
       <format>${RAFT_TSDB_LOG_FORMAT:-text}</format>
       <frames>30</frames>
-      <pattern>%d{"yyyy-MM-dd'T'HH:mm:ss.SSSXXX"} %-5level %logger{0}: %msg%n%ex{30}</pattern>
+      <pattern>%d{"yyyy-MM-dd'T'HH:mm:ss.SSSXXX"} %-5level %replace(%logger{0}){'[$].*', ''}: %msg%n%ex{30}</pattern>
     </encoder>
   </appender>
 
@@ -28,6 +28,8 @@
   <logger name="org.apache.ratis.grpc" level="ERROR"/>
   <logger name="org.apache.ratis.util" level="ERROR"/>
   <logger name="org.apache.ratis.thirdparty" level="ERROR"/>
+  <!-- Warns on a machine with only a loopback interface; Netty's random fallback is harmless. -->
+  <logger name="io.netty.util.internal.MacAddressUtil" level="ERROR"/>
 
   <root level="WARN">
     <appender-ref ref="console"/>

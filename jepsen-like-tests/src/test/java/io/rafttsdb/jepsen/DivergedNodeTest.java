@@ -111,7 +111,8 @@ class DivergedNodeTest {
         () -> {
           String name = "churn" + churn.incrementAndGet();
           store(leader, new WriteBody().series("__name__", name).sample(nowMs, 1));
-          return cluster.nodes().stream().allMatch(node -> node.output().contains("CutOutOfOrder"));
+          return cluster.nodes().stream()
+              .allMatch(node -> node.output().contains("cut the out-of-order samples"));
         });
     return cluster;
   }

@@ -20,6 +20,7 @@ import java.util.logging.Level;
 import java.util.logging.LogManager;
 import java.util.logging.LogRecord;
 import java.util.logging.SimpleFormatter;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
@@ -33,6 +34,7 @@ public final class LogLines extends PatternLayoutEncoder {
 
   private static final String JSON = "json";
   private static final String TEXT = "text";
+  private static final Pattern NESTED_CLASS = Pattern.compile("[$].*");
   private static final JsonFactory FACTORY = new JsonFactory();
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSSX", Locale.ROOT)
@@ -84,7 +86,7 @@ public final class LogLines extends PatternLayoutEncoder {
       json.writeStartObject();
       json.writeStringField("time", TIME.format(Instant.ofEpochMilli(event.getTimeStamp())));
       json.writeStringField("level", event.getLevel().toString());
-      json.writeStringField("logger", event.getLoggerName());
+      json.writeStringField("logger", NESTED_CLASS.matcher(event.getLoggerName()).replaceFirst(""));
       json.writeStringField("thread", event.getThreadName());
       json.writeStringField("message", event.getFormattedMessage());
       if (event.getThrowableProxy() != null) {

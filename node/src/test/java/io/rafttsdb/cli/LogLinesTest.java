@@ -86,7 +86,7 @@ final class LogLinesTest {
     lines.start();
     LoggingEvent event =
         new LoggingEvent(
-            "", context.getLogger("io.rafttsdb.Some"), Level.WARN, message, failure, null);
+            "", context.getLogger("io.rafttsdb.Some$Nested"), Level.WARN, message, failure, null);
     event.setThreadName("a \"thread\"");
     event.setInstant(java.time.Instant.parse("2026-12-22T01:02:03.040Z"));
     return new String(lines.encode(event), UTF_8);

@@ -8,6 +8,7 @@ import io.rafttsdb.storage.manifest.BlockSplit;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange;
 import io.rafttsdb.storage.model.AppendResult;
 import io.rafttsdb.storage.model.AppendResult.Attached;
+import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.CutResult;
 import io.rafttsdb.storage.model.ImmutableHeadRange;
 import io.rafttsdb.storage.model.Matcher;
@@ -64,7 +65,14 @@ final class CommandApplier {
             if (result instanceof CommandResult.Refused) {
               commandsRefused.increment();
             }
-            LOG.info("entry {}: {}: {}", index, command, result);
+            // The version rises one step at a time; only the last step is news.
+            boolean isStep =
+                command instanceof LogCommand.ClusterVersion(int version)
+                    && version < ClusterVersions.KNOWN;
+            if (!isStep) {
+              LOG.info("entry {}: {}", index, CommandText.of(command, result));
+            }
+            LOG.debug("entry {}: {}: {}", index, command, result);
             yield AppliedEntry.of(result);
           }
         };

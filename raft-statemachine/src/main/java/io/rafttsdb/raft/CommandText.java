@@ -1,0 +1,115 @@
+package io.rafttsdb.raft;
+
+import static java.util.stream.Collectors.joining;
+
+import io.rafttsdb.command.LogCommand;
+import io.rafttsdb.command.LogCommand.CommandResult;
+import io.rafttsdb.storage.model.Settings;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
+
+/** Describes an applied command for the operator who reads the node's log. */
+final class CommandText {
+
+  /** The year 10000. Times further from 1970 than this stand for an open end. */
+  private static final long DATE_MS_MAX = 253_402_300_800_000L;
+
+  private record Action(String verb, String pastTense, String object) {}
+
+  private CommandText() {}
+
+  static String of(LogCommand command, CommandResult result) {
+    Action action = action(command);
+    return result instanceof CommandResult.Refused(String reason)
+        ? "did not " + action.verb() + " " + action.object() + ": " + reason
+        : action.pastTense() + " " + action.object();
+  }
+
+  private static Action action(LogCommand command) {
+    return switch (command) {
+      case LogCommand.Configure configure ->
+          new Action("apply", "applied", settings(configure.settings()));
+      case LogCommand.CutHead cut ->
+          new Action(
+              "cut", "cut", "the Head at " + time(cut.upToMs()) + " for block " + cut.ulid());
+      case LogCommand.CutOutOfOrder cut ->
+          new Action(
+              "cut",
+              "cut",
+              "the out-of-order samples for "
+                  + blocks(cut.ranges().stream().map(range -> range.ulid()).toList()));
+      case LogCommand.BlockBuilt built ->
+          new Action("record", "recorded", "that a majority has built block " + built.ulid());
+      case LogCommand.Compact compact ->
+          new Action(
+              "schedule",
+              "scheduled",
+              "the compaction of " + blocks(compact.sources()) + " into " + compact.result());
+      case LogCommand.Split(var split) ->
+          new Action(
+              "schedule",
+              "scheduled",
+              "the split of block " + split.source() + " into " + blocks(split.results()));
+      case LogCommand.DropBlocks drop -> new Action("drop", "dropped", blocks(drop.ulids()));
+      case LogCommand.Delete(var matchers, long minMs, long maxMs) ->
+          new Action(
+              "delete", "deleted", "the samples of {" + list(matchers) + "} " + span(minMs, maxMs));
+      case LogCommand.ClusterVersion(int version) ->
+          new Action("raise", "raised", "the cluster version to " + version);
+      case LogCommand.Freeze freeze ->
+          new Action(
+              "request",
+              "requested",
+              "snapshot " + freeze.name() + " for a consistency check or a backup");
+      case LogCommand.ImportBlock block ->
+          new Action(
+              "import",
+              "imported",
+              "block " + block.ulid() + " " + span(block.minMs(), block.endMs()));
+      case LogCommand.Restore restore ->
+          new Action("prepare", "prepared", "to restore a backup up to " + time(restore.upToMs()));
+      case LogCommand.Append _ -> new Action("write", "wrote", "samples");
+      case LogCommand.Commit _ -> new Action("apply", "applied", "a transaction");
+      case LogCommand.Malformed _ -> new Action("apply", "applied", "a malformed entry");
+    };
+  }
+
+  private static String settings(Settings settings) {
+    long bytes = settings.retentionBytes();
+    return ("the settings (retention time " + duration(settings.retentionMs()))
+        + (", retention size " + (bytes == Long.MAX_VALUE ? "unlimited" : bytes + " bytes"))
+        + (", out-of-order window " + duration(settings.outOfOrderWindowMs()))
+        + "; raft-tsdb settings shows all)";
+  }
+
+  private static String duration(long ms) {
+    if (ms == Long.MAX_VALUE) {
+      return "unlimited";
+    }
+    Duration duration = Duration.ofMillis(ms);
+    return ms > 0 && duration.equals(Duration.ofDays(duration.toDays()))
+        ? duration.toDays() + "d"
+        : duration.toString().substring("PT".length()).toLowerCase(Locale.ROOT);
+  }
+
+  private static String span(long fromMs, long toMs) {
+    return "from " + time(fromMs) + " to " + time(toMs);
+  }
+
+  private static String time(long ms) {
+    if (ms < -DATE_MS_MAX) {
+      return "the beginning";
+    }
+    return ms > DATE_MS_MAX ? "the end" : Instant.ofEpochMilli(ms).toString();
+  }
+
+  private static String blocks(List<?> ulids) {
+    return (ulids.size() == 1 ? "block " : "blocks ") + list(ulids);
+  }
+
+  private static String list(List<?> items) {
+    return items.stream().map(Object::toString).collect(joining(", "));
+  }
+}
