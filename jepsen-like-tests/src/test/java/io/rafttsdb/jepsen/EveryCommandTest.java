@@ -3,10 +3,14 @@ package io.rafttsdb.jepsen;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.client.Consistency;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -37,6 +41,27 @@ class EveryCommandTest {
     cluster.nodes().forEach(each -> assertThat(each.terminate()).isZero());
     withoutTheCluster(node);
     aNewClusterHasTheBackup(backup);
+  }
+
+  @Test
+  void initPointsClientsAtTheLoadBalancer() throws Exception {
+    LongerSuite.assumeWanted();
+    Path out = workshop.directory().resolve("init");
+    assertThat(
+            launcher.run(
+                0, "init", "--out=" + out, "--load-balancer=tsdb.example.org:443", "a=127.0.0.1"))
+        .contains("Wrote the files");
+
+    for (String file :
+        List.of("prometheus/remote_write.yml", "grafana/datasources/raft-tsdb.yaml")) {
+      assertThat(out.resolve(file)).content().contains("https://tsdb.example.org:443");
+    }
+    try (InputStream in = Files.newInputStream(out.resolve("a/a.crt"))) {
+      X509Certificate certificate =
+          (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(in);
+      assertThat(certificate.getSubjectAlternativeNames())
+          .anyMatch(name -> name.contains("tsdb.example.org"));
+    }
   }
 
   private void samplesComeAndGo(String url) throws Exception {

@@ -3,6 +3,7 @@ package io.rafttsdb.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
+import io.rafttsdb.node.config.Address;
 import io.rafttsdb.node.config.NodeConfig.MemberAddress;
 import io.rafttsdb.node.security.NodeAuthority;
 import io.rafttsdb.node.security.User;
@@ -18,6 +19,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
@@ -69,6 +71,15 @@ final class InitCommand implements Callable<Integer> {
               + " data in the node's folder).")
   private @Nullable Path dataDirectory;
 
+  @Option(
+      names = "--load-balancer",
+      paramLabel = "HOST[:PORT]",
+      description =
+          "A TCP load balancer, or a DNS name for all nodes (default port: 9090). It goes into"
+              + " every certificate, and Prometheus and Grafana use it. Without it they depend on"
+              + " the first node.")
+  private @Nullable String loadBalancer;
+
   @Spec private CommandSpec spec;
 
   @Override
@@ -82,6 +93,9 @@ final class InitCommand implements Callable<Integer> {
             .map(node -> InitPlan.member(node.getKey(), node.getValue()))
             .toList();
     InitPlan plan = new InitPlan(members, dataDirectory);
+    Optional<Address> shared =
+        Optional.ofNullable(loadBalancer)
+            .map(text -> InitPlan.httpAddress("--load-balancer", text));
     if (Files.exists(directory, LinkOption.NOFOLLOW_LINKS)) {
       throw new IOException(
           directory + " already exists, and init never overwrites: choose another with --out");
@@ -89,7 +103,7 @@ final class InitCommand implements Callable<Integer> {
     Path parent = Files.createDirectories(directory.toAbsolutePath().resolveSibling(""));
     Path staging = Files.createTempDirectory(parent, "raft-tsdb-init"); // for its owner only
     try {
-      writeAll(plan, staging);
+      writeAll(plan, shared, staging);
       Files.move(staging, directory);
     } finally {
       deleteIfExists(staging);
@@ -97,7 +111,8 @@ final class InitCommand implements Callable<Integer> {
     printNextSteps(plan, out);
   }
 
-  private void writeAll(InitPlan plan, Path top) throws IOException, InterruptedException {
+  private void writeAll(InitPlan plan, Optional<Address> shared, Path top)
+      throws IOException, InterruptedException {
     NodeAuthority authority = NodeAuthority.in(top.resolve("certificates"));
     String pem = Files.readString(authority.certificate());
     String admin = User.newSecret(ServerCommand.secureRandom());
@@ -114,17 +129,19 @@ final class InitCommand implements Callable<Integer> {
       write(folder.resolve("node.conf"), PUBLIC, InitTemplates.node(plan, node));
       write(folder.resolve("authority.crt"), PUBLIC, pem);
       write(folder.resolve("users"), SECRET, users);
-      var _ = authority.certify(name, List.of(node.http().host()));
+      List<String> hosts =
+          Stream.concat(Stream.of(node.http()), shared.stream()).map(Address::host).toList();
+      var _ = authority.certify(name, hosts);
       Files.move(authority.certificate(name), folder.resolve(name + ".crt"));
       Files.move(authority.privateKey(name), folder.resolve(name + ".key"));
     }
-    String url = plan.url();
+    String url = shared.map(address -> "https://" + address).orElse(plan.url());
     write(top.resolve("prometheus/remote_write.yml"), PUBLIC, InitTemplates.remoteWrite(url));
     write(top.resolve("prometheus/raft-tsdb.secret"), SECRET, sender + "\n");
     write(top.resolve("prometheus/raft-tsdb-ca.crt"), PUBLIC, pem);
     writeGrafana(top.resolve("grafana"), InitTemplates.dataSource(url, reader, pem));
     Path published = directory.toAbsolutePath().resolve(top.relativize(authority.certificate()));
-    write(top.resolve("admin.env"), SECRET, InitTemplates.environment(url, admin, published));
+    write(top.resolve("admin.env"), SECRET, InitTemplates.environment(plan, admin, published));
   }
 
   private static void writeGrafana(Path folder, String dataSource) throws IOException {

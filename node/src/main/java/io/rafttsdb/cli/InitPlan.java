@@ -53,7 +53,7 @@ record InitPlan(List<MemberAddress> members, @Nullable Path dataDirectory) {
   }
 
   /** Parses {@code HOST} or {@code HOST:PORT}. */
-  static MemberAddress member(String name, String address) {
+  static Address httpAddress(String name, String address) {
     require(
         !address.contains("/") && !address.contains(","),
         "expected one HOST or HOST:PORT for " + name + ", got " + address);
@@ -62,6 +62,11 @@ record InitPlan(List<MemberAddress> members, @Nullable Path dataDirectory) {
     require(
         !http.isWildcard() && URI.create("https://" + http).getHost() != null,
         "expected a host at which others can reach " + name + ", got \"" + address + "\"");
+    return http;
+  }
+
+  static MemberAddress member(String name, String address) {
+    Address http = httpAddress(name, address);
     Address raft;
     try {
       raft = http.withPort(http.port() + RAFT_PORT_OFFSET);
@@ -72,7 +77,7 @@ record InitPlan(List<MemberAddress> members, @Nullable Path dataDirectory) {
     return new MemberAddress(name, http, raft);
   }
 
-  /** The node that clients are pointed at. */
+  /** The node that clients are pointed at if there is no load balancer. */
   String url() {
     return "https://" + members.getFirst().http();
   }

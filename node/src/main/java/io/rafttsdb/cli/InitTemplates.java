@@ -86,8 +86,8 @@ final class InitTemplates {
         """
         # Add this to prometheus.yml, and put raft-tsdb.secret and raft-tsdb-ca.crt beside that file.
         remote_write:
-          # Any node takes writes. While this one is down, Prometheus keeps retrying it; to fail over,
-          # use a name that leads to all nodes (docs/security.md).
+          # Any node takes writes, but Prometheus retries only this URL. To fail over, it must lead
+          # to all nodes: see init --load-balancer, or docs/security.md for an existing cluster.
           - url: "%s/api/v1/write"
             basic_auth:
               username: prometheus
@@ -109,6 +109,7 @@ final class InitTemplates {
             uid: raft-tsdb
             type: prometheus
             access: proxy
+            # To fail over, this must lead to all nodes: see init --load-balancer, or docs/security.md.
             url: "%s"
             basicAuth: true
             basicAuthUser: grafana
@@ -124,18 +125,23 @@ final class InitTemplates {
         authorityPem.indent(8).stripTrailing());
   }
 
-  static String environment(String url, String secret, Path authority) {
+  static String environment(InitPlan plan, String secret, Path authority) {
     return String.format(
         Locale.ROOT,
         """
         # Points the command line at the cluster. Load it with: . ./admin.env
         export RAFT_TSDB_URL=%s
+        # If that node is down, use another, here or with --url. The nodes are:
+        %s
         # Change this path if you move the folder.
         export RAFT_TSDB_AUTHORITIES=%s
         # Also the password of the user admin in a browser.
         export RAFT_TSDB_SECRET=%s
         """,
-        shellWord(url),
+        shellWord(plan.url()),
+        plan.members().stream()
+            .map(node -> "#   https://" + node.http())
+            .collect(Collectors.joining("\n")),
         shellWord(authority.toString()),
         secret);
   }
