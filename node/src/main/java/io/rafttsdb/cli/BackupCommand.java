@@ -38,7 +38,8 @@ import picocli.CommandLine.Option;
           + " leads no shard, makes the backup and deletes it afterwards. Blocks that the"
           + " newest backup in the directory already has are linked instead of copied, and"
           + " everything is verified. Needs a user with the role admin or, in a cluster without"
-          + " users, nodes with --web.enable-admin-api."
+          + " users, nodes with backup.api = true (backups only) or"
+          + " admin-api = true (--web.enable-admin-api)."
     },
     footer = "  raft-tsdb backup --to /backup --keep 14 --url http://b1:9090")
 final class BackupCommand implements Callable<Integer> {
@@ -331,7 +332,8 @@ final class BackupCommand implements Callable<Integer> {
       description = {
         "Makes a backup of the cluster on the node given by --url and prints its name, a"
             + " directory under backups/ in that node's data directory. Needs a user with the"
-            + " role admin or, without users, --web.enable-admin-api. See also restore."
+            + " role admin or, without users, backup.api = true (backups only) or"
+            + " admin-api = true (--web.enable-admin-api). See also restore."
       },
       footer = "  raft-tsdb snapshot --url http://b1:9090")
   static final class Snapshot implements Callable<Integer> {

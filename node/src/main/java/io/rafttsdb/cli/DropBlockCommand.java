@@ -20,7 +20,7 @@ import picocli.CommandLine.Parameters;
           + " range, snapshots and backups work again. If you have a backup, import it first:"
           + " that may replace the block.",
       "Refuses if any node has an intact copy or does not answer. All nodes need"
-          + " --web.enable-admin-api."
+          + " admin-api = true (--web.enable-admin-api)."
     },
     footer = {
       "  raft-tsdb drop-block                     lists the lost blocks",

@@ -39,7 +39,7 @@ import picocli.CommandLine.Parameters;
           + " text file with timestamps.",
       "Only what the cluster lacks is added, so run it again after an interruption, or"
           + " import a backup to undo a delete or replace a damaged block. All nodes need"
-          + " --web.enable-admin-api."
+          + " admin-api = true (--web.enable-admin-api)."
     },
     footer = {
       "  raft-tsdb import /var/lib/prometheus/snapshots/20260131T120000Z-1f2e3d4c",

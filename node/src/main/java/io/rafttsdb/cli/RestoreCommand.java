@@ -33,7 +33,8 @@ import picocli.CommandLine.Option;
           + " then metric metadata and rules. Settings and rules that the new cluster was given"
           + " are kept. Refuses if a block is damaged, or the retention would drop one.",
       "The cluster must have no samples from before the end of the backup, and its nodes need"
-          + " --web.enable-admin-api. Writes can continue where the backup ends. If interrupted,"
+          + " admin-api = true (--web.enable-admin-api)."
+          + " Writes can continue where the backup ends. If interrupted,"
           + " run it again to resume."
     },
     footer = {

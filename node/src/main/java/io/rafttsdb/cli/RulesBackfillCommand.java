@@ -33,7 +33,7 @@ import picocli.CommandLine.Parameters;
     description = {
       "Backfills new recording rules: evaluates a group's rules at each past evaluation"
           + " time since --start, and imports the results. Native histograms are left out.",
-      "Safe to repeat. All nodes need --web.enable-admin-api."
+      "Safe to repeat. All nodes need admin-api = true (--web.enable-admin-api)."
     },
     footer = "  raft-tsdb rules backfill node cpu --start 30d",
     exitCodeList = {

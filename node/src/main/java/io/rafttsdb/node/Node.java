@@ -212,7 +212,7 @@ public final class Node implements AutoCloseable {
             clock,
             disk,
             config.adminApi(),
-            security != null);
+            config.backups().isApiEnabled() || security != null);
     this.backupSchedule =
         new BackupSchedule(config.backups(), localBackups, bootstrap, slot, disk, clock);
     this.members = new MembersEndpoints(bootstrap, slot, peers, new LeaderProxy(transport));

@@ -37,11 +37,16 @@ final class BackupPullTest {
     Path to = Files.createDirectory(directory.resolve("to"));
     try (NodesInProcess node =
         new NodesInProcess(
-            directory, 1, "admin-api = true, storage.free-bytes-margin = 1MiB, shards = 2")) {
+            directory, 1, "backup.api = true, storage.free-bytes-margin = 1MiB, shards = 2")) {
       node.startAll();
       String url = node.uri(0, "").toString();
       for (int i = 0; i < 4; i++) {
         node.write(0, "written" + i, System.currentTimeMillis(), 1, NodesInProcess.LIMIT);
+      }
+      for (String path :
+          List.of("delete_series?match%5B%5D=written0", "restore?dir=" + to, "import?dir=" + to)) {
+        assertThat(node.post(0, "/api/v1/admin/tsdb/" + path, new byte[0]).body())
+            .contains("admin APIs disabled");
       }
       for (int i = 1; i <= 3; i++) {
         Program.Run run = Program.run("backup", "--to", to.toString(), "--keep", "2", "--url", url);

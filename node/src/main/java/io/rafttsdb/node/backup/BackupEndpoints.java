@@ -36,7 +36,7 @@ import java.util.TreeMap;
  * deletes backups on this node, and {@code file} under it serves their files in pieces. {@code
  * import} and {@code restore} load blocks from a directory on this node, and {@code upload}
  * receives a block's files in pieces. Disabled unless the node was started with the admin API,
- * except that a node with users makes and serves backups for those with the role admin.
+ * except that a node with users or with {@code backup.api} makes and serves backups.
  */
 public final class BackupEndpoints {
 
@@ -67,7 +67,7 @@ public final class BackupEndpoints {
   /**
    * Also removes what a crash left unfinished.
    *
-   * @param hasUsers whether only nodes and users with the role admin can reach these routes
+   * @param allowsBackups whether the routes for backups work without the admin API
    */
   public BackupEndpoints(
       ReplicaSlot slot,
@@ -77,14 +77,14 @@ public final class BackupEndpoints {
       InstantSource clock,
       DiskGauge disk,
       boolean isOpen,
-      boolean hasUsers)
+      boolean allowsBackups)
       throws IOException {
     this.backups = backups;
     this.imports = new Imports(peers, clock);
     this.uploads = new Uploads(data);
     this.disk = disk;
     this.admin = new AdminApi(slot, isOpen);
-    this.backupApi = new AdminApi(slot, isOpen || hasUsers);
+    this.backupApi = new AdminApi(slot, isOpen || allowsBackups);
     backups.sweep();
     uploads.sweep();
   }
@@ -103,6 +103,17 @@ public final class BackupEndpoints {
         .add("GET", RESTORE, limited(permits, this::catalog))
         .add("GET", UPLOAD, handler(this::uploaded))
         .add("POST", UPLOAD, handler(this::upload));
+  }
+
+  private List<ShardReplica> shardsForBackup() throws ApiError {
+    if (!backupApi.isEnabled()) {
+      throw new ApiError(
+          ApiError.Type.DISABLED,
+          "admin APIs disabled: to allow only backups, start the node with backup.api = true in its"
+              + " configuration file; admin-api = true (--web.enable-admin-api) also allows"
+              + " importing and deleting series");
+    }
+    return backupApi.shards();
   }
 
   /** An IOException that an endpoint does not explain itself is one of reading the backups. */
@@ -147,7 +158,7 @@ public final class BackupEndpoints {
   private HttpReply snapshot(HttpRequest request)
       throws ApiError, BackupFailure, InterruptedException {
     try {
-      List<ShardReplica> shards = fit(backupApi.shards());
+      List<ShardReplica> shards = fit(shardsForBackup());
       Extent extent = flag(request, "skip_head") ? Extent.WITHOUT_HEAD : Extent.ALL;
       String name =
           flag(request, "temporary")
@@ -386,7 +397,7 @@ public final class BackupEndpoints {
   }
 
   private HttpReply list(HttpRequest request) throws ApiError, IOException {
-    var _ = backupApi.shards();
+    var _ = shardsForBackup();
     String name = new ReadParameters(request).text("name");
     return success(
         name.isEmpty()
@@ -395,7 +406,7 @@ public final class BackupEndpoints {
   }
 
   private HttpReply piece(HttpRequest request) throws ApiError, IOException {
-    var _ = backupApi.shards();
+    var _ = shardsForBackup();
     ReadParameters parameters = new ReadParameters(request);
     long offset = offset(parameters);
     byte[] piece = backups.read(parameters.text("name"), parameters.text("file"), offset);
@@ -403,7 +414,7 @@ public final class BackupEndpoints {
   }
 
   private HttpReply delete(HttpRequest request) throws ApiError, IOException {
-    var _ = backupApi.shards();
+    var _ = shardsForBackup();
     String name = new ReadParameters(request).text("name");
     backups.delete(name);
     return success(new JsonObject().with("name", name));

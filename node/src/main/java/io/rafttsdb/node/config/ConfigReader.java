@@ -197,7 +197,8 @@ public final class ConfigReader {
         optional("backup.directory", ConfigReader::path),
         value("backup.interval", PrometheusDuration::parse),
         value("backup.keep", Integer::parseInt),
-        optional("backup.keep-for", PrometheusDuration::parse));
+        optional("backup.keep-for", PrometheusDuration::parse),
+        bool("backup.api"));
   }
 
   /** All four files or none: a forgotten one would leave open a node that looks secured. */

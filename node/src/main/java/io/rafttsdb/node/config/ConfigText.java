@@ -74,6 +74,7 @@ public final class ConfigText {
     values.put("alertmanager.user", config.alertmanagers().user());
     values.put("alertmanager.secret-file", config.alertmanagers().secretFile());
     values.put("alertmanager.authorities", config.alertmanagers().authorities());
+    values.put("backup.api", config.backups().isApiEnabled());
     values.put("backup.directory", config.backups().directory());
     values.put("backup.interval", config.backups().interval());
     values.put("backup.keep", config.backups().keep());

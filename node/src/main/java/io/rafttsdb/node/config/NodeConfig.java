@@ -213,10 +213,20 @@ public record NodeConfig(
 
   /** Scheduled backups; disabled if there is no directory. */
   public record BackupPolicy(
-      @Nullable Path directory, Duration interval, int keep, @Nullable Duration keepFor) {
+      @Nullable Path directory,
+      Duration interval,
+      int keep,
+      @Nullable Duration keepFor,
+      boolean isApiEnabled) {
 
     private static final Duration INTERVAL_MIN = Duration.ofSeconds(1);
     private static final Duration INTERVAL_MAX = Duration.ofDays(366);
+
+    /** A schedule alone, without {@code backup.api}. */
+    public BackupPolicy(
+        @Nullable Path directory, Duration interval, int keep, @Nullable Duration keepFor) {
+      this(directory, interval, keep, keepFor, false);
+    }
 
     public BackupPolicy {
       if (interval.compareTo(INTERVAL_MIN) < 0 || interval.compareTo(INTERVAL_MAX) > 0) {
