@@ -366,7 +366,9 @@ final class MembersCommand implements Callable<Integer> {
         out.print(request.text());
       } else {
         Map<String, String> settings = request.json().object("settings").texts();
-        settings.forEach((name, value) -> out.printf(Locale.ROOT, "%-20s %s%n", name, value));
+        int width = settings.keySet().stream().mapToInt(String::length).max().orElse(0);
+        settings.forEach(
+            (name, value) -> out.println(name + " ".repeat(width + 1 - name.length()) + value));
       }
       return ExitCode.OK;
     }

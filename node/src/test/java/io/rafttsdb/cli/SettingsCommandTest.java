@@ -120,40 +120,40 @@ final class SettingsCommandTest {
   void theyAreShownAndChangedByAnyNode() throws Exception {
     assertThat(asked(1).out().lines())
         .containsExactly(
-            "block_range          2h",
-            "out_of_order_window  0s",
-            "retention_time       none",
-            "retention_size       3GB",
-            "block_range_factor   2",
-            "ha_replica_label     __replica__",
-            "ha_cluster_label     cluster",
-            "ha_failover_timeout  30s",
-            "ha_max_clusters      100",
-            "receive_relabel_configs ",
-            "max_global_series_per_user none",
+            "block_range                  2h",
+            "out_of_order_window          0s",
+            "retention_time               none",
+            "retention_size               3GB",
+            "block_range_factor           2",
+            "ha_replica_label             __replica__",
+            "ha_cluster_label             cluster",
+            "ha_failover_timeout          30s",
+            "ha_max_clusters              100",
+            "receive_relabel_configs      ",
+            "max_global_series_per_user   none",
             "max_global_series_per_metric none",
-            "influx_bucket_label  bucket",
-            "promote_resource_attributes k8s.cluster.name,k8s.namespace.name,k8s.container.name,"
+            "influx_bucket_label          bucket",
+            "promote_resource_attributes  k8s.cluster.name,k8s.namespace.name,k8s.container.name,"
                 + "k8s.volume.name,container.name,k8s.deployment.name,k8s.replicaset.name,"
                 + "k8s.statefulset.name,k8s.daemonset.name,k8s.job.name,"
                 + "k8s.cronjob.name,k8s.hpa.name",
-            "otlp_instance_from_host true",
-            "start_time_zeros     true",
-            "evaluation_interval  1m",
-            "rule_query_offset    10s",
-            "rules_catch_up       1h",
-            "rule_lookback_delta  5m",
-            "external_url         ",
-            "external_labels      ",
-            "alert_relabel_configs ",
-            "alertmanagers        ");
+            "otlp_instance_from_host      true",
+            "start_time_zeros             true",
+            "evaluation_interval          1m",
+            "rule_query_offset            10s",
+            "rules_catch_up               1h",
+            "rule_lookback_delta          5m",
+            "external_url                 ",
+            "external_labels              ",
+            "alert_relabel_configs        ",
+            "alertmanagers                ");
     for (int node = 0; node < 2; node++) {
       Program.Run changed =
           asked(node, "retention_time=" + (30 + node) + "d", "out_of_order_window=30m");
       assertThat(changed.out())
-          .contains("retention_time       " + (30 + node) + "d")
-          .contains("out_of_order_window  30m")
-          .contains("retention_size       3GB");
+          .contains("retention_time               " + (30 + node) + "d")
+          .contains("out_of_order_window          30m")
+          .contains("retention_size               3GB");
       assertThat(changed.exitCode()).isZero();
     }
     for (int node = 0; node < 2; node++) {
