@@ -1,11 +1,11 @@
 package io.rafttsdb.bench;
 
 import io.rafttsdb.raft.log.DurableFiles;
+import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.BlockImport;
 import io.rafttsdb.storage.BlockImport.Staged;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.ShardSnapshot;
-import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
 import io.rafttsdb.storage.SnapshotTaker.Schedule;
 import io.rafttsdb.storage.model.BlockLabels;
 import io.rafttsdb.storage.model.BlockPolicy;

@@ -1,6 +1,6 @@
 package io.rafttsdb.bench;
 
-import io.rafttsdb.promql.PromQl.SeriesSource;
+import io.rafttsdb.promql.SeriesSource;
 import io.rafttsdb.promql.value.QueryResult;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;
 import io.rafttsdb.storage.model.Settings;

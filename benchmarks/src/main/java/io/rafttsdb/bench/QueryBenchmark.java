@@ -1,8 +1,8 @@
 package io.rafttsdb.bench;
 
 import io.rafttsdb.promql.PromQl;
-import io.rafttsdb.promql.PromQl.SeriesSource;
 import io.rafttsdb.promql.QueryLimits;
+import io.rafttsdb.promql.SeriesSource;
 import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.value.QueryResult;
 import java.util.concurrent.TimeUnit;

@@ -4,7 +4,7 @@ import io.rafttsdb.cli.BackupChoice.Chosen;
 import io.rafttsdb.cli.ClusterOptions.Request;
 import io.rafttsdb.node.backup.BackupCatalog;
 import io.rafttsdb.node.text.JsonObject;
-import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
+import io.rafttsdb.storage.BackupBlock;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;

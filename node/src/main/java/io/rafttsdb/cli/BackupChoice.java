@@ -1,6 +1,5 @@
 package io.rafttsdb.cli;
 
-import io.rafttsdb.cli.Terminal.TextTable;
 import io.rafttsdb.node.backup.BackupCatalog;
 import io.rafttsdb.node.backup.BackupCatalog.Entry;
 import io.rafttsdb.node.backup.BackupCatalog.Many;

@@ -3,7 +3,6 @@ package io.rafttsdb.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.cli.BenchLoad.BenchSeries;
-import io.rafttsdb.cli.Terminal.TextTable;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.URI;

@@ -2,7 +2,7 @@ package io.rafttsdb.cli;
 
 import io.rafttsdb.client.RequestRefused;
 import io.rafttsdb.node.cluster.StartRefused;
-import io.rafttsdb.node.config.ConfigReader.ConfigError;
+import io.rafttsdb.node.config.ConfigError;
 import io.rafttsdb.raft.log.DirectoryRefused;
 import java.io.IOException;
 import java.io.PrintWriter;

@@ -1,6 +1,6 @@
 package io.rafttsdb.cli;
 
-import io.rafttsdb.node.config.ConfigReader.ConfigError;
+import io.rafttsdb.node.config.ConfigError;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;

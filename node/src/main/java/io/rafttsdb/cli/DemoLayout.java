@@ -1,10 +1,10 @@
 package io.rafttsdb.cli;
 
 import io.rafttsdb.node.config.Address;
+import io.rafttsdb.node.config.ConfigError;
 import io.rafttsdb.node.config.ConfigReader;
-import io.rafttsdb.node.config.ConfigReader.ConfigError;
+import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.config.NodeConfig;
-import io.rafttsdb.node.config.NodeConfig.MemberAddress;
 import io.rafttsdb.raft.ReplicaConfig;
 import java.io.FileNotFoundException;
 import java.io.IOException;

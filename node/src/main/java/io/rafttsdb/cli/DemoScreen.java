@@ -6,7 +6,7 @@ import io.rafttsdb.cli.Demo.NodeProcess;
 import io.rafttsdb.cli.DemoScreen.DemoTable.Row;
 import io.rafttsdb.cli.DemoScreen.RedrawnLines.Line;
 import io.rafttsdb.client.NodeStatus;
-import io.rafttsdb.node.config.NodeConfig.MemberAddress;
+import io.rafttsdb.node.config.MemberAddress;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.URI;

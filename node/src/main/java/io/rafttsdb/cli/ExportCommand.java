@@ -2,10 +2,9 @@ package io.rafttsdb.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rafttsdb.cli.ShutdownHook.TemporaryDirectory;
+import io.rafttsdb.cli.format.ExactText;
 import io.rafttsdb.cli.format.SampleBlocks;
 import io.rafttsdb.cli.format.SampleOutput;
-import io.rafttsdb.cli.format.SampleOutput.ExactText;
 import io.rafttsdb.client.Matcher;
 import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.client.ReadOptions;
@@ -16,7 +15,7 @@ import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.QueryLimits;
 import io.rafttsdb.promql.ast.Expr.VectorSelector;
 import io.rafttsdb.promql.ast.Modifiers;
-import io.rafttsdb.promql.parse.Parser.ParseError;
+import io.rafttsdb.promql.parse.ParseError;
 import io.rafttsdb.raft.log.DurableFiles;
 import java.io.BufferedWriter;
 import java.io.IOException;

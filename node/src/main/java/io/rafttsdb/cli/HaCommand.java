@@ -2,12 +2,11 @@ package io.rafttsdb.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rafttsdb.cli.Terminal.TextTable;
 import io.rafttsdb.node.config.PrometheusDuration;
-import io.rafttsdb.node.ha.ReplicaEndpoint;
+import io.rafttsdb.node.ha.HaEndpoint;
 import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.storage.model.HaSender;
 import io.rafttsdb.storage.model.IngestSettings;
-import io.rafttsdb.storage.model.Replica;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -44,12 +43,12 @@ final class HaCommand implements Callable<Integer> {
   private boolean json;
 
   /** A table row; an operator's preference is printed below the table. */
-  private record Line(Replica replica, List<String> cells, String preferredFor) {}
+  private record Line(HaSender replica, List<String> cells, String preferredFor) {}
 
   @Override
   public Integer call() throws IOException, InterruptedException {
     PrintWriter out = cluster.out();
-    String body = cluster.get(ReplicaEndpoint.PATH);
+    String body = cluster.get(HaEndpoint.PATH);
     if (json) {
       out.print(body);
       return ExitCode.OK;
@@ -82,7 +81,7 @@ final class HaCommand implements Callable<Integer> {
     List<Line> lines = new ArrayList<>();
     for (JsonObject group : JsonObject.parse(answer.getBytes(UTF_8)).list("clusters", it -> it)) {
       for (JsonObject each : group.list("replicas", it -> it)) {
-        Replica replica = new Replica(group.text("cluster"), each.text("replica"));
+        HaSender replica = new HaSender(group.text("cluster"), each.text("replica"));
         lines.add(
             new Line(
                 replica,
@@ -103,7 +102,7 @@ final class HaCommand implements Callable<Integer> {
     return Humanize.duration(Duration.ofMillis(replica.number(field)));
   }
 
-  private static String text(Replica replica) {
+  private static String text(HaSender replica) {
     return replica.name() + of(replica.cluster());
   }
 
@@ -186,10 +185,10 @@ final class HaCommand implements Callable<Integer> {
       if (!cluster.command().parent().commandLine().getParseResult().matchedArgs().isEmpty()) {
         throw cluster.usage("expected all options after prefer");
       }
-      Replica preferred = new Replica(group, replica);
+      HaSender preferred = new HaSender(group, replica);
       if (!length.isZero()) {
-        List<Replica> known =
-            lines(cluster.get(ReplicaEndpoint.PATH)).stream().map(Line::replica).toList();
+        List<HaSender> known =
+            lines(cluster.get(HaEndpoint.PATH)).stream().map(Line::replica).toList();
         if (!known.contains(preferred)) {
           throw new ClusterOptions.Refused(
               "knows no replica " + text(preferred) + ", expected one of " + texts(known));
@@ -198,7 +197,7 @@ final class HaCommand implements Callable<Integer> {
       String time = PrometheusDuration.format(length);
       String _ =
           cluster
-              .request("POST", ReplicaEndpoint.PATH)
+              .request("POST", HaEndpoint.PATH)
               .with("cluster", group)
               .with("for", time)
               .with("replica", replica)
@@ -210,7 +209,7 @@ final class HaCommand implements Callable<Integer> {
       return ExitCode.OK;
     }
 
-    private static String texts(List<Replica> replicas) {
+    private static String texts(List<HaSender> replicas) {
       return replicas.isEmpty()
           ? "those that `" + RaftTsdb.calledAs() + " ha` shows: there are none"
           : replicas.stream().map(HaCommand::text).collect(Collectors.joining(", "));

@@ -1,6 +1,5 @@
 package io.rafttsdb.cli;
 
-import io.rafttsdb.cli.ShutdownHook.TemporaryDirectory;
 import io.rafttsdb.cli.format.CsvSamples;
 import io.rafttsdb.cli.format.SampleReader;
 import io.rafttsdb.cli.format.SampleReader.ExpositionSamples;

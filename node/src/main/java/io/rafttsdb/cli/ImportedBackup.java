@@ -1,8 +1,8 @@
 package io.rafttsdb.cli;
 
 import io.rafttsdb.node.backup.BackupDescription;
+import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.BackupDirectory;
-import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
 import io.rafttsdb.storage.model.BlockLabels;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;

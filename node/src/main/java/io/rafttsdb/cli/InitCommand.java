@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import io.rafttsdb.node.config.Address;
-import io.rafttsdb.node.config.NodeConfig.MemberAddress;
+import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.security.NodeAuthority;
 import io.rafttsdb.node.security.User;
 import io.rafttsdb.node.security.User.Role;

@@ -1,8 +1,8 @@
 package io.rafttsdb.cli;
 
 import io.rafttsdb.node.config.Address;
+import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.config.NodeConfig;
-import io.rafttsdb.node.config.NodeConfig.MemberAddress;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.HashSet;

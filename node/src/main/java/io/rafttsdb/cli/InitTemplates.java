@@ -2,7 +2,7 @@ package io.rafttsdb.cli;
 
 import static com.typesafe.config.ConfigUtil.quoteString;
 
-import io.rafttsdb.node.config.NodeConfig.MemberAddress;
+import io.rafttsdb.node.config.MemberAddress;
 import java.nio.file.Path;
 import java.util.Locale;
 import java.util.stream.Collectors;

@@ -15,14 +15,8 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Locale;
-import java.util.logging.Handler;
-import java.util.logging.Level;
-import java.util.logging.LogManager;
-import java.util.logging.LogRecord;
-import java.util.logging.SimpleFormatter;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.LoggerFactory;
 
 /**
  * Encodes log lines as text or, for log collectors, as JSON. Set up by logback.xml; thread-safe.
@@ -97,47 +91,5 @@ public final class LogLines extends PatternLayoutEncoder {
       throw new UncheckedIOException("writing to memory", e);
     }
     return line.append('\n').toString().getBytes(UTF_8);
-  }
-
-  /** Forwards java.util.logging, which gRPC and other libraries use, to SLF4J. */
-  static final class JulBridge extends Handler {
-
-    private final SimpleFormatter formatter = new SimpleFormatter();
-
-    private JulBridge() {}
-
-    /** Replaces the JDK's default handlers. */
-    static void handOn() {
-      LogManager.getLogManager().reset();
-      java.util.logging.Logger.getLogger("").addHandler(new JulBridge());
-    }
-
-    @Override
-    public void publish(LogRecord line) {
-      String name = line.getLoggerName() == null ? "" : line.getLoggerName();
-      org.slf4j.event.Level level = levelOf(line.getLevel());
-      LoggerFactory.getLogger(name)
-          .atLevel(level)
-          .setCause(line.getThrown())
-          .log(formatter.formatMessage(line));
-    }
-
-    private static org.slf4j.event.Level levelOf(Level level) {
-      if (level.intValue() >= Level.SEVERE.intValue()) {
-        return org.slf4j.event.Level.ERROR;
-      }
-      if (level.intValue() >= Level.WARNING.intValue()) {
-        return org.slf4j.event.Level.WARN;
-      }
-      return level.intValue() >= Level.INFO.intValue()
-          ? org.slf4j.event.Level.INFO
-          : org.slf4j.event.Level.DEBUG;
-    }
-
-    @Override
-    public void flush() {}
-
-    @Override
-    public void close() {}
   }
 }

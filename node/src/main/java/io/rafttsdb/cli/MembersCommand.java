@@ -3,7 +3,6 @@ package io.rafttsdb.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.cli.ClusterOptions.Request;
-import io.rafttsdb.cli.Terminal.TextTable;
 import io.rafttsdb.node.cluster.MembersReport;
 import io.rafttsdb.node.cluster.MembersReport.Line;
 import io.rafttsdb.raft.Member;

@@ -1,8 +1,7 @@
 package io.rafttsdb.cli;
 
-import io.rafttsdb.cli.Terminal.TextTable;
-import io.rafttsdb.cli.format.SampleOutput.CsvLine;
-import io.rafttsdb.cli.format.SampleOutput.ExactText;
+import io.rafttsdb.cli.format.CsvLine;
+import io.rafttsdb.cli.format.ExactText;
 import io.rafttsdb.client.HistogramSeries;
 import io.rafttsdb.client.HistogramSeries.Point;
 import io.rafttsdb.client.QueryResult;

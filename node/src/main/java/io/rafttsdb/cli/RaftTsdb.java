@@ -1,6 +1,5 @@
 package io.rafttsdb.cli;
 
-import io.rafttsdb.cli.LogLines.JulBridge;
 import io.rafttsdb.cli.MembersCommand.SettingsCommand;
 import java.io.IOException;
 import java.net.JarURLConnection;

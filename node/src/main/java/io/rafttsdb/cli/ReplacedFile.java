@@ -2,7 +2,6 @@ package io.rafttsdb.cli;
 
 import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 
-import io.rafttsdb.cli.ShutdownHook.TemporaryDirectory;
 import io.rafttsdb.raft.log.DurableFiles;
 import java.io.IOException;
 import java.io.OutputStream;

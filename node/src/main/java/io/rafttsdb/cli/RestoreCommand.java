@@ -9,7 +9,7 @@ import io.rafttsdb.node.backup.BackupDescription;
 import io.rafttsdb.node.backup.BackupState;
 import io.rafttsdb.node.config.PrometheusDuration;
 import io.rafttsdb.node.text.JsonObject;
-import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
+import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.model.BlockLabels;
 import java.io.IOException;
 import java.net.http.HttpRequest.BodyPublishers;

@@ -1,7 +1,7 @@
 package io.rafttsdb.cli;
 
-import io.rafttsdb.node.config.ConfigText.PrometheusSize;
 import io.rafttsdb.node.config.PrometheusDuration;
+import io.rafttsdb.node.config.PrometheusSize;
 import io.rafttsdb.node.config.SettingsText;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.model.BlockLimits;

@@ -2,8 +2,7 @@ package io.rafttsdb.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rafttsdb.cli.Terminal.TextTable;
-import io.rafttsdb.node.config.ConfigReader.ConfigError;
+import io.rafttsdb.node.config.ConfigError;
 import io.rafttsdb.node.config.PrometheusDuration;
 import io.rafttsdb.node.rules.RuleChange;
 import io.rafttsdb.node.rules.RuleChange.Kind;

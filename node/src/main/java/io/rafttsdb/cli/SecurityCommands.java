@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
 
-import io.rafttsdb.node.http.ServerSecurity.UserLabel;
+import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.node.security.NodeAuthority;
 import io.rafttsdb.node.security.User;
 import io.rafttsdb.node.security.User.Role;

@@ -1,9 +1,8 @@
 package io.rafttsdb.cli;
 
 import io.rafttsdb.cli.RetentionCheck.Span;
-import io.rafttsdb.cli.ShutdownHook.TemporaryDirectory;
+import io.rafttsdb.cli.format.ExactText;
 import io.rafttsdb.cli.format.SampleBlocks;
-import io.rafttsdb.cli.format.SampleOutput.ExactText;
 import io.rafttsdb.cli.format.SampleReader;
 import io.rafttsdb.cli.format.SampleReader.ReadingReport;
 import io.rafttsdb.node.ingest.exposition.ExpositionParser.Family;

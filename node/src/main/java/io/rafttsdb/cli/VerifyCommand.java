@@ -1,7 +1,6 @@
 package io.rafttsdb.cli;
 
 import io.rafttsdb.cli.ClusterOptions.Request;
-import io.rafttsdb.cli.Terminal.TextTable;
 import io.rafttsdb.client.RaftTsdbClient;
 import io.rafttsdb.node.cluster.MembersReport;
 import io.rafttsdb.node.cluster.Pause;

@@ -13,23 +13,23 @@ import io.rafttsdb.node.cluster.ClusterStore;
 import io.rafttsdb.node.cluster.ConsistencyEndpoints;
 import io.rafttsdb.node.cluster.DataDirectory;
 import io.rafttsdb.node.cluster.DiskMonitor;
+import io.rafttsdb.node.cluster.HealthEndpoints;
 import io.rafttsdb.node.cluster.LeaderProxy;
 import io.rafttsdb.node.cluster.MembersEndpoints;
 import io.rafttsdb.node.cluster.PeerClient;
 import io.rafttsdb.node.cluster.PeerMonitor;
 import io.rafttsdb.node.cluster.ReplicaSlot;
-import io.rafttsdb.node.cluster.ReplicaSlot.ReplicaSource;
 import io.rafttsdb.node.cluster.SettingsEndpoint;
 import io.rafttsdb.node.cluster.ShardMembershipReconciler;
+import io.rafttsdb.node.cluster.ShardMetrics;
 import io.rafttsdb.node.cluster.SnapshotEndpoints;
 import io.rafttsdb.node.cluster.StartExchange;
 import io.rafttsdb.node.cluster.StartRefused;
 import io.rafttsdb.node.cluster.StatusEndpoint;
-import io.rafttsdb.node.cluster.StatusEndpoint.HealthEndpoints;
-import io.rafttsdb.node.config.ConfigReader.ConfigError;
+import io.rafttsdb.node.config.ConfigError;
 import io.rafttsdb.node.config.NodeConfig;
-import io.rafttsdb.node.ha.ReplicaActivity;
-import io.rafttsdb.node.ha.ReplicaEndpoint;
+import io.rafttsdb.node.ha.HaActivity;
+import io.rafttsdb.node.ha.HaEndpoint;
 import io.rafttsdb.node.http.ConnectionLimiter;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.HttpServer;
@@ -53,11 +53,11 @@ import io.rafttsdb.node.monitor.HostMetrics;
 import io.rafttsdb.node.monitor.HostMetrics.HostDevices;
 import io.rafttsdb.node.monitor.Instruments;
 import io.rafttsdb.node.monitor.Instruments.HttpMetrics;
+import io.rafttsdb.node.monitor.JvmMetrics;
 import io.rafttsdb.node.monitor.NodeMetrics;
 import io.rafttsdb.node.monitor.NodeMetrics.DiskSize;
 import io.rafttsdb.node.monitor.NodeMetrics.ResourceMetrics;
 import io.rafttsdb.node.monitor.ProcessMetrics;
-import io.rafttsdb.node.monitor.ProcessMetrics.JvmMetrics;
 import io.rafttsdb.node.monitor.Rounds;
 import io.rafttsdb.node.monitor.SelfMonitor;
 import io.rafttsdb.node.query.AdminEndpoints;
@@ -68,9 +68,9 @@ import io.rafttsdb.node.security.NodeSecurity;
 import io.rafttsdb.node.web.WebPage;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.QueryLimits;
+import io.rafttsdb.raft.FatalHandler;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.OpenFiles;
-import io.rafttsdb.raft.RaftNode.FatalHandler;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.storage.ServedFiles;
@@ -124,7 +124,7 @@ public final class Node implements AutoCloseable {
   private final NodeMetrics metrics;
   private final WriteEndpoint write;
   private final SettingsEndpoint settings;
-  private final ReplicaEndpoint replicas;
+  private final HaEndpoint replicas;
   private final @Nullable NodeSecurity security;
   private final PeerTransport transport;
   private final PeerClient peers;
@@ -172,14 +172,14 @@ public final class Node implements AutoCloseable {
         new PeerMonitor(
             slot, peers, diskMonitor(freeSpace, random), clockGauge, head, config.leaderPriority());
 
-    ReplicaActivity activity = new ReplicaActivity(System::nanoTime);
+    HaActivity activity = new HaActivity(System::nanoTime);
     this.write =
         new WriteEndpoint(
             slot, clockGauge.agreedClock(), head, this::refusal, transport, activity, instruments);
     this.store = new ClusterStore(slot, transport, new TransactionAppender(head));
     this.settings =
         new SettingsEndpoint(slot, new LeaderProxy(transport), store, config.settings());
-    this.replicas = new ReplicaEndpoint(slot, activity, peers, settings, clock);
+    this.replicas = new HaEndpoint(slot, activity, peers, settings, clock);
     this.queries =
         new ReadEndpoints(
             slot,
@@ -253,7 +253,7 @@ public final class Node implements AutoCloseable {
     return new NodeMetrics(
         List.of(
             security == null ? sink -> {} : security,
-            new ReplicaSource(slot, config.headBytesMax()),
+            new ShardMetrics(slot, config.headBytesMax()),
             new ResourceMetrics(disk, clockGauge, cpu, connections, head),
             monitor,
             write.messageMemory(),

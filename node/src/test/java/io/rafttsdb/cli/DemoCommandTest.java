@@ -3,8 +3,8 @@ package io.rafttsdb.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.node.config.ConfigReader;
+import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.config.NodeConfig;
-import io.rafttsdb.node.config.NodeConfig.MemberAddress;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;

@@ -6,7 +6,7 @@ import io.rafttsdb.cli.Demo.SampleRate;
 import io.rafttsdb.cli.DemoScreen.DemoTable;
 import io.rafttsdb.cli.DemoScreen.RedrawnLines;
 import io.rafttsdb.client.NodeStatus;
-import io.rafttsdb.node.config.NodeConfig.MemberAddress;
+import io.rafttsdb.node.config.MemberAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.node.backup.BackupDescription;
 import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.ShardBackup;
 import io.rafttsdb.storage.ShardSnapshot;
-import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
-import io.rafttsdb.storage.ShardSnapshot.ShardBackup;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.RateLimiter;
 import io.rafttsdb.storage.model.SampleBatch;

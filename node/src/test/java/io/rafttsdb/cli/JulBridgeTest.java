@@ -6,7 +6,6 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import io.rafttsdb.cli.LogLines.JulBridge;
 import java.util.logging.LogRecord;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.cli.BenchLoad.Latencies;
 import io.rafttsdb.cli.Progress.Unit;
-import io.rafttsdb.cli.format.SampleOutput.ExactText;
+import io.rafttsdb.cli.format.ExactText;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.time.Duration;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.cli.QueryOutput.SeriesText;
-import io.rafttsdb.cli.format.SampleOutput.CsvLine;
-import io.rafttsdb.node.config.ConfigText.PrometheusSize;
+import io.rafttsdb.cli.format.CsvLine;
 import io.rafttsdb.node.config.PrometheusDuration;
+import io.rafttsdb.node.config.PrometheusSize;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;

@@ -6,13 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rafttsdb.node.ingest.RawHistogram;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.QueryLimits;
+import io.rafttsdb.promql.SeriesSource;
 import io.rafttsdb.promql.ast.AggregateOp;
 import io.rafttsdb.promql.ast.BinaryOp;
 import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.ast.Printer;
 import io.rafttsdb.promql.function.Functions;
 import io.rafttsdb.promql.parse.Feature;
-import io.rafttsdb.promql.parse.Parser.ParseError;
+import io.rafttsdb.promql.parse.ParseError;
 import io.rafttsdb.promql.value.QueryException;
 import io.rafttsdb.promql.value.QueryException.QueryLimitExceeded;
 import io.rafttsdb.storage.Shard;
@@ -57,7 +58,7 @@ final class PromQlTarget implements FuzzTarget {
     String printed = Printer.print(expr);
     assertThat(tree(engine.parse(printed))).as("printed as %s", printed).isEqualTo(tree(expr));
     try {
-      PromQl.SeriesSource source = selections -> shard.select(selections, 100).series();
+      SeriesSource source = selections -> shard.select(selections, 100).series();
       var _ = engine.instant(expr, NOW_MS, source, LIMITS, new SmallBudget());
       var _ =
           engine.range(

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.node.monitor.Deadline;
+import io.rafttsdb.node.monitor.RequestTimedOut;
 import io.rafttsdb.node.template.AlertExample;
 import io.rafttsdb.node.template.Template;
 import io.rafttsdb.node.template.Template.TemplateError;
@@ -32,7 +33,7 @@ final class TemplateTarget implements FuzzTarget {
     } catch (TemplateError e) {
       assertThat(e.offset()).isBetween(0, text.length());
       return false;
-    } catch (Deadline.RequestTimedOut e) {
+    } catch (RequestTimedOut e) {
       return false;
     }
   }

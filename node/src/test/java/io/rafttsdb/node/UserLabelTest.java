@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.rafttsdb.client.RemoteWriteRequest;
 import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.node.http.PeerName;
-import io.rafttsdb.node.http.ServerSecurity.UserLabel;
+import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.node.security.TestAuthority;
 import io.rafttsdb.node.security.User.Role;
 import io.rafttsdb.wire.ProtoWriter;

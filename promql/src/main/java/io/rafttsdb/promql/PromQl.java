@@ -183,13 +183,4 @@ public final class PromQl {
             System.nanoTime() - selectedNanos);
     return new QueryResult(value, annotations.warnings(), annotations.infos(), stats);
   }
-
-  public interface SeriesSource {
-
-    /**
-     * Returns one list per selection, sorted by labels, all from one consistent state. Called once
-     * per query, with each distinct selection once.
-     */
-    List<List<SeriesView>> select(List<Selection> selections);
-  }
 }

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
 import com.sun.management.ThreadMXBean;
-import io.rafttsdb.promql.PromQl.SeriesSource;
 import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.ast.Printer;
 import io.rafttsdb.promql.parse.Feature;
@@ -20,7 +19,7 @@ import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleCursor;
-import io.rafttsdb.storage.model.Samples.SampleKind;
+import io.rafttsdb.storage.model.SampleKind;
 import io.rafttsdb.storage.model.SeriesView;
 import java.lang.management.ManagementFactory;
 import java.util.EnumSet;

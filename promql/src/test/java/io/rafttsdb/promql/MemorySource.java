@@ -1,12 +1,11 @@
 package io.rafttsdb.promql;
 
-import io.rafttsdb.promql.PromQl.SeriesSource;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.SampleCursor.NotAFloat;
-import io.rafttsdb.storage.model.Samples.SampleKind;
+import io.rafttsdb.storage.model.SampleKind;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.SeriesView;
 import java.util.ArrayList;

@@ -3,13 +3,12 @@ package io.rafttsdb.promql;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rafttsdb.promql.PromQl.SeriesSource;
 import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.ast.Expr.ValueType;
 import io.rafttsdb.promql.function.Functions.Types;
 import io.rafttsdb.promql.parse.Feature;
+import io.rafttsdb.promql.parse.ParseError;
 import io.rafttsdb.promql.parse.Parser;
-import io.rafttsdb.promql.parse.Parser.ParseError;
 import io.rafttsdb.promql.value.HistogramTable;
 import io.rafttsdb.promql.value.QueryException.EvaluationError;
 import io.rafttsdb.promql.value.QueryException.QueryCanceled;

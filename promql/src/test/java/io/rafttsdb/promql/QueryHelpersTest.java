@@ -2,7 +2,6 @@ package io.rafttsdb.promql;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.promql.PromQl.SeriesSource;
 import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.eval.QueryHelpers;
 import io.rafttsdb.promql.parse.Feature;

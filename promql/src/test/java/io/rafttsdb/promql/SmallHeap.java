@@ -2,7 +2,6 @@ package io.rafttsdb.promql;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.rafttsdb.promql.PromQl.SeriesSource;
 import io.rafttsdb.promql.ast.AggregateOp;
 import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.ast.Expr.ValueType;
@@ -22,7 +21,7 @@ import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleCursor;
-import io.rafttsdb.storage.model.Samples.SampleKind;
+import io.rafttsdb.storage.model.SampleKind;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.SeriesView;
 import java.util.AbstractList;

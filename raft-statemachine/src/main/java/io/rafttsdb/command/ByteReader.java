@@ -2,7 +2,6 @@ package io.rafttsdb.command;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rafttsdb.command.CommandCodec.UnknownFormat;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;

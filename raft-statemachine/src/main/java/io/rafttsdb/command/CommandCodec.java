@@ -2,7 +2,6 @@ package io.rafttsdb.command;
 
 import io.rafttsdb.command.ByteReader.Decoder;
 import io.rafttsdb.command.ByteReader.MalformedBytes;
-import io.rafttsdb.command.CommandCodec.UnknownFormat;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.manifest.BlockSplit;
@@ -19,7 +18,6 @@ import io.rafttsdb.storage.model.Transaction.Condition;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.function.Consumer;
 
 /**
@@ -432,24 +430,5 @@ public final class CommandCodec {
 
   private static Ulid ulid(ByteReader in) throws MalformedBytes {
     return new Ulid(in.fixed64(), in.fixed64());
-  }
-
-  /**
-   * An entry of a version, a kind or a section that this program does not know, although another
-   * node wrote it. Going on would make the replicas differ, so the process stops.
-   */
-  public static final class UnknownFormat extends Exception {
-    private static final long serialVersionUID = 1;
-
-    UnknownFormat(String what, int found, String known) {
-      super(
-          String.format(
-              Locale.ROOT,
-              "log entry with %s %s, this node knows %s: a newer version wrote it, upgrade this"
-                  + " node",
-              what,
-              found,
-              known));
-    }
   }
 }

@@ -3,11 +3,10 @@ package io.rafttsdb.command;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.command.ByteReader.MalformedBytes;
-import io.rafttsdb.command.CommandCodec.UnknownFormat;
+import io.rafttsdb.storage.model.HaSender;
 import io.rafttsdb.storage.model.HistogramEncoding;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram;
-import io.rafttsdb.storage.model.Replica;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleBatch.Sender;
 import java.util.ArrayList;
@@ -212,7 +211,7 @@ final class RequestCodec {
     List<Sender> senders = new ArrayList<>();
     for (int left = in.count("sender", 3); left > 0; left--) {
       int flags = in.u8();
-      senders.add(new Sender(new Replica(text(in), text(in)), flags == STANDS_IN));
+      senders.add(new Sender(new HaSender(text(in), text(in)), flags == STANDS_IN));
     }
     for (int row = 0; row < rowCount; ) {
       long run = in.uvarint();

@@ -1,14 +1,13 @@
 package io.rafttsdb.raft;
 
-import io.rafttsdb.raft.RaftNode.ShardSetup;
 import io.rafttsdb.raft.log.CommitMark;
 import io.rafttsdb.raft.log.DirectoryLock;
-import io.rafttsdb.raft.log.DirectoryOwner.FileAccess;
 import io.rafttsdb.raft.log.DirectoryRefused;
 import io.rafttsdb.raft.log.DirectoryRefused.DamagedLog;
+import io.rafttsdb.raft.log.FileAccess;
 import io.rafttsdb.raft.log.LogCheck;
+import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.Shard;
-import io.rafttsdb.storage.SnapshotTaker.Position;
 import io.rafttsdb.storage.StoppedShard;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -23,10 +22,10 @@ import java.util.UUID;
 public final class CheckedShard {
 
   final ShardSetup setup;
-  private final Position snapshot;
+  private final LogPosition snapshot;
   private final LogCheck log;
 
-  private CheckedShard(ShardSetup setup, Position snapshot, LogCheck log) {
+  private CheckedShard(ShardSetup setup, LogPosition snapshot, LogCheck log) {
     this.setup = setup;
     this.snapshot = snapshot;
     this.log = log;
@@ -48,7 +47,7 @@ public final class CheckedShard {
     try (DirectoryLock _ = DirectoryLock.take(directory)) {
       FileAccess.check(directory, group);
       StoppedShard storage = Shard.inspect(directory, group, OpenFiles::isWant);
-      Position snapshot = storage.start().position();
+      LogPosition snapshot = storage.start().position();
       try {
         return new CheckedShard(setup, snapshot, judge(directory, group, snapshot));
       } catch (DamagedLog e) {
@@ -58,7 +57,7 @@ public final class CheckedShard {
   }
 
   /** The one judgement of a log, for a start as for {@code repair} and {@code recover}. */
-  static LogCheck judge(Path directory, UUID group, Position snapshot)
+  static LogCheck judge(Path directory, UUID group, LogPosition snapshot)
       throws IOException, DamagedLog {
     return LogCheck.judge(
         PreparedShard.logDirectory(directory, group),
@@ -68,7 +67,7 @@ public final class CheckedShard {
   }
 
   /** The log's check; made again if the checked snapshot, though intact, could not be loaded. */
-  LogCheck logAfter(Position loaded) throws IOException, DamagedLog {
+  LogCheck logAfter(LogPosition loaded) throws IOException, DamagedLog {
     return loaded.equals(snapshot)
         ? log
         : judge(setup.config().directory(), setup.config().groupId(), loaded);

@@ -7,12 +7,8 @@ import io.rafttsdb.raft.ReplicaFailure.NotLeader;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.storage.Shard;
-import io.rafttsdb.storage.ShardSnapshot;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
-import io.rafttsdb.storage.model.Ulid;
-import java.io.UncheckedIOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -329,117 +325,5 @@ final class ConsistencyCheck {
   /** Index at which a majority was last found to have this node's state; -1 before that. */
   long agreedIndex() {
     return agreedIndex;
-  }
-
-  /**
-   * Hashes of this node's state at the most recent Freeze entries. The apply thread only takes a
-   * snapshot; another thread hashes it. A state that arrives while another is queued or being
-   * hashed is skipped, so that only one snapshot is held in memory.
-   */
-  static final class StateHashes {
-
-    private record Waiting(Ulid name, ShardSnapshot snapshot, Runnable afterwards) {}
-
-    private final AtomicReference<@Nullable Waiting> waiting = new AtomicReference<>();
-    private volatile boolean hashing;
-    private volatile Runnable wake = () -> {};
-    private volatile List<StateHash> known = List.of();
-    private volatile double hashSeconds;
-    final LongAdder skipped = new LongAdder(); // another state was in progress
-    final LongAdder failed = new LongAdder(); // could not be read
-
-    void wakes(Runnable hasher) {
-      wake = hasher;
-    }
-
-    /** Apply thread, between two entries: takes a snapshot, unless the state is skipped. */
-    void offer(Ulid name, Shard tsdb) {
-      if (isFree()) {
-        ShardSnapshot snapshot = tsdb.snapshot();
-        put(new Waiting(name, snapshot, snapshot::close));
-      }
-    }
-
-    /**
-     * Apply thread: offers a shared snapshot; {@code afterwards} runs once it is hashed or skipped.
-     */
-    void offer(Ulid name, ShardSnapshot snapshot, Runnable afterwards) {
-      if (isFree()) {
-        put(new Waiting(name, snapshot, afterwards));
-      } else {
-        afterwards.run();
-      }
-    }
-
-    private boolean isFree() {
-      boolean isFree = isIdle();
-      if (!isFree) {
-        skipped.increment();
-      }
-      return isFree;
-    }
-
-    /** Whether no state is queued or being hashed. Thread-safe. */
-    boolean isIdle() {
-      return waiting.get() == null && !hashing; // order matters: hashing is set first
-    }
-
-    private void put(Waiting next) {
-      waiting.set(next);
-      wake.run();
-    }
-
-    /** Hashes the queued state; empty if there is none or it is unreadable. Single-threaded. */
-    Optional<StateHash> hashNext() {
-      if (waiting.get() == null) {
-        return Optional.empty();
-      }
-      hashing = true;
-      Waiting next = waiting.getAndSet(null);
-      try {
-        return next == null ? Optional.empty() : hash(next);
-      } finally {
-        hashing = false;
-      }
-    }
-
-    private Optional<StateHash> hash(Waiting next) {
-      long start = System.nanoTime();
-      ShardSnapshot snapshot = next.snapshot;
-      try {
-        StateHash hash =
-            new StateHash(snapshot.index(), next.name, Digest.of(snapshot.stateHash()));
-        hashSeconds = (System.nanoTime() - start) / 1e9;
-        List<StateHash> kept = new ArrayList<>(known);
-        kept.add(hash);
-        known =
-            List.copyOf(
-                kept.subList(Math.max(0, kept.size() - ConsistencyReport.HASHES_MAX), kept.size()));
-        return Optional.of(hash);
-      } catch (UncheckedIOException e) {
-        failed.increment();
-        LOG.error(
-            "the state after entry {} can't be read and is not compared", snapshot.index(), e);
-        return Optional.empty();
-      } finally {
-        next.afterwards.run();
-      }
-    }
-
-    List<StateHash> known() {
-      return known;
-    }
-
-    double hashSeconds() {
-      return hashSeconds;
-    }
-
-    /** Call after the offering and hashing threads have ended. */
-    void close() {
-      Waiting left = waiting.getAndSet(null);
-      if (left != null) {
-        left.afterwards.run();
-      }
-    }
   }
 }

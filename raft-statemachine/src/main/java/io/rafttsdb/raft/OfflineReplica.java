@@ -4,8 +4,8 @@ import io.rafttsdb.raft.log.CommitMark;
 import io.rafttsdb.raft.log.DirectoryRefused.DamagedLog;
 import io.rafttsdb.raft.log.HardState;
 import io.rafttsdb.raft.log.ReadableLog;
+import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.Shard;
-import io.rafttsdb.storage.SnapshotTaker.Position;
 import io.rafttsdb.storage.StoppedShard;
 import io.rafttsdb.storage.StoppedShard.Origin;
 import java.io.IOException;
@@ -94,7 +94,7 @@ record OfflineReplica(
   }
 
   /** The last entry that can be replayed after a snapshot. */
-  long endFrom(Position snapshot) {
+  long endFrom(LogPosition snapshot) {
     return log.contradicts(snapshot.term(), snapshot.index())
         ? snapshot.index()
         : log.endFrom(snapshot.index());

@@ -1,6 +1,5 @@
 package io.rafttsdb.raft;
 
-import io.rafttsdb.raft.RaftGroupAdmin.Membership;
 import io.rafttsdb.raft.ReadIndexRpc.Appender;
 import java.io.IOException;
 import java.time.Duration;

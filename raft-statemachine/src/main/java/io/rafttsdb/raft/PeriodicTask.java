@@ -1,6 +1,5 @@
 package io.rafttsdb.raft;
 
-import io.rafttsdb.raft.RaftNode.FaultHandler;
 import java.time.Duration;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -26,7 +25,7 @@ final class PeriodicTask implements AutoCloseable {
   }
 
   /** The thread runs only after {@link #start}. A skipped pause counts as an event. */
-  PeriodicTask(String name, Pace pace, Round round, FaultHandler fatal) {
+  PeriodicTask(String name, Pace pace, Round round, ReplicaFaultListener fatal) {
     this.pace = pace;
     this.round = round;
     this.thread =

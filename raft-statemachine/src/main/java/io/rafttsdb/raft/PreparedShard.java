@@ -2,10 +2,6 @@ package io.rafttsdb.raft;
 
 import static io.rafttsdb.raft.RatisProperties.ENTRY_BYTES_MAX;
 
-import io.rafttsdb.raft.ConsistencyCheck.StateHashes;
-import io.rafttsdb.raft.RaftNode.FatalHandler;
-import io.rafttsdb.raft.RaftNode.FaultHandler;
-import io.rafttsdb.raft.RaftNode.ShardSetup;
 import io.rafttsdb.raft.ReplicaConfig.FirstRole;
 import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.raft.log.CommitMark;
@@ -13,6 +9,7 @@ import io.rafttsdb.raft.log.CommittedEntries;
 import io.rafttsdb.raft.log.DirectoryLock;
 import io.rafttsdb.raft.log.DirectoryRefused;
 import io.rafttsdb.raft.log.LogCheck;
+import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.SnapshotTaker;
 import io.rafttsdb.storage.model.ClusterVersions;
@@ -44,7 +41,7 @@ final class PreparedShard {
   final ShardSetup setup;
   final ReplicaConfig config;
   final UlidSource names;
-  final FaultHandler fatal;
+  final ReplicaFaultListener fatal;
   private final DirectoryLock lock;
   final Shard storage;
   final CommitMark mark; // as found at the start
@@ -70,7 +67,7 @@ final class PreparedShard {
     this.setup = checked.setup;
     this.config = setup.config();
     this.names = names;
-    this.fatal = new FaultHandler(fatalHandler);
+    this.fatal = new ReplicaFaultListener(fatalHandler);
     Path directory = config.directory();
     this.lock = DirectoryLock.take(directory);
     try {
@@ -84,8 +81,8 @@ final class PreparedShard {
       long start = storage.publishedIndex();
       Optional<CommitMark> found = CommitMark.read(directory);
       this.mark = found.orElse(CommitMark.NONE);
-      long term = storage.snapshots().newest().map(SnapshotTaker.Position::term).orElse(0L);
-      this.log = checked.logAfter(new SnapshotTaker.Position(term, start)).repair();
+      long term = storage.snapshots().newest().map(LogPosition::term).orElse(0L);
+      this.log = checked.logAfter(new LogPosition(term, start)).repair();
       log.repairs().forEach(repair -> LOG.warn("log repaired: {}", repair));
       if (found.isEmpty()) {
         ConfiguredSettings first =

@@ -2,11 +2,9 @@ package io.rafttsdb.raft;
 
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.LogCommand.CommandResult;
-import io.rafttsdb.raft.RaftNode.FatalHandler;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.raft.log.DirectoryRefused;
-import io.rafttsdb.storage.model.DiskRoom;
 import io.rafttsdb.storage.model.Settings;
 import java.io.Closeable;
 import java.io.IOException;
@@ -20,8 +18,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
-import javax.net.ssl.X509ExtendedKeyManager;
-import javax.net.ssl.X509ExtendedTrustManager;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
@@ -216,33 +212,6 @@ public final class RaftNode implements AutoCloseable {
   }
 
   /**
-   * What a {@link RaftNode} needs to run one shard.
-   *
-   * @param config the member and the address are the same for all shards
-   * @param source provides missing snapshots and blocks
-   * @param reports asks the other members what they have built
-   * @param room the disk space available for anything but the log
-   */
-  public record ShardSetup(
-      ReplicaConfig config, SnapshotSource source, PeerReports reports, DiskRoom room) {}
-
-  /**
-   * Mutual TLS for Raft traffic: every node presents a certificate, as client and as server.
-   *
-   * @param key this node's certificate for both roles; consulted on each new connection
-   * @param trust decides whether a certificate is a node's; consulted on each new connection
-   */
-  public record RaftTls(X509ExtendedKeyManager key, X509ExtendedTrustManager trust) {}
-
-  /** Ends the process: the replica must not go on. */
-  @FunctionalInterface
-  public interface FatalHandler {
-
-    /** Called once, on whatever thread met the failure; in production it does not return. */
-    void fatal(String reason, @Nullable Throwable cause);
-  }
-
-  /**
    * Copies the settings of the first (home) shard to the others: each shard's leader proposes them
    * if its own differ. It reads them after a read barrier on the home shard, so that a lagging
    * replica never brings back an older value. Single-threaded.
@@ -293,41 +262,6 @@ public final class RaftNode implements AutoCloseable {
       } catch (ExecutionException e) {
         LOG.info("shard {} has older settings for now: {}", shard.shard(), e.getCause());
       }
-    }
-  }
-
-  /** Reports the first failure that ends the replica, and remembers that there was one. */
-  static final class FaultHandler {
-    private static final Logger LOG = LoggerFactory.getLogger(FaultHandler.class);
-
-    private final FatalHandler handler;
-    private final AtomicBoolean failed = new AtomicBoolean();
-    private volatile boolean logFailed;
-
-    FaultHandler(FatalHandler handler) {
-      this.handler = handler;
-    }
-
-    void fatal(String reason, @Nullable Throwable cause) {
-      if (failed.compareAndSet(false, true)) {
-        LOG.error("the replica can't go on: {}", reason, cause);
-        handler.fatal(reason, cause);
-      }
-    }
-
-    void logFailed(@Nullable Throwable cause) {
-      logFailed = true;
-      fatal(
-          "the log can't be written: " + OpenFiles.advice(cause) + ", then start the node again",
-          cause);
-    }
-
-    boolean hasFailed() {
-      return failed.get();
-    }
-
-    boolean hasLogFailed() {
-      return logFailed;
     }
   }
 }

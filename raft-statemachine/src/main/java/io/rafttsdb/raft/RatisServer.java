@@ -1,6 +1,5 @@
 package io.rafttsdb.raft;
 
-import io.rafttsdb.raft.RaftNode.RaftTls;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.List;

@@ -1,6 +1,5 @@
 package io.rafttsdb.raft;
 
-import io.rafttsdb.raft.RaftNode.FaultHandler;
 import io.rafttsdb.raft.log.CommitMark;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.model.DiskRoom;
@@ -36,7 +35,7 @@ final class ReplicaMaintenance implements AutoCloseable {
   private final Shard shard;
   private final DiskRoom room;
   private final ReadBarrier barrier;
-  private final FaultHandler fatal;
+  private final ReplicaFaultListener fatal;
   private final Path directory;
   private final ShardSettings settings;
   private final PeriodicTask task;

@@ -1,6 +1,5 @@
 package io.rafttsdb.raft;
 
-import io.rafttsdb.raft.ConsistencyCheck.StateHashes;
 import io.rafttsdb.raft.ReplicaMetrics.ReplicaMetric.Kind;
 import io.rafttsdb.raft.duty.LeaderDuties;
 import io.rafttsdb.storage.BlockWork;

@@ -2,14 +2,14 @@ package io.rafttsdb.raft;
 
 import io.rafttsdb.raft.log.CommitMark;
 import io.rafttsdb.raft.log.DirectoryLock;
-import io.rafttsdb.raft.log.DirectoryOwner.FileAccess;
 import io.rafttsdb.raft.log.DirectoryRefused;
 import io.rafttsdb.raft.log.DirectoryRefused.LossNotAccepted;
 import io.rafttsdb.raft.log.DurableFiles;
+import io.rafttsdb.raft.log.FileAccess;
 import io.rafttsdb.raft.log.HardState;
 import io.rafttsdb.raft.log.LogContents;
+import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.Shard;
-import io.rafttsdb.storage.SnapshotTaker.Position;
 import io.rafttsdb.storage.model.Settings;
 import java.io.Closeable;
 import java.io.IOException;
@@ -127,7 +127,7 @@ public final class ReplicaRepair implements Closeable {
   /** Truncating helps only where term and vote are known, and the best state is a start's. */
   private static LogContents truncatable(OfflineReplica replica)
       throws IOException, LossNotAccepted {
-    Position start = replica.storage().start().position();
+    LogPosition start = replica.storage().start().position();
     LogContents kept =
         LogContents.read(
             replica.logDirectory(), start.term(), start.index(), RatisProperties.ENTRY_BYTES_MAX);
@@ -207,7 +207,7 @@ public final class ReplicaRepair implements Closeable {
       DurableFiles.forceParent(Files.createDirectory(aside));
       change.make(aside);
       UUID group = salvaged.replica.group();
-      Position start = Shard.inspect(directory, group, OpenFiles::isWant).start().position();
+      LogPosition start = Shard.inspect(directory, group, OpenFiles::isWant).start().position();
       var _ = CheckedShard.judge(directory, group, start);
       return aside;
     }

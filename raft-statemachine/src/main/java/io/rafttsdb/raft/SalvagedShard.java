@@ -1,8 +1,8 @@
 package io.rafttsdb.raft;
 
 import io.rafttsdb.command.CommandCodec;
-import io.rafttsdb.command.CommandCodec.UnknownFormat;
 import io.rafttsdb.command.LogCommand;
+import io.rafttsdb.command.UnknownFormat;
 import io.rafttsdb.raft.log.CommitMark;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.ShardRecovery;

@@ -3,7 +3,6 @@ package io.rafttsdb.raft;
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.command.Stamp;
-import io.rafttsdb.raft.RaftNode.FaultHandler;
 import io.rafttsdb.raft.ReplicaFailure.NotLeader;
 import io.rafttsdb.raft.ReplicaFailure.Outcome;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
@@ -11,11 +10,11 @@ import io.rafttsdb.raft.ReplicaMetrics.ReplicaMetric;
 import io.rafttsdb.raft.duty.LeaderDuties;
 import io.rafttsdb.raft.duty.VersionDuty;
 import io.rafttsdb.raft.log.LogCheck;
-import io.rafttsdb.storage.BlockWork.ScrubReport;
+import io.rafttsdb.storage.BackupBlock;
+import io.rafttsdb.storage.LogPosition;
+import io.rafttsdb.storage.ScrubReport;
 import io.rafttsdb.storage.ServedFiles;
 import io.rafttsdb.storage.Shard;
-import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
-import io.rafttsdb.storage.SnapshotTaker.Position;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.model.AppendResult;
 import io.rafttsdb.storage.model.Matcher;
@@ -71,7 +70,7 @@ public final class ShardReplica implements AutoCloseable {
 
   private final RaftNode node;
   private final PreparedShard prepared;
-  private final FaultHandler fatal;
+  private final ReplicaFaultListener fatal;
   private final Shard storage;
   private final RaftGroupClient raft;
   private final RaftGroupAdmin membership;
@@ -303,7 +302,7 @@ public final class ShardReplica implements AutoCloseable {
         leader(),
         running ? division.getRaftLog().getLastCommittedIndex() : -1,
         storage.publishedIndex(),
-        storage.snapshots().newest().map(Position::index).orElse(-1L),
+        storage.snapshots().newest().map(LogPosition::index).orElse(-1L),
         reason.isEmpty(),
         reason,
         fatal.hasLogFailed(),

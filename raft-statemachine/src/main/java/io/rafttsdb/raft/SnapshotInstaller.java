@@ -1,8 +1,7 @@
 package io.rafttsdb.raft;
 
-import io.rafttsdb.raft.RaftNode.FaultHandler;
+import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.Shard;
-import io.rafttsdb.storage.SnapshotTaker.Position;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -44,7 +43,7 @@ final class SnapshotInstaller {
   private final SnapshotSource source;
   private final Supplier<List<Member>> peers;
   private final String threadName;
-  private final FaultHandler fatal;
+  private final ReplicaFaultListener fatal;
   private final CompletableFuture<RaftLog> log = new CompletableFuture<>();
   private volatile Shard.@Nullable Pulled loaded;
   private volatile @Nullable Thread puller; // null when its work is done
@@ -63,7 +62,7 @@ final class SnapshotInstaller {
       Shard shard,
       SnapshotSource source,
       Supplier<List<Member>> peers,
-      FaultHandler fatal) {
+      ReplicaFaultListener fatal) {
     this.shard = shard;
     this.source = source;
     this.peers = peers;
@@ -110,7 +109,8 @@ final class SnapshotInstaller {
    * for no other, although the state and the log are still the old ones.
    */
   private void endPull() {
-    long newest = shard.snapshots().newest().map(Position::index).orElse(Shard.NOTHING_PUBLISHED);
+    long newest =
+        shard.snapshots().newest().map(LogPosition::index).orElse(Shard.NOTHING_PUBLISHED);
     if (newest > Math.max(installedIndex, shard.publishedIndex())) {
       needsRestart = true;
     }
@@ -121,7 +121,7 @@ final class SnapshotInstaller {
    * Discards all snapshots but one, unless an install has reset the log to a later one or is about
    * to: the log would then not continue the one that is left.
    */
-  synchronized void keepOnly(Position snapshot) throws IOException {
+  synchronized void keepOnly(LogPosition snapshot) throws IOException {
     if (puller != null || snapshot.index() < installedIndex) {
       throw new IOException("a newer snapshot has come from the leader meanwhile");
     }

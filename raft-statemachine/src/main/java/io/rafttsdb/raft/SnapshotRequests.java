@@ -1,9 +1,8 @@
 package io.rafttsdb.raft;
 
-import io.rafttsdb.raft.ConsistencyCheck.StateHashes;
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.ShardBackup;
 import io.rafttsdb.storage.ShardSnapshot;
-import io.rafttsdb.storage.ShardSnapshot.ShardBackup;
 import io.rafttsdb.storage.model.BlockPolicy;
 import io.rafttsdb.storage.model.RateLimiter;
 import io.rafttsdb.storage.model.Ulid;

@@ -1,7 +1,7 @@
 package io.rafttsdb.raft;
 
+import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.Shard;
-import io.rafttsdb.storage.SnapshotTaker.Position;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collections;
@@ -61,7 +61,7 @@ final class StateReplacement {
     }
   }
 
-  private Position pullFrom(List<Member> majority, long firstIndex)
+  private LogPosition pullFrom(List<Member> majority, long firstIndex)
       throws IOException, InterruptedException {
     IOException failure = new IOException("no node of the majority is known");
     for (Member member : majority) {

@@ -1,17 +1,15 @@
 package io.rafttsdb.raft;
 
 import io.rafttsdb.command.CommandCodec;
-import io.rafttsdb.command.CommandCodec.UnknownFormat;
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.Stamp;
+import io.rafttsdb.command.UnknownFormat;
 import io.rafttsdb.raft.CommandApplier.AppliedEntry;
-import io.rafttsdb.raft.RaftNode.FatalHandler;
-import io.rafttsdb.raft.RaftNode.FaultHandler;
 import io.rafttsdb.raft.WriteBatcher.RaftEntry;
 import io.rafttsdb.raft.log.CommittedEntries;
+import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.SnapshotTaker;
-import io.rafttsdb.storage.SnapshotTaker.Position;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.util.List;
@@ -60,7 +58,7 @@ final class TsdbStateMachine extends BaseStateMachine {
   private final SnapshotInstaller installer;
   private final SnapshotStorage snapshots;
   private final SnapshotRequests snapshotRequests;
-  private final FaultHandler fatal;
+  private final ReplicaFaultListener fatal;
   private final Runnable leaderChanged;
   private final Shard shard;
   private volatile boolean stopping;
@@ -80,7 +78,7 @@ final class TsdbStateMachine extends BaseStateMachine {
       StampWatch stamps,
       SnapshotInstaller installer,
       SnapshotRequests snapshotRequests,
-      FaultHandler fatal,
+      ReplicaFaultListener fatal,
       Runnable leaderChanged) {
     this.shard = shard;
     this.applier = applier;
@@ -92,7 +90,7 @@ final class TsdbStateMachine extends BaseStateMachine {
     this.fatal = fatal;
     this.leaderChanged = leaderChanged;
     setLastAppliedTermIndex(
-        entryOf(taker.newest().orElse(new Position(0, Shard.NOTHING_PUBLISHED))));
+        entryOf(taker.newest().orElse(new LogPosition(0, Shard.NOTHING_PUBLISHED))));
   }
 
   /** Starts replaying the known committed entries; call before Ratis gets this state machine. */
@@ -112,7 +110,7 @@ final class TsdbStateMachine extends BaseStateMachine {
     }
   }
 
-  static TermIndex entryOf(Position snapshot) {
+  static TermIndex entryOf(LogPosition snapshot) {
     return TermIndex.valueOf(snapshot.term(), snapshot.index());
   }
 

@@ -3,13 +3,13 @@ package io.rafttsdb.command;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import io.rafttsdb.storage.model.HaSender;
 import io.rafttsdb.storage.model.IngestSettings;
 import io.rafttsdb.storage.model.IngestSettings.Preference;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.MetricMetadata.MetricType;
-import io.rafttsdb.storage.model.Replica;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleBatch.Sender;
 import io.rafttsdb.storage.model.Settings;
@@ -31,8 +31,8 @@ final class CommandTextsTest {
   /** Every place where a command holds a string. */
   @SuppressWarnings("ImmutableEnumChecker") // the functions have no state
   enum Place {
-    CLUSTER(text -> append(new Replica(text, "a"))),
-    REPLICA(text -> append(new Replica("c", text))),
+    CLUSTER(text -> append(new HaSender(text, "a"))),
+    REPLICA(text -> append(new HaSender("c", text))),
     FAMILY(text -> append(new MetricMetadata(text, MetricType.GAUGE, "", ""))),
     HELP(text -> append(new MetricMetadata("m", MetricType.GAUGE, text, ""))),
     UNIT(text -> append(new MetricMetadata("m", MetricType.GAUGE, "", text))),
@@ -53,7 +53,7 @@ final class CommandTextsTest {
     }
   }
 
-  private static LogCommand append(Replica replica) {
+  private static LogCommand append(HaSender replica) {
     return append(row("m").sender(new Sender(replica, false)));
   }
 
@@ -71,7 +71,7 @@ final class CommandTextsTest {
 
   private static LogCommand configure(
       String replicaLabel, String clusterLabel, String preferred, String rules) {
-    List<Preference> preferences = List.of(new Preference(new Replica("c", preferred), 1));
+    List<Preference> preferences = List.of(new Preference(new HaSender("c", preferred), 1));
     IngestSettings ingest =
         new IngestSettings(replicaLabel, clusterLabel, 1, 1, preferences, rules, 0, 0, 1);
     return new LogCommand.Configure(new Settings(Settings.BLOCK_RANGE_DEFAULT_MS, 0).with(ingest));

@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.rafttsdb.command.LogCommand.CommandResult;
-import io.rafttsdb.raft.RaftGroupAdmin.Membership;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.block.BlockVerifier;
 import io.rafttsdb.storage.manifest.ManifestPart;

@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.command.LogCommand.CommandResult;
+import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.BlockImport;
 import io.rafttsdb.storage.BlockImport.Staged;
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.ShardBackup;
 import io.rafttsdb.storage.ShardSnapshot;
-import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
-import io.rafttsdb.storage.ShardSnapshot.ShardBackup;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.model.BlockLabels;
 import io.rafttsdb.storage.model.Labels;

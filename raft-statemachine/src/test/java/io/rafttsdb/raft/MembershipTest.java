@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.rafttsdb.raft.RaftGroupAdmin.Membership;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import java.net.InetAddress;
 import java.net.ServerSocket;

@@ -31,7 +31,7 @@ class PeriodicTaskTest {
               rounds.release();
               return false;
             },
-            new RaftNode.FaultHandler((_, _) -> {}))) {
+            new ReplicaFaultListener((_, _) -> {}))) {
       task.start();
       for (int event = 0; event < 20; event++) {
         assertThat(rounds.tryAcquire(3, 1, TimeUnit.MINUTES)).isTrue();

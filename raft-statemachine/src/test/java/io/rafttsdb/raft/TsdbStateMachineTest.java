@@ -2,7 +2,6 @@ package io.rafttsdb.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.raft.RaftNode.ShardSetup;
 import io.rafttsdb.raft.ReplicaConfig.FirstRole;
 import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.raft.log.DirectoryRefused;

@@ -1,6 +1,5 @@
 package io.rafttsdb.storage;
 
-import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
 import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.file.Disk.DiskFile;

@@ -1,6 +1,5 @@
 package io.rafttsdb.storage;
 
-import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
 import io.rafttsdb.storage.block.BlockMeta;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.Manifest;

@@ -1,6 +1,5 @@
 package io.rafttsdb.storage;
 
-import io.rafttsdb.storage.SnapshotTaker.Position;
 import io.rafttsdb.storage.block.merge.JoinedSeries;
 import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.head.Head;
@@ -20,11 +19,14 @@ import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.CutResult;
 import io.rafttsdb.storage.model.Decisions;
 import io.rafttsdb.storage.model.DiskRoom;
-import io.rafttsdb.storage.model.Exemplar.SelectedExemplars;
+import io.rafttsdb.storage.model.HaSender;
+import io.rafttsdb.storage.model.HaSenderStats;
+import io.rafttsdb.storage.model.HaVerdict;
 import io.rafttsdb.storage.model.HeadStats;
 import io.rafttsdb.storage.model.HeadStats.AttachmentStats;
 import io.rafttsdb.storage.model.HeadStats.LabelCounts;
 import io.rafttsdb.storage.model.ImmutableHeadRange;
+import io.rafttsdb.storage.model.KeyValue;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.MetricMetadata;
@@ -32,19 +34,16 @@ import io.rafttsdb.storage.model.MetricMetadata.SelectedMetadata;
 import io.rafttsdb.storage.model.QueryFailure.LimitExceeded;
 import io.rafttsdb.storage.model.QueryFailure.QueryOvertaken;
 import io.rafttsdb.storage.model.RemoteShard;
-import io.rafttsdb.storage.model.Replica;
-import io.rafttsdb.storage.model.Replica.ReplicaStats;
-import io.rafttsdb.storage.model.Replica.ReplicaVerdict;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleChanges;
+import io.rafttsdb.storage.model.SelectedExemplars;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;
 import io.rafttsdb.storage.model.SeriesView;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.ShardRouting;
 import io.rafttsdb.storage.model.Transaction;
-import io.rafttsdb.storage.model.Transaction.KeyValue;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.ForeignBlock;
 import io.rafttsdb.storage.shard.ShardState;
@@ -480,8 +479,8 @@ public final class Shard implements Closeable {
       this.loaded = loaded;
     }
 
-    public Position position() {
-      return new Position(loaded.term(), loaded.index());
+    public LogPosition position() {
+      return new LogPosition(loaded.term(), loaded.index());
     }
 
     /** The snapshot stays on disk for the next start. */
@@ -698,7 +697,7 @@ public final class Shard implements Closeable {
   /**
    * Predicts the verdict on an HA replica's sample of an existing series; apply decides finally.
    */
-  public ReplicaVerdict judge(long ref, Replica replica, long timestampMs) {
+  public HaVerdict judge(long ref, HaSender replica, long timestampMs) {
     return state.head().judge(ref, replica, timestampMs);
   }
 
@@ -718,7 +717,7 @@ public final class Shard implements Closeable {
   }
 
   /** Counts owned series and takeovers per HA replica. Scans all series. */
-  public List<ReplicaStats> replicaStats() {
+  public List<HaSenderStats> replicaStats() {
     return state.head().replicaStats();
   }
 

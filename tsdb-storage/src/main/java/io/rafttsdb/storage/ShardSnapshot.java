@@ -8,14 +8,12 @@ import io.rafttsdb.storage.head.ImageWriter;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.BlockLimits;
-import io.rafttsdb.storage.model.CorruptFile;
+import io.rafttsdb.storage.model.KeyValue;
 import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.QueryFailure.MissingBlock;
 import io.rafttsdb.storage.model.RateLimiter;
 import io.rafttsdb.storage.model.Settings;
-import io.rafttsdb.storage.model.Transaction.KeyValue;
 import io.rafttsdb.storage.model.Ulid;
-import io.rafttsdb.storage.shard.OutrankedSamples;
 import io.rafttsdb.storage.shard.ShardState;
 import io.rafttsdb.storage.shard.compact.PacedDisk.Pace;
 import io.rafttsdb.storage.shard.part.BlockFiles;
@@ -23,7 +21,6 @@ import io.rafttsdb.storage.shard.part.Blocks;
 import io.rafttsdb.storage.shard.part.PartStore;
 import io.rafttsdb.storage.snapshot.BlockExport;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -156,74 +153,6 @@ public final class ShardSnapshot implements AutoCloseable {
       } catch (IOException e) {
         LOG.warn("blocks that nothing needs any more could not be removed", e);
       }
-    }
-  }
-
-  /**
-   * What a backup has of one shard: its state after one entry.
-   *
-   * @param settings null if the shard has none yet
-   * @param upToMs exclusive upper bound of the blocks' samples; {@link Long#MIN_VALUE} without any
-   * @param newestMs time of the newest sample, before {@code upToMs}; {@link Long#MIN_VALUE}
-   *     without any
-   * @param blocks oldest first
-   * @param precedence their names, the winner on equal timestamps first; empty in backups of
-   *     release 0.1.0 and before
-   */
-  public record ShardBackup(
-      long term,
-      long index,
-      @Nullable Settings settings,
-      long upToMs,
-      long newestMs,
-      List<BackupBlock> blocks,
-      List<Ulid> precedence) {
-
-    public ShardBackup {
-      blocks = List.copyOf(blocks);
-      precedence = List.copyOf(precedence);
-      if (newestMs > upToMs || (newestMs == upToMs && upToMs != Long.MIN_VALUE)) {
-        throw new IllegalArgumentException(
-            "newest sample at " + newestMs + ", expected one before " + upToMs);
-      }
-    }
-  }
-
-  /** A block of a backup, or one that is to be imported, with samples in [minMs, endMs). */
-  public record BackupBlock(Ulid ulid, long minMs, long endMs, BlockFacts facts) {
-
-    /** Whether all its files exist in a backup with the right size. Reads none of them. */
-    public boolean isIn(Path backup) {
-      Path directory = backup.resolve(ulid.toString());
-      try {
-        return BlockFiles.countedBytes(BlockFiles.of(directory)) == facts.sizeBytes()
-            && Files.exists(directory.resolve(Block.TOMBSTONES));
-      } catch (IOException e) {
-        return false;
-      }
-    }
-
-    /** Reads all its files in a backup, and says what is wrong with them; empty if nothing is. */
-    public Optional<String> damageIn(Path backup) {
-      Path directory = backup.resolve(ulid.toString());
-      // Opening checks the tombstones, which the checksum does not cover.
-      try (Block _ = Block.open(directory)) {
-        return BlockFiles.checksum(directory, _ -> {}).equals(facts.checksum())
-            ? Optional.empty()
-            : Optional.of("its checksum differs from the one in " + BackupDirectory.DESCRIPTION);
-      } catch (IOException e) {
-        return Optional.of(e instanceof CorruptFile ? "" + e.getMessage() : e.toString());
-      }
-    }
-
-    /** Counts its samples for which these blocks of a backup, by rank, have other values. */
-    public long samplesOutrankedBy(List<BackupBlock> winners, Path backup) throws IOException {
-      List<Path> paths = winners.stream().map(each -> backup.resolve("" + each.ulid)).toList();
-      return paths.isEmpty() ? 0 : OutrankedSamples.count(backup.resolve(ulid.toString()), paths);
-    }
-
-    public boolean overlaps(BackupBlock other) {
-      return minMs < other.endMs && other.minMs < endMs;
     }
   }
 }

@@ -92,17 +92,14 @@ public final class SnapshotTaker {
     setStart(newestIndex());
   }
 
-  /** The last log entry that a snapshot includes. */
-  public record Position(long term, long index) {}
-
   /** Of the newest snapshot on this node, taken or received. Any thread. */
-  public Optional<Position> newest() {
-    return snapshots.newest().map(manifest -> new Position(manifest.term(), manifest.index()));
+  public Optional<LogPosition> newest() {
+    return snapshots.newest().map(manifest -> new LogPosition(manifest.term(), manifest.index()));
   }
 
   /** Discards all snapshots but one, even pinned ones. The newest of them is only set aside. */
-  public void keepOnly(Position right) throws IOException {
-    snapshots.deleteOthers(right.term, right.index);
+  public void keepOnly(LogPosition right) throws IOException {
+    snapshots.deleteOthers(right.term(), right.index());
   }
 
   private long newestIndex() {

@@ -1,6 +1,5 @@
 package io.rafttsdb.storage;
 
-import io.rafttsdb.storage.SnapshotTaker.Position;
 import io.rafttsdb.storage.model.CorruptFile.FormatTooNew;
 import io.rafttsdb.storage.model.CorruptFile.FormatTooOld;
 import io.rafttsdb.storage.snapshot.FoundSnapshot;
@@ -29,11 +28,11 @@ public final class StoppedShard {
    *
    * @param snapshot its directory; null for the empty state
    */
-  public record Origin(@Nullable Path snapshot, Position position) {
-    static final Origin EMPTY = new Origin(null, new Position(0, Shard.NOTHING_PUBLISHED));
+  public record Origin(@Nullable Path snapshot, LogPosition position) {
+    static final Origin EMPTY = new Origin(null, new LogPosition(0, Shard.NOTHING_PUBLISHED));
 
     static Origin of(FoundSnapshot found) {
-      return new Origin(found.directory(), new Position(found.term(), found.index()));
+      return new Origin(found.directory(), new LogPosition(found.term(), found.index()));
     }
   }
 

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.file.ForgetfulDisk;
 import io.rafttsdb.storage.model.Exemplar;
-import io.rafttsdb.storage.model.Exemplar.SelectedExemplars.SeriesExemplars;
 import io.rafttsdb.storage.model.ImmutableHeadRange;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.MetricMetadata;
@@ -12,6 +11,7 @@ import io.rafttsdb.storage.model.MetricMetadata.MetricType;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.Samples;
+import io.rafttsdb.storage.model.SelectedExemplars.SeriesExemplars;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.SeriesView;
 import io.rafttsdb.storage.model.Settings;

@@ -8,12 +8,12 @@ import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange;
 import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.Exemplar;
+import io.rafttsdb.storage.model.HaSender;
 import io.rafttsdb.storage.model.IngestSettings;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.MetricMetadata.MetricType;
-import io.rafttsdb.storage.model.Replica;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleBatch.Sender;
 import io.rafttsdb.storage.model.Settings;
@@ -96,7 +96,7 @@ class ImageLimitsTest {
   void manyReplicasOwnSeries(int replicas) throws IOException {
     start(ClusterVersions.KNOWN);
     for (int i = 0; i < replicas; i++) {
-      Sender sender = new Sender(new Replica("c" + i, "r"), false);
+      Sender sender = new Sender(new HaSender("c" + i, "r"), false);
       shard.append(series("m" + i).sender(sender).sample(1, 1).build());
     }
 
@@ -108,13 +108,13 @@ class ImageLimitsTest {
   @Test
   void theLongestNameOfAReplica() throws IOException {
     start(ClusterVersions.KNOWN);
-    String longest = "é".repeat(Replica.TEXT_BYTES_MAX / 2);
-    Sender sender = new Sender(new Replica(longest, longest), false);
+    String longest = "é".repeat(HaSender.TEXT_BYTES_MAX / 2);
+    Sender sender = new Sender(new HaSender(longest, longest), false);
     shard.append(series("m").sender(sender).sample(1, 1).build());
 
     assertReadsBack();
 
-    Sender uncut = new Sender(new Replica("c", longest + "x"), false);
+    Sender uncut = new Sender(new HaSender("c", longest + "x"), false);
     shard.append(series("n").sender(uncut).sample(1, 1).build());
     assertThatThrownBy(this::assertReadsBack).hasMessageStartingWith("can't write a replica");
   }

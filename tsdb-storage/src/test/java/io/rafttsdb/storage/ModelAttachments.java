@@ -2,12 +2,12 @@ package io.rafttsdb.storage;
 
 import io.rafttsdb.storage.model.AppendResult.Attached;
 import io.rafttsdb.storage.model.Exemplar;
-import io.rafttsdb.storage.model.Exemplar.SelectedExemplars.SeriesExemplars;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Labels.Bytewise;
 import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleBatch.RowExemplar;
+import io.rafttsdb.storage.model.SelectedExemplars.SeriesExemplars;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;

@@ -4,7 +4,6 @@ import static io.rafttsdb.storage.BlockShard.RANGE_MS;
 import static io.rafttsdb.storage.BlockShard.ulid;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
 import io.rafttsdb.storage.manifest.BlockSplit;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.BlockLabels;

@@ -2,8 +2,6 @@ package io.rafttsdb.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
-import io.rafttsdb.storage.ShardSnapshot.ShardBackup;
 import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.model.RateLimiter;
 import io.rafttsdb.storage.model.Ulid;

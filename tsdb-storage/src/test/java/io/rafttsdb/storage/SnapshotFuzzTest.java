@@ -3,7 +3,7 @@ package io.rafttsdb.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rafttsdb.storage.chunk.Chunk.CorruptChunk;
+import io.rafttsdb.storage.chunk.CorruptChunk;
 import io.rafttsdb.storage.model.CorruptFile;
 import io.rafttsdb.storage.model.QueryFailure.MissingBlock;
 import io.rafttsdb.storage.model.Selection;

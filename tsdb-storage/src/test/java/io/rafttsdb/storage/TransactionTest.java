@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.storage.model.AppendResult.Judged;
 import io.rafttsdb.storage.model.ClusterVersions;
+import io.rafttsdb.storage.model.KeyValue;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Transaction;
 import io.rafttsdb.storage.model.Transaction.Change;
 import io.rafttsdb.storage.model.Transaction.Condition;
-import io.rafttsdb.storage.model.Transaction.KeyValue;
 import io.rafttsdb.storage.model.Transaction.Outcome;
 import java.io.IOException;
 import java.io.InputStream;

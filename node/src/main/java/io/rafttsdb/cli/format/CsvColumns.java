@@ -3,7 +3,6 @@ package io.rafttsdb.cli.format;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.cli.format.CsvDialect.CsvNumbers;
-import io.rafttsdb.cli.format.SampleOutput.CsvLine;
 import io.rafttsdb.node.ingest.exposition.ExpositionParser;
 import io.rafttsdb.node.ingest.exposition.ExpositionParser.Entry;
 import io.rafttsdb.node.ingest.exposition.ExpositionParser.ExpositionFormat;

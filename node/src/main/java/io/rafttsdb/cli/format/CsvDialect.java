@@ -2,7 +2,6 @@ package io.rafttsdb.cli.format;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rafttsdb.cli.format.SampleOutput.CsvLine;
 import io.rafttsdb.cli.format.SampleReader.ReadingReport;
 import io.rafttsdb.node.text.EpochUnit;
 import io.rafttsdb.storage.model.Samples;

@@ -2,7 +2,6 @@ package io.rafttsdb.cli.format;
 
 import io.rafttsdb.cli.format.CsvDialect.CsvNumbers;
 import io.rafttsdb.cli.format.CsvReader.WrongRecord;
-import io.rafttsdb.cli.format.SampleOutput.CsvLine;
 import io.rafttsdb.cli.format.SampleReader.ReadingReport;
 import io.rafttsdb.node.text.TextInput.UnreadableText;
 import io.rafttsdb.storage.model.Labels;

@@ -13,15 +13,12 @@ import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
 import java.io.IOException;
 import java.io.Writer;
-import java.math.BigDecimal;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 
 /** The destination of an export: series by series, each with its samples in time order. */
 public interface SampleOutput {
@@ -181,44 +178,6 @@ public interface SampleOutput {
     }
   }
 
-  /** Formats values and times so that they parse back exactly. On the hot path of an export. */
-  final class ExactText {
-
-    /** Every integer below this is exactly representable as a double. */
-    private static final double WHOLE_END = 1L << 53;
-
-    private static final int SECOND_MS = 1000;
-
-    private ExactText() {}
-
-    public static String ofBits(long bits) {
-      return bits == Sample.STALE_BITS ? CsvSamples.STALE : of(Double.longBitsToDouble(bits));
-    }
-
-    public static String of(double value) {
-      if (Double.isNaN(value)) {
-        return "NaN";
-      }
-      if (Double.isInfinite(value)) {
-        return value > 0 ? "+Inf" : "-Inf";
-      }
-      boolean isWhole = value == (long) value && Math.abs(value) < WHOLE_END;
-      boolean isNegativeZero = value == 0 && 1 / value < 0;
-      return isWhole && !isNegativeZero ? Long.toString((long) value) : Double.toString(value);
-    }
-
-    public static String seconds(long ms) {
-      long rest = Math.floorMod(ms, SECOND_MS);
-      if (ms < 0 && rest > 0) {
-        return BigDecimal.valueOf(ms, 3).toPlainString();
-      }
-      String whole = Long.toString(Math.floorDiv(ms, SECOND_MS));
-      return rest == 0
-          ? whole
-          : whole + "." + Integer.toString(SECOND_MS + (int) rest).substring(1);
-    }
-  }
-
   /** Converts the client's native histogram to the storage's. */
   final class StreamedHistogram {
 
@@ -280,63 +239,6 @@ public interface SampleOutput {
 
     private static long[] bits(double[] counts) {
       return Arrays.stream(counts).mapToLong(Double::doubleToRawLongBits).toArray();
-    }
-  }
-
-  /** Writes records of CSV (RFC 4180), which {@link CsvReader} reads. */
-  public static final class CsvLine {
-
-    private CsvLine() {}
-
-    /** A record of several lines has all cells quoted, or it could pass for two stray quotes. */
-    public static String of(List<String> cells) {
-      boolean hasBreak = cells.stream().anyMatch(CsvLine::hasBreak);
-      return cells.stream()
-          .map(cell -> hasBreak || needsQuotes(cell) ? quoted(cell) : cell)
-          .collect(Collectors.joining(","));
-    }
-
-    static boolean hasBreak(String text) {
-      return hasAny(text, "\r\n");
-    }
-
-    private static boolean needsQuotes(String cell) {
-      return !cell.equals(cell.strip()) || hasAny(cell, ",\""); // readers strip white space
-    }
-
-    private static boolean hasAny(String cell, String characters) {
-      for (int i = 0; i < characters.length(); i++) {
-        if (cell.indexOf(characters.charAt(i)) >= 0) {
-          return true;
-        }
-      }
-      return false;
-    }
-
-    private static String quoted(String cell) {
-      return '"' + cell.replace("\"", "\"\"") + '"';
-    }
-
-    /** Numbers such as {@code -5} and {@code +Inf} are not formulas. */
-    private static final Pattern NUMBER = Pattern.compile("[-+]?(\\d[\\d.]*(e[-+]?\\d+)?|Inf)|-");
-
-    /** A formula, or text that looks like an already escaped one. */
-    private static final Pattern FORMULA = Pattern.compile("(?s)'*[-=+@\t\r].*");
-
-    private static final String MARK = "'";
-
-    /**
-     * Guards against CSV injection: a spreadsheet would evaluate a label value such as {@code
-     * =1+1}, but shows it as text after a leading apostrophe.
-     */
-    public static String spreadsheetCell(String value) {
-      return FORMULA.matcher(value).matches() && !NUMBER.matcher(value).matches()
-          ? MARK + value
-          : value;
-    }
-
-    public static String cellValue(String cell) {
-      return cell.startsWith(MARK) && FORMULA.matcher(cell).matches() ? cell.substring(1) : cell;
     }
   }
 }

@@ -1,9 +1,9 @@
 package io.rafttsdb.node.backup;
 
 import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.Shard;
-import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.nio.file.Files;

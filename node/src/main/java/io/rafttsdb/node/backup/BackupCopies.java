@@ -1,10 +1,10 @@
 package io.rafttsdb.node.backup;
 
+import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.BackupTurn;
 import io.rafttsdb.storage.BackupTurn.BackupSource;
 import io.rafttsdb.storage.Shard;
-import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.io.InputStream;

@@ -5,9 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.cluster.PeerMessage.PeerJson;
 import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.BackupDirectory;
-import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
-import io.rafttsdb.storage.ShardSnapshot.ShardBackup;
+import io.rafttsdb.storage.ShardBackup;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;

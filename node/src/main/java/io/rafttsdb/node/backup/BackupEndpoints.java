@@ -2,7 +2,6 @@ package io.rafttsdb.node.backup;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rafttsdb.node.backup.Backups.BackupFailure;
 import io.rafttsdb.node.backup.Backups.Extent;
 import io.rafttsdb.node.backup.Uploads.Upload;
 import io.rafttsdb.node.cluster.PeerClient;
@@ -12,14 +11,14 @@ import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.monitor.DiskGauge;
 import io.rafttsdb.node.monitor.DiskGauge.DiskState;
-import io.rafttsdb.node.query.AdminEndpoints.AdminApi;
+import io.rafttsdb.node.query.AdminApi;
 import io.rafttsdb.node.query.ApiError;
 import io.rafttsdb.node.query.Permits;
 import io.rafttsdb.node.query.PrometheusApi;
 import io.rafttsdb.node.query.ReadParameters;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.ShardReplica;
-import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
+import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.nio.file.InvalidPathException;

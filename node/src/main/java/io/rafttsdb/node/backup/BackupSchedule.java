@@ -1,7 +1,6 @@
 package io.rafttsdb.node.backup;
 
 import io.rafttsdb.node.backup.BackupCopies.Turn;
-import io.rafttsdb.node.backup.Backups.BackupFailure;
 import io.rafttsdb.node.cluster.Bootstrap;
 import io.rafttsdb.node.cluster.Identity;
 import io.rafttsdb.node.cluster.ReplicaSlot;

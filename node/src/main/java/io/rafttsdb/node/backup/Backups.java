@@ -1,13 +1,12 @@
 package io.rafttsdb.node.backup;
 
-import io.rafttsdb.node.backup.Backups.BackupFailure.Kind;
-import io.rafttsdb.node.backup.CommandEndpoints.ShardCommands;
+import io.rafttsdb.node.backup.BackupFailure.Kind;
 import io.rafttsdb.node.cluster.PeerClient;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.raft.SnapshotRequests;
 import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.Shard;
-import io.rafttsdb.storage.ShardSnapshot.ShardBackup;
+import io.rafttsdb.storage.ShardBackup;
 import io.rafttsdb.storage.model.RateLimiter;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
@@ -267,29 +266,6 @@ public final class Backups {
     } catch (IOException | InterruptedException | RuntimeException e) {
       into.abandon(name);
       throw e;
-    }
-  }
-
-  /** A failed backup, import or restore; the message is for the user. */
-  static final class BackupFailure extends Exception {
-    private static final long serialVersionUID = 1L;
-
-    enum Kind {
-      /** Retry later or on another node. */
-      NOT_NOW,
-      /** A retry would fail in the same way. */
-      REFUSED
-    }
-
-    private final Kind kind;
-
-    BackupFailure(Kind kind, String message) {
-      super(message, null, false, false);
-      this.kind = kind;
-    }
-
-    Kind kind() {
-      return kind;
     }
   }
 }

@@ -1,11 +1,6 @@
 package io.rafttsdb.node.backup;
 
 import io.rafttsdb.command.LogCommand.CommandResult;
-import io.rafttsdb.node.backup.Backups.BackupFailure;
-import io.rafttsdb.node.backup.Backups.BackupFailure.Kind;
-import io.rafttsdb.node.cluster.Pause;
-import io.rafttsdb.node.cluster.PeerClient;
-import io.rafttsdb.node.cluster.PeerClient.CommandAnswer;
 import io.rafttsdb.node.cluster.ReplicaSlot;
 import io.rafttsdb.node.cluster.ReplicaSlot.ShardHandler;
 import io.rafttsdb.node.http.HttpReply;
@@ -14,13 +9,12 @@ import io.rafttsdb.node.http.Router;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ShardReplica;
-import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
+import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -29,7 +23,6 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -213,109 +206,5 @@ public final class CommandEndpoints {
 
   static long number(HttpRequest request, String name) {
     return Long.parseLong(text(request, name));
-  }
-
-  /**
-   * The client of these endpoints. The commands are idempotent, so they are retried until the
-   * timeout.
-   */
-  record ShardCommands(PeerClient peers) {
-
-    /** Longer than a leader change takes. */
-    private static final Duration COMMAND_LIMIT = Duration.ofSeconds(30);
-
-    /** Longer than a node takes to answer that it is still fetching. */
-    private static final Duration STAGE_LIMIT = Duration.ofMinutes(1);
-
-    private static final Duration PAUSE = Duration.ofMillis(250);
-
-    void freeze(ShardReplica replica, Ulid name) throws BackupFailure, InterruptedException {
-      command(replica, () -> replica.freeze(name), FREEZE, Map.of("name", "" + name));
-    }
-
-    void restore(ShardReplica replica, long upToMs, long newestMs)
-        throws BackupFailure, InterruptedException {
-      command(
-          replica,
-          () -> replica.restore(upToMs, newestMs),
-          RESTORE,
-          Map.of("up_to", "" + upToMs, "newest", "" + newestMs));
-    }
-
-    void enter(ShardReplica replica, BackupBlock block) throws BackupFailure, InterruptedException {
-      command(replica, () -> replica.importBlock(block), ENTER, blockParameters(block));
-    }
-
-    void drop(ShardReplica replica, Ulid block) throws BackupFailure, InterruptedException {
-      command(replica, () -> replica.dropBlock(block), DROP, Map.of("ulid", block.toString()));
-    }
-
-    private void command(
-        ShardReplica replica,
-        Supplier<Future<CommandResult>> here,
-        String path,
-        Map<String, String> parameters)
-        throws BackupFailure, InterruptedException {
-      long deadline = System.nanoTime() + COMMAND_LIMIT.toNanos();
-      while (true) {
-        Duration left = Duration.ofNanos(Math.max(1, deadline - System.nanoTime()));
-        String failure;
-        try {
-          failure =
-              replica.isLeader() ? await(here.get(), left) : ask(replica, path, parameters, left);
-        } catch (IOException | TimeoutException e) {
-          failure = e.toString();
-        }
-        if (failure.isEmpty()) {
-          return;
-        }
-        if (deadline - System.nanoTime() < PAUSE.toNanos()) {
-          throw new BackupFailure(Kind.NOT_NOW, "the leader did not do it: " + failure);
-        }
-        Pause.of(PAUSE);
-      }
-    }
-
-    /** Returns why the attempt failed, or an empty string on success; so does {@link #ask}. */
-    private static String await(Future<CommandResult> proposed, Duration limit)
-        throws BackupFailure, TimeoutException, InterruptedException {
-      try {
-        if (ReplicaFailure.await(proposed, limit) instanceof CommandResult.Refused(String why)) {
-          throw new BackupFailure(Kind.REFUSED, why);
-        }
-        return "";
-      } catch (ReplicaFailure e) {
-        return String.valueOf(e.getMessage());
-      }
-    }
-
-    private String ask(
-        ShardReplica replica, String path, Map<String, String> parameters, Duration limit)
-        throws BackupFailure, IOException, InterruptedException {
-      Member leader = replica.leader();
-      if (leader == null) {
-        return "no leader is known";
-      }
-      CommandAnswer answer = peers.command(leader, replica, path, parameters, limit);
-      return switch (answer.status()) {
-        case 200 -> "";
-        case REFUSED -> throw new BackupFailure(Kind.REFUSED, answer.text());
-        default -> leader.name() + " says " + answer.text();
-      };
-    }
-
-    /** Has a node fetch a block from this node's replica, and polls until it is done. */
-    void stage(Member node, ShardReplica replica, BackupBlock block)
-        throws IOException, InterruptedException {
-      Map<String, String> parameters = new HashMap<>(blockParameters(block));
-      parameters.put("from", replica.self().id());
-      CommandAnswer answer;
-      do {
-        answer = peers.command(node, replica, STAGE, parameters, STAGE_LIMIT);
-      } while (answer.status() == UNDERWAY);
-      if (answer.status() != 200) {
-        throw new IOException(node.name() + " says " + answer.text());
-      }
-    }
   }
 }

@@ -1,17 +1,15 @@
 package io.rafttsdb.node.backup;
 
-import io.rafttsdb.node.backup.Backups.BackupFailure;
-import io.rafttsdb.node.backup.Backups.BackupFailure.Kind;
-import io.rafttsdb.node.backup.CommandEndpoints.ShardCommands;
+import io.rafttsdb.node.backup.BackupFailure.Kind;
 import io.rafttsdb.node.cluster.PeerClient;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.BlockImport;
 import io.rafttsdb.storage.BlockImport.Staged;
 import io.rafttsdb.storage.Shard;
-import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
 import io.rafttsdb.storage.model.BlockLabels;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;

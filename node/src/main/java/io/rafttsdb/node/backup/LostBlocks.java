@@ -2,15 +2,13 @@ package io.rafttsdb.node.backup;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rafttsdb.node.backup.Backups.BackupFailure;
-import io.rafttsdb.node.backup.CommandEndpoints.ShardCommands;
 import io.rafttsdb.node.cluster.PeerClient;
 import io.rafttsdb.node.cluster.PeerClient.CommandAnswer;
 import io.rafttsdb.node.cluster.ReplicaSlot;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
-import io.rafttsdb.node.query.AdminEndpoints.AdminApi;
+import io.rafttsdb.node.query.AdminApi;
 import io.rafttsdb.node.query.ApiError;
 import io.rafttsdb.node.query.Permits;
 import io.rafttsdb.node.query.PrometheusApi;

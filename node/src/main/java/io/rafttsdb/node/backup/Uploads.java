@@ -1,7 +1,6 @@
 package io.rafttsdb.node.backup;
 
-import io.rafttsdb.node.backup.Backups.BackupFailure;
-import io.rafttsdb.node.backup.Backups.BackupFailure.Kind;
+import io.rafttsdb.node.backup.BackupFailure.Kind;
 import io.rafttsdb.raft.log.DurableFiles;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;

@@ -1,14 +1,13 @@
 package io.rafttsdb.node.cluster;
 
-import io.rafttsdb.node.cluster.BootstrapEndpoints.BootstrapPeers;
-import io.rafttsdb.node.cluster.BootstrapEndpoints.BootstrapPeers.Invitation;
-import io.rafttsdb.node.cluster.BootstrapEndpoints.BootstrapPeers.PrepareAnswer;
-import io.rafttsdb.node.cluster.BootstrapEndpoints.BootstrapPeers.PrepareRequest;
+import io.rafttsdb.node.cluster.BootstrapPeers.Invitation;
+import io.rafttsdb.node.cluster.BootstrapPeers.PrepareAnswer;
+import io.rafttsdb.node.cluster.BootstrapPeers.PrepareRequest;
 import io.rafttsdb.node.cluster.Identity.ClusterMember;
 import io.rafttsdb.node.cluster.Identity.ClusterShape;
-import io.rafttsdb.node.config.ConfigReader.ConfigError;
+import io.rafttsdb.node.config.ConfigError;
+import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.config.NodeConfig;
-import io.rafttsdb.node.config.NodeConfig.MemberAddress;
 import io.rafttsdb.node.http.PeerName;
 import io.rafttsdb.storage.model.ClusterVersions;
 import java.io.IOException;

@@ -1,18 +1,12 @@
 package io.rafttsdb.node.cluster;
 
-import io.rafttsdb.node.cluster.BootstrapEndpoints.BootstrapPeers.Invitation;
-import io.rafttsdb.node.cluster.BootstrapEndpoints.BootstrapPeers.PrepareAnswer;
-import io.rafttsdb.node.cluster.BootstrapEndpoints.BootstrapPeers.PrepareRequest;
-import io.rafttsdb.node.cluster.Identity.ClusterMember;
-import io.rafttsdb.node.cluster.Identity.ClusterShape;
-import io.rafttsdb.node.config.NodeConfig.MemberAddress;
+import io.rafttsdb.node.cluster.BootstrapPeers.Invitation;
+import io.rafttsdb.node.cluster.BootstrapPeers.PrepareAnswer;
+import io.rafttsdb.node.cluster.BootstrapPeers.PrepareRequest;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
-import io.rafttsdb.storage.model.ClusterVersions;
 import java.io.IOException;
-import java.util.List;
-import java.util.UUID;
 
 /**
  * The bootstrap protocol under {@code /api/v1/cluster/bootstrap}: {@code identity} returns the
@@ -66,45 +60,5 @@ public record BootstrapEndpoints(Bootstrap bootstrap) {
 
   private static <T> T question(PeerMessage<T> kind, HttpRequest request) throws IOException {
     return kind.read(request.header("Content-Type"), PeerMessage.body(request));
-  }
-
-  interface BootstrapPeers {
-
-    /** Throws with the reason if the member does not answer. */
-    Identity identityOf(MemberAddress member) throws IOException, InterruptedException;
-
-    PrepareAnswer prepare(MemberAddress member, PrepareRequest request)
-        throws IOException, InterruptedException;
-
-    sealed interface PrepareAnswer {
-
-      /** With the highest cluster version that the node has said it knows. */
-      record Ready(String incarnation, int knownVersion) implements PrepareAnswer {
-
-        /** This node's own answer. */
-        Ready(String incarnation) {
-          this(incarnation, ClusterVersions.KNOWN);
-        }
-      }
-
-      record Refused(String reason) implements PrepareAnswer {}
-    }
-
-    /** The attempt's id is the coordinator's incarnation; the first member is the coordinator. */
-    record PrepareRequest(String attempt, List<MemberAddress> members, ClusterShape shape) {
-
-      public PrepareRequest {
-        members = List.copyOf(members);
-      }
-    }
-
-    /** Sent by the leader to a node that is waiting to be added to these members. */
-    record Invitation(
-        UUID clusterId, ClusterShape shape, MemberAddress node, List<ClusterMember> members) {
-
-      public Invitation {
-        members = List.copyOf(members);
-      }
-    }
   }
 }

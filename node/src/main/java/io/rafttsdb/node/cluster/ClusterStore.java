@@ -3,11 +3,11 @@ package io.rafttsdb.node.cluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.command.CommandCodec;
-import io.rafttsdb.command.CommandCodec.UnknownFormat;
 import io.rafttsdb.command.LogCommand;
+import io.rafttsdb.command.UnknownFormat;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
-import io.rafttsdb.node.http.PeerName.PeerAddress;
+import io.rafttsdb.node.http.PeerAddress;
 import io.rafttsdb.node.http.PeerReply;
 import io.rafttsdb.node.http.PeerRequest;
 import io.rafttsdb.node.http.PeerTransport;
@@ -17,9 +17,9 @@ import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.model.AppendResult;
 import io.rafttsdb.storage.model.ClusterVersions;
+import io.rafttsdb.storage.model.KeyValue;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Transaction;
-import io.rafttsdb.storage.model.Transaction.KeyValue;
 import io.rafttsdb.storage.model.Transaction.Outcome;
 import java.io.IOException;
 import java.time.Duration;
@@ -70,18 +70,6 @@ public record ClusterStore(ReplicaSlot slot, PeerTransport peers, Proposer propo
 
   public void register(Router.Builder router) {
     router.post(PATH, this::answer);
-  }
-
-  /**
-   * The store is unavailable. A transaction may still have been committed; the next read shows
-   * whether it was.
-   */
-  public static final class StoreUnavailable extends Exception {
-    private static final long serialVersionUID = 1L;
-
-    public StoreUnavailable(String reason) {
-      super(reason, null, false, false);
-    }
   }
 
   /** A linearizable read: includes everything acknowledged before the call. */

@@ -10,7 +10,7 @@ import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.DigestReport;
 import io.rafttsdb.raft.ShardReplica;
-import io.rafttsdb.storage.BlockWork.ScrubReport;
+import io.rafttsdb.storage.ScrubReport;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.ManifestPart;

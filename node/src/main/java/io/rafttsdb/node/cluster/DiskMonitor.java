@@ -1,6 +1,5 @@
 package io.rafttsdb.node.cluster;
 
-import io.rafttsdb.node.cluster.StatusEndpoint.NodeState;
 import io.rafttsdb.node.monitor.Ballast;
 import io.rafttsdb.node.monitor.DiskGauge;
 import io.rafttsdb.node.monitor.DiskGauge.DiskPlan;

@@ -1,17 +1,15 @@
 package io.rafttsdb.node.cluster;
 
-import io.rafttsdb.node.cluster.BootstrapEndpoints.BootstrapPeers.Invitation;
-import io.rafttsdb.node.cluster.BootstrapEndpoints.BootstrapPeers.PrepareAnswer;
+import io.rafttsdb.node.cluster.BootstrapPeers.Invitation;
+import io.rafttsdb.node.cluster.BootstrapPeers.PrepareAnswer;
 import io.rafttsdb.node.cluster.Identity.ClusterMember;
 import io.rafttsdb.node.cluster.MembershipChanges.ChangeResult;
-import io.rafttsdb.node.cluster.MembershipChanges.MembershipRules;
 import io.rafttsdb.node.cluster.MembershipChanges.RoleChange;
-import io.rafttsdb.node.cluster.StatusEndpoint.NodeState;
 import io.rafttsdb.node.config.Address;
-import io.rafttsdb.node.config.NodeConfig.MemberAddress;
+import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.http.PeerTransport.WrongNode;
 import io.rafttsdb.raft.Member;
-import io.rafttsdb.raft.RaftGroupAdmin.Membership;
+import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.ReplicaFailure.NotLeader;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.raft.ShardReplica;

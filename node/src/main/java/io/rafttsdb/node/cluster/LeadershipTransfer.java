@@ -1,8 +1,7 @@
 package io.rafttsdb.node.cluster;
 
-import io.rafttsdb.node.cluster.StatusEndpoint.NodeState;
 import io.rafttsdb.raft.Member;
-import io.rafttsdb.raft.RaftGroupAdmin.Membership;
+import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ReplicaFailure.NotLeader;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;

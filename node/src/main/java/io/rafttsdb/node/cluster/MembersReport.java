@@ -2,8 +2,8 @@ package io.rafttsdb.node.cluster;
 
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.Member;
+import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.RaftGroupAdmin;
-import io.rafttsdb.raft.RaftGroupAdmin.Membership;
 import io.rafttsdb.raft.ReplicaStatus;
 import io.rafttsdb.raft.ShardReplica;
 import java.io.IOException;

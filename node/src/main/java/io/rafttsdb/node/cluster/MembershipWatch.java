@@ -2,7 +2,7 @@ package io.rafttsdb.node.cluster;
 
 import io.rafttsdb.node.cluster.Identity.ClusterMember;
 import io.rafttsdb.raft.Member;
-import io.rafttsdb.raft.RaftGroupAdmin.Membership;
+import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.ShardReplica;
 import java.time.Duration;
 import java.util.LinkedHashSet;

@@ -2,18 +2,16 @@ package io.rafttsdb.node.cluster;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rafttsdb.node.cluster.BootstrapEndpoints.BootstrapPeers;
-import io.rafttsdb.node.cluster.BootstrapEndpoints.BootstrapPeers.Invitation;
-import io.rafttsdb.node.cluster.BootstrapEndpoints.BootstrapPeers.PrepareAnswer;
-import io.rafttsdb.node.cluster.BootstrapEndpoints.BootstrapPeers.PrepareRequest;
+import io.rafttsdb.node.cluster.BootstrapPeers.Invitation;
+import io.rafttsdb.node.cluster.BootstrapPeers.PrepareAnswer;
+import io.rafttsdb.node.cluster.BootstrapPeers.PrepareRequest;
 import io.rafttsdb.node.cluster.PeerMessage.PeerJson;
-import io.rafttsdb.node.cluster.StartsFile.StartHistory.StartMessage;
-import io.rafttsdb.node.cluster.StatusEndpoint.NodeState;
+import io.rafttsdb.node.cluster.StartHistory.StartMessage;
 import io.rafttsdb.node.config.Address;
-import io.rafttsdb.node.config.NodeConfig.MemberAddress;
+import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.http.HttpReply;
+import io.rafttsdb.node.http.PeerAddress;
 import io.rafttsdb.node.http.PeerName;
-import io.rafttsdb.node.http.PeerName.PeerAddress;
 import io.rafttsdb.node.http.PeerReply;
 import io.rafttsdb.node.http.PeerRequest;
 import io.rafttsdb.node.http.PeerTransport;

@@ -2,17 +2,16 @@ package io.rafttsdb.node.cluster;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rafttsdb.node.cluster.BootstrapEndpoints.BootstrapPeers.Invitation;
-import io.rafttsdb.node.cluster.BootstrapEndpoints.BootstrapPeers.PrepareRequest;
+import io.rafttsdb.node.cluster.BootstrapPeers.Invitation;
+import io.rafttsdb.node.cluster.BootstrapPeers.PrepareRequest;
 import io.rafttsdb.node.cluster.CheckedText.Malformed;
 import io.rafttsdb.node.cluster.Identity.ClusterMember;
 import io.rafttsdb.node.cluster.Identity.ClusterShape;
 import io.rafttsdb.node.cluster.Identity.IdentityText;
-import io.rafttsdb.node.cluster.StartsFile.StartHistory;
-import io.rafttsdb.node.cluster.StartsFile.StartHistory.StartMark;
-import io.rafttsdb.node.cluster.StartsFile.StartHistory.StartMessage;
+import io.rafttsdb.node.cluster.StartHistory.StartMark;
+import io.rafttsdb.node.cluster.StartHistory.StartMessage;
 import io.rafttsdb.node.config.Address;
-import io.rafttsdb.node.config.NodeConfig.MemberAddress;
+import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.text.JsonObject;

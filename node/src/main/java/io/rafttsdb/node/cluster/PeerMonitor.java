@@ -1,7 +1,6 @@
 package io.rafttsdb.node.cluster;
 
 import io.rafttsdb.node.cluster.LeadershipTransfer.LeaderBalancer;
-import io.rafttsdb.node.cluster.StatusEndpoint.NodeState;
 import io.rafttsdb.node.monitor.ClockGauge;
 import io.rafttsdb.node.monitor.ClockGauge.ClockVerdict;
 import io.rafttsdb.node.monitor.DiskGauge.DiskState;

@@ -1,12 +1,11 @@
 package io.rafttsdb.node.cluster;
 
 import io.rafttsdb.command.LogCommand.CommandResult;
-import io.rafttsdb.node.cluster.ClusterStore.StoreUnavailable;
 import io.rafttsdb.node.config.RuleSettings;
 import io.rafttsdb.node.config.SettingsText;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
-import io.rafttsdb.node.http.PeerName.PeerAddress;
+import io.rafttsdb.node.http.PeerAddress;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.Member;
@@ -14,11 +13,11 @@ import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.model.ClusterVersions;
+import io.rafttsdb.storage.model.KeyValue;
 import io.rafttsdb.storage.model.ProtocolSettings;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Settings.SettingsChange;
 import io.rafttsdb.storage.model.Transaction;
-import io.rafttsdb.storage.model.Transaction.KeyValue;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;

@@ -1,10 +1,9 @@
 package io.rafttsdb.node.cluster;
 
-import io.rafttsdb.node.cluster.StatusEndpoint.NodeState;
 import io.rafttsdb.node.monitor.Rounds;
 import io.rafttsdb.raft.Member;
+import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.RaftGroupAdmin;
-import io.rafttsdb.raft.RaftGroupAdmin.Membership;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.raft.ShardReplica;

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.command.Stamp;
 import io.rafttsdb.node.http.HttpReply;
-import io.rafttsdb.node.http.PeerName.PeerAddress;
+import io.rafttsdb.node.http.PeerAddress;
 import io.rafttsdb.node.http.PeerReply;
 import io.rafttsdb.node.http.PeerRequest;
 import io.rafttsdb.node.http.PeerTransport;

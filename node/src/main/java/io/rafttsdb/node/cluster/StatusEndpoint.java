@@ -1,8 +1,7 @@
 package io.rafttsdb.node.cluster;
 
 import io.rafttsdb.node.cluster.Identity.ClusterMember;
-import io.rafttsdb.node.config.NodeConfig;
-import io.rafttsdb.node.config.NodeConfig.MemberAddress;
+import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
@@ -18,12 +17,8 @@ import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaStatus;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.model.HeadStats;
-import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
-import java.util.Set;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 
@@ -171,87 +166,5 @@ public record StatusEndpoint(
     return members.stream()
         .map(member -> member(member.name(), "" + member.http(), "" + member.raft()))
         .toList();
-  }
-
-  /**
-   * A peer's parsed status, with the round-trip time. Until its replica runs, the role is "none"
-   * and the applied index -1. A Head limit of 0 means that the node reported none.
-   */
-  record NodeState(
-      String incarnation,
-      String role,
-      boolean isReady,
-      long appliedIndex,
-      boolean hasRoom,
-      long headLimitBytes,
-      int priority,
-      long timeMs,
-      long arrivedNanos,
-      Duration roundTrip) {
-
-    static final long NO_TIME = Long.MIN_VALUE;
-
-    boolean runs() {
-      return !role.equals("none");
-    }
-
-    /** Reads an answer; nodes of earlier releases leave fields out. */
-    static NodeState parse(byte[] status, long askedNanos, long arrivedNanos) throws IOException {
-      Map<String, String> fields = JsonObject.parse(status).texts();
-      String timeMs = fields.get("timeMs");
-      return new NodeState(
-          fields.getOrDefault("incarnation", ""),
-          fields.getOrDefault("role", ""),
-          fields.getOrDefault("ready", "true").equals("true"),
-          Long.parseLong(fields.getOrDefault("appliedIndex", "-1")),
-          fields.getOrDefault("disk", "room").equals("room"),
-          Long.parseLong(fields.getOrDefault("headBytesMax", "0")),
-          Integer.parseInt(
-              fields.getOrDefault("leaderPriority", "" + NodeConfig.LEADER_PRIORITY_DEFAULT)),
-          timeMs == null ? NO_TIME : Long.parseLong(timeMs),
-          arrivedNanos,
-          Duration.ofNanos(arrivedNanos - askedNanos));
-    }
-  }
-
-  /**
-   * {@code /-/healthy} is 200 while a restart would not help: a node that waits is healthy. {@code
-   * /-/ready} is 200 while it can serve, else 503 with the reason.
-   */
-  public record HealthEndpoints(ReplicaSlot slot) {
-
-    /** States that a Ratis division never leaves. */
-    private static final Set<String> DEAD = Set.of("CLOSING", "CLOSED", "EXCEPTION");
-
-    /**
-     * Prometheus's header for why it is not ready. Always false here: a stopping node no longer
-     * answers.
-     */
-    private static final String STOPPING_HEADER = "X-Prometheus-Stopping";
-
-    public void register(Router.Builder router) {
-      router.get("/-/healthy", request -> healthy()).get("/-/ready", request -> ready());
-    }
-
-    private HttpReply healthy() {
-      return slot.shards().stream()
-          .map(ShardReplica::status)
-          .filter(status -> status.logFailed() || DEAD.contains(status.lifecycle()))
-          .findFirst()
-          .map(HealthEndpoints::unhealthy)
-          .orElseGet(() -> HttpReply.text(200, "raft-tsdb is Healthy."));
-    }
-
-    private static HttpReply unhealthy(ReplicaStatus status) {
-      return HttpReply.text(503, "raft-tsdb is not healthy: " + status.reason());
-    }
-
-    private HttpReply ready() {
-      String reason = slot.notReadyReason();
-      return reason.isEmpty()
-          ? HttpReply.text(200, "raft-tsdb is Ready.")
-          : HttpReply.text(503, "raft-tsdb is not ready: " + reason)
-              .withHeader(STOPPING_HEADER, "false");
-    }
   }
 }

@@ -6,7 +6,6 @@ import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigObject;
 import com.typesafe.config.ConfigParseOptions;
 import com.typesafe.config.ConfigValue;
-import io.rafttsdb.node.config.ConfigReader.ConfigError;
 import io.rafttsdb.node.text.Spelling;
 import io.rafttsdb.node.text.TextInput;
 import java.io.IOException;

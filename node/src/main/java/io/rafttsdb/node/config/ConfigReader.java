@@ -6,10 +6,8 @@ import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigValue;
 import com.typesafe.config.ConfigValueFactory;
 import com.typesafe.config.ConfigValueType;
-import io.rafttsdb.node.config.ConfigText.PrometheusSize;
 import io.rafttsdb.node.config.NodeConfig.AlertmanagerAccess;
 import io.rafttsdb.node.config.NodeConfig.BackupPolicy;
-import io.rafttsdb.node.config.NodeConfig.MemberAddress;
 import io.rafttsdb.node.config.NodeConfig.QueryPolicy;
 import io.rafttsdb.node.config.NodeConfig.SecurityFiles;
 import io.rafttsdb.node.monitor.HeapPlan;
@@ -393,18 +391,5 @@ public final class ConfigReader {
   private static ConfigError wrong(
       String place, String key, String what, @Nullable Throwable cause) {
     return new ConfigError(place + ": " + ROOT + "." + key + ": " + what, cause);
-  }
-
-  /** What is wrong with the configuration, and where. The node does not start (exit code 2). */
-  public static final class ConfigError extends Exception {
-    private static final long serialVersionUID = 1L;
-
-    public ConfigError(String message) {
-      super(message);
-    }
-
-    public ConfigError(String message, @Nullable Throwable cause) {
-      super(message, cause);
-    }
   }
 }

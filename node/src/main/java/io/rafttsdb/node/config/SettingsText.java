@@ -12,7 +12,6 @@ import static io.rafttsdb.storage.model.ProtocolSettings.INSTANCE_FROM_HOST;
 import static io.rafttsdb.storage.model.ProtocolSettings.PROMOTED_ATTRIBUTES;
 import static io.rafttsdb.storage.model.ProtocolSettings.START_TIME_ZEROS;
 
-import io.rafttsdb.node.config.ConfigText.PrometheusSize;
 import io.rafttsdb.node.relabel.RelabelRules;
 import io.rafttsdb.node.relabel.StoredRelabeling;
 import io.rafttsdb.storage.model.IngestSettings;

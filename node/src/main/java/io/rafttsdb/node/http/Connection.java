@@ -23,9 +23,9 @@ import io.netty.handler.codec.http.TooLongHttpLineException;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.timeout.IdleStateEvent;
 import io.netty.util.ReferenceCountUtil;
-import io.rafttsdb.node.http.ServerSecurity.AccessCheck.Decision;
-import io.rafttsdb.node.http.ServerSecurity.AccessCheck.Pass;
-import io.rafttsdb.node.http.ServerSecurity.AccessCheck.Refusal;
+import io.rafttsdb.node.http.AccessCheck.Decision;
+import io.rafttsdb.node.http.AccessCheck.Pass;
+import io.rafttsdb.node.http.AccessCheck.Refusal;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -313,7 +313,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
    * On a secured server, plain HTTP reaches only the public endpoints, such as container probes.
    */
   private Decision check(HttpRequest request) {
-    ServerSecurity.AccessCheck access = server.access;
+    AccessCheck access = server.access;
     if (access == null) {
       return Pass.TO_ALL;
     }

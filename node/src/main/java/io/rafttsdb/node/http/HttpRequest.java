@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
-import io.rafttsdb.node.http.ServerSecurity.UserLabel;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;

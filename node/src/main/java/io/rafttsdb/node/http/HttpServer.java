@@ -67,7 +67,7 @@ public final class HttpServer implements AutoCloseable {
   final HttpLimits limits;
   final Listener listener;
   final NodeHooks node;
-  final ServerSecurity.@Nullable AccessCheck access; // null without TLS: every request is allowed
+  final @Nullable AccessCheck access; // null without TLS: every request is allowed
   final Semaphore requests;
   final Semaphore bodyBytes;
   volatile boolean isDraining;

@@ -1,6 +1,5 @@
 package io.rafttsdb.node.http;
 
-import io.rafttsdb.node.http.PeerName.PeerAddress;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;

@@ -2,7 +2,6 @@ package io.rafttsdb.node.http;
 
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
-import io.rafttsdb.node.http.PeerName.PeerAddress;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.Proxy;

@@ -1,6 +1,5 @@
 package io.rafttsdb.node.ingest;
 
-import io.rafttsdb.node.ingest.Refusals.BadItem;
 import io.rafttsdb.storage.model.Exemplar;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.MetricMetadata;

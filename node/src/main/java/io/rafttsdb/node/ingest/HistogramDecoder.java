@@ -1,6 +1,5 @@
 package io.rafttsdb.node.ingest;
 
-import io.rafttsdb.node.ingest.Refusals.BadItem;
 import io.rafttsdb.storage.model.BucketLayout;
 import io.rafttsdb.storage.model.BucketLayout.BucketSpans;
 import io.rafttsdb.storage.model.FloatHistogram;

@@ -1,7 +1,6 @@
 package io.rafttsdb.node.ingest;
 
-import io.rafttsdb.node.http.ServerSecurity.UserLabel;
-import io.rafttsdb.node.ingest.Refusals.BadItem;
+import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.node.ingest.Refusals.ExemplarsAndMetadata;
 import io.rafttsdb.node.ingest.WriteReply.Written;
 import io.rafttsdb.node.relabel.RelabelRules;

@@ -2,7 +2,7 @@ package io.rafttsdb.node.ingest;
 
 import io.rafttsdb.node.cluster.LeaderProxy;
 import io.rafttsdb.node.cluster.LeaderProxy.LeaderChanged;
-import io.rafttsdb.node.http.PeerName.PeerAddress;
+import io.rafttsdb.node.http.PeerAddress;
 import io.rafttsdb.node.http.PeerReply;
 import io.rafttsdb.node.http.PeerRequest;
 import io.rafttsdb.node.http.PeerTransport;

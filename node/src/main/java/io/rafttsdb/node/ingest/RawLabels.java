@@ -2,7 +2,6 @@ package io.rafttsdb.node.ingest;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rafttsdb.node.ingest.Refusals.BadItem;
 import io.rafttsdb.node.text.TextInput;
 import io.rafttsdb.promql.ast.Quoting;
 import io.rafttsdb.storage.model.Labels;

@@ -2,7 +2,7 @@ package io.rafttsdb.node.ingest;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rafttsdb.node.ha.ReplicaActivity.Duplicates;
+import io.rafttsdb.node.ha.HaActivity.Duplicates;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.PeerReply;
 import io.rafttsdb.node.ingest.WriteReply.Written;
@@ -202,18 +202,6 @@ public final class Refusals {
   public void addOne(String line) {
     addBadSeries(line);
     count++;
-  }
-
-  /**
-   * An invalid line, label set or histogram; the rest of the request goes on. The message is for
-   * the sender. Has no stack trace.
-   */
-  public static final class BadItem extends Exception {
-    private static final long serialVersionUID = 1L;
-
-    public BadItem(String message) {
-      super(message, null, false, false);
-    }
   }
 
   /**

@@ -1,16 +1,15 @@
 package io.rafttsdb.node.ingest;
 
-import io.rafttsdb.node.ha.ReplicaFilter;
-import io.rafttsdb.node.ingest.Refusals.BadItem;
+import io.rafttsdb.node.ha.HaFilter;
 import io.rafttsdb.node.ingest.Refusals.ExemplarsAndMetadata;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.model.AppendResult.Reason;
 import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.Exemplar;
+import io.rafttsdb.storage.model.HaSender;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.NativeHistogram;
-import io.rafttsdb.storage.model.Replica;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleBatch.Sender;
@@ -101,7 +100,7 @@ final class RequestDecoder {
   record Home(int shard, int shards) {}
 
   private final SeriesCache cache;
-  private final ReplicaFilter replicas;
+  private final HaFilter replicas;
   private SampleBatch.Builder batch = new SampleBatch.Builder();
   private final ProtoReader request = new ProtoReader();
   private final ProtoReader series = new ProtoReader();
@@ -186,7 +185,7 @@ final class RequestDecoder {
   /** A metadata entry of the request that the storage already has. */
   private @Nullable MetricMetadata repeatedMetadata;
 
-  RequestDecoder(SeriesCache cache, ReplicaFilter replicas) {
+  RequestDecoder(SeriesCache cache, HaFilter replicas) {
     this.cache = cache;
     this.replicas = replicas;
   }
@@ -532,7 +531,7 @@ final class RequestDecoder {
     if (known == SampleBatch.NO_REF) {
       return false;
     }
-    Replica replica = sender.replica();
+    HaSender replica = sender.replica();
     return switch (replicas.judge(
         terms.storage, known, replica, timestampMs, valueBits, value, terms.refusals.byReplica())) {
       case APPEND -> false;

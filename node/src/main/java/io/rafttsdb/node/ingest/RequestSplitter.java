@@ -1,6 +1,5 @@
 package io.rafttsdb.node.ingest;
 
-import io.rafttsdb.node.ingest.Refusals.BadItem;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.ShardRouting;
 import io.rafttsdb.wire.ProtoReader;

@@ -2,9 +2,8 @@ package io.rafttsdb.node.ingest;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rafttsdb.node.ha.ReplicaFilter;
-import io.rafttsdb.node.ingest.Refusals.BadItem;
-import io.rafttsdb.storage.model.Replica;
+import io.rafttsdb.node.ha.HaFilter;
+import io.rafttsdb.storage.model.HaSender;
 import io.rafttsdb.storage.model.SampleBatch.Sender;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.wire.ProtoReader;
@@ -28,16 +27,16 @@ final class SenderReader {
 
   private final byte[] replicaLabel;
   private final byte[] clusterLabel;
-  private final ReplicaFilter replicas;
+  private final HaFilter replicas;
 
-  private final Set<Replica> seen = new HashSet<>();
+  private final Set<HaSender> seen = new HashSet<>();
 
   // The last replica label, as encoded in the message.
   private byte[] last = {};
   private @Nullable Sender lastSender;
 
   /** Without settings there is no replica label. */
-  SenderReader(@Nullable Settings settings, ReplicaFilter replicas) {
+  SenderReader(@Nullable Settings settings, HaFilter replicas) {
     this.replicaLabel =
         settings == null ? new byte[0] : settings.ingest().replicaLabel().getBytes(UTF_8);
     this.clusterLabel =
@@ -76,7 +75,7 @@ final class SenderReader {
       lastSender =
           name.isEmpty()
               ? null
-              : new Sender(new Replica(shortened(cluster), shortened(name)), false);
+              : new Sender(new HaSender(shortened(cluster), shortened(name)), false);
     } catch (BadItem | MalformedMessage e) {
       lastSender = null; // an unrelated field with the same tag
     }
@@ -95,7 +94,7 @@ final class SenderReader {
    * half becomes "?", which is how logs and snapshots of release 0.1.0 name such a replica.
    */
   private static String shortened(String text) {
-    int max = Replica.TEXT_BYTES_MAX / 4; // UTF-8 has up to four bytes a character
+    int max = HaSender.TEXT_BYTES_MAX / 4; // UTF-8 has up to four bytes a character
     if (text.length() <= max) {
       return text;
     }

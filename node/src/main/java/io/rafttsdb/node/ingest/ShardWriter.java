@@ -3,13 +3,13 @@ package io.rafttsdb.node.ingest;
 import io.rafttsdb.node.cluster.LeaderProxy.LeaderChanged;
 import io.rafttsdb.node.cluster.Pause;
 import io.rafttsdb.node.cluster.ReplicaSlot;
-import io.rafttsdb.node.ha.ReplicaActivity;
-import io.rafttsdb.node.ha.ReplicaFilter;
+import io.rafttsdb.node.ha.HaActivity;
+import io.rafttsdb.node.ha.HaFilter;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.http.Relay;
-import io.rafttsdb.node.http.ServerSecurity.UserLabel;
+import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.node.ingest.RequestSplitter.Part;
 import io.rafttsdb.node.ingest.WriteBudget.Exceeded;
 import io.rafttsdb.node.ingest.WriteReply.Written;
@@ -110,7 +110,7 @@ public final class ShardWriter {
       Supplier<String> refusal,
       PeerTransport peers,
       Instruments instruments,
-      ReplicaActivity activity,
+      HaActivity activity,
       int decodersMax) {
     this.slot = slot;
     this.head = head;
@@ -119,7 +119,7 @@ public final class ShardWriter {
     this.instruments = instruments;
     this.decoders = new ArrayBlockingQueue<>(decodersMax);
     SeriesCache cache = new SeriesCache();
-    ReplicaFilter replicas = new ReplicaFilter(activity);
+    HaFilter replicas = new HaFilter(activity);
     for (int i = 0; i < decodersMax; i++) {
       decoders.add(new RequestDecoder(cache, replicas));
     }

@@ -1,13 +1,13 @@
 package io.rafttsdb.node.ingest;
 
 import io.rafttsdb.node.cluster.ReplicaSlot;
-import io.rafttsdb.node.ha.ReplicaActivity;
+import io.rafttsdb.node.ha.HaActivity;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.http.Relay;
 import io.rafttsdb.node.http.Router;
-import io.rafttsdb.node.http.ServerSecurity.UserLabel;
+import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.node.monitor.HeadGauge;
 import io.rafttsdb.node.monitor.HeapPlan;
 import io.rafttsdb.node.monitor.Instruments;
@@ -82,7 +82,7 @@ public final class WriteEndpoint {
       HeadGauge head,
       Supplier<String> refusal,
       PeerTransport peers,
-      ReplicaActivity activity,
+      HaActivity activity,
       Instruments instruments) {
     int atOnce =
         HeapPlan.ofThisProcess(head.ownLimitBytes())

@@ -1,6 +1,5 @@
 package io.rafttsdb.node.monitor;
 
-import io.rafttsdb.promql.ast.DurationText;
 import java.time.Duration;
 
 /** The time by which a request must be done. Interrupting a request's thread cancels it. */
@@ -43,24 +42,6 @@ public final class Deadline {
     }
     if (elapsedNanos() >= timeoutNanos) {
       throw new RequestTimedOut(timeout());
-    }
-  }
-
-  /** The caller adds which limit this was, and what to do. Has no stack trace. */
-  public static final class RequestTimedOut extends RuntimeException {
-    private static final long serialVersionUID = 1L;
-
-    private RequestTimedOut(Duration timeout) {
-      super("timed out after " + DurationText.formatInDays(timeout.toMillis()), null, false, false);
-    }
-  }
-
-  /** The client is gone, or the node is stopping. Has no stack trace. */
-  public static final class RequestCanceled extends RuntimeException {
-    private static final long serialVersionUID = 1L;
-
-    private RequestCanceled() {
-      super("the request was canceled", null, false, false);
     }
   }
 }

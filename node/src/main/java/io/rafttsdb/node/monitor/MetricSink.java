@@ -2,7 +2,6 @@ package io.rafttsdb.node.monitor;
 
 import io.rafttsdb.node.monitor.MetricSink.MetricFamily.Point;
 import io.rafttsdb.node.monitor.MetricSink.MetricFamily.Type;
-import io.rafttsdb.node.monitor.NodeMetrics.TextFormat;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

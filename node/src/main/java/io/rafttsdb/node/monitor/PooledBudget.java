@@ -6,8 +6,8 @@ import io.rafttsdb.storage.model.RequestBudget;
  * The budget of one request: a share of a {@link MemoryPool}, and a {@link Deadline}. Closing it
  * gives the whole share back. Thread-safe.
  *
- * <p>{@link #charge} throws {@link MemoryPool.MemoryRefused}; {@link #checkDeadline} throws {@link
- * Deadline.RequestTimedOut} or {@link Deadline.RequestCanceled}.
+ * <p>{@link #charge} throws {@link MemoryRefused}; {@link #checkDeadline} throws {@link
+ * RequestTimedOut} or {@link RequestCanceled}.
  */
 public record PooledBudget(MemoryPool.Share memory, Deadline deadline)
     implements RequestBudget, AutoCloseable {

@@ -5,10 +5,10 @@ import io.rafttsdb.node.cluster.LeaderProxy;
 import io.rafttsdb.node.cluster.ReplicaSlot;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
-import io.rafttsdb.node.http.PeerName.PeerAddress;
+import io.rafttsdb.node.http.PeerAddress;
 import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.http.Router;
-import io.rafttsdb.node.http.ServerSecurity.UserLabel;
+import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.node.monitor.PooledBudget;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.QueryLimits;
@@ -165,36 +165,6 @@ public final class AdminEndpoints {
       throw new ApiError(
           ApiError.Type.TIMEOUT,
           "not done within " + limit.toSeconds() + " s; the same may be asked again");
-    }
-  }
-
-  public record AdminApi(ReplicaSlot slot, boolean isEnabled) {
-
-    public List<ShardReplica> shards() throws ApiError {
-      requireEnabled();
-      return Reads.readyShards(slot);
-    }
-
-    /** The shard that the request names, or all shards. */
-    List<ShardReplica> shards(HttpRequest request) throws ApiError {
-      List<ShardReplica> shards = shards();
-      if (request.parameter(ReplicaSlot.SHARD_PARAMETER) == null) {
-        return shards;
-      }
-      return List.of(
-          slot.replica(request)
-              .orElseThrow(() ->
-                  ApiError.badParameter(
-                      ReplicaSlot.SHARD_PARAMETER,
-                      "the cluster has " + shards.size() + " shards")));
-    }
-
-    void requireEnabled() throws ApiError {
-      if (!isEnabled) {
-        throw new ApiError(
-            ApiError.Type.DISABLED,
-            "admin APIs disabled: start the node with --web.enable-admin-api, or with admin-api = true in its configuration file");
-      }
     }
   }
 

@@ -1,8 +1,8 @@
 package io.rafttsdb.node.query;
 
-import io.rafttsdb.node.monitor.Deadline.RequestCanceled;
-import io.rafttsdb.node.monitor.Deadline.RequestTimedOut;
-import io.rafttsdb.node.monitor.MemoryPool.MemoryRefused;
+import io.rafttsdb.node.monitor.MemoryRefused;
+import io.rafttsdb.node.monitor.RequestCanceled;
+import io.rafttsdb.node.monitor.RequestTimedOut;
 import io.rafttsdb.promql.value.QueryException;
 import io.rafttsdb.promql.value.QueryException.EvaluationError;
 import io.rafttsdb.promql.value.QueryException.InvalidQuery;

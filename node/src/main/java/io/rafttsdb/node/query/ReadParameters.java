@@ -6,7 +6,7 @@ import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.ast.DurationText;
 import io.rafttsdb.promql.ast.Expr.VectorSelector;
 import io.rafttsdb.promql.ast.Modifiers;
-import io.rafttsdb.promql.parse.Parser.ParseError;
+import io.rafttsdb.promql.parse.ParseError;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.Selection;

@@ -3,7 +3,7 @@ package io.rafttsdb.node.query;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
-import io.rafttsdb.node.monitor.MemoryPool.MemoryRefused;
+import io.rafttsdb.node.monitor.MemoryRefused;
 import io.rafttsdb.node.monitor.PooledBudget;
 import io.rafttsdb.node.query.RemoteReadResponse.ChunkedReadStream;
 import io.rafttsdb.node.text.TextInput;
@@ -74,7 +74,7 @@ record RemoteReadEndpoint(Reads reads) {
       ShardedStorage.Querier captured)
       throws ApiError {
     List<List<SeriesView>> series =
-        ReplicaReads.of(request, read.storage().replicaLabel())
+        HaPairReads.of(request, read.storage().replicaLabel())
             .select(captured, asked.selections(), read.budget());
     HttpReply reply =
         switch (asked.responseType()) {

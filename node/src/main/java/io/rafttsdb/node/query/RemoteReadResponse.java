@@ -9,7 +9,7 @@ import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleCursor;
-import io.rafttsdb.storage.model.Samples.SampleKind;
+import io.rafttsdb.storage.model.SampleKind;
 import io.rafttsdb.storage.model.SeriesView;
 import io.rafttsdb.storage.model.SeriesView.ChunkStream;
 import io.rafttsdb.storage.model.SeriesView.EncodedChunk;

@@ -1,17 +1,17 @@
 package io.rafttsdb.node.query;
 
-import io.rafttsdb.node.http.ServerSecurity.UserLabel;
-import io.rafttsdb.promql.PromQl.SeriesSource;
+import io.rafttsdb.node.http.UserLabel;
+import io.rafttsdb.promql.SeriesSource;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.ChargedStrings;
-import io.rafttsdb.storage.model.Exemplar.SelectedExemplars;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.MetricMetadata.SelectedMetadata;
 import io.rafttsdb.storage.model.QueryFailure.LimitExceeded;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleChanges.Mark;
+import io.rafttsdb.storage.model.SelectedExemplars;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;
 import io.rafttsdb.storage.model.SeriesView;

@@ -1,10 +1,9 @@
 package io.rafttsdb.node.rules;
 
-import io.rafttsdb.node.cluster.ClusterStore.StoreUnavailable;
+import io.rafttsdb.node.cluster.StoreUnavailable;
 import io.rafttsdb.node.config.RuleSettings;
 import io.rafttsdb.node.monitor.PooledBudget;
 import io.rafttsdb.node.query.ApiError;
-import io.rafttsdb.node.rules.RuleStore.GroupKey;
 import io.rafttsdb.node.rules.RuleStore.StoredGroup;
 import io.rafttsdb.node.rules.SlotStore.Slot;
 import java.util.List;

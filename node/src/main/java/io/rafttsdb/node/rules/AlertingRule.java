@@ -1,13 +1,13 @@
 package io.rafttsdb.node.rules;
 
 import io.rafttsdb.node.config.RuleSettings;
-import io.rafttsdb.node.monitor.Deadline.RequestTimedOut;
-import io.rafttsdb.node.monitor.MemoryPool.MemoryRefused;
+import io.rafttsdb.node.monitor.MemoryRefused;
+import io.rafttsdb.node.monitor.RequestTimedOut;
 import io.rafttsdb.node.monitor.ScopedBudget;
 import io.rafttsdb.node.rules.Rule.RuleFailure;
 import io.rafttsdb.node.rules.TemplateQueries.QueryUnavailable;
+import io.rafttsdb.node.template.AlertValues;
 import io.rafttsdb.node.template.Template;
-import io.rafttsdb.node.template.Template.AlertValues;
 import io.rafttsdb.node.template.Template.TemplateError;
 import io.rafttsdb.promql.value.Value.Element;
 import io.rafttsdb.storage.model.Labels;

@@ -3,9 +3,9 @@ package io.rafttsdb.node.rules;
 import io.rafttsdb.command.CommandCodec;
 import io.rafttsdb.node.rules.Recorded.Result;
 import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.storage.model.KeyValue;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
-import io.rafttsdb.storage.model.Transaction.KeyValue;
 
 /**
  * What the samples of a slot take in its log entry. Samples that don't fit are written in entries

@@ -1,15 +1,14 @@
 package io.rafttsdb.node.rules;
 
 import io.rafttsdb.node.config.RuleSettings;
-import io.rafttsdb.node.monitor.MemoryPool.MemoryRefused;
+import io.rafttsdb.node.monitor.MemoryRefused;
 import io.rafttsdb.node.monitor.ScopedBudget;
 import io.rafttsdb.node.query.ApiError;
 import io.rafttsdb.node.query.RuleQueries.View;
 import io.rafttsdb.node.rules.AlertingRule.Context;
-import io.rafttsdb.node.rules.GroupStatus.RuleStatus;
 import io.rafttsdb.node.rules.Recorded.Result;
 import io.rafttsdb.node.rules.Rule.RuleFailure;
-import io.rafttsdb.promql.PromQl.SeriesSource;
+import io.rafttsdb.promql.SeriesSource;
 import io.rafttsdb.promql.ast.Quoting;
 import io.rafttsdb.promql.value.Histogram;
 import io.rafttsdb.promql.value.QueryResult;

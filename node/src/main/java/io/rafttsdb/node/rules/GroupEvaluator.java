@@ -1,11 +1,9 @@
 package io.rafttsdb.node.rules;
 
-import io.rafttsdb.node.cluster.ClusterStore.StoreUnavailable;
+import io.rafttsdb.node.cluster.StoreUnavailable;
 import io.rafttsdb.node.query.ApiError;
 import io.rafttsdb.node.query.RuleQueries.View;
 import io.rafttsdb.node.rules.Carryover.Gap;
-import io.rafttsdb.node.rules.GroupStatus.RuleStatus;
-import io.rafttsdb.node.rules.RuleStore.GroupKey;
 import io.rafttsdb.node.rules.RuleStore.StoredGroup;
 import io.rafttsdb.node.rules.SlotStore.Done;
 import io.rafttsdb.node.rules.SlotStore.Evaluated;

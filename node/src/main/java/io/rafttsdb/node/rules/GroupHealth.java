@@ -3,8 +3,6 @@ package io.rafttsdb.node.rules;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.rules.Carryover.Gap;
-import io.rafttsdb.node.rules.GroupStatus.RuleStatus;
-import io.rafttsdb.node.rules.RuleStore.GroupKey;
 import io.rafttsdb.node.rules.RuleStore.StoredGroup;
 import io.rafttsdb.node.rules.SlotStore.Slot;
 import io.rafttsdb.promql.ast.DurationText;

@@ -28,9 +28,6 @@ record GroupStatus(
     List<RuleStatus> rules,
     Carryover carryover) {
 
-  /** An error may quote a long expression or label set, and the status goes into the log. */
-  private static final int ERROR_LENGTH_MAX = 4 << 10;
-
   private static final int ALL_ERRORS_LENGTH_MAX = 512 << 10;
 
   GroupStatus {
@@ -40,18 +37,10 @@ record GroupStatus(
     rules = rules.stream().map(rule -> rule.cutTo(lengthMax)).toList();
   }
 
-  private static String cut(String error, int lengthMax) {
-    if (error.length() <= lengthMax) {
-      return error;
-    }
-    boolean splitsPair = Character.isHighSurrogate(error.charAt(lengthMax - 1));
-    return error.substring(0, splitsPair ? lengthMax - 1 : lengthMax) + "...";
-  }
-
   /** The same status, with this error for each rule that has none. */
   GroupStatus failed(String error) {
     List<RuleStatus> all =
-        rules.stream().map(rule -> rule.error.isEmpty() ? rule.with(error) : rule).toList();
+        rules.stream().map(rule -> rule.error().isEmpty() ? rule.with(error) : rule).toList();
     return new GroupStatus(
         slotMs, sampleMs, next, evaluatedMs, nanos, missed, records, all, carryover);
   }
@@ -87,84 +76,15 @@ record GroupStatus(
         rules.stream()
             .map(rule ->
                 new RuleStatus(
-                    rule.problem(), rule.evaluatedMs, rule.nanos, rule.results, rule.read, 0, ""))
+                    rule.problem(),
+                    rule.evaluatedMs(),
+                    rule.nanos(),
+                    rule.results(),
+                    rule.read(),
+                    0,
+                    ""))
             .toList();
     return with(plain, nanos).with(Carryover.NONE);
-  }
-
-  /**
-   * The last evaluation of a rule.
-   *
-   * @param error empty on success
-   * @param results number of series or alerts produced
-   * @param read number of series that its selectors matched; -1 if it has none or the query failed
-   * @param omitted number of alerts that found no room
-   * @param refusal why results were not stored; empty if all were. It is known only after the slot
-   *     is committed, so it has a field of its own, which the next slot starts with.
-   */
-  record RuleStatus(
-      String error,
-      long evaluatedMs,
-      long nanos,
-      int results,
-      int read,
-      int omitted,
-      String refusal) {
-
-    RuleStatus {
-      error = cut(error, ERROR_LENGTH_MAX);
-    }
-
-    private RuleStatus with(String otherError) {
-      return new RuleStatus(otherError, evaluatedMs, nanos, results, read, omitted, refusal);
-    }
-
-    RuleStatus refused(String why) {
-      return new RuleStatus(error, evaluatedMs, nanos, results, read, omitted, why);
-    }
-
-    private RuleStatus cutTo(int lengthMax) {
-      return with(cut(error, lengthMax)).refused(cut(refusal, lengthMax));
-    }
-
-    /** What users are shown as the rule's error; empty if it is healthy. */
-    String problem() {
-      return error.isEmpty() ? refusal : error;
-    }
-
-    boolean isOk() {
-      return problem().isEmpty();
-    }
-
-    /** Hints at a misspelled metric name: such a rule records nothing and never fires. */
-    boolean findsNothing() {
-      return read == 0;
-    }
-
-    private JsonObject json() {
-      JsonObject json =
-          new JsonObject()
-              .with("error", error)
-              .with("evaluatedMs", evaluatedMs)
-              .with("nanos", nanos)
-              .with("series", results)
-              .with("read", read);
-      if (omitted > 0) {
-        json.with("omitted", omitted);
-      }
-      return refusal.isEmpty() ? json : json.with("refusal", refusal);
-    }
-
-    private static RuleStatus of(JsonObject json) throws IOException {
-      return new RuleStatus(
-          json.text("error"),
-          json.number("evaluatedMs"),
-          json.number("nanos"),
-          (int) json.number("series"),
-          json.has("read") ? (int) json.number("read") : -1, // absent in older entries
-          json.has("omitted") ? (int) json.number("omitted") : 0,
-          json.has("refusal") ? json.text("refusal") : "");
-    }
   }
 
   JsonObject json() {

@@ -1,9 +1,8 @@
 package io.rafttsdb.node.rules;
 
-import io.rafttsdb.node.monitor.MemoryPool.MemoryRefused;
+import io.rafttsdb.node.monitor.MemoryRefused;
 import io.rafttsdb.node.monitor.ScopedBudget;
 import io.rafttsdb.node.rules.Carryover.Gap;
-import io.rafttsdb.node.rules.RuleStore.GroupKey;
 import io.rafttsdb.node.rules.RuleStore.StoredGroup;
 import io.rafttsdb.node.rules.SlotStore.Slot;
 import io.rafttsdb.storage.model.RequestBudget;

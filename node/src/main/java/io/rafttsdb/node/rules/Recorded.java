@@ -1,6 +1,6 @@
 package io.rafttsdb.node.rules;
 
-import io.rafttsdb.promql.PromQl.SeriesSource;
+import io.rafttsdb.promql.SeriesSource;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.NativeHistogram;
@@ -8,8 +8,8 @@ import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.SampleCursor.SequentialCursor;
+import io.rafttsdb.storage.model.SampleKind;
 import io.rafttsdb.storage.model.Samples;
-import io.rafttsdb.storage.model.Samples.SampleKind;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.SeriesView;
 import io.rafttsdb.storage.model.ShardRouting;

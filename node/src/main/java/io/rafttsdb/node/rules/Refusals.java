@@ -3,7 +3,6 @@ package io.rafttsdb.node.rules;
 import io.rafttsdb.node.cluster.ClusterStore.Committed;
 import io.rafttsdb.node.query.ApiError;
 import io.rafttsdb.node.query.RuleQueries.View;
-import io.rafttsdb.node.rules.GroupStatus.RuleStatus;
 import io.rafttsdb.storage.model.AppendResult.Reason;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -2,7 +2,7 @@ package io.rafttsdb.node.rules;
 
 import io.rafttsdb.node.activity.ActivityTracker;
 import io.rafttsdb.node.activity.ActivityTracker.Activity;
-import io.rafttsdb.node.cluster.ClusterStore.StoreUnavailable;
+import io.rafttsdb.node.cluster.StoreUnavailable;
 import io.rafttsdb.node.query.ApiError;
 import io.rafttsdb.node.query.RuleQueries;
 import io.rafttsdb.node.query.RuleQueries.View;

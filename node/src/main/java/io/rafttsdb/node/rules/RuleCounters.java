@@ -2,7 +2,6 @@ package io.rafttsdb.node.rules;
 
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
-import io.rafttsdb.node.rules.GroupStatus.RuleStatus;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 

@@ -2,14 +2,14 @@ package io.rafttsdb.node.rules;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rafttsdb.node.cluster.ClusterStore.StoreUnavailable;
+import io.rafttsdb.node.cluster.StoreUnavailable;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
-import io.rafttsdb.node.monitor.Deadline.RequestCanceled;
-import io.rafttsdb.node.monitor.Deadline.RequestTimedOut;
-import io.rafttsdb.node.monitor.MemoryPool.MemoryRefused;
+import io.rafttsdb.node.monitor.MemoryRefused;
 import io.rafttsdb.node.monitor.PooledBudget;
+import io.rafttsdb.node.monitor.RequestCanceled;
+import io.rafttsdb.node.monitor.RequestTimedOut;
 import io.rafttsdb.node.monitor.ScopedBudget;
 import io.rafttsdb.node.query.ApiError;
 import io.rafttsdb.node.query.PrometheusApi;

@@ -1,7 +1,6 @@
 package io.rafttsdb.node.rules;
 
 import io.rafttsdb.node.config.RuleSettings;
-import io.rafttsdb.node.rules.RuleStore.GroupKey;
 import io.rafttsdb.storage.model.Labels;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -2,18 +2,17 @@ package io.rafttsdb.node.rules;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rafttsdb.node.cluster.ClusterStore.StoreUnavailable;
+import io.rafttsdb.node.cluster.StoreUnavailable;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
-import io.rafttsdb.node.monitor.Deadline.RequestTimedOut;
-import io.rafttsdb.node.monitor.MemoryPool.MemoryRefused;
+import io.rafttsdb.node.monitor.MemoryRefused;
+import io.rafttsdb.node.monitor.RequestTimedOut;
 import io.rafttsdb.node.monitor.ScopedBudget;
 import io.rafttsdb.node.query.ApiError;
 import io.rafttsdb.node.query.JsonOutput;
 import io.rafttsdb.node.query.PrometheusApi;
 import io.rafttsdb.node.query.ReadParameters;
 import io.rafttsdb.node.query.RuleQueries;
-import io.rafttsdb.node.rules.GroupStatus.RuleStatus;
 import io.rafttsdb.node.rules.RuleStore.StoredGroup;
 import io.rafttsdb.node.rules.SlotStore.Slot;
 import io.rafttsdb.promql.PromQl;

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.query.JsonOutput;
 import io.rafttsdb.node.yaml.YamlTree;
+import io.rafttsdb.storage.model.KeyValue;
 import io.rafttsdb.storage.model.RequestBudget;
-import io.rafttsdb.storage.model.Transaction.KeyValue;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.List;

@@ -7,7 +7,6 @@ import io.rafttsdb.node.monitor.ClockGauge.ClockVerdict;
 import io.rafttsdb.node.monitor.Rounds;
 import io.rafttsdb.node.query.ApiError;
 import io.rafttsdb.node.rules.GroupEvaluator.Assignment;
-import io.rafttsdb.node.rules.RuleStore.GroupKey;
 import io.rafttsdb.node.rules.RuleStore.StoredGroup;
 import io.rafttsdb.node.rules.SlotStore.Slot;
 import io.rafttsdb.raft.Member;

@@ -3,18 +3,18 @@ package io.rafttsdb.node.rules;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.cluster.ClusterStore;
-import io.rafttsdb.node.cluster.ClusterStore.StoreUnavailable;
 import io.rafttsdb.node.cluster.SettingsEndpoint;
+import io.rafttsdb.node.cluster.StoreUnavailable;
 import io.rafttsdb.node.config.RuleSettings;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.monitor.ScopedBudget;
 import io.rafttsdb.node.relabel.EarlierReadingWarning;
+import io.rafttsdb.storage.model.KeyValue;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.Transaction;
 import io.rafttsdb.storage.model.Transaction.Change;
 import io.rafttsdb.storage.model.Transaction.Condition;
-import io.rafttsdb.storage.model.Transaction.KeyValue;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.util.ArrayList;
@@ -41,10 +41,6 @@ final class RuleStore implements MetricSource {
 
   static final String RULES = "rules/";
   static final String SLOTS = "rule-slots/";
-  private static final String SAMPLES = "rule-samples/";
-  private static final String ALERTS = "rule-alerts/";
-
-  private static final String FILLS = "rule-fills/";
 
   /** This key exists once rule files have seeded the cluster. */
   private static final String FILLED = "rule-files";
@@ -92,29 +88,6 @@ final class RuleStore implements MetricSource {
     }
   }
 
-  record GroupKey(String namespace, String name) {
-    String slotKey() {
-      return SLOTS + encoded(namespace) + "/" + encoded(name);
-    }
-
-    String alertsKey() {
-      return ALERTS + encoded(namespace) + "/" + encoded(name);
-    }
-
-    String samplesKey() {
-      return SAMPLES + encoded(namespace) + "/" + encoded(name);
-    }
-
-    String fillKey() {
-      return FILLS + encoded(namespace) + "/" + encoded(name);
-    }
-
-    static GroupKey ofSlot(String key) {
-      String[] parts = key.substring(SLOTS.length()).split("/", -1);
-      return new GroupKey(decoded(parts[0]), decoded(parts[1]));
-    }
-  }
-
   /**
    * A group in the store.
    *
@@ -143,11 +116,11 @@ final class RuleStore implements MetricSource {
     }
   }
 
-  private static String encoded(String name) {
+  static String encoded(String name) {
     return URLEncoder.encode(name, UTF_8);
   }
 
-  private static String decoded(String name) {
+  static String decoded(String name) {
     return URLDecoder.decode(name, UTF_8);
   }
 

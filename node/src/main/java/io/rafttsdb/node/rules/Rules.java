@@ -9,7 +9,6 @@ import io.rafttsdb.node.monitor.ClockGauge;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.query.RuleQueries;
-import io.rafttsdb.node.rules.RuleFiles.RuleFileLoader;
 import io.rafttsdb.promql.PromQl;
 import java.time.InstantSource;
 import java.util.List;

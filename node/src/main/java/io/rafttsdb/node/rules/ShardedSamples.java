@@ -1,8 +1,8 @@
 package io.rafttsdb.node.rules;
 
 import io.rafttsdb.command.CommandCodec;
-import io.rafttsdb.command.CommandCodec.UnknownFormat;
 import io.rafttsdb.command.LogCommand;
+import io.rafttsdb.command.UnknownFormat;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Transaction;
 import java.util.Base64;

@@ -3,7 +3,6 @@ package io.rafttsdb.node.rules;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.config.RuleSettings;
-import io.rafttsdb.node.rules.RuleStore.GroupKey;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.rafttsdb.node.rules;
 
 import io.rafttsdb.node.rules.RuleFile.RuleError;
+import io.rafttsdb.storage.model.KeyValue;
 import io.rafttsdb.storage.model.RequestBudget;
-import io.rafttsdb.storage.model.Transaction.KeyValue;
 import java.util.List;
 import java.util.TreeMap;
 import org.slf4j.Logger;

@@ -1,11 +1,11 @@
 package io.rafttsdb.node.rules;
 
-import io.rafttsdb.node.monitor.MemoryPool.MemoryRefused;
+import io.rafttsdb.node.monitor.MemoryRefused;
 import io.rafttsdb.node.monitor.ScopedBudget;
 import io.rafttsdb.node.query.ApiError;
 import io.rafttsdb.node.rules.Rule.RuleFailure;
-import io.rafttsdb.node.template.Template.AlertValues.Queries;
-import io.rafttsdb.node.template.Template.AlertValues.Sample;
+import io.rafttsdb.node.template.AlertValues.Queries;
+import io.rafttsdb.node.template.AlertValues.Sample;
 import io.rafttsdb.promql.value.QueryException.EvaluationError;
 import io.rafttsdb.promql.value.Value.Element;
 import io.rafttsdb.storage.model.RequestBudget;

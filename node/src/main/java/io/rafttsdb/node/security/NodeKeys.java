@@ -1,7 +1,6 @@
 package io.rafttsdb.node.security;
 
 import io.rafttsdb.node.config.NodeConfig.SecurityFiles;
-import io.rafttsdb.node.security.NodeSecurity.ReloadedFiles;
 import java.io.IOException;
 import java.net.Socket;
 import java.security.GeneralSecurityException;

@@ -1,27 +1,20 @@
 package io.rafttsdb.node.security;
 
 import io.rafttsdb.node.config.Address;
-import io.rafttsdb.node.config.ConfigReader.ConfigError;
+import io.rafttsdb.node.config.ConfigError;
 import io.rafttsdb.node.config.NodeConfig;
 import io.rafttsdb.node.config.NodeConfig.SecurityFiles;
 import io.rafttsdb.node.http.ServerSecurity;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
-import io.rafttsdb.raft.RaftNode.RaftTls;
+import io.rafttsdb.raft.RaftTls;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.AccessDeniedException;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
-import java.nio.file.Path;
-import java.nio.file.attribute.FileTime;
-import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +24,7 @@ import org.slf4j.LoggerFactory;
 /** A node's TLS and access control, built from its security files. Thread-safe. */
 public final class NodeSecurity implements MetricSource {
 
-  private static final Logger log = LoggerFactory.getLogger(NodeSecurity.class);
+  static final Logger log = LoggerFactory.getLogger(NodeSecurity.class);
 
   private final NodeKeys keys;
   private final ServerSecurity ofServer;
@@ -113,75 +106,5 @@ public final class NodeSecurity implements MetricSource {
         "raft_tsdb_certificate_expiry_timestamp_seconds",
         "Until when this node's certificate is good, in seconds since 1970.",
         keys.expiry().getEpochSecond());
-  }
-
-  /**
-   * A value read from files, and reloaded on access if one of them has changed. While they are
-   * unreadable, the previous value stays in force. Thread-safe.
-   */
-  static final class ReloadedFiles<T> implements Supplier<T> {
-
-    static final Duration CHECK_PERIOD = Duration.ofSeconds(5);
-
-    @FunctionalInterface
-    interface Reading<T> {
-      T read() throws IOException;
-    }
-
-    private final List<Path> files;
-    private final Reading<T> reading;
-    private final LongSupplier nanos;
-    private final ReentrantLock checking = new ReentrantLock();
-    private volatile T value;
-    private volatile long checkedNanos;
-    private List<FileTime> times; // under the lock
-    private String problem = ""; // under the lock; the last one logged
-
-    ReloadedFiles(List<Path> files, Reading<T> reading, LongSupplier nanos) throws IOException {
-      this.files = List.copyOf(files);
-      this.reading = reading;
-      this.nanos = nanos;
-      this.checkedNanos = nanos.getAsLong();
-      this.times = times();
-      this.value = reading.read();
-    }
-
-    @Override
-    public T get() {
-      if (nanos.getAsLong() - checkedNanos >= CHECK_PERIOD.toNanos() && checking.tryLock()) {
-        try {
-          checkedNanos = nanos.getAsLong();
-          reloadIfChanged();
-        } finally {
-          checking.unlock();
-        }
-      }
-      return value;
-    }
-
-    private void reloadIfChanged() {
-      try {
-        List<FileTime> now = times();
-        if (!now.equals(times)) {
-          times = now; // before reading, so that a concurrent change is not missed
-          value = reading.read();
-          log.info("read anew: {}", files);
-        }
-        problem = "";
-      } catch (IOException | RuntimeException e) {
-        if (!problem.equals(e.toString())) {
-          log.error("{} can't be read, what they said before holds: {}", files, e.toString());
-        }
-        problem = e.toString();
-      }
-    }
-
-    private List<FileTime> times() throws IOException {
-      List<FileTime> found = new ArrayList<>();
-      for (Path file : files) {
-        found.add(Files.getLastModifiedTime(file));
-      }
-      return found;
-    }
   }
 }

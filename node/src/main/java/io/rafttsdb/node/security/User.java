@@ -2,7 +2,7 @@ package io.rafttsdb.node.security;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rafttsdb.node.http.ServerSecurity.UserLabel;
+import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.storage.model.Sha256;
 import java.util.Arrays;
 import java.util.Base64;

@@ -3,10 +3,10 @@ package io.rafttsdb.node.security;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rafttsdb.node.http.ServerSecurity;
-import io.rafttsdb.node.http.ServerSecurity.AccessCheck.Decision;
-import io.rafttsdb.node.http.ServerSecurity.AccessCheck.Pass;
-import io.rafttsdb.node.http.ServerSecurity.AccessCheck.Refusal;
+import io.rafttsdb.node.http.AccessCheck;
+import io.rafttsdb.node.http.AccessCheck.Decision;
+import io.rafttsdb.node.http.AccessCheck.Pass;
+import io.rafttsdb.node.http.AccessCheck.Refusal;
 import io.rafttsdb.node.security.User.Role;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -191,8 +191,8 @@ public final class Users {
   }
 
   /**
-   * Implements {@link ServerSecurity.AccessCheck}: nodes may do anything, users what their roles
-   * allow, and anyone may probe a node's health.
+   * Implements {@link AccessCheck}: nodes may do anything, users what their roles allow, and anyone
+   * may probe a node's health.
    */
   Decision check(String method, String path, @Nullable String authorization, boolean isNode) {
     Role needed = needed(method, path);

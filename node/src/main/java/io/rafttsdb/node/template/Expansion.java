@@ -13,8 +13,6 @@ import io.rafttsdb.node.template.Node.Operand.Function;
 import io.rafttsdb.node.template.Node.Operand.Parentheses;
 import io.rafttsdb.node.template.Node.Operand.Variable;
 import io.rafttsdb.node.template.Node.Pipeline;
-import io.rafttsdb.node.template.Template.AlertValues;
-import io.rafttsdb.node.template.Template.BoundedText;
 import io.rafttsdb.node.template.Template.TemplateError;
 import io.rafttsdb.node.template.Values.Arguments;
 import io.rafttsdb.node.template.Values.Nil;

@@ -1,6 +1,5 @@
 package io.rafttsdb.node.template;
 
-import io.rafttsdb.node.template.Template.BoundedText;
 import io.rafttsdb.node.template.Values.Nil;
 import java.util.List;
 import java.util.Locale;

@@ -5,11 +5,9 @@ import static java.util.Map.entry;
 
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
+import io.rafttsdb.node.template.AlertValues.Sample;
 import io.rafttsdb.node.template.GoTime.GoDuration;
 import io.rafttsdb.node.template.StringFunctions.HostPort;
-import io.rafttsdb.node.template.Template.AlertValues;
-import io.rafttsdb.node.template.Template.AlertValues.Sample;
-import io.rafttsdb.node.template.Template.BoundedText;
 import io.rafttsdb.node.template.Values.Arguments;
 import io.rafttsdb.node.template.Values.Nil;
 import io.rafttsdb.promql.ast.DurationText;

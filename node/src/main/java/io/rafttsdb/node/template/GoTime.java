@@ -1,6 +1,5 @@
 package io.rafttsdb.node.template;
 
-import io.rafttsdb.node.template.Template.BoundedText;
 import java.math.BigDecimal;
 import java.time.Instant;
 import java.time.ZoneOffset;

@@ -1,6 +1,5 @@
 package io.rafttsdb.node.template;
 
-import io.rafttsdb.node.template.Template.BoundedText;
 import java.util.Locale;
 import java.util.function.IntUnaryOperator;
 import java.util.regex.Matcher;

@@ -2,10 +2,8 @@ package io.rafttsdb.node.template;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rafttsdb.node.template.AlertValues.Sample;
 import io.rafttsdb.node.template.GoTime.GoDuration;
-import io.rafttsdb.node.template.Template.AlertValues;
-import io.rafttsdb.node.template.Template.AlertValues.Sample;
-import io.rafttsdb.node.template.Template.BoundedText;
 import io.rafttsdb.node.template.Values.Arguments;
 import io.rafttsdb.node.template.Values.Nil;
 import io.rafttsdb.promql.ast.NumberText;

@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rafttsdb.cli.format.SampleOutput.CsvLine;
 import io.rafttsdb.cli.format.SampleReader.ReadingReport;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Samples;

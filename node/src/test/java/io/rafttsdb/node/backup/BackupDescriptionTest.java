@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rafttsdb.storage.ShardSnapshot.BackupBlock;
-import io.rafttsdb.storage.ShardSnapshot.ShardBackup;
+import io.rafttsdb.storage.BackupBlock;
+import io.rafttsdb.storage.ShardBackup;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.model.MetricMetadata;

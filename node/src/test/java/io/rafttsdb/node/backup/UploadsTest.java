@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rafttsdb.node.backup.Backups.BackupFailure;
 import io.rafttsdb.node.backup.Uploads.Upload;
 import io.rafttsdb.storage.model.Ulid;
 import java.nio.file.Path;

@@ -3,12 +3,12 @@ package io.rafttsdb.node.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.node.cluster.Bootstrap.Outcome;
-import io.rafttsdb.node.cluster.BootstrapEndpoints.BootstrapPeers.Invitation;
-import io.rafttsdb.node.cluster.BootstrapEndpoints.BootstrapPeers.PrepareAnswer;
+import io.rafttsdb.node.cluster.BootstrapPeers.Invitation;
+import io.rafttsdb.node.cluster.BootstrapPeers.PrepareAnswer;
 import io.rafttsdb.node.cluster.Identity.ClusterMember;
 import io.rafttsdb.node.cluster.SimulatedNodes.Node;
 import io.rafttsdb.node.config.Address;
-import io.rafttsdb.node.config.NodeConfig.MemberAddress;
+import io.rafttsdb.node.config.MemberAddress;
 import java.util.HashSet;
 import java.util.SplittableRandom;
 import java.util.stream.LongStream;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.node.cluster.Identity.ClusterShape;
+import io.rafttsdb.node.config.ConfigError;
 import io.rafttsdb.node.config.ConfigReader;
-import io.rafttsdb.node.config.ConfigReader.ConfigError;
 import io.rafttsdb.node.config.NodeConfig;
 import java.nio.file.Files;
 import java.nio.file.Path;

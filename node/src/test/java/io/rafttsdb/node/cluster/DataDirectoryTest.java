@@ -7,7 +7,7 @@ import io.rafttsdb.node.cluster.Identity.ClusterMember;
 import io.rafttsdb.node.cluster.Identity.ClusterShape;
 import io.rafttsdb.node.cluster.Identity.IdentityText;
 import io.rafttsdb.node.config.Address;
-import io.rafttsdb.node.config.NodeConfig.MemberAddress;
+import io.rafttsdb.node.config.MemberAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

@@ -2,7 +2,6 @@ package io.rafttsdb.node.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.node.cluster.StatusEndpoint.NodeState;
 import io.rafttsdb.node.monitor.Ballast;
 import io.rafttsdb.node.monitor.DiskGauge;
 import io.rafttsdb.node.monitor.DiskGauge.DiskState.Level;

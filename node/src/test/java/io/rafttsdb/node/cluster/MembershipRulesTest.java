@@ -2,11 +2,10 @@ package io.rafttsdb.node.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.node.cluster.MembershipChanges.MembershipRules;
 import io.rafttsdb.node.config.Address;
-import io.rafttsdb.node.config.NodeConfig.MemberAddress;
+import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.raft.Member;
-import io.rafttsdb.raft.RaftGroupAdmin.Membership;
+import io.rafttsdb.raft.Membership;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

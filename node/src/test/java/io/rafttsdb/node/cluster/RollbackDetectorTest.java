@@ -5,10 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.node.cluster.Identity.ClusterMember;
 import io.rafttsdb.node.cluster.Identity.ClusterShape;
-import io.rafttsdb.node.cluster.StartExchange.RollbackDetector;
-import io.rafttsdb.node.cluster.StartsFile.StartHistory;
 import io.rafttsdb.node.config.Address;
-import io.rafttsdb.node.config.NodeConfig.MemberAddress;
+import io.rafttsdb.node.config.MemberAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

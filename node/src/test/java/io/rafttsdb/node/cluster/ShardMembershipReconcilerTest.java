@@ -7,7 +7,7 @@ import io.rafttsdb.node.cluster.LeadershipTransfer.LeaderBalancer.Move;
 import io.rafttsdb.node.cluster.ShardMembershipReconciler.CatchUpTimeout;
 import io.rafttsdb.node.cluster.ShardMembershipReconciler.ReconcileStep;
 import io.rafttsdb.raft.Member;
-import io.rafttsdb.raft.RaftGroupAdmin.Membership;
+import io.rafttsdb.raft.Membership;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

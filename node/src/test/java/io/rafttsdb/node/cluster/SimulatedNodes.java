@@ -4,13 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.node.cluster.Bootstrap.BootstrapPlan;
 import io.rafttsdb.node.cluster.Bootstrap.IdentityStore;
-import io.rafttsdb.node.cluster.BootstrapEndpoints.BootstrapPeers;
-import io.rafttsdb.node.cluster.BootstrapEndpoints.BootstrapPeers.Invitation;
-import io.rafttsdb.node.cluster.BootstrapEndpoints.BootstrapPeers.PrepareAnswer;
-import io.rafttsdb.node.cluster.BootstrapEndpoints.BootstrapPeers.PrepareRequest;
+import io.rafttsdb.node.cluster.BootstrapPeers.Invitation;
+import io.rafttsdb.node.cluster.BootstrapPeers.PrepareAnswer;
+import io.rafttsdb.node.cluster.BootstrapPeers.PrepareRequest;
 import io.rafttsdb.node.cluster.Identity.ClusterShape;
 import io.rafttsdb.node.config.Address;
-import io.rafttsdb.node.config.NodeConfig.MemberAddress;
+import io.rafttsdb.node.config.MemberAddress;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -6,8 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.typesafe.config.ConfigFactory;
 import io.rafttsdb.node.cluster.DataDirectory;
 import io.rafttsdb.node.cluster.Identity;
-import io.rafttsdb.node.config.ConfigReader.ConfigError;
-import io.rafttsdb.node.config.NodeConfig.MemberAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

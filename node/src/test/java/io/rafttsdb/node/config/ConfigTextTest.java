@@ -7,7 +7,6 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigObject;
 import com.typesafe.config.ConfigValueFactory;
-import io.rafttsdb.node.config.ConfigReader.ConfigError;
 import io.rafttsdb.storage.model.Settings;
 import java.util.Map;
 import java.util.Set;

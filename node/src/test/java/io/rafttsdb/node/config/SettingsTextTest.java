@@ -3,7 +3,6 @@ package io.rafttsdb.node.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rafttsdb.node.config.ConfigText.PrometheusSize;
 import io.rafttsdb.storage.model.IngestSettings;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Settings.SettingsChange;

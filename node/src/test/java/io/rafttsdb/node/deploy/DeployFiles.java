@@ -2,8 +2,8 @@ package io.rafttsdb.node.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.node.config.ConfigError;
 import io.rafttsdb.node.config.ConfigReader;
-import io.rafttsdb.node.config.ConfigReader.ConfigError;
 import io.rafttsdb.node.config.NodeConfig;
 import java.io.IOException;
 import java.io.UncheckedIOException;

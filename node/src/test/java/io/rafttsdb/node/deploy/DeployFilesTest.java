@@ -13,11 +13,11 @@ import static io.rafttsdb.node.deploy.DeployFiles.yaml;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.cli.Program;
+import io.rafttsdb.node.cluster.HealthEndpoints;
 import io.rafttsdb.node.cluster.ReplicaSlot;
-import io.rafttsdb.node.cluster.StatusEndpoint.HealthEndpoints;
 import io.rafttsdb.node.config.ConfigReader;
+import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.config.NodeConfig;
-import io.rafttsdb.node.config.NodeConfig.MemberAddress;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpServer;
 import io.rafttsdb.node.http.PlainServer;

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rafttsdb.node.activity.ActivityTracker;
 import io.rafttsdb.node.http.HttpServer.HttpLimits;
 import io.rafttsdb.node.http.HttpServer.NodeHooks;
-import io.rafttsdb.node.http.PeerName.PeerAddress;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;

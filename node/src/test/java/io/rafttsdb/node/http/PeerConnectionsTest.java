@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rafttsdb.node.http.PeerName.PeerAddress;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;

@@ -52,13 +52,12 @@ final class SecuredHttpServerTest extends HttpServerTest {
   }
 
   /** Only nodes may say who they are; a stand-in for what a real guard looks up. */
-  private static ServerSecurity.AccessCheck.Decision check(
+  private static AccessCheck.Decision check(
       String method, String path, @Nullable String authorization, boolean isNode) {
     boolean isRefused = authorization == null ? path.equals("/nodes") : !isNode;
     return isRefused && !path.startsWith("/-/")
-        ? new ServerSecurity.AccessCheck.Refusal(
-            authorization == null ? 401 : 403, method + " " + path)
-        : ServerSecurity.AccessCheck.Pass.TO_ALL;
+        ? new AccessCheck.Refusal(authorization == null ? 401 : 403, method + " " + path)
+        : AccessCheck.Pass.TO_ALL;
   }
 
   @Override

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.command.CommandCodec;
 import io.rafttsdb.command.LogCommand;
+import io.rafttsdb.command.UnknownFormat;
 import io.rafttsdb.fuzz.FuzzTarget;
 import io.rafttsdb.node.ingest.RequestBody.Place;
 import io.rafttsdb.node.ingest.RequestDecoder.Home;
@@ -95,7 +96,7 @@ public final class CheckedWrite {
     return batches;
   }
 
-  private void apply(SampleBatch batch) throws CommandCodec.UnknownFormat {
+  private void apply(SampleBatch batch) throws UnknownFormat {
     LogCommand entry = new LogCommand.Append(List.of(batch));
     assertThat(CommandCodec.decode(CommandCodec.encode(entry))).isEqualTo(entry);
     assertThat(shard.append(batch)).isInstanceOf(AppendResult.Judged.class);

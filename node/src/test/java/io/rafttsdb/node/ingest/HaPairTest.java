@@ -6,19 +6,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.rafttsdb.command.CommandCodec;
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.node.HeadImages;
-import io.rafttsdb.node.ha.ReplicaActivity;
-import io.rafttsdb.node.ha.ReplicaFilter;
+import io.rafttsdb.node.ha.HaActivity;
+import io.rafttsdb.node.ha.HaFilter;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.ShardSnapshot;
 import io.rafttsdb.storage.model.BucketLayout;
 import io.rafttsdb.storage.model.BucketLayout.BucketSpans;
 import io.rafttsdb.storage.model.ClusterVersions;
+import io.rafttsdb.storage.model.HaSender;
 import io.rafttsdb.storage.model.IngestSettings;
 import io.rafttsdb.storage.model.IntegerHistogram;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
-import io.rafttsdb.storage.model.Replica;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.Samples;
@@ -231,7 +231,7 @@ final class HaPairTest {
   @ValueSource(longs = {1, 2, 3, 4, 5, 6})
   void aSeriesThatTheCacheHasLostMissesNoScrape(long seed) throws Exception {
     begin(IngestSettings.DEFAULT);
-    ReplicaFilter replicas = new ReplicaFilter(new ReplicaActivity(System::nanoTime));
+    HaFilter replicas = new HaFilter(new HaActivity(System::nanoTime));
     for (Delivery each : deliveries(new SplittableRandom(seed), 6_000)) {
       decoder = new RequestDecoder(new SeriesCache(), replicas);
       write(each.replica == 0 ? "a" : "b", T0 + each.scrapedMs, each.scrapedMs / 1000.0);
@@ -384,7 +384,7 @@ final class HaPairTest {
       for (int second : new int[] {0, 15, 30, 45, 600}) {
         long bits = second == 45 ? Samples.STALE : 0;
         SampleBatch.Builder batch = new SampleBatch.Builder();
-        batch.series(labels).sender(new SampleBatch.Sender(new Replica("c", "a"), false));
+        batch.series(labels).sender(new SampleBatch.Sender(new HaSender("c", "a"), false));
         if (isHistogram) {
           batch.histogram(T0 + second * 1000L, emptyHistogram(bits));
         } else {

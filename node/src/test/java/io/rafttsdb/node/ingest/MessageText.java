@@ -1,6 +1,5 @@
 package io.rafttsdb.node.ingest;
 
-import io.rafttsdb.node.ingest.Refusals.BadItem;
 import io.rafttsdb.storage.model.IntegerHistogram;
 import io.rafttsdb.storage.model.MetricMetadata.MetricType;
 import io.rafttsdb.storage.model.NativeHistogram;

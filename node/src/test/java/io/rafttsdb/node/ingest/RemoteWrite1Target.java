@@ -3,7 +3,7 @@ package io.rafttsdb.node.ingest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.fuzz.FuzzTarget;
-import io.rafttsdb.node.http.ServerSecurity.UserLabel;
+import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.node.ingest.RequestBody.Place;
 import io.rafttsdb.node.ingest.RequestDecoder.Home;
 import io.rafttsdb.node.relabel.RelabelRules;

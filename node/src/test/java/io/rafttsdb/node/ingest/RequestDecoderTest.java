@@ -3,8 +3,8 @@ package io.rafttsdb.node.ingest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rafttsdb.node.ha.ReplicaActivity;
-import io.rafttsdb.node.ha.ReplicaFilter;
+import io.rafttsdb.node.ha.HaActivity;
+import io.rafttsdb.node.ha.HaFilter;
 import io.rafttsdb.node.ingest.RequestDecoder.Naming;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.model.ClusterVersions;
@@ -51,10 +51,10 @@ final class RequestDecoderTest {
 
   /** Of a cluster without settings: no replica is told apart. */
   static final SenderReader NOBODY =
-      new SenderReader(null, new ReplicaFilter(new ReplicaActivity(System::nanoTime)));
+      new SenderReader(null, new HaFilter(new HaActivity(System::nanoTime)));
 
   static RequestDecoder decoder(SeriesCache cache) {
-    ReplicaFilter replicas = new ReplicaFilter(new ReplicaActivity(System::nanoTime));
+    HaFilter replicas = new HaFilter(new HaActivity(System::nanoTime));
     return new RequestDecoder(cache, replicas);
   }
 

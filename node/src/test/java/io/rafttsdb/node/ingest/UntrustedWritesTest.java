@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.Slow;
-import io.rafttsdb.node.http.ServerSecurity.UserLabel;
+import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.node.ingest.RandomWrites.Protocol;
 import io.rafttsdb.node.security.TestAuthority;
 import io.rafttsdb.node.security.User.Role;

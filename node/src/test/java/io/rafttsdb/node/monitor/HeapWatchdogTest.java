@@ -2,8 +2,7 @@ package io.rafttsdb.node.monitor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.node.monitor.HeapPlan.HeapWatchdog;
-import io.rafttsdb.node.monitor.HeapPlan.HeapWatchdog.Progress;
+import io.rafttsdb.node.monitor.HeapWatchdog.Progress;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;

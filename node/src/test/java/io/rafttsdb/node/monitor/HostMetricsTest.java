@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.node.monitor.HostMetrics.HostDevices;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
-import io.rafttsdb.node.monitor.NodeMetrics.TextFormat;
-import io.rafttsdb.node.monitor.ProcessMetrics.JvmMetrics;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

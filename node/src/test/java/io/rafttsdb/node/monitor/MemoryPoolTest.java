@@ -5,8 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.awaitility.Awaitility.await;
 
-import io.rafttsdb.node.monitor.MemoryPool.MemoryRefused;
-import io.rafttsdb.node.monitor.MemoryPool.MemoryRefused.Kind;
+import io.rafttsdb.node.monitor.MemoryRefused.Kind;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;

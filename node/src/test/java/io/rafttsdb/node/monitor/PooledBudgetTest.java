@@ -3,9 +3,6 @@ package io.rafttsdb.node.monitor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rafttsdb.node.monitor.Deadline.RequestCanceled;
-import io.rafttsdb.node.monitor.Deadline.RequestTimedOut;
-import io.rafttsdb.node.monitor.MemoryPool.MemoryRefused;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 

@@ -10,7 +10,7 @@ import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.node.cluster.FreePorts;
 import io.rafttsdb.node.cluster.ReplicaSlot;
 import io.rafttsdb.node.cluster.ShardPeers;
-import io.rafttsdb.node.ha.ReplicaActivity;
+import io.rafttsdb.node.ha.HaActivity;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.ingest.WriteEndpoint;
@@ -21,11 +21,11 @@ import io.rafttsdb.node.query.AdminEndpoints.ShardFanOut;
 import io.rafttsdb.raft.CheckedShard;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.RaftNode;
-import io.rafttsdb.raft.RaftNode.ShardSetup;
 import io.rafttsdb.raft.ReplicaConfig;
 import io.rafttsdb.raft.ReplicaConfig.FirstRole;
 import io.rafttsdb.raft.ReplicaLimits;
 import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.raft.ShardSetup;
 import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.storage.model.BlockPolicy;
 import io.rafttsdb.storage.model.Settings;
@@ -137,7 +137,7 @@ final class ShardFanOutTest {
               new HeadGauge(slot::shards, Long.MAX_VALUE, System::nanoTime),
               standstill,
               client,
-              new ReplicaActivity(System::nanoTime),
+              new HaActivity(System::nanoTime),
               instruments);
       byte[] body =
           RemoteWriteRequest.of(

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.node.config.RuleSettings;
 import io.rafttsdb.node.monitor.Deadline;
-import io.rafttsdb.node.monitor.Deadline.RequestTimedOut;
 import io.rafttsdb.node.monitor.MemoryPool;
-import io.rafttsdb.node.monitor.MemoryPool.MemoryRefused;
+import io.rafttsdb.node.monitor.MemoryRefused;
 import io.rafttsdb.node.monitor.PooledBudget;
+import io.rafttsdb.node.monitor.RequestTimedOut;
 import io.rafttsdb.node.query.ApiError;
 import io.rafttsdb.node.rules.AlertingRule.Context;
 import io.rafttsdb.node.rules.Rule.RuleFailure;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.command.CommandCodec;
 import io.rafttsdb.node.rules.Recorded.Result;
-import io.rafttsdb.promql.PromQl.SeriesSource;
+import io.rafttsdb.promql.SeriesSource;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.SampleBatch;

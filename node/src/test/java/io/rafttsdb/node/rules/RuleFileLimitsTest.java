@@ -5,11 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.node.monitor.Deadline;
-import io.rafttsdb.node.monitor.Deadline.RequestTimedOut;
 import io.rafttsdb.node.monitor.MemoryPool;
-import io.rafttsdb.node.monitor.MemoryPool.MemoryRefused;
+import io.rafttsdb.node.monitor.MemoryRefused;
 import io.rafttsdb.node.monitor.PooledBudget;
-import io.rafttsdb.node.rules.GroupStatus.RuleStatus;
+import io.rafttsdb.node.monitor.RequestTimedOut;
 import java.io.ByteArrayOutputStream;
 import java.time.Duration;
 import java.util.Collections;

@@ -8,7 +8,6 @@ import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.RecordingAlertmanager;
 import io.rafttsdb.node.RecordingAlertmanager.Sent;
 import io.rafttsdb.node.Slow;
-import io.rafttsdb.node.rules.RuleStore.GroupKey;
 import java.net.URLEncoder;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;

@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.Slow;
-import io.rafttsdb.node.rules.RuleStore.GroupKey;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 import io.rafttsdb.node.NodesInProcess;
 import io.rafttsdb.node.RecordingAlertmanager;
 import io.rafttsdb.node.Slow;
-import io.rafttsdb.node.rules.RuleStore.GroupKey;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.Callable;

@@ -3,7 +3,6 @@ package io.rafttsdb.node.rules;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.node.rules.Carryover.Gap;
-import io.rafttsdb.node.rules.RuleStore.GroupKey;
 import java.util.List;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;

@@ -2,7 +2,6 @@ package io.rafttsdb.node.rules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.node.rules.RuleStore.GroupKey;
 import io.rafttsdb.node.rules.SlotPlan.Next;
 import java.util.HashMap;
 import java.util.List;

@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.config.NodeConfig.SecurityFiles;
-import io.rafttsdb.node.security.NodeSecurity.ReloadedFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardOpenOption.APPEND;
 
 import io.rafttsdb.node.config.NodeConfig.SecurityFiles;
-import io.rafttsdb.node.http.ServerSecurity.UserLabel;
+import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.node.security.User.Role;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rafttsdb.node.http.ServerSecurity.AccessCheck.Pass;
-import io.rafttsdb.node.http.ServerSecurity.AccessCheck.Refusal;
-import io.rafttsdb.node.http.ServerSecurity.UserLabel;
+import io.rafttsdb.node.http.AccessCheck.Pass;
+import io.rafttsdb.node.http.AccessCheck.Refusal;
+import io.rafttsdb.node.http.UserLabel;
 import io.rafttsdb.node.security.User.Role;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,9 +1,9 @@
 package io.rafttsdb.node.simulation;
 
 import io.rafttsdb.command.CommandCodec;
-import io.rafttsdb.command.CommandCodec.UnknownFormat;
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.LogCommand.CommandResult;
+import io.rafttsdb.command.UnknownFormat;
 import io.rafttsdb.raft.EntryApplier.Result;
 import io.rafttsdb.storage.model.AppendResult;
 import io.rafttsdb.storage.model.SampleBatch;

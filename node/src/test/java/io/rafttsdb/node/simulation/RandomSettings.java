@@ -1,10 +1,10 @@
 package io.rafttsdb.node.simulation;
 
 import io.rafttsdb.storage.model.ClusterVersions;
+import io.rafttsdb.storage.model.HaSender;
 import io.rafttsdb.storage.model.IngestSettings;
 import io.rafttsdb.storage.model.IngestSettings.Preference;
 import io.rafttsdb.storage.model.ProtocolSettings;
-import io.rafttsdb.storage.model.Replica;
 import io.rafttsdb.storage.model.Settings;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -46,7 +46,7 @@ final class RandomSettings {
   }
 
   private IngestSettings ingest(long nowMs) {
-    Replica preferred = new Replica(Scrapers.CLUSTER, Scrapers.REPLICAS.getFirst());
+    HaSender preferred = new HaSender(Scrapers.CLUSTER, Scrapers.REPLICAS.getFirst());
     return new IngestSettings(
         chance.mostly(Feature.HA_PAIRS) ? IngestSettings.REPLICA_LABEL_DEFAULT : "",
         chance.oneIn(4, Feature.HA_PAIRS) ? "instance" : "cluster",

@@ -3,10 +3,10 @@ package io.rafttsdb.node.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.command.CommandCodec;
-import io.rafttsdb.command.CommandCodec.UnknownFormat;
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.command.Stamp;
+import io.rafttsdb.command.UnknownFormat;
 import io.rafttsdb.raft.EntryApplier.Result;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.model.Decisions;

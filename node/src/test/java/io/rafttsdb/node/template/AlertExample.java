@@ -1,8 +1,7 @@
 package io.rafttsdb.node.template;
 
-import io.rafttsdb.node.template.Template.AlertValues;
-import io.rafttsdb.node.template.Template.AlertValues.Queries;
-import io.rafttsdb.node.template.Template.AlertValues.Sample;
+import io.rafttsdb.node.template.AlertValues.Queries;
+import io.rafttsdb.node.template.AlertValues.Sample;
 import io.rafttsdb.promql.value.QueryException.EvaluationError;
 import io.rafttsdb.storage.model.RequestBudget;
 import java.util.List;

@@ -4,11 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.node.monitor.Deadline;
-import io.rafttsdb.node.monitor.Deadline.RequestTimedOut;
 import io.rafttsdb.node.monitor.MemoryPool;
-import io.rafttsdb.node.monitor.MemoryPool.MemoryRefused;
+import io.rafttsdb.node.monitor.MemoryRefused;
 import io.rafttsdb.node.monitor.PooledBudget;
-import io.rafttsdb.node.template.Template.AlertValues;
+import io.rafttsdb.node.monitor.RequestTimedOut;
 import io.rafttsdb.node.template.Template.TemplateError;
 import io.rafttsdb.storage.model.RequestBudget;
 import java.time.Duration;

@@ -6,7 +6,7 @@ import io.rafttsdb.promql.value.Histogram;
 import io.rafttsdb.promql.value.HistogramTable;
 import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
 import io.rafttsdb.storage.model.SampleCursor;
-import io.rafttsdb.storage.model.Samples.SampleKind;
+import io.rafttsdb.storage.model.SampleKind;
 
 /** Reads a column as samples at the grid's times; removes histograms from it as they are read. */
 final class ColumnCursor implements SampleCursor, HeldHistograms {

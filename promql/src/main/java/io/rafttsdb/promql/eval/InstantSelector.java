@@ -13,8 +13,8 @@ import io.rafttsdb.promql.value.HistogramTable;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.SampleCursor.FloatRun;
+import io.rafttsdb.storage.model.SampleKind;
 import io.rafttsdb.storage.model.Samples;
-import io.rafttsdb.storage.model.Samples.SampleKind;
 import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 

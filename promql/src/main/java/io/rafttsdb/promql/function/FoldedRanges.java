@@ -1,8 +1,8 @@
 package io.rafttsdb.promql.function;
 
-import io.rafttsdb.promql.value.Annotations.HistogramAnnotations;
 import io.rafttsdb.promql.value.Column;
 import io.rafttsdb.promql.value.Costs;
+import io.rafttsdb.promql.value.HistogramAnnotations;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import org.jspecify.annotations.Nullable;

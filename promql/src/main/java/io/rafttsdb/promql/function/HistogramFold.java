@@ -2,10 +2,10 @@ package io.rafttsdb.promql.function;
 
 import static java.util.Objects.requireNonNull;
 
-import io.rafttsdb.promql.value.Annotations.HistogramAnnotations;
 import io.rafttsdb.promql.value.Column;
 import io.rafttsdb.promql.value.Histogram;
 import io.rafttsdb.promql.value.Histogram.Fit;
+import io.rafttsdb.promql.value.HistogramAnnotations;
 import io.rafttsdb.promql.value.HistogramTable;
 import org.jspecify.annotations.Nullable;
 

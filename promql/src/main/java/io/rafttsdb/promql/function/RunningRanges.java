@@ -1,7 +1,7 @@
 package io.rafttsdb.promql.function;
 
-import io.rafttsdb.promql.value.Annotations.HistogramAnnotations;
 import io.rafttsdb.promql.value.Costs;
+import io.rafttsdb.promql.value.HistogramAnnotations;
 import io.rafttsdb.promql.value.HistogramTable;
 import java.util.function.Supplier;
 

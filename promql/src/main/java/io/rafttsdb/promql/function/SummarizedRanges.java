@@ -4,10 +4,10 @@ import static java.util.Objects.requireNonNull;
 
 import io.rafttsdb.promql.function.Function.OverRange;
 import io.rafttsdb.promql.function.Window.Sample;
-import io.rafttsdb.promql.value.Annotations.HistogramAnnotations;
 import io.rafttsdb.promql.value.Column;
 import io.rafttsdb.promql.value.Costs;
 import io.rafttsdb.promql.value.Histogram;
+import io.rafttsdb.promql.value.HistogramAnnotations;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

@@ -19,7 +19,6 @@ import io.rafttsdb.promql.ast.Expr.VectorSelector;
 import io.rafttsdb.promql.ast.Quoting;
 import io.rafttsdb.promql.function.Function.Signature;
 import io.rafttsdb.promql.function.Functions;
-import io.rafttsdb.promql.parse.Parser.ParseError;
 import io.rafttsdb.storage.model.Matcher;
 import java.util.HashSet;
 import java.util.Locale;

@@ -1,7 +1,6 @@
 package io.rafttsdb.promql.parse;
 
 import io.rafttsdb.promql.ast.Quoting;
-import io.rafttsdb.promql.parse.Parser.ParseError;
 import io.rafttsdb.promql.parse.Tokens.Token;
 import io.rafttsdb.promql.parse.Tokens.Token.Kind;
 import io.rafttsdb.storage.model.RequestBudget;

@@ -18,7 +18,6 @@ import io.rafttsdb.promql.ast.Quoting;
 import io.rafttsdb.promql.function.Functions;
 import io.rafttsdb.promql.parse.Tokens.Token;
 import io.rafttsdb.promql.parse.Tokens.Token.Kind;
-import io.rafttsdb.promql.value.QueryException.InvalidQuery;
 import io.rafttsdb.storage.model.RegexCompiler;
 import io.rafttsdb.storage.model.RequestBudget;
 import java.util.ArrayList;
@@ -347,23 +346,5 @@ public final class Parser {
   private @Nullable Token grouping() {
     Token token = tokens.peek();
     return token.isWord("by") || token.isWord("without") ? tokens.take() : null;
-  }
-
-  /** The message begins with line and column from 1, the latter counted in bytes of UTF-8. */
-  public static final class ParseError extends InvalidQuery {
-
-    private static final long serialVersionUID = 1L;
-
-    private final int offset;
-
-    ParseError(String query, int offset, String problem) {
-      super(new Span(offset, offset).place(query) + ": parse error: " + problem);
-      this.offset = offset;
-    }
-
-    /** The position in the query, in UTF-16 units from 0. */
-    public int offset() {
-      return offset;
-    }
   }
 }

@@ -6,7 +6,6 @@ import io.rafttsdb.promql.ast.DurationText;
 import io.rafttsdb.promql.ast.Expr.NumberLiteral;
 import io.rafttsdb.promql.ast.Expr.Span;
 import io.rafttsdb.promql.ast.Quoting;
-import io.rafttsdb.promql.parse.Parser.ParseError;
 import io.rafttsdb.promql.parse.Tokens.Token.Kind;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.RequestBudget;

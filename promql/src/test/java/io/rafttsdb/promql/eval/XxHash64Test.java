@@ -3,7 +3,6 @@ package io.rafttsdb.promql.eval;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.promql.eval.SeriesChoice.XxHash64;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 

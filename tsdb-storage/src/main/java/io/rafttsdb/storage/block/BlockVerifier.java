@@ -3,7 +3,7 @@ package io.rafttsdb.storage.block;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.storage.chunk.Chunk;
-import io.rafttsdb.storage.chunk.Chunk.CorruptChunk;
+import io.rafttsdb.storage.chunk.CorruptChunk;
 import io.rafttsdb.storage.file.ChannelFile;
 import io.rafttsdb.storage.file.ChannelFile.ReadAhead;
 import io.rafttsdb.storage.file.ReadableFile;
@@ -12,7 +12,7 @@ import io.rafttsdb.storage.index.SeriesCursor;
 import io.rafttsdb.storage.index.SeriesCursor.ChunkMeta;
 import io.rafttsdb.storage.model.CorruptFile;
 import io.rafttsdb.storage.model.SampleCursor;
-import io.rafttsdb.storage.model.Samples.SampleKind;
+import io.rafttsdb.storage.model.SampleKind;
 import io.rafttsdb.storage.model.Sha256;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -9,7 +9,7 @@ import io.rafttsdb.storage.file.DiskOutput;
 import io.rafttsdb.storage.index.IndexWriter;
 import io.rafttsdb.storage.index.SeriesCursor.ChunkMeta;
 import io.rafttsdb.storage.model.Labels;
-import io.rafttsdb.storage.model.Samples.SampleKind;
+import io.rafttsdb.storage.model.SampleKind;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.Closeable;
 import java.io.IOException;

@@ -1,6 +1,5 @@
 package io.rafttsdb.storage.chunk;
 
-import io.rafttsdb.storage.chunk.Chunk.CorruptChunk;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;

@@ -33,14 +33,4 @@ public record Chunk(Encoding encoding, long minMs, long maxMs, byte[] data)
   public SampleCursor samples() {
     return encoding.samples(data, sampleCount());
   }
-
-  /** A chunk's bytes can't be decoded; the message names the sample and position. */
-  public static final class CorruptChunk extends RuntimeException {
-
-    private static final long serialVersionUID = 1L;
-
-    CorruptChunk(String message) {
-      super(message);
-    }
-  }
 }

@@ -4,7 +4,7 @@ import io.rafttsdb.storage.model.BucketLayout;
 import io.rafttsdb.storage.model.BucketLayout.BucketSpans;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
-import io.rafttsdb.storage.model.Samples.SampleKind;
+import io.rafttsdb.storage.model.SampleKind;
 import java.util.Arrays;
 
 /**

@@ -1,8 +1,7 @@
 package io.rafttsdb.storage.chunk;
 
-import io.rafttsdb.storage.chunk.Chunk.CorruptChunk;
 import io.rafttsdb.storage.model.SampleCursor;
-import io.rafttsdb.storage.model.Samples.SampleKind;
+import io.rafttsdb.storage.model.SampleKind;
 
 /** A chunk's encoding; the code is the byte stored in files. */
 public enum Encoding {

@@ -1,12 +1,11 @@
 package io.rafttsdb.storage.chunk;
 
-import io.rafttsdb.storage.chunk.Chunk.CorruptChunk;
 import io.rafttsdb.storage.chunk.Continuation.CounterState;
 import io.rafttsdb.storage.model.BucketLayout;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.SampleCursor.NotAFloat;
 import io.rafttsdb.storage.model.SampleCursor.SequentialCursor;
-import io.rafttsdb.storage.model.Samples.SampleKind;
+import io.rafttsdb.storage.model.SampleKind;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -4,7 +4,7 @@ import io.rafttsdb.storage.chunk.Continuation.CounterState;
 import io.rafttsdb.storage.model.BucketLayout;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
-import io.rafttsdb.storage.model.Samples.SampleKind;
+import io.rafttsdb.storage.model.SampleKind;
 
 /**
  * Writes one histogram chunk in Prometheus's encoding 2 or 3 (tsdb/chunkenc/histogram.go and

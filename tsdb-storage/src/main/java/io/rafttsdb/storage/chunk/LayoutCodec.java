@@ -1,6 +1,5 @@
 package io.rafttsdb.storage.chunk;
 
-import io.rafttsdb.storage.chunk.Chunk.CorruptChunk;
 import io.rafttsdb.storage.model.BucketLayout;
 import io.rafttsdb.storage.model.BucketLayout.BucketSpans;
 

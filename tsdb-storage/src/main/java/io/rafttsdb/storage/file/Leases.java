@@ -1,6 +1,5 @@
 package io.rafttsdb.storage.file;
 
-import java.io.IOException;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -47,16 +46,6 @@ public final class Leases {
     long before = state.getAndUpdate(present -> present | CLOSED);
     if (before == 0) {
       dispose.run();
-    }
-  }
-
-  /** A resource was read after it was closed. */
-  public static final class UsedAfterClose extends IOException {
-
-    private static final long serialVersionUID = 1L;
-
-    public UsedAfterClose(String what) {
-      super(what + " was used after it was closed");
     }
   }
 }

@@ -1,6 +1,5 @@
 package io.rafttsdb.storage.file;
 
-import io.rafttsdb.storage.file.Leases.UsedAfterClose;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;

@@ -7,9 +7,9 @@ import io.rafttsdb.storage.model.AppendResult.Attached;
 import io.rafttsdb.storage.model.AppendResult.Reason;
 import io.rafttsdb.storage.model.AppendResult.Refused;
 import io.rafttsdb.storage.model.ClusterVersions;
+import io.rafttsdb.storage.model.HaVerdict;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram;
-import io.rafttsdb.storage.model.Replica.ReplicaVerdict;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleBatch.RowExemplar;
 import io.rafttsdb.storage.model.SampleBatch.Sender;
@@ -180,7 +180,7 @@ final class BatchAppender {
 
   private boolean isDuplicate(MemSeries series, Sender sender, int i) {
     long timestampMs = batch.timestampMs(i);
-    return deduplicator.judge(series, sender.replica(), timestampMs) != ReplicaVerdict.TAKEN
+    return deduplicator.judge(series, sender.replica(), timestampMs) != HaVerdict.TAKEN
         && (batch.isStart(i)
             || !deduplicator.isOwnersLoss(
                 series, sender.replica(), timestampMs, batch.valueBits(i), batch.histogram(i)));

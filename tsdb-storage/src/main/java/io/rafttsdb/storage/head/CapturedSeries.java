@@ -1,7 +1,6 @@
 package io.rafttsdb.storage.head;
 
 import io.rafttsdb.storage.block.Intervals;
-import io.rafttsdb.storage.head.ChunkStore.ChunkLease;
 import io.rafttsdb.storage.head.HeadSeriesView.CapturedChunk;
 import io.rafttsdb.storage.index.LabelOrder;
 import io.rafttsdb.storage.model.BudgetScope;

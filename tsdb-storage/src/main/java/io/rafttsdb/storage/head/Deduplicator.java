@@ -4,11 +4,11 @@ import static io.rafttsdb.storage.head.MemSeries.NO_SAMPLE;
 
 import io.rafttsdb.storage.head.Ownership.Doubt;
 import io.rafttsdb.storage.model.ClusterVersions;
+import io.rafttsdb.storage.model.HaSender;
+import io.rafttsdb.storage.model.HaVerdict;
+import io.rafttsdb.storage.model.HaVerdict.Takeover;
 import io.rafttsdb.storage.model.IngestSettings;
 import io.rafttsdb.storage.model.NativeHistogram;
-import io.rafttsdb.storage.model.Replica;
-import io.rafttsdb.storage.model.Replica.ReplicaVerdict;
-import io.rafttsdb.storage.model.Replica.ReplicaVerdict.Takeover;
 import io.rafttsdb.storage.model.SampleBatch.Sender;
 import io.rafttsdb.storage.model.Samples;
 import org.jspecify.annotations.Nullable;
@@ -27,12 +27,12 @@ final class Deduplicator {
   /** Value of {@code up} after a failed scrape. */
   private static final long DOWN = Double.doubleToRawLongBits(0);
 
-  private final Replicas replicas;
+  private final HaSenders replicas;
   private final IngestSettings settings;
   private final long cutUpToMs;
   private final boolean isLegacy;
 
-  Deduplicator(Replicas replicas, IngestSettings settings, long cutUpToMs, int clusterVersion) {
+  Deduplicator(HaSenders replicas, IngestSettings settings, long cutUpToMs, int clusterVersion) {
     this.replicas = replicas;
     this.settings = settings;
     this.cutUpToMs = cutUpToMs;
@@ -58,14 +58,14 @@ final class Deduplicator {
   }
 
   /** Decides what happens to a replica's sample of an existing series. */
-  ReplicaVerdict judge(MemSeries series, Replica replica, long timestampMs) {
+  HaVerdict judge(MemSeries series, HaSender replica, long timestampMs) {
     Ownership present = series.ownership();
     if (present == null) {
-      return ReplicaVerdict.TAKEN;
+      return HaVerdict.TAKEN;
     }
     long newestMs = newestMs(series);
     if (newestMs == NO_SAMPLE && !isLegacy) {
-      return ReplicaVerdict.TAKEN; // the series was dropped just now, so nothing is a duplicate
+      return HaVerdict.TAKEN; // the series was dropped just now, so nothing is a duplicate
     }
     return present.judge(
         id -> replicas.isSame(id, replica),
@@ -85,7 +85,7 @@ final class Deduplicator {
    */
   boolean isOwnersLoss(
       MemSeries series,
-      Replica replica,
+      HaSender replica,
       long timestampMs,
       long valueBits,
       @Nullable NativeHistogram histogram) {
@@ -98,7 +98,7 @@ final class Deduplicator {
   }
 
   /** Whether a series is owned by another replica. */
-  boolean isOwnedByOther(MemSeries series, Replica replica) {
+  boolean isOwnedByOther(MemSeries series, HaSender replica) {
     Ownership present = series.ownership();
     return present != null && !replicas.isSame(present.owner(), replica);
   }
@@ -116,7 +116,7 @@ final class Deduplicator {
     }
     long newestMs = newestMs(series);
     Takeover reason;
-    if (judge(series, sender.replica(), timestampMs) == ReplicaVerdict.TAKES_OVER) {
+    if (judge(series, sender.replica(), timestampMs) == HaVerdict.TAKES_OVER) {
       reason = timestampMs - newestMs > present.lateMs() ? Takeover.LATE : Takeover.PREFERRED;
     } else if (sender.standsIn() && timestampMs > newestMs - present.lateMs()) {
       reason = Takeover.STALE;
@@ -126,7 +126,7 @@ final class Deduplicator {
       return false;
     }
     int id = replicas.enter(sender.replica());
-    if (id == Replicas.NOBODY && !isLegacy) {
+    if (id == HaSenders.NOBODY && !isLegacy) {
       series.ownership(null); // no free id: store its samples as if they had no replica
       return true;
     }
@@ -173,11 +173,11 @@ final class Deduplicator {
    *
    * @param isRegular whether the sample is neither a stale marker nor a start sample
    */
-  void own(MemSeries series, Replica replica, long timestampMs, boolean isRegular) {
+  void own(MemSeries series, HaSender replica, long timestampMs, boolean isRegular) {
     Ownership present = series.ownership();
     if (present == null) {
       int id = replicas.enter(replica);
-      if (id == Replicas.NOBODY) {
+      if (id == HaSenders.NOBODY) {
         return; // no free id: store it as if it had no replica
       }
       int assumedMs = (int) settings.failoverTimeoutMs();

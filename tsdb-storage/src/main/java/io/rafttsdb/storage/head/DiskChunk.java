@@ -2,7 +2,7 @@ package io.rafttsdb.storage.head;
 
 import io.rafttsdb.storage.chunk.Encoding;
 import io.rafttsdb.storage.head.HeadChunk.ChunkFacts;
-import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles.HeadChunkPlace;
+import io.rafttsdb.storage.head.chunkfile.HeadChunkPlace;
 import io.rafttsdb.storage.model.Uvarint;
 import java.nio.ByteBuffer;
 import java.util.Arrays;

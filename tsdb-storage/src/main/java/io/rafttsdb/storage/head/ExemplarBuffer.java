@@ -2,12 +2,11 @@ package io.rafttsdb.storage.head;
 
 import io.rafttsdb.storage.file.DiskOutput;
 import io.rafttsdb.storage.file.FileScanner;
-import io.rafttsdb.storage.head.ImageReader.ImageFormat;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Exemplar;
-import io.rafttsdb.storage.model.Exemplar.SelectedExemplars.SeriesExemplars;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
+import io.rafttsdb.storage.model.SelectedExemplars.SeriesExemplars;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,6 +1,5 @@
 package io.rafttsdb.storage.head;
 
-import io.rafttsdb.storage.head.ChunkStore.ChunkLease;
 import io.rafttsdb.storage.head.DecisionDigest.Kind;
 import io.rafttsdb.storage.head.KeyValueTable.TableFull;
 import io.rafttsdb.storage.head.SeriesTable.SeriesPage;
@@ -11,16 +10,16 @@ import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.CutResult;
 import io.rafttsdb.storage.model.Decisions;
+import io.rafttsdb.storage.model.HaSender;
+import io.rafttsdb.storage.model.HaSenderStats;
+import io.rafttsdb.storage.model.HaVerdict;
 import io.rafttsdb.storage.model.ImmutableHeadRange;
+import io.rafttsdb.storage.model.KeyValue;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
-import io.rafttsdb.storage.model.Replica;
-import io.rafttsdb.storage.model.Replica.ReplicaStats;
-import io.rafttsdb.storage.model.Replica.ReplicaVerdict;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Transaction;
-import io.rafttsdb.storage.model.Transaction.KeyValue;
 import io.rafttsdb.storage.model.Transaction.Outcome;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.Closeable;
@@ -349,12 +348,12 @@ public final class Head implements Closeable {
   /**
    * Predicts the verdict on an HA replica's sample of an existing series; apply decides finally.
    */
-  public ReplicaVerdict judge(long ref, Replica replica, long timestampMs) {
+  public HaVerdict judge(long ref, HaSender replica, long timestampMs) {
     MemSeries series = contents.table.series(ref);
     HeadState state = published;
     Settings settings = state.settings();
     if (series == null || settings == null) {
-      return ReplicaVerdict.TAKEN;
+      return HaVerdict.TAKEN;
     }
     return new Deduplicator(
             contents.replicas, settings.ingest(), state.cutUpToMs(), state.clusterVersion())
@@ -385,7 +384,7 @@ public final class Head implements Closeable {
   }
 
   /** Counts owned series, and the takeovers that this node applied, per HA replica. Thread-safe. */
-  public List<ReplicaStats> replicaStats() {
+  public List<HaSenderStats> replicaStats() {
     return contents.replicas.stats(contents.table, published.nextRef());
   }
 

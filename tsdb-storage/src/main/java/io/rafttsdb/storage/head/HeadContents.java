@@ -33,7 +33,7 @@ final class HeadContents {
   final OutOfOrderSeries outOfOrder;
   final StartZeroSeries startZeros = new StartZeroSeries(totals);
   final ExemplarBuffer exemplars = new ExemplarBuffer();
-  final Replicas replicas = new Replicas();
+  final HaSenders replicas = new HaSenders();
   final SeriesLimits limits = new SeriesLimits(table, immutableHeads, () -> this.clusterVersion);
   final DecisionDigest digest = new DecisionDigest(table);
 

@@ -1,6 +1,5 @@
 package io.rafttsdb.storage.head;
 
-import io.rafttsdb.storage.head.ChunkStore.ChunkLease;
 import io.rafttsdb.storage.head.ExemplarBuffer.ExemplarSlice;
 import io.rafttsdb.storage.head.Isolation.NotesSince;
 import io.rafttsdb.storage.head.Isolation.SeriesCounts;
@@ -9,7 +8,6 @@ import io.rafttsdb.storage.index.Refs;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.ChargedStrings;
-import io.rafttsdb.storage.model.Exemplar.SelectedExemplars;
 import io.rafttsdb.storage.model.HeadStats;
 import io.rafttsdb.storage.model.HeadStats.AttachmentStats;
 import io.rafttsdb.storage.model.HeadStats.LabelCounts;
@@ -22,6 +20,7 @@ import io.rafttsdb.storage.model.QueryFailure.LimitExceeded;
 import io.rafttsdb.storage.model.QueryFailure.QueryOvertaken;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleChanges;
+import io.rafttsdb.storage.model.SelectedExemplars;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;

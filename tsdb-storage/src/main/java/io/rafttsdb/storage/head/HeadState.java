@@ -4,9 +4,9 @@ import io.rafttsdb.storage.block.Intervals;
 import io.rafttsdb.storage.head.ExemplarBuffer.ExemplarSlice;
 import io.rafttsdb.storage.head.HeadSeriesView.OutOfOrderSamples;
 import io.rafttsdb.storage.manifest.Manifest;
+import io.rafttsdb.storage.model.HaSender;
 import io.rafttsdb.storage.model.HeadStats;
 import io.rafttsdb.storage.model.ImmutableHeadRange;
-import io.rafttsdb.storage.model.Replica;
 import io.rafttsdb.storage.model.SampleChanges;
 import io.rafttsdb.storage.model.Settings;
 import java.util.ArrayList;
@@ -56,7 +56,7 @@ record HeadState(
     HeadDeletes deletes,
     ExemplarSlice exemplars,
     MetadataTable metadata,
-    List<Replica> replicas,
+    List<HaSender> replicas,
     KeyValueTable keyValues) {
 
   /** The block range; meaningful once the state has samples. */

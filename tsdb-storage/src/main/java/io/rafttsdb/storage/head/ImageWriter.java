@@ -9,8 +9,7 @@ import io.rafttsdb.storage.file.Disk.DiskFile;
 import io.rafttsdb.storage.file.DiskOutput;
 import io.rafttsdb.storage.head.HeadChunk.ChunkFacts;
 import io.rafttsdb.storage.head.HeadSnapshot.OpenHistogramChunk;
-import io.rafttsdb.storage.head.ImageReader.ImageFormat;
-import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles.HeadChunkPlace;
+import io.rafttsdb.storage.head.chunkfile.HeadChunkPlace;
 import io.rafttsdb.storage.manifest.ManifestCodec;
 import io.rafttsdb.storage.model.HistogramEncoding;
 import io.rafttsdb.storage.model.ImmutableHeadRange;
@@ -139,7 +138,7 @@ public final class ImageWriter {
     if (version >= ImageFormat.VERSION_OF_REPLICAS) {
       Settings settings = state.settings();
       output.putSized(settings == null ? new byte[0] : settings.ingest().texts().canonical());
-      Replicas.write(snapshot, output);
+      HaSenders.write(snapshot, output);
     }
     if (version >= ImageFormat.VERSION_OF_KEY_VALUES) {
       state.keyValues().write(output);

@@ -1,7 +1,6 @@
 package io.rafttsdb.storage.head;
 
-import io.rafttsdb.storage.file.Leases.UsedAfterClose;
-import io.rafttsdb.storage.head.ChunkStore.ChunkLease;
+import io.rafttsdb.storage.file.UsedAfterClose;
 import io.rafttsdb.storage.model.ImmutableHeadRange;
 
 /**

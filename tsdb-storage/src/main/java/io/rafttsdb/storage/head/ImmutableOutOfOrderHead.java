@@ -1,6 +1,5 @@
 package io.rafttsdb.storage.head;
 
-import io.rafttsdb.storage.head.ChunkStore.ChunkLease;
 import io.rafttsdb.storage.head.HeadReader.UnreadSeries;
 import io.rafttsdb.storage.index.Refs;
 import io.rafttsdb.storage.model.ImmutableHeadRange;

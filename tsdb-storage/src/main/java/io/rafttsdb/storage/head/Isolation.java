@@ -4,7 +4,6 @@ import static java.lang.invoke.ConstantBootstraps.fieldVarHandle;
 import static java.lang.invoke.MethodHandles.lookup;
 
 import io.rafttsdb.storage.block.Intervals;
-import io.rafttsdb.storage.head.ChunkStore.ChunkLease;
 import io.rafttsdb.storage.head.HeadSeriesView.CapturedChunk;
 import io.rafttsdb.storage.head.HeadSeriesView.OutOfOrderSamples;
 import io.rafttsdb.storage.index.Refs;

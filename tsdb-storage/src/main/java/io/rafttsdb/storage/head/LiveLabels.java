@@ -2,7 +2,6 @@ package io.rafttsdb.storage.head;
 
 import static java.util.Objects.requireNonNull;
 
-import io.rafttsdb.storage.head.ChunkStore.ChunkLease;
 import io.rafttsdb.storage.head.Isolation.NotesSince;
 import io.rafttsdb.storage.head.Isolation.SeriesCounts;
 import io.rafttsdb.storage.index.LabelIndex;

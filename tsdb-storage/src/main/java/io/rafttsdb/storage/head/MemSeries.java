@@ -14,8 +14,8 @@ import io.rafttsdb.storage.index.LabelBytes;
 import io.rafttsdb.storage.index.LabelIndex;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram;
+import io.rafttsdb.storage.model.SampleKind;
 import io.rafttsdb.storage.model.Samples;
-import io.rafttsdb.storage.model.Samples.SampleKind;
 import java.lang.invoke.VarHandle;
 import org.jspecify.annotations.Nullable;
 

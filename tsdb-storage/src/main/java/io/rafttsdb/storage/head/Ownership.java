@@ -1,6 +1,6 @@
 package io.rafttsdb.storage.head;
 
-import io.rafttsdb.storage.model.Replica.ReplicaVerdict;
+import io.rafttsdb.storage.model.HaVerdict;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * the owner is half a scrape interval late; then the next sender takes over, for that series only.
  * See docs/ha-pairs.md. Immutable.
  *
- * @param owner the owner's id in {@link Replicas}
+ * @param owner the owner's id in {@link HaSenders}
  * @param intervalMs estimated interval between the owner's samples
  * @param isMeasured whether the next interval updates the estimate; false after another replica's
  *     sample, a stale marker or a start sample
@@ -53,7 +53,7 @@ record Ownership(
    * @param startMs all samples in the gap after this time are the filling replica's
    * @param frontMs newest sample in the gap, or the one before the gap
    * @param endMs the first sample after the gap
-   * @param owner the filling replica, or {@link Replicas#NOBODY}
+   * @param owner the filling replica, or {@link HaSenders#NOBODY}
    */
   record Hole(long startMs, long frontMs, long endMs, int owner) {}
 
@@ -84,7 +84,7 @@ record Ownership(
    * @param oldestMs timestamp before which the series has a hole
    * @param isLegacy whether to decide as release 0.1.0 does
    */
-  ReplicaVerdict judge(
+  HaVerdict judge(
       IntPredicate isReplica,
       boolean isPreferred,
       long newestMs,
@@ -97,33 +97,33 @@ record Ownership(
         return taken(timestampMs > startMs);
       }
       return isPreferred || timestampMs - newestMs > lateMs()
-          ? ReplicaVerdict.TAKES_OVER
-          : ReplicaVerdict.DUPLICATE;
+          ? HaVerdict.TAKES_OVER
+          : HaVerdict.DUPLICATE;
     }
     if (isOwn && startMs == Long.MIN_VALUE) {
-      return ReplicaVerdict.TAKEN; // no other replica ever wrote the series
+      return HaVerdict.TAKEN; // no other replica ever wrote the series
     }
     Hole hole = holeOf(timestampMs, oldestMs);
     if (hole == null) {
       return taken(isOwn && timestampMs > startMs);
     }
     if (isOwn && startMs <= hole.startMs) {
-      return ReplicaVerdict.TAKEN; // it wrote on both sides of the gap
+      return HaVerdict.TAKEN; // it wrote on both sides of the gap
     }
     if (hole.endMs - timestampMs < scrapeMs()) {
-      return ReplicaVerdict.DUPLICATE;
+      return HaVerdict.DUPLICATE;
     }
     if (isReplica.test(hole.owner)) {
       // A retry brings again what was dropped for being too close to the sample before the gap.
       return taken(
           isLegacy || hole.startMs == Long.MIN_VALUE || timestampMs - hole.startMs > scrapeMs());
     }
-    long distanceMs = hole.owner == Replicas.NOBODY ? scrapeMs() : lateMs();
+    long distanceMs = hole.owner == HaSenders.NOBODY ? scrapeMs() : lateMs();
     return taken(hole.frontMs == Long.MIN_VALUE || timestampMs - hole.frontMs > distanceMs);
   }
 
-  private static ReplicaVerdict taken(boolean isTaken) {
-    return isTaken ? ReplicaVerdict.TAKEN : ReplicaVerdict.DUPLICATE;
+  private static HaVerdict taken(boolean isTaken) {
+    return isTaken ? HaVerdict.TAKEN : HaVerdict.DUPLICATE;
   }
 
   /** Returns the hole that contains a time, or null. The time before all samples is a hole too. */
@@ -138,7 +138,7 @@ record Ownership(
     }
     long endMs = oldestMs.getAsLong();
     return timestampMs < endMs
-        ? new Hole(Long.MIN_VALUE, Long.MIN_VALUE, endMs, Replicas.NOBODY)
+        ? new Hole(Long.MIN_VALUE, Long.MIN_VALUE, endMs, HaSenders.NOBODY)
         : null;
   }
 
@@ -232,7 +232,7 @@ record Ownership(
     }
     List<Hole> present = holes;
     if (isHole) {
-      present = with(new Hole(beforeMs, beforeMs, timestampMs, Replicas.NOBODY), holes);
+      present = with(new Hole(beforeMs, beforeMs, timestampMs, HaSenders.NOBODY), holes);
     }
     return new Ownership(owner, interval, isRegular, left, startMs, present);
   }

@@ -15,7 +15,7 @@ public sealed interface AppendResult {
    * @param refusedHistograms how many of the refused samples are histograms
    * @param refused the first refused samples, at most {@link #REFUSED_KEPT_MAX}
    * @param attached the outcome for exemplars and metadata
-   * @param duplicates samples that another {@link Replica} has already written
+   * @param duplicates samples that another {@link HaSender} has already written
    */
   record Judged(
       int stored,

@@ -1,7 +1,5 @@
 package io.rafttsdb.storage.model;
 
-import io.rafttsdb.storage.model.Transaction.KeyValue;
-
 /**
  * The cluster version says what every member can read and build. A log entry raises it; the entry,
  * image and block formats that a version introduces are written only from that entry on.
@@ -20,7 +18,7 @@ public final class ClusterVersions {
   /** Entries may carry the start times of counters ({@link SampleBatch#isStart}). */
   public static final int START_TIMES = 3;
 
-  /** Entries may name the {@link Replica} that sent a series, and series have owners. */
+  /** Entries may name the {@link HaSender} that sent a series, and series have owners. */
   public static final int REPLICAS = 4;
 
   /** No release that knows this version serves reads from a leader lease. */

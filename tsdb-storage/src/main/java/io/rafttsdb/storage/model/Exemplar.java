@@ -1,7 +1,6 @@
 package io.rafttsdb.storage.model;
 
 import java.util.Comparator;
-import java.util.List;
 
 /**
  * An example observation of a series, with labels of its own such as a trace id.
@@ -29,20 +28,5 @@ public record Exemplar(Labels labels, long timestampMs, long valueBits) {
 
   public boolean isTooLong() {
     return labels.characterCount() > LABEL_CHARACTERS_MAX;
-  }
-
-  /**
-   * The result of an exemplar query as of one log entry, grouped by series and sorted by labels.
-   */
-  public record SelectedExemplars(long index, List<SeriesExemplars> series) {
-    public SelectedExemplars {
-      series = List.copyOf(series);
-    }
-
-    public record SeriesExemplars(Labels labels, List<Exemplar> exemplars) {
-      public SeriesExemplars {
-        exemplars = List.copyOf(exemplars);
-      }
-    }
   }
 }

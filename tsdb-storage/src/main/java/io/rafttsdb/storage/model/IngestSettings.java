@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
 /**
  * The ingestion settings, part of {@link Settings} since {@link ClusterVersions#REPLICAS}.
  *
- * @param replicaLabel the label that names a series' {@link Replica}; empty disables deduplication
+ * @param replicaLabel the label that names a series' {@link HaSender}; empty disables deduplication
  * @param clusterLabel the label that the replicas of one group share
  * @param failoverTimeoutMs after which another replica takes over a series whose scrape interval is
  *     not known yet
@@ -69,7 +69,7 @@ public record IngestSettings(
    *
    * @param untilMs the preference does not apply to samples at or after this time
    */
-  public record Preference(Replica replica, long untilMs) {}
+  public record Preference(HaSender replica, long untilMs) {}
 
   public IngestSettings {
     preferences = List.copyOf(preferences);
@@ -139,7 +139,7 @@ public record IngestSettings(
   }
 
   /** Whether a replica is preferred for samples at this time. */
-  public boolean prefers(Replica replica, long timestampMs) {
+  public boolean prefers(HaSender replica, long timestampMs) {
     for (Preference each : preferences) {
       if (timestampMs < each.untilMs && each.replica.equals(replica)) {
         return true;
@@ -213,8 +213,8 @@ public record IngestSettings(
     return text.lines()
         .map(line -> {
           String[] parts = line.split("&", 3);
-          Replica replica =
-              new Replica(URLDecoder.decode(parts[0], UTF_8), URLDecoder.decode(parts[1], UTF_8));
+          HaSender replica =
+              new HaSender(URLDecoder.decode(parts[0], UTF_8), URLDecoder.decode(parts[1], UTF_8));
           return new Preference(replica, Long.parseLong(parts[2]));
         })
         .toList();

@@ -2,7 +2,6 @@ package io.rafttsdb.storage.model;
 
 import io.rafttsdb.storage.model.BucketLayout.BucketSpans;
 import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
-import io.rafttsdb.storage.model.Samples.SampleKind;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 

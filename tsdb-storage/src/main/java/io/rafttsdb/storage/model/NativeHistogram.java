@@ -1,7 +1,6 @@
 package io.rafttsdb.storage.model;
 
 import io.rafttsdb.storage.model.BucketLayout.BucketSpans;
-import io.rafttsdb.storage.model.Samples.SampleKind;
 import org.jspecify.annotations.Nullable;
 
 /**

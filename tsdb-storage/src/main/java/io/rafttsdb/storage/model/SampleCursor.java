@@ -1,7 +1,5 @@
 package io.rafttsdb.storage.model;
 
-import io.rafttsdb.storage.model.Samples.SampleKind;
-
 /** Iterates over one series' samples in time order, starting before the first. Not thread-safe. */
 public interface SampleCursor {
 

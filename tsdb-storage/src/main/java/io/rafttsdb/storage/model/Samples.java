@@ -9,10 +9,4 @@ public final class Samples {
   public static final long NAN = 0x7ff8000000000001L;
 
   private Samples() {}
-
-  public enum SampleKind {
-    FLOAT,
-    HISTOGRAM,
-    FLOAT_HISTOGRAM
-  }
 }

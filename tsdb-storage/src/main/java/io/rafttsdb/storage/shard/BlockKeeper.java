@@ -1,7 +1,7 @@
 package io.rafttsdb.storage.shard;
 
 import io.rafttsdb.storage.block.Block;
-import io.rafttsdb.storage.file.Leases.UsedAfterClose;
+import io.rafttsdb.storage.file.UsedAfterClose;
 import io.rafttsdb.storage.head.ImmutableHead;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.Manifest;

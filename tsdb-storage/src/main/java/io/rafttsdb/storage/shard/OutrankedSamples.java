@@ -4,7 +4,7 @@ import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.block.BlockReader;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.block.merge.SeriesMerge;
-import io.rafttsdb.storage.chunk.Chunk.CorruptChunk;
+import io.rafttsdb.storage.chunk.CorruptChunk;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.shard.MissingSamples.StoredSeries;
 import java.io.IOException;

@@ -3,7 +3,7 @@ package io.rafttsdb.storage.shard;
 import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.block.BlockReader;
 import io.rafttsdb.storage.block.merge.SeriesMerge;
-import io.rafttsdb.storage.file.Leases.UsedAfterClose;
+import io.rafttsdb.storage.file.UsedAfterClose;
 import io.rafttsdb.storage.head.ImmutableHead;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.Manifest.BlockDelete;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rafttsdb.storage.block.Block.BlockSeries;
 import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.block.RandomSeries.Sample;
-import io.rafttsdb.storage.chunk.Chunk.CorruptChunk;
+import io.rafttsdb.storage.chunk.CorruptChunk;
 import io.rafttsdb.storage.file.ForgetfulDisk;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;

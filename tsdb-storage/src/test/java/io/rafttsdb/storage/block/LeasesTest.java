@@ -7,7 +7,7 @@ import io.rafttsdb.storage.block.Block.BlockSeries;
 import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.block.RandomSeries.Sample;
-import io.rafttsdb.storage.file.Leases.UsedAfterClose;
+import io.rafttsdb.storage.file.UsedAfterClose;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;

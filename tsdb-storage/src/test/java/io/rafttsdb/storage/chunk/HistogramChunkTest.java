@@ -3,7 +3,6 @@ package io.rafttsdb.storage.chunk;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rafttsdb.storage.chunk.Chunk.CorruptChunk;
 import io.rafttsdb.storage.chunk.Continuation.CounterState;
 import io.rafttsdb.storage.model.BucketLayout;
 import io.rafttsdb.storage.model.BucketLayout.BucketSpans;
@@ -11,8 +10,8 @@ import io.rafttsdb.storage.model.FloatHistogram;
 import io.rafttsdb.storage.model.IntegerHistogram;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
+import io.rafttsdb.storage.model.SampleKind;
 import io.rafttsdb.storage.model.Samples;
-import io.rafttsdb.storage.model.Samples.SampleKind;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;

@@ -9,7 +9,7 @@ import io.rafttsdb.storage.model.BucketLayout;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
 import io.rafttsdb.storage.model.SampleCursor;
-import io.rafttsdb.storage.model.Samples.SampleKind;
+import io.rafttsdb.storage.model.SampleKind;
 import io.rafttsdb.storage.model.Settings;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.storage.block.merge.Sample;
-import io.rafttsdb.storage.chunk.Chunk.CorruptChunk;
 import io.rafttsdb.storage.model.SampleCursor.FloatRun;
 import io.rafttsdb.storage.model.Samples;
 import java.util.ArrayList;

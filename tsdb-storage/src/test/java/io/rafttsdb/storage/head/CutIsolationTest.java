@@ -6,7 +6,6 @@ import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.chunk.Chunk;
 import io.rafttsdb.storage.chunk.ChunkPointer;
 import io.rafttsdb.storage.chunk.XorReader;
-import io.rafttsdb.storage.head.ChunkStore.ChunkLease;
 import io.rafttsdb.storage.head.HeadQuerier.SelectedHeadSeries;
 import io.rafttsdb.storage.model.AppendResult;
 import io.rafttsdb.storage.model.BudgetScope;

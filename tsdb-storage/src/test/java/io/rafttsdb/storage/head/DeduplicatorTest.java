@@ -7,9 +7,9 @@ import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.model.AppendResult.Judged;
 import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.CutResult;
+import io.rafttsdb.storage.model.HaSender;
 import io.rafttsdb.storage.model.IngestSettings;
 import io.rafttsdb.storage.model.Labels;
-import io.rafttsdb.storage.model.Replica;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleBatch.Sender;
 import io.rafttsdb.storage.model.Samples;
@@ -77,7 +77,7 @@ final class DeduplicatorTest {
 
   /** Returns how many samples were stored: 0 or 1. */
   private int write(String replica, String name, long timestampMs, double value) {
-    return write(new Sender(new Replica("c", replica), false), name, timestampMs, value);
+    return write(new Sender(new HaSender("c", replica), false), name, timestampMs, value);
   }
 
   private int write(Sender sender, String name, long timestampMs, double value) {
@@ -172,7 +172,7 @@ final class DeduplicatorTest {
     begin(version);
     for (String name : List.of("m", "up")) {
       write("a", name, T0, 1);
-      write(new Sender(new Replica("c", "b"), true), name, T0 + 7_000, 1);
+      write(new Sender(new HaSender("c", "b"), true), name, T0 + 7_000, 1);
     }
     int expected = version == LEGACY ? 0 : 1;
     assertThat(write("b", "m", T0 + 21_000, 0)).isZero();
@@ -215,7 +215,7 @@ final class DeduplicatorTest {
     SampleBatch backlog =
         new SampleBatch.Builder()
             .series(Labels.of("__name__", "m"))
-            .sender(new Sender(new Replica("c", "b"), false))
+            .sender(new Sender(new HaSender("c", "b"), false))
             .sample(T0 + 200_000 + SCRAPE, 0)
             .sample(T0 + 200_000 + 2 * SCRAPE, 0)
             .build();
@@ -226,8 +226,8 @@ final class DeduplicatorTest {
   void aReplicaForWhichNoIdIsLeftLosesNoSample() {
     begin(ClusterVersions.HA_ANY_INTERVAL);
     write("a", "m", T0, 1);
-    for (int id = 2; id <= Replicas.ID_MAX; id++) {
-      assertThat(heads.getFirst().contents.replicas.enter(new Replica("c", "r" + id)))
+    for (int id = 2; id <= HaSenders.ID_MAX; id++) {
+      assertThat(heads.getFirst().contents.replicas.enter(new HaSender("c", "r" + id)))
           .isEqualTo(id);
     }
     assertThat(write("b", "m", T0 + HOUR, 1)).isEqualTo(1);

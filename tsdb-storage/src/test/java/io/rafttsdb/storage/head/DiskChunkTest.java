@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.chunk.Encoding;
 import io.rafttsdb.storage.head.HeadChunk.ChunkFacts;
-import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles.HeadChunkPlace;
+import io.rafttsdb.storage.head.chunkfile.HeadChunkPlace;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;

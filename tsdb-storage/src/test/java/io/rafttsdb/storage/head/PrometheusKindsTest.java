@@ -9,7 +9,7 @@ import io.rafttsdb.storage.chunk.RecordedSeries.Recorded;
 import io.rafttsdb.storage.chunk.RecordedSeries.Sample;
 import io.rafttsdb.storage.head.SeriesTable.SeriesPage;
 import io.rafttsdb.storage.model.NativeHistogram;
-import io.rafttsdb.storage.model.Samples.SampleKind;
+import io.rafttsdb.storage.model.SampleKind;
 import io.rafttsdb.storage.model.Settings;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -28,7 +28,7 @@ class SampleBatchTest {
   private static SampleBatch.Builder addEverything(SampleBatch.Builder batch, int number) {
     return batch
         .series(Labels.of("__name__", "m" + number))
-        .sender(new Sender(new Replica("c", "r" + number), false))
+        .sender(new Sender(new HaSender("c", "r" + number), false))
         .sample(number, 0)
         .asStart()
         .histogram(number + 1, IntegerHistogram.stale(CounterResetHint.UNKNOWN))

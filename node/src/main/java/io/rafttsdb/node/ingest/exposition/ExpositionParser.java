@@ -1,8 +1,8 @@
 package io.rafttsdb.node.ingest.exposition;
 
+import io.rafttsdb.node.ingest.BadItem;
 import io.rafttsdb.node.ingest.BadRequest;
 import io.rafttsdb.node.ingest.BudgetMeter;
-import io.rafttsdb.node.ingest.Refusals.BadItem;
 import io.rafttsdb.node.ingest.exposition.LineReader.FloatParts;
 import io.rafttsdb.node.text.EpochUnit;
 import io.rafttsdb.storage.model.Labels;

@@ -2,8 +2,8 @@ package io.rafttsdb.node.ingest.exposition;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rafttsdb.node.ingest.BadItem;
 import io.rafttsdb.node.ingest.BudgetMeter;
-import io.rafttsdb.node.ingest.Refusals.BadItem;
 import io.rafttsdb.node.text.EpochUnit;
 import io.rafttsdb.node.text.TextInput;
 import io.rafttsdb.promql.ast.NumberText;

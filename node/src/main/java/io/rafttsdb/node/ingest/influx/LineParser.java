@@ -3,10 +3,10 @@ package io.rafttsdb.node.ingest.influx;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rafttsdb.node.ingest.BadItem;
 import io.rafttsdb.node.ingest.BadRequest;
 import io.rafttsdb.node.ingest.BudgetMeter;
 import io.rafttsdb.node.ingest.Refusals;
-import io.rafttsdb.node.ingest.Refusals.BadItem;
 import io.rafttsdb.node.ingest.influx.LineParser.Point.Field;
 import io.rafttsdb.node.ingest.influx.LineParser.Point.Tag;
 import io.rafttsdb.storage.model.RequestBudget;

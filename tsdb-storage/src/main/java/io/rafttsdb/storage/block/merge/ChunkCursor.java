@@ -8,7 +8,7 @@ import io.rafttsdb.storage.chunk.ChunkPointer;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.SampleCursor.FloatRun;
-import io.rafttsdb.storage.model.Samples.SampleKind;
+import io.rafttsdb.storage.model.SampleKind;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;

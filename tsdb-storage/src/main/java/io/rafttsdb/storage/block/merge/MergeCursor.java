@@ -3,7 +3,7 @@ package io.rafttsdb.storage.block.merge;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.SampleCursor.FloatRun;
-import io.rafttsdb.storage.model.Samples.SampleKind;
+import io.rafttsdb.storage.model.SampleKind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.PriorityQueue;

@@ -2,7 +2,6 @@ package io.rafttsdb.storage.head.chunkfile;
 
 import io.rafttsdb.storage.file.ChannelFile;
 import io.rafttsdb.storage.file.FileScanner;
-import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles.HeadChunkPlace;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkFormat.HeadChunkRecord;
 import java.io.Closeable;
 import java.io.IOException;

@@ -8,7 +8,6 @@ import io.rafttsdb.storage.file.FileScanner;
 import io.rafttsdb.storage.file.MappedFile;
 import io.rafttsdb.storage.file.ReadableFile;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles.HeadChunkLease.FlushedChunk;
-import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles.HeadChunkPlace;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkFormat.HeadChunkRecord;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkFormat.HeadChunkRecord.Mark;
 import io.rafttsdb.storage.model.CorruptFile;

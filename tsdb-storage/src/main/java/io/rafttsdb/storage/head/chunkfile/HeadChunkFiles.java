@@ -2,7 +2,7 @@ package io.rafttsdb.storage.head.chunkfile;
 
 import io.rafttsdb.storage.chunk.Chunk;
 import io.rafttsdb.storage.file.Disk;
-import io.rafttsdb.storage.file.Leases.UsedAfterClose;
+import io.rafttsdb.storage.file.UsedAfterClose;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkFile.HeadChunkWriter;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles.HeadChunkLease.FlushedChunk;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkScan.HeadChunkOpening;
@@ -373,31 +373,5 @@ public final class HeadChunkFiles implements Closeable {
      * A chunk read from disk, with its series ref so that the caller can check it is the right one.
      */
     public record FlushedChunk(long place, long seriesRef, Chunk chunk) {}
-  }
-
-  /**
-   * A chunk's location: file number and record offset packed into a long. Places are positive, and
-   * increase in append order.
-   */
-  public static final class HeadChunkPlace {
-
-    private HeadChunkPlace() {}
-
-    public static long of(int file, long offset) {
-      return (long) file << Integer.SIZE | offset;
-    }
-
-    public static int file(long place) {
-      return (int) (place >>> Integer.SIZE);
-    }
-
-    public static long offset(long place) {
-      return place & 0xffffffffL;
-    }
-
-    /** Whether a number can be a place: offsets have 30 bits. */
-    public static boolean isPossible(long place) {
-      return file(place) > 0 && offset(place) < HeadChunkFormat.FILE_BYTES_MAX;
-    }
   }
 }

@@ -1,7 +1,7 @@
 package io.rafttsdb.storage.head.chunkfile;
 
 import io.rafttsdb.storage.chunk.Chunk;
-import io.rafttsdb.storage.chunk.Chunk.CorruptChunk;
+import io.rafttsdb.storage.chunk.CorruptChunk;
 import io.rafttsdb.storage.chunk.Encoding;
 import io.rafttsdb.storage.file.DiskOutput;
 import io.rafttsdb.storage.file.FileScanner;

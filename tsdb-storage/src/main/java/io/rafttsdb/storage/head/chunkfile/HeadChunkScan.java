@@ -7,7 +7,6 @@ import io.rafttsdb.storage.file.FileScanner;
 import io.rafttsdb.storage.file.ReadableFile;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkFile.HeadChunkWriter;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles.HeadChunkLease.FlushedChunk;
-import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles.HeadChunkPlace;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles.Refused;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkFormat.HeadChunkRecord;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkFormat.HeadChunkRecord.Mark;

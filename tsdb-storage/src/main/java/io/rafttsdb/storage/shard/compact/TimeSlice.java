@@ -2,7 +2,7 @@ package io.rafttsdb.storage.shard.compact;
 
 import io.rafttsdb.storage.block.BlockReader;
 import io.rafttsdb.storage.block.merge.SeriesMerge;
-import io.rafttsdb.storage.chunk.Chunk.CorruptChunk;
+import io.rafttsdb.storage.chunk.CorruptChunk;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.BitSet;

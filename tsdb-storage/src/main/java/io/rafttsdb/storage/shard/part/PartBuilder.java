@@ -4,7 +4,7 @@ import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.block.BlockMeta;
 import io.rafttsdb.storage.block.BlockMeta.Compaction;
 import io.rafttsdb.storage.block.BlockReader;
-import io.rafttsdb.storage.head.ChunkStore.ChunkLease;
+import io.rafttsdb.storage.head.ChunkLease;
 import io.rafttsdb.storage.head.ImmutableHead;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;

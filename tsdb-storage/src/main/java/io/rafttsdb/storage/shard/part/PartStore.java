@@ -5,7 +5,7 @@ import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.block.BlockDirectory;
 import io.rafttsdb.storage.block.BlockDirectory.Refused;
 import io.rafttsdb.storage.file.Disk;
-import io.rafttsdb.storage.file.Leases.UsedAfterClose;
+import io.rafttsdb.storage.file.UsedAfterClose;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.Closeable;
 import java.io.IOException;

@@ -2,7 +2,7 @@ package io.rafttsdb.storage.block.merge;
 
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.SampleCursor;
-import io.rafttsdb.storage.model.Samples.SampleKind;
+import io.rafttsdb.storage.model.SampleKind;
 import java.util.List;
 
 /** Walks a list of samples; counts how often it is moved. */

@@ -3,9 +3,8 @@ package io.rafttsdb.storage.head.chunkfile;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.file.ForgetfulDisk;
-import io.rafttsdb.storage.file.Leases.UsedAfterClose;
+import io.rafttsdb.storage.file.UsedAfterClose;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles.HeadChunkLease;
-import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles.HeadChunkPlace;
 import io.rafttsdb.storage.head.chunkfile.RandomChunks.Owned;
 import java.io.IOException;
 import java.nio.file.Path;

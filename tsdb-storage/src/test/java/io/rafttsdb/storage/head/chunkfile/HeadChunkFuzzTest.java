@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.file.ForgetfulDisk;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles.HeadChunkLease.FlushedChunk;
-import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles.HeadChunkPlace;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles.Opened;
 import io.rafttsdb.storage.head.chunkfile.RandomChunks.Owned;
 import io.rafttsdb.storage.model.CorruptFile;

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.file.ForgetfulDisk;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles.HeadChunkLease;
-import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles.HeadChunkPlace;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles.Opened;
 import io.rafttsdb.storage.head.chunkfile.RandomChunks.Owned;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.rafttsdb.node.ha;
 
-import io.rafttsdb.storage.model.Replica;
-import io.rafttsdb.storage.model.Replica.ReplicaVerdict.Takeover;
+import io.rafttsdb.storage.model.HaSender;
+import io.rafttsdb.storage.model.HaVerdict.Takeover;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
@@ -12,15 +12,15 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 
 /** When this node last heard from each replica, and how many duplicates it sent. Thread-safe. */
-public final class ReplicaActivity {
-  static final Comparator<Replica> ORDER =
-      Comparator.comparing(Replica::cluster).thenComparing(Replica::name);
+public final class HaActivity {
+  static final Comparator<HaSender> ORDER =
+      Comparator.comparing(HaSender::cluster).thenComparing(HaSender::name);
 
   /** Replicas beyond this number are not tracked. */
   private static final int REPLICAS_MAX = 10_000;
 
   private final LongSupplier nanos;
-  private final ConcurrentMap<Replica, Heard> replicas = new ConcurrentHashMap<>();
+  private final ConcurrentMap<HaSender, Heard> replicas = new ConcurrentHashMap<>();
 
   private static final class Heard {
     volatile long lastNanos;
@@ -48,11 +48,11 @@ public final class ReplicaActivity {
   /**
    * @param nanos a monotonic clock
    */
-  public ReplicaActivity(LongSupplier nanos) {
+  public HaActivity(LongSupplier nanos) {
     this.nanos = nanos;
   }
 
-  private Heard of(Replica replica) {
+  private Heard of(HaSender replica) {
     Heard known = replicas.get(replica);
     if (known != null || replicas.size() >= REPLICAS_MAX) {
       return known == null ? new Heard() : known;
@@ -60,7 +60,7 @@ public final class ReplicaActivity {
     return replicas.computeIfAbsent(replica, _ -> new Heard());
   }
 
-  void heard(Replica replica) {
+  void heard(HaSender replica) {
     of(replica).lastNanos = nanos.getAsLong();
   }
 
@@ -77,7 +77,7 @@ public final class ReplicaActivity {
   }
 
   /** The replica must have been {@link #heard}. */
-  void duplicate(Replica replica, Duplicates to) {
+  void duplicate(HaSender replica, Duplicates to) {
     Heard heard = replicas.get(replica);
     if (heard != null) {
       to.counts.computeIfAbsent(heard, _ -> new long[1])[0]++;
@@ -85,8 +85,8 @@ public final class ReplicaActivity {
   }
 
   /** A new map, sorted by cluster, then name. It tells nothing of ownership. */
-  Map<Replica, Known> present() {
-    Map<Replica, Known> present = new TreeMap<>(ORDER);
+  Map<HaSender, Known> present() {
+    Map<HaSender, Known> present = new TreeMap<>(ORDER);
     long now = nanos.getAsLong();
     replicas.forEach((replica, heard) -> {
       long silentMs = (now - heard.lastNanos) / 1_000_000;

@@ -4,7 +4,7 @@ import io.rafttsdb.node.cluster.PeerClient;
 import io.rafttsdb.node.cluster.ReplicaSlot;
 import io.rafttsdb.node.cluster.SettingsEndpoint;
 import io.rafttsdb.node.config.PrometheusDuration;
-import io.rafttsdb.node.ha.ReplicaActivity.Known;
+import io.rafttsdb.node.ha.HaActivity.Known;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
@@ -12,11 +12,11 @@ import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.storage.model.HaSender;
+import io.rafttsdb.storage.model.HaSenderStats;
+import io.rafttsdb.storage.model.HaVerdict.Takeover;
 import io.rafttsdb.storage.model.IngestSettings;
 import io.rafttsdb.storage.model.IngestSettings.Preference;
-import io.rafttsdb.storage.model.Replica;
-import io.rafttsdb.storage.model.Replica.ReplicaStats;
-import io.rafttsdb.storage.model.Replica.ReplicaVerdict.Takeover;
 import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Settings.SettingsChange;
 import java.io.IOException;
@@ -38,21 +38,21 @@ import org.jspecify.annotations.Nullable;
  * operator's preference. A node knows only the requests that it has seen and the ownership in the
  * shards that it leads, so the node that is asked sums up the answers of all members.
  */
-public final class ReplicaEndpoint implements MetricSource {
+public final class HaEndpoint implements MetricSource {
 
   public static final String PATH = "/api/v1/cluster/ha";
 
   private static final Duration PREFERENCE_MAX = Duration.ofDays(7);
 
   private final ReplicaSlot slot;
-  private final ReplicaActivity activity;
+  private final HaActivity activity;
   private final PeerClient peers;
   private final SettingsEndpoint settings;
   private final InstantSource clock;
 
-  public ReplicaEndpoint(
+  public HaEndpoint(
       ReplicaSlot slot,
-      ReplicaActivity activity,
+      HaActivity activity,
       PeerClient peers,
       SettingsEndpoint settings,
       InstantSource clock) {
@@ -68,11 +68,11 @@ public final class ReplicaEndpoint implements MetricSource {
   }
 
   /** This node's view only. */
-  private Map<Replica, Known> local() {
-    Map<Replica, Known> known = activity.present();
+  private Map<HaSender, Known> local() {
+    Map<HaSender, Known> known = activity.present();
     for (ShardReplica shard : slot.shards()) {
       if (shard.isLeader()) {
-        for (ReplicaStats stats : shard.storage().replicaStats()) {
+        for (HaSenderStats stats : shard.storage().replicaStats()) {
           known.merge(
               stats.replica(),
               new Known(Long.MAX_VALUE, 0, stats.ownedSeries(), stats.takeovers()),
@@ -84,15 +84,15 @@ public final class ReplicaEndpoint implements MetricSource {
   }
 
   private HttpReply answer(HttpRequest request) throws InterruptedException {
-    Map<Replica, Known> known = local();
+    Map<HaSender, Known> known = local();
     ShardReplica replica = slot.replica().orElse(null);
     if (replica != null && !"true".equals(request.parameter("local"))) {
-      for (Map<Replica, Known> other :
-          peers.askOthers(replica, PATH + "?local=true", ReplicaEndpoint::read)) {
+      for (Map<HaSender, Known> other :
+          peers.askOthers(replica, PATH + "?local=true", HaEndpoint::read)) {
         other.forEach((name, more) -> known.merge(name, more, Known::and));
       }
     }
-    Map<Replica, Long> preferredForMs = preferredForMs();
+    Map<HaSender, Long> preferredForMs = preferredForMs();
     preferredForMs
         .keySet()
         .forEach(each -> known.putIfAbsent(each, new Known(Long.MAX_VALUE, 0, 0, Map.of())));
@@ -104,9 +104,9 @@ public final class ReplicaEndpoint implements MetricSource {
   }
 
   /** The remaining time of each preference. */
-  private Map<Replica, Long> preferredForMs() {
+  private Map<HaSender, Long> preferredForMs() {
     Settings present = currentSettings();
-    Map<Replica, Long> preferred = new HashMap<>();
+    Map<HaSender, Long> preferred = new HashMap<>();
     long now = clock.millis();
     for (Preference each :
         present == null ? List.<Preference>of() : present.ingest().preferences()) {
@@ -118,7 +118,7 @@ public final class ReplicaEndpoint implements MetricSource {
   }
 
   private static List<JsonObject> clusters(
-      Map<Replica, Known> known, Map<Replica, Long> preferredForMs) {
+      Map<HaSender, Known> known, Map<HaSender, Long> preferredForMs) {
     Map<String, List<JsonObject>> clusters = new LinkedHashMap<>();
     known.forEach((replica, each) -> {
       JsonObject takeovers = new JsonObject();
@@ -140,8 +140,8 @@ public final class ReplicaEndpoint implements MetricSource {
     return list;
   }
 
-  private static Map<Replica, Known> read(JsonObject answer) throws IOException {
-    Map<Replica, Known> known = new TreeMap<>(ReplicaActivity.ORDER);
+  private static Map<HaSender, Known> read(JsonObject answer) throws IOException {
+    Map<HaSender, Known> known = new TreeMap<>(HaActivity.ORDER);
     for (JsonObject cluster : answer.list("clusters", each -> each)) {
       for (JsonObject replica : cluster.list("replicas", each -> each)) {
         Map<Takeover, Long> takeovers = new TreeMap<>();
@@ -151,7 +151,7 @@ public final class ReplicaEndpoint implements MetricSource {
           }
         }
         known.put(
-            new Replica(cluster.text("cluster"), replica.text("replica")),
+            new HaSender(cluster.text("cluster"), replica.text("replica")),
             new Known(
                 replica.has("lastSeenMs") ? replica.number("lastSeenMs") : Long.MAX_VALUE,
                 replica.number("deduplicated"),
@@ -198,7 +198,7 @@ public final class ReplicaEndpoint implements MetricSource {
       }
     }
     if (!length.isZero()) {
-      preferences.add(new Preference(new Replica(cluster, name), now + length.toMillis()));
+      preferences.add(new Preference(new HaSender(cluster, name), now + length.toMillis()));
     }
     return settings.change(
         request,
@@ -212,7 +212,7 @@ public final class ReplicaEndpoint implements MetricSource {
 
   @Override
   public void collect(MetricSink sink) {
-    Map<Replica, Known> known = local();
+    Map<HaSender, Known> known = local();
     Settings present = currentSettings();
     Set<String> clusters = new HashSet<>();
     known.forEach((replica, each) -> {

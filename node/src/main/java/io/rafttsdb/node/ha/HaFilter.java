@@ -1,8 +1,8 @@
 package io.rafttsdb.node.ha;
 
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.model.HaSender;
 import io.rafttsdb.storage.model.NativeHistogram;
-import io.rafttsdb.storage.model.Replica;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleBatch.Sender;
 import io.rafttsdb.storage.model.Samples;
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Thread-safe.
  */
-public final class ReplicaFilter {
+public final class HaFilter {
 
   private static final long UP = Double.doubleToRawLongBits(1);
   private static final long DOWN = Double.doubleToRawLongBits(0);
@@ -29,9 +29,9 @@ public final class ReplicaFilter {
   private static final byte[] UP_NAME = {8, '_', '_', 'n', 'a', 'm', 'e', '_', '_', 2, 'u', 'p'};
 
   private final ConcurrentMap<Shard, RecentDuplicates> recentDuplicates = new ConcurrentHashMap<>();
-  private final ReplicaActivity activity;
+  private final HaActivity activity;
 
-  public ReplicaFilter(ReplicaActivity activity) {
+  public HaFilter(HaActivity activity) {
     this.activity = activity;
   }
 
@@ -51,7 +51,7 @@ public final class ReplicaFilter {
   private record Sample(long timestampMs, long valueBits, @Nullable NativeHistogram histogram) {}
 
   /** What one replica sent of a series, in order. */
-  private record Sent(Replica replica, List<Sample> samples) {}
+  private record Sent(HaSender replica, List<Sample> samples) {}
 
   private RecentDuplicates of(Shard storage) {
     return recentDuplicates.computeIfAbsent(storage, _ -> new RecentDuplicates());
@@ -65,11 +65,11 @@ public final class ReplicaFilter {
   public Step judge(
       Shard storage,
       long ref,
-      Replica replica,
+      HaSender replica,
       long timestampMs,
       long valueBits,
       @Nullable NativeHistogram histogram,
-      ReplicaActivity.Duplicates duplicates) {
+      HaActivity.Duplicates duplicates) {
     boolean isStale = histogram == null ? valueBits == Samples.STALE : histogram.isStale();
     boolean isZero = histogram == null && valueBits == DOWN;
     return switch (storage.judge(ref, replica, timestampMs)) {
@@ -118,7 +118,7 @@ public final class ReplicaFilter {
   }
 
   /** Whether the series is {@code up}, and another replica has just reached the target. */
-  private boolean isUpForOther(Shard storage, long ref, Replica replica, long timestampMs) {
+  private boolean isUpForOther(Shard storage, long ref, HaSender replica, long timestampMs) {
     Sent other = isUp(storage, ref) ? standIn(storage, ref, replica, timestampMs) : null;
     return other != null && other.samples().getLast().valueBits() != DOWN;
   }
@@ -132,7 +132,7 @@ public final class ReplicaFilter {
    * Another replica's recent samples of the series; null if none, or if the last one is stale. They
    * must be so recent that its next sample, which may be a marker too, follows the newest one.
    */
-  private @Nullable Sent standIn(Shard storage, long ref, Replica owner, long timestampMs) {
+  private @Nullable Sent standIn(Shard storage, long ref, HaSender owner, long timestampMs) {
     long afterMs = timestampMs - storage.lateMsOf(ref);
     long newestMs = storage.newestMsOf(ref);
     if (newestMs > afterMs && newestMs < timestampMs) {
@@ -150,7 +150,7 @@ public final class ReplicaFilter {
 
   /** Adds to the current row the recently dropped samples of the replica that is taking over. */
   public void addRecentDuplicates(
-      Shard storage, long ref, Replica replica, long beforeMs, SampleBatch.Builder batch) {
+      Shard storage, long ref, HaSender replica, long beforeMs, SampleBatch.Builder batch) {
     long afterMs = Math.min(storage.newestMsOf(ref), beforeMs - storage.guessedIntervalMsOf(ref));
     Sent sent = of(storage).after(ref, afterMs);
     if (sent != null && sent.replica().equals(replica)) {
@@ -164,7 +164,7 @@ public final class ReplicaFilter {
 
   /** Adds a row with another replica's samples of a target that the owner lost. */
   public void addStandIn(
-      Shard storage, long ref, Replica owner, long timestampMs, SampleBatch.Builder batch) {
+      Shard storage, long ref, HaSender owner, long timestampMs, SampleBatch.Builder batch) {
     Sent sent = standIn(storage, ref, owner, timestampMs);
     if (sent != null) {
       batch.series(ref).sender(new Sender(sent.replica(), true));
@@ -181,7 +181,7 @@ public final class ReplicaFilter {
   }
 
   /** Notes that a replica has sent something. */
-  public void heard(Replica replica) {
+  public void heard(HaSender replica) {
     activity.heard(replica);
   }
 
@@ -208,15 +208,15 @@ public final class ReplicaFilter {
 
     /** The series of 4,096 consecutive refs: two samples each, the older one first. */
     private static final class Page {
-      final @Nullable Replica[] replicas = new Replica[PAGE_SERIES];
+      final @Nullable HaSender[] replicas = new HaSender[PAGE_SERIES];
       final long[] timesMs = new long[2 * PAGE_SERIES];
       final long[] values = new long[2 * PAGE_SERIES];
       @Nullable NativeHistogram @Nullable [] histograms;
       volatile long newestMs = Long.MIN_VALUE;
 
-      synchronized void add(int series, Replica replica, Sample sample) {
+      synchronized void add(int series, HaSender replica, Sample sample) {
         int newer = 2 * series + 1;
-        Replica before = replicas[series];
+        HaSender before = replicas[series];
         if (before == null || !before.equals(replica)) {
           replicas[series] = replica;
           timesMs[newer] = Long.MIN_VALUE;
@@ -238,7 +238,7 @@ public final class ReplicaFilter {
       }
 
       synchronized @Nullable Sent after(int series, long afterMs) {
-        Replica replica = replicas[series];
+        HaSender replica = replicas[series];
         if (replica == null) {
           return null;
         }
@@ -252,7 +252,7 @@ public final class ReplicaFilter {
       }
     }
 
-    void add(long ref, Replica replica, Sample sample) {
+    void add(long ref, HaSender replica, Sample sample) {
       Page page = pages.get(ref >>> PAGE_BITS);
       if (page == null) {
         pages.values().removeIf(old -> old.newestMs < sample.timestampMs - KEPT_MS);

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import io.rafttsdb.storage.model.AppendResult.Judged;
 import io.rafttsdb.storage.model.ClusterVersions;
+import io.rafttsdb.storage.model.HaSender;
+import io.rafttsdb.storage.model.HaSenderStats;
 import io.rafttsdb.storage.model.IngestSettings;
 import io.rafttsdb.storage.model.IngestSettings.Preference;
 import io.rafttsdb.storage.model.Labels;
-import io.rafttsdb.storage.model.Replica;
-import io.rafttsdb.storage.model.Replica.ReplicaStats;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleBatch.Sender;
 import io.rafttsdb.storage.model.Settings;
@@ -27,19 +27,19 @@ import org.junit.jupiter.api.io.TempDir;
  * An image of format version 6, as it was written once, opens for ever and is written the same:
  * with settings of ingestion, replicas, owners and a hole that one of them may fill.
  */
-final class ReplicasImageTest {
+final class HaSendersImageTest {
 
   private static final long T0 = 1_700_000_000_000L;
   private static final long SCRAPE_MS = 15_000;
-  private static final Sender A = new Sender(new Replica("c", "a"), false);
-  private static final Sender B = new Sender(new Replica("c", "b"), false);
+  private static final Sender A = new Sender(new HaSender("c", "a"), false);
+  private static final Sender B = new Sender(new HaSender("c", "b"), false);
   private static final Settings SETTINGS =
       new Settings(Settings.BLOCK_RANGE_DEFAULT_MS, 0)
           .with(
               IngestSettings.DEFAULT.with(
                   Map.of(
                       IngestSettings.PREFERENCES,
-                      IngestSettings.text(List.of(new Preference(new Replica("é &", "b"), T0))))));
+                      IngestSettings.text(List.of(new Preference(new HaSender("é &", "b"), T0))))));
 
   @TempDir private Path directory;
 
@@ -70,7 +70,7 @@ final class ReplicasImageTest {
 
   private Path resource() throws IOException {
     Path file = directory.resolve("resource");
-    try (InputStream in = ReplicasImageTest.class.getResourceAsStream("head-image-v6.bin")) {
+    try (InputStream in = HaSendersImageTest.class.getResourceAsStream("head-image-v6.bin")) {
       Files.copy(Objects.requireNonNull(in), file);
     }
     return file;
@@ -91,7 +91,7 @@ final class ReplicasImageTest {
     try (Shard shard = Shards.load(resource())) {
       assertThat(shard.settings()).isEqualTo(SETTINGS);
       assertThat(shard.replicaStats())
-          .extracting(ReplicaStats::replica, ReplicaStats::ownedSeries)
+          .extracting(HaSenderStats::replica, HaSenderStats::ownedSeries)
           .containsExactly(tuple(A.replica(), 1L), tuple(B.replica(), 1L));
       assertThat(append(shard, B, "kept", 10).duplicates()).isEqualTo(1);
       assertThat(append(shard, A, "taken", 50).duplicates()).isEqualTo(1);

@@ -4,12 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.storage.file.DiskOutput;
 import io.rafttsdb.storage.file.FileScanner;
-import io.rafttsdb.storage.head.ImageReader.ImageFormat;
 import io.rafttsdb.storage.head.Ownership.Doubt;
 import io.rafttsdb.storage.head.Ownership.Hole;
-import io.rafttsdb.storage.model.Replica;
-import io.rafttsdb.storage.model.Replica.ReplicaStats;
-import io.rafttsdb.storage.model.Replica.ReplicaVerdict.Takeover;
+import io.rafttsdb.storage.model.HaSender;
+import io.rafttsdb.storage.model.HaSenderStats;
+import io.rafttsdb.storage.model.HaVerdict.Takeover;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -29,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Owned by the apply thread; {@link #isSame} is thread-safe.
  */
-final class Replicas {
+final class HaSenders {
 
   /** The id of no replica. */
   static final int NOBODY = 0;
@@ -37,30 +36,30 @@ final class Replicas {
   static final int ID_MAX = 0xffff;
 
   /** Placeholder for a free id. */
-  static final Replica FREE = new Replica("", "");
+  static final HaSender FREE = new HaSender("", "");
 
   /** In the order of their numbers in an image. */
   private static final List<Doubt> DOUBTS =
       List.of(Doubt.NONE, Doubt.TOO_SHORT, Doubt.TOO_LONG, Doubt.GUESSED);
 
-  private Map<Replica, Integer> ids = new HashMap<>();
+  private Map<HaSender, Integer> ids = new HashMap<>();
   private final ConcurrentMap<TakeoverKind, LongAdder> takeovers = new ConcurrentHashMap<>();
 
-  private record TakeoverKind(Replica replica, Takeover reason) {}
+  private record TakeoverKind(HaSender replica, Takeover reason) {}
 
   /**
    * By id, with spare room at the end. A free slot is filled in place: whoever learns its id does
    * so from the volatile ownership of a series, which is written later.
    */
-  private volatile Replica[] byId = {FREE};
+  private volatile HaSender[] byId = {FREE};
 
   private final BitSet used = new BitSet();
 
   /** What {@link #all} returns; null after a change. */
-  private @Nullable List<Replica> listed;
+  private @Nullable List<HaSender> listed;
 
   /** Returns a replica's id, assigning one if needed; {@link #NOBODY} if none is free. */
-  int enter(Replica replica) {
+  int enter(HaSender replica) {
     Integer known = ids.get(replica);
     if (known != null) {
       return known;
@@ -69,7 +68,7 @@ final class Replicas {
     if (id > ID_MAX) {
       return NOBODY;
     }
-    Replica[] present = byId;
+    HaSender[] present = byId;
     if (id == present.length) {
       present = Arrays.copyOf(present, 2 * id);
       Arrays.fill(present, id, present.length, FREE);
@@ -83,13 +82,13 @@ final class Replicas {
   }
 
   /** Whether an id denotes the same sender as the replica. Thread-safe. */
-  boolean isSame(int id, Replica replica) {
-    Replica[] present = byId;
+  boolean isSame(int id, HaSender replica) {
+    HaSender[] present = byId;
     return id != NOBODY && id < present.length && present[id].isSame(replica);
   }
 
   /** Indexed by id, up to the last one in use; id 0 and unused ids are {@link #FREE}. */
-  List<Replica> all() {
+  List<HaSender> all() {
     if (listed == null) {
       listed = List.of(Arrays.copyOf(byId, Math.max(1, used.length())));
     }
@@ -97,8 +96,8 @@ final class Replicas {
   }
 
   /** Replaces all replicas, indexed by id. */
-  private void restore(List<Replica> replicas) {
-    byId = replicas.toArray(Replica[]::new);
+  private void restore(List<HaSender> replicas) {
+    byId = replicas.toArray(HaSender[]::new);
     listed = null;
     ids = new HashMap<>();
     used.clear();
@@ -111,8 +110,8 @@ final class Replicas {
   }
 
   /** Counts owned series and takeovers per replica. Thread-safe; scans all series. */
-  List<ReplicaStats> stats(SeriesTable table, long nextRef) {
-    Replica[] present = byId;
+  List<HaSenderStats> stats(SeriesTable table, long nextRef) {
+    HaSender[] present = byId;
     if (present.length == 1) {
       return List.of();
     }
@@ -126,9 +125,9 @@ final class Replicas {
             owned[ownership.owner()]++;
           }
         });
-    List<ReplicaStats> stats = new ArrayList<>();
+    List<HaSenderStats> stats = new ArrayList<>();
     for (int id = 1; id < present.length; id++) {
-      Replica replica = present[id];
+      HaSender replica = present[id];
       if (!replica.equals(FREE)) {
         Map<Takeover, Long> counts = new EnumMap<>(Takeover.class);
         for (Takeover reason : Takeover.values()) {
@@ -137,7 +136,7 @@ final class Replicas {
             counts.put(reason, count.sum());
           }
         }
-        stats.add(new ReplicaStats(replica, owned[id], counts));
+        stats.add(new HaSenderStats(replica, owned[id], counts));
       }
     }
     return stats;
@@ -169,7 +168,7 @@ final class Replicas {
   }
 
   private void keep(BitSet owners) {
-    List<Replica> present = new ArrayList<>(all());
+    List<HaSender> present = new ArrayList<>(all());
     for (int id = 1; id < present.size(); id++) {
       if (!owners.get(id)) {
         present.set(id, FREE);
@@ -184,12 +183,12 @@ final class Replicas {
 
   /** Writes the replicas and what they own, in the format of docs/format/head-image.md. */
   static void write(HeadSnapshot snapshot, DiskOutput output) throws IOException {
-    List<Replica> replicas = snapshot.state().replicas();
+    List<HaSender> replicas = snapshot.state().replicas();
     output.putUvarint(replicas.size() - 1L);
-    for (Replica each : replicas.subList(1, replicas.size())) {
+    for (HaSender each : replicas.subList(1, replicas.size())) {
       for (String text : List.of(each.cluster(), each.name())) {
         byte[] bytes = text.getBytes(UTF_8);
-        ImageFormat.checkWritable("a replica's name", bytes.length, Replica.TEXT_BYTES_MAX);
+        ImageFormat.checkWritable("a replica's name", bytes.length, HaSender.TEXT_BYTES_MAX);
         output.putSized(bytes);
       }
     }
@@ -221,10 +220,10 @@ final class Replicas {
 
   void read(FileScanner input, SeriesTable table) throws IOException {
     int count = input.length(ID_MAX, "replicas");
-    List<Replica> replicas = new ArrayList<>();
+    List<HaSender> replicas = new ArrayList<>();
     replicas.add(FREE);
     for (int i = 0; i < count; i++) {
-      replicas.add(new Replica(text(input), text(input)));
+      replicas.add(new HaSender(text(input), text(input)));
     }
     restore(replicas);
     long ref = 0;
@@ -239,7 +238,7 @@ final class Replicas {
   }
 
   private static String text(FileScanner input) throws IOException {
-    return new String(input.bytes(input.length(Replica.TEXT_BYTES_MAX, "a replica")), UTF_8);
+    return new String(input.bytes(input.length(HaSender.TEXT_BYTES_MAX, "a replica")), UTF_8);
   }
 
   /** An id is no length, so it may be above the number of bytes that remain. */

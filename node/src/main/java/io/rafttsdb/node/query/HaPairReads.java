@@ -21,7 +21,7 @@ import java.util.TreeMap;
  *
  * @param replicaLabel empty if no matcher is to be widened
  */
-record ReplicaReads(String replicaLabel) {
+record HaPairReads(String replicaLabel) {
 
   /** A longer value is no server's name, and is not worth a regular expression. */
   private static final int REPLICA_CHARS_MAX = 4096;
@@ -32,9 +32,9 @@ record ReplicaReads(String replicaLabel) {
   /** A joined series with its list and its entry in a tree, without its labels. */
   private static final int GROUP_BYTES = 128;
 
-  static ReplicaReads of(HttpRequest request, String replicaLabel) {
+  static HaPairReads of(HttpRequest request, String replicaLabel) {
     String agent = request.header("User-Agent");
-    return new ReplicaReads(agent != null && agent.startsWith("Prometheus/") ? replicaLabel : "");
+    return new HaPairReads(agent != null && agent.startsWith("Prometheus/") ? replicaLabel : "");
   }
 
   List<List<SeriesView>> select(

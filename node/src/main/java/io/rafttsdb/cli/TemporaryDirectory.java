@@ -1,0 +1,45 @@
+package io.rafttsdb.cli;
+
+import io.rafttsdb.raft.log.DurableFiles;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/** A scratch directory that is deleted when the command ends, even by Ctrl-C. */
+final class TemporaryDirectory implements AutoCloseable {
+
+  private final Path directory;
+  private final ShutdownHook atExit;
+
+  TemporaryDirectory(Path parent) throws IOException {
+    directory = Files.createTempDirectory(parent, "raft-tsdb-");
+    atExit = new ShutdownHook("scratch", this::delete);
+  }
+
+  static Path defaultParent() {
+    return Path.of(System.getProperty("java.io.tmpdir", "."));
+  }
+
+  Path path() {
+    return directory;
+  }
+
+  Path directory(String name) throws IOException {
+    return Files.createDirectories(directory.resolve(name));
+  }
+
+  private void delete() {
+    try {
+      DurableFiles.delete(directory);
+    } catch (IOException e) {
+      throw new UncheckedIOException("delete " + directory + " by hand", e);
+    }
+  }
+
+  @Override
+  public void close() {
+    atExit.close();
+    delete();
+  }
+}

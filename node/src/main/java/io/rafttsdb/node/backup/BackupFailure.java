@@ -1,0 +1,26 @@
+package io.rafttsdb.node.backup;
+
+import io.rafttsdb.node.backup.BackupFailure.Kind;
+
+/** A failed backup, import or restore; the message is for the user. */
+final class BackupFailure extends Exception {
+  private static final long serialVersionUID = 1L;
+
+  enum Kind {
+    /** Retry later or on another node. */
+    NOT_NOW,
+    /** A retry would fail in the same way. */
+    REFUSED
+  }
+
+  private final Kind kind;
+
+  BackupFailure(Kind kind, String message) {
+    super(message, null, false, false);
+    this.kind = kind;
+  }
+
+  Kind kind() {
+    return kind;
+  }
+}

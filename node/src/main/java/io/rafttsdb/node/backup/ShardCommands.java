@@ -1,0 +1,132 @@
+package io.rafttsdb.node.backup;
+
+import io.rafttsdb.command.LogCommand.CommandResult;
+import io.rafttsdb.node.backup.BackupFailure.Kind;
+import io.rafttsdb.node.cluster.Pause;
+import io.rafttsdb.node.cluster.PeerClient;
+import io.rafttsdb.node.cluster.PeerClient.CommandAnswer;
+import io.rafttsdb.raft.Member;
+import io.rafttsdb.raft.ReplicaFailure;
+import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.storage.BackupBlock;
+import io.rafttsdb.storage.model.Ulid;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+
+/**
+ * The client of these endpoints. The commands are idempotent, so they are retried until the
+ * timeout.
+ */
+record ShardCommands(PeerClient peers) {
+
+  /** Longer than a leader change takes. */
+  private static final Duration COMMAND_LIMIT = Duration.ofSeconds(30);
+
+  /** Longer than a node takes to answer that it is still fetching. */
+  private static final Duration STAGE_LIMIT = Duration.ofMinutes(1);
+
+  private static final Duration PAUSE = Duration.ofMillis(250);
+
+  void freeze(ShardReplica replica, Ulid name) throws BackupFailure, InterruptedException {
+    command(
+        replica, () -> replica.freeze(name), CommandEndpoints.FREEZE, Map.of("name", "" + name));
+  }
+
+  void restore(ShardReplica replica, long upToMs, long newestMs)
+      throws BackupFailure, InterruptedException {
+    command(
+        replica,
+        () -> replica.restore(upToMs, newestMs),
+        CommandEndpoints.RESTORE,
+        Map.of("up_to", "" + upToMs, "newest", "" + newestMs));
+  }
+
+  void enter(ShardReplica replica, BackupBlock block) throws BackupFailure, InterruptedException {
+    command(
+        replica,
+        () -> replica.importBlock(block),
+        CommandEndpoints.ENTER,
+        CommandEndpoints.blockParameters(block));
+  }
+
+  void drop(ShardReplica replica, Ulid block) throws BackupFailure, InterruptedException {
+    command(
+        replica,
+        () -> replica.dropBlock(block),
+        CommandEndpoints.DROP,
+        Map.of("ulid", block.toString()));
+  }
+
+  private void command(
+      ShardReplica replica,
+      Supplier<Future<CommandResult>> here,
+      String path,
+      Map<String, String> parameters)
+      throws BackupFailure, InterruptedException {
+    long deadline = System.nanoTime() + COMMAND_LIMIT.toNanos();
+    while (true) {
+      Duration left = Duration.ofNanos(Math.max(1, deadline - System.nanoTime()));
+      String failure;
+      try {
+        failure =
+            replica.isLeader() ? await(here.get(), left) : ask(replica, path, parameters, left);
+      } catch (IOException | TimeoutException e) {
+        failure = e.toString();
+      }
+      if (failure.isEmpty()) {
+        return;
+      }
+      if (deadline - System.nanoTime() < PAUSE.toNanos()) {
+        throw new BackupFailure(Kind.NOT_NOW, "the leader did not do it: " + failure);
+      }
+      Pause.of(PAUSE);
+    }
+  }
+
+  /** Returns why the attempt failed, or an empty string on success; so does {@link #ask}. */
+  private static String await(Future<CommandResult> proposed, Duration limit)
+      throws BackupFailure, TimeoutException, InterruptedException {
+    try {
+      if (ReplicaFailure.await(proposed, limit) instanceof CommandResult.Refused(String why)) {
+        throw new BackupFailure(Kind.REFUSED, why);
+      }
+      return "";
+    } catch (ReplicaFailure e) {
+      return String.valueOf(e.getMessage());
+    }
+  }
+
+  private String ask(
+      ShardReplica replica, String path, Map<String, String> parameters, Duration limit)
+      throws BackupFailure, IOException, InterruptedException {
+    Member leader = replica.leader();
+    if (leader == null) {
+      return "no leader is known";
+    }
+    CommandAnswer answer = peers.command(leader, replica, path, parameters, limit);
+    return switch (answer.status()) {
+      case 200 -> "";
+      case CommandEndpoints.REFUSED -> throw new BackupFailure(Kind.REFUSED, answer.text());
+      default -> leader.name() + " says " + answer.text();
+    };
+  }
+
+  /** Has a node fetch a block from this node's replica, and polls until it is done. */
+  void stage(Member node, ShardReplica replica, BackupBlock block)
+      throws IOException, InterruptedException {
+    Map<String, String> parameters = new HashMap<>(CommandEndpoints.blockParameters(block));
+    parameters.put("from", replica.self().id());
+    CommandAnswer answer;
+    do {
+      answer = peers.command(node, replica, CommandEndpoints.STAGE, parameters, STAGE_LIMIT);
+    } while (answer.status() == CommandEndpoints.UNDERWAY);
+    if (answer.status() != 200) {
+      throw new IOException(node.name() + " says " + answer.text());
+    }
+  }
+}

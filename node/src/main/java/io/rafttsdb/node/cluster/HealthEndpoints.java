@@ -1,0 +1,48 @@
+package io.rafttsdb.node.cluster;
+
+import io.rafttsdb.node.http.HttpReply;
+import io.rafttsdb.node.http.Router;
+import io.rafttsdb.raft.ReplicaStatus;
+import io.rafttsdb.raft.ShardReplica;
+import java.util.Set;
+
+/**
+ * {@code /-/healthy} is 200 while a restart would not help: a node that waits is healthy. {@code
+ * /-/ready} is 200 while it can serve, else 503 with the reason.
+ */
+public record HealthEndpoints(ReplicaSlot slot) {
+
+  /** States that a Ratis division never leaves. */
+  private static final Set<String> DEAD = Set.of("CLOSING", "CLOSED", "EXCEPTION");
+
+  /**
+   * Prometheus's header for why it is not ready. Always false here: a stopping node no longer
+   * answers.
+   */
+  private static final String STOPPING_HEADER = "X-Prometheus-Stopping";
+
+  public void register(Router.Builder router) {
+    router.get("/-/healthy", request -> healthy()).get("/-/ready", request -> ready());
+  }
+
+  private HttpReply healthy() {
+    return slot.shards().stream()
+        .map(ShardReplica::status)
+        .filter(status -> status.logFailed() || DEAD.contains(status.lifecycle()))
+        .findFirst()
+        .map(HealthEndpoints::unhealthy)
+        .orElseGet(() -> HttpReply.text(200, "raft-tsdb is Healthy."));
+  }
+
+  private static HttpReply unhealthy(ReplicaStatus status) {
+    return HttpReply.text(503, "raft-tsdb is not healthy: " + status.reason());
+  }
+
+  private HttpReply ready() {
+    String reason = slot.notReadyReason();
+    return reason.isEmpty()
+        ? HttpReply.text(200, "raft-tsdb is Ready.")
+        : HttpReply.text(503, "raft-tsdb is not ready: " + reason)
+            .withHeader(STOPPING_HEADER, "false");
+  }
+}

@@ -1,0 +1,30 @@
+package io.rafttsdb.node.http;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Authorizes a request by its head, so that a refusal is sent before the body is read. Called on
+ * the event loops; must not block.
+ */
+@FunctionalInterface
+public interface AccessCheck {
+
+  /**
+   * Whether a request may pass, and to which series.
+   *
+   * @param path as it was sent, without parameters
+   * @param authorization the header's value, or the URL's credentials in that form; null if none
+   * @param isNode whether the client has shown the certificate of a node
+   */
+  Decision check(String method, String path, @Nullable String authorization, boolean isNode);
+
+  sealed interface Decision {}
+
+  /** The request may pass; with a label, only to the series that have it. */
+  record Pass(@Nullable UserLabel label) implements Decision {
+    public static final Pass TO_ALL = new Pass(null);
+  }
+
+  /** An access check gives 401 for an unknown user, 403 for one who lacks the permission. */
+  record Refusal(int status, String reason) implements Decision {}
+}

@@ -1,0 +1,14 @@
+package io.rafttsdb.raft;
+
+import io.rafttsdb.storage.model.DiskRoom;
+
+/**
+ * What a {@link RaftNode} needs to run one shard.
+ *
+ * @param config the member and the address are the same for all shards
+ * @param source provides missing snapshots and blocks
+ * @param reports asks the other members what they have built
+ * @param room the disk space available for anything but the log
+ */
+public record ShardSetup(
+    ReplicaConfig config, SnapshotSource source, PeerReports reports, DiskRoom room) {}

@@ -1,0 +1,16 @@
+package io.rafttsdb.storage.model;
+
+import io.rafttsdb.storage.model.HaVerdict.Takeover;
+import java.util.Map;
+
+/**
+ * What a {@link HaSender} owns on one shard.
+ *
+ * @param takeovers how often it became the owner of a series, since this node started
+ */
+public record HaSenderStats(HaSender replica, long ownedSeries, Map<Takeover, Long> takeovers) {
+
+  public HaSenderStats {
+    takeovers = Map.copyOf(takeovers);
+  }
+}
