@@ -1,13 +1,13 @@
 package io.rafttsdb.bench;
 
 import io.rafttsdb.storage.Shard;
-import io.rafttsdb.storage.model.ClusterVersions;
+import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;
 import io.rafttsdb.storage.model.SeriesView;
-import io.rafttsdb.storage.model.Settings;
 import java.util.Arrays;
 import java.util.function.IntToDoubleFunction;
 

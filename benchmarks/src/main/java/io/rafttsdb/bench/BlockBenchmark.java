@@ -1,10 +1,10 @@
 package io.rafttsdb.bench;
 
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;
-import io.rafttsdb.storage.model.Settings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;

@@ -3,9 +3,9 @@ package io.rafttsdb.bench;
 import static io.rafttsdb.bench.Workload.SAMPLES_PER_REQUEST;
 
 import io.rafttsdb.node.text.JsonObject;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;
-import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.net.URI;

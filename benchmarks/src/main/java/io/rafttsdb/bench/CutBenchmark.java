@@ -1,12 +1,12 @@
 package io.rafttsdb.bench;
 
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.api.CutResult;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
-import io.rafttsdb.storage.model.CutResult;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
-import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;

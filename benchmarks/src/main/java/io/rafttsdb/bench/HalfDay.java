@@ -2,8 +2,8 @@ package io.rafttsdb.bench;
 
 import io.rafttsdb.promql.SeriesSource;
 import io.rafttsdb.promql.value.QueryResult;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;
-import io.rafttsdb.storage.model.Settings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;

@@ -4,11 +4,11 @@ import static io.rafttsdb.bench.Workload.SAMPLES_PER_REQUEST;
 
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.ShardSnapshot;
+import io.rafttsdb.storage.api.ImmutableHeadRange;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
-import io.rafttsdb.storage.model.ImmutableHeadRange;
 import io.rafttsdb.storage.model.SampleBatch;
-import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.lang.management.BufferPoolMXBean;

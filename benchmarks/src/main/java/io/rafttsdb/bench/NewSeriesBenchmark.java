@@ -1,8 +1,8 @@
 package io.rafttsdb.bench;
 
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.model.SampleBatch;
-import io.rafttsdb.storage.model.Settings;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;

@@ -15,7 +15,7 @@ import io.rafttsdb.client.WriterOptions;
 import io.rafttsdb.node.RandomHistory;
 import io.rafttsdb.node.ingest.RawRequest;
 import io.rafttsdb.promql.RandomData;
-import io.rafttsdb.storage.model.ClusterVersions;
+import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram;
 import java.net.URLEncoder;

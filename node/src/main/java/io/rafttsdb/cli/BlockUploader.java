@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.rafttsdb.cli.ClusterOptions.Request;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.Shard;
-import io.rafttsdb.storage.model.BlockLabels;
+import io.rafttsdb.storage.api.BlockLabels;
 import io.rafttsdb.storage.model.Sha256;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;

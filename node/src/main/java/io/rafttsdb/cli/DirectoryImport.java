@@ -8,7 +8,7 @@ import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.BlockImport;
-import io.rafttsdb.storage.model.BlockLabels;
+import io.rafttsdb.storage.api.BlockLabels;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.nio.file.FileSystemException;

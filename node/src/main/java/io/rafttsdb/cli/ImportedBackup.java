@@ -3,7 +3,7 @@ package io.rafttsdb.cli;
 import io.rafttsdb.node.backup.BackupDescription;
 import io.rafttsdb.storage.BackupBlock;
 import io.rafttsdb.storage.BackupDirectory;
-import io.rafttsdb.storage.model.BlockLabels;
+import io.rafttsdb.storage.api.BlockLabels;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.nio.file.Files;

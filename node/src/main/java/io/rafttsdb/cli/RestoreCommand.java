@@ -10,7 +10,7 @@ import io.rafttsdb.node.backup.BackupState;
 import io.rafttsdb.node.config.PrometheusDuration;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.BackupBlock;
-import io.rafttsdb.storage.model.BlockLabels;
+import io.rafttsdb.storage.api.BlockLabels;
 import java.io.IOException;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package io.rafttsdb.cli;
 
 import io.rafttsdb.cli.RetentionCheck.Span;
-import io.rafttsdb.storage.model.Settings;
+import io.rafttsdb.storage.api.Settings;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;

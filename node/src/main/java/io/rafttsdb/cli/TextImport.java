@@ -7,7 +7,7 @@ import io.rafttsdb.cli.format.SampleReader;
 import io.rafttsdb.cli.format.SampleReader.ReadingReport;
 import io.rafttsdb.node.ingest.exposition.ExpositionParser.Family;
 import io.rafttsdb.promql.ast.Quoting;
-import io.rafttsdb.storage.model.BlockLabels;
+import io.rafttsdb.storage.api.BlockLabels;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;

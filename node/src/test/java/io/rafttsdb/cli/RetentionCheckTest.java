@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.cli.RetentionCheck.Loss;
 import io.rafttsdb.cli.RetentionCheck.Span;
-import io.rafttsdb.storage.model.Settings;
+import io.rafttsdb.storage.api.Settings;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;

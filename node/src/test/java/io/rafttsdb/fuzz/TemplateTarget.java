@@ -3,8 +3,8 @@ package io.rafttsdb.fuzz;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.node.monitor.Deadline;
-import io.rafttsdb.node.monitor.RequestTimedOut;
+import io.rafttsdb.node.admission.Deadline;
+import io.rafttsdb.node.admission.RequestTimedOut;
 import io.rafttsdb.node.template.AlertExample;
 import io.rafttsdb.node.template.Template;
 import io.rafttsdb.node.template.Template.TemplateError;

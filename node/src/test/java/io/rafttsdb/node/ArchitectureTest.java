@@ -53,9 +53,11 @@ final class ArchitectureTest {
   private static final Map<String, List<String>> LAYERS =
       Map.ofEntries(
           layer("wire"),
-          layer("storage.model"),
-          layer("storage.manifest", "storage.model"),
-          layer("storage.file", "storage.model"),
+          layer("storage.regex"),
+          layer("storage.model", "storage.regex"),
+          layer("storage.api", "storage.model"),
+          layer("storage.manifest", "storage.api"),
+          layer("storage.file", "storage.api"),
           layer("storage.chunk", "storage.file"),
           layer("storage.index", "storage.file"),
           layer("storage.block", "storage.chunk", "storage.index"),
@@ -76,9 +78,9 @@ final class ArchitectureTest {
           layer("node", "raft", "promql", "client"),
           layer("cli", "node"));
 
-  /** A name of any package of the storage but the door's and the two of the data model. */
+  /** The packages of the storage that other modules may not use. */
   private static final Pattern INTERNAL =
-      Pattern.compile("io\\.rafttsdb\\.storage\\.(?!(model|manifest)\\b)[a-z][\\w.]*");
+      Pattern.compile("io\\.rafttsdb\\.storage\\.(?!(regex|model|api|manifest)\\b)[a-z][\\w.]*");
 
   private static final DescribedPredicate<JavaClass> IS_INTERNAL =
       describe(

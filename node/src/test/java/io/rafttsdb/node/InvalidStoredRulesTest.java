@@ -6,8 +6,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.rules.RuleGroup;
 import io.rafttsdb.node.rules.RuleNamespaces;
-import io.rafttsdb.storage.model.Transaction;
-import io.rafttsdb.storage.model.Transaction.Change;
+import io.rafttsdb.storage.api.Transaction;
+import io.rafttsdb.storage.api.Transaction.Change;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;

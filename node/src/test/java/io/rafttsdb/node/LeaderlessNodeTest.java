@@ -3,7 +3,7 @@ package io.rafttsdb.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.rafttsdb.node.cluster.ReplicaSlot;
+import io.rafttsdb.node.shard.ReplicaSlot;
 import io.rafttsdb.raft.ShardReplica;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;

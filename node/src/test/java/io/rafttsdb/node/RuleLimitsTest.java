@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.text.JsonObject;
-import io.rafttsdb.storage.model.Transaction;
-import io.rafttsdb.storage.model.Transaction.Change;
-import io.rafttsdb.storage.model.Transaction.Outcome;
+import io.rafttsdb.storage.api.Transaction;
+import io.rafttsdb.storage.api.Transaction.Change;
+import io.rafttsdb.storage.api.Transaction.Outcome;
 import java.net.URLEncoder;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;

@@ -7,7 +7,7 @@ import io.rafttsdb.node.cluster.FreePorts;
 import io.rafttsdb.node.config.ConfigReader;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.Shard;
-import io.rafttsdb.storage.model.AppendResult.Judged;
+import io.rafttsdb.storage.api.AppendResult.Judged;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
 import java.nio.file.Files;

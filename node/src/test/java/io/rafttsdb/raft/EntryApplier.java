@@ -5,7 +5,7 @@ import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.command.Stamp;
 import io.rafttsdb.raft.CommandApplier.AppliedEntry;
 import io.rafttsdb.storage.Shard;
-import io.rafttsdb.storage.model.AppendResult;
+import io.rafttsdb.storage.api.AppendResult;
 import java.util.List;
 
 /** Gives tests of other packages the code that applies a replica's log entries. */

@@ -1,14 +1,14 @@
 package io.rafttsdb.command;
 
+import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.ImmutableHeadRange;
+import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockSplit;
-import io.rafttsdb.storage.model.ClusterVersions;
-import io.rafttsdb.storage.model.ImmutableHeadRange;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.SampleBatch;
-import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Texts;
-import io.rafttsdb.storage.model.Transaction;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.List;
 

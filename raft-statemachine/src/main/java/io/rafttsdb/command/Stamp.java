@@ -1,12 +1,12 @@
 package io.rafttsdb.command;
 
 import io.rafttsdb.command.ByteReader.MalformedBytes;
-import io.rafttsdb.storage.model.Decisions;
+import io.rafttsdb.storage.api.Decisions;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The leader's {@linkplain Decisions digest} after an earlier entry. From {@link
- * io.rafttsdb.storage.model.ClusterVersions#DIGESTS} on it precedes the command of every entry, so
+ * io.rafttsdb.storage.api.ClusterVersions#DIGESTS} on it precedes the command of every entry, so
  * that whoever applies the log can compare its own decisions (docs/format/log-entry.md).
  */
 public record Stamp(long index, long digest) {

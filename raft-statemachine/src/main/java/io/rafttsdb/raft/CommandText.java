@@ -4,7 +4,7 @@ import static java.util.stream.Collectors.joining;
 
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.LogCommand.CommandResult;
-import io.rafttsdb.storage.model.Settings;
+import io.rafttsdb.storage.api.Settings;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

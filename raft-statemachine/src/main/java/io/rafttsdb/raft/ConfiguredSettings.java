@@ -1,8 +1,8 @@
 package io.rafttsdb.raft;
 
 import io.rafttsdb.raft.log.DurableFiles;
-import io.rafttsdb.storage.model.Settings;
-import io.rafttsdb.storage.model.Settings.SettingsChange;
+import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.api.Settings.SettingsChange;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

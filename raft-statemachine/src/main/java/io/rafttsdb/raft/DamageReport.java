@@ -1,6 +1,6 @@
 package io.rafttsdb.raft;
 
-import io.rafttsdb.storage.model.LostSamples;
+import io.rafttsdb.storage.api.LostSamples;
 import java.util.ArrayList;
 import java.util.List;
 

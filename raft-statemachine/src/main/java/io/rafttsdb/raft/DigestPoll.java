@@ -1,6 +1,6 @@
 package io.rafttsdb.raft;
 
-import io.rafttsdb.storage.model.Decisions;
+import io.rafttsdb.storage.api.Decisions;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -12,7 +12,7 @@ import io.rafttsdb.raft.log.LogCheck;
 import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.SnapshotTaker;
-import io.rafttsdb.storage.model.ClusterVersions;
+import io.rafttsdb.storage.api.ClusterVersions;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -5,7 +5,7 @@ import io.rafttsdb.command.LogCommand.CommandResult;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.raft.duty.UlidSource;
 import io.rafttsdb.raft.log.DirectoryRefused;
-import io.rafttsdb.storage.model.Settings;
+import io.rafttsdb.storage.api.Settings;
 import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;

@@ -1,8 +1,8 @@
 package io.rafttsdb.raft;
 
-import io.rafttsdb.storage.model.BlockPolicy;
-import io.rafttsdb.storage.model.Settings;
-import io.rafttsdb.storage.model.Settings.SettingsChange;
+import io.rafttsdb.storage.api.BlockPolicy;
+import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.api.Settings.SettingsChange;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;

@@ -2,7 +2,7 @@ package io.rafttsdb.raft;
 
 import io.rafttsdb.raft.log.CommitMark;
 import io.rafttsdb.storage.Shard;
-import io.rafttsdb.storage.model.DiskRoom;
+import io.rafttsdb.storage.api.DiskRoom;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;

@@ -10,7 +10,7 @@ import io.rafttsdb.raft.log.HardState;
 import io.rafttsdb.raft.log.LogContents;
 import io.rafttsdb.storage.LogPosition;
 import io.rafttsdb.storage.Shard;
-import io.rafttsdb.storage.model.Settings;
+import io.rafttsdb.storage.api.Settings;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,6 +1,6 @@
 package io.rafttsdb.raft;
 
-import io.rafttsdb.storage.model.DiskRoom;
+import io.rafttsdb.storage.api.DiskRoom;
 
 /**
  * What a {@link RaftNode} needs to run one shard.

@@ -1,6 +1,6 @@
 package io.rafttsdb.raft;
 
-import io.rafttsdb.storage.model.RemoteShard;
+import io.rafttsdb.storage.api.RemoteShard;
 import java.util.List;
 
 /**

@@ -2,7 +2,7 @@ package io.rafttsdb.raft;
 
 import io.rafttsdb.command.Stamp;
 import io.rafttsdb.storage.Shard;
-import io.rafttsdb.storage.model.Decisions;
+import io.rafttsdb.storage.api.Decisions;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -9,7 +9,7 @@ import io.rafttsdb.raft.ReplicaFailure.Overloaded;
 import io.rafttsdb.raft.ReplicaFailure.TooLarge;
 import io.rafttsdb.raft.ReplicaFailure.Unavailable;
 import io.rafttsdb.raft.WriteBatcher.PendingAppend;
-import io.rafttsdb.storage.model.AppendResult;
+import io.rafttsdb.storage.api.AppendResult;
 import io.rafttsdb.storage.model.SampleBatch;
 import java.time.Duration;
 import java.util.ArrayDeque;

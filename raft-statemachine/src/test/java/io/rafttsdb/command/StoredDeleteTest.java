@@ -3,11 +3,11 @@ package io.rafttsdb.command;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.Manifest.BlockDelete;
 import io.rafttsdb.storage.manifest.ManifestCodec;
 import io.rafttsdb.storage.manifest.ManifestPart;
-import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.List;

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.command.LogCommand.CommandResult;
+import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.api.Settings.SettingsChange;
 import io.rafttsdb.storage.block.BlockVerifier;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.ManifestPart;
@@ -15,8 +17,6 @@ import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;
 import io.rafttsdb.storage.model.SeriesView;
-import io.rafttsdb.storage.model.Settings;
-import io.rafttsdb.storage.model.Settings.SettingsChange;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;

@@ -10,7 +10,7 @@ import static org.awaitility.Awaitility.await;
 import io.rafttsdb.raft.ReplicaFailure.TooLarge;
 import io.rafttsdb.raft.WriteBatcher.RaftEntry;
 import io.rafttsdb.raft.log.DirectoryRefused.DirectoryInUse;
-import io.rafttsdb.storage.model.AppendResult;
+import io.rafttsdb.storage.api.AppendResult;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
 import java.io.IOException;

@@ -10,7 +10,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import io.rafttsdb.command.LogCommand;
-import io.rafttsdb.storage.model.ClusterVersions;
+import io.rafttsdb.storage.api.ClusterVersions;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,8 +1,8 @@
 package io.rafttsdb.raft;
 
 import io.rafttsdb.storage.ServedFiles;
-import io.rafttsdb.storage.model.BlockFile;
-import io.rafttsdb.storage.model.RemoteShard;
+import io.rafttsdb.storage.api.BlockFile;
+import io.rafttsdb.storage.api.RemoteShard;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.io.InputStream;

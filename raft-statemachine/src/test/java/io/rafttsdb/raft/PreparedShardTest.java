@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.raft.duty.UlidSource;
-import io.rafttsdb.storage.model.ClusterVersions;
+import io.rafttsdb.storage.api.ClusterVersions;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.InstantSource;

@@ -3,8 +3,8 @@ package io.rafttsdb.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.raft.ReplicaConfig.FirstRole;
-import io.rafttsdb.storage.model.BlockPolicy;
-import io.rafttsdb.storage.model.Settings.SettingsChange;
+import io.rafttsdb.storage.api.BlockPolicy;
+import io.rafttsdb.storage.api.Settings.SettingsChange;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;

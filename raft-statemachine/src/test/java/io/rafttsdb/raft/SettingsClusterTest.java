@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.command.LogCommand.CommandResult;
-import io.rafttsdb.storage.model.ClusterVersions;
-import io.rafttsdb.storage.model.IngestSettings;
-import io.rafttsdb.storage.model.ProtocolSettings;
-import io.rafttsdb.storage.model.Settings;
-import io.rafttsdb.storage.model.Settings.SettingsChange;
+import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.IngestSettings;
+import io.rafttsdb.storage.api.ProtocolSettings;
+import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.api.Settings.SettingsChange;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.raft.ReplicaFailure.NotLeader;
-import io.rafttsdb.storage.model.AppendResult;
+import io.rafttsdb.storage.api.AppendResult;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -3,10 +3,10 @@ package io.rafttsdb.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.command.LogCommand;
+import io.rafttsdb.storage.api.BlockPolicy;
+import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.manifest.ManifestPart;
-import io.rafttsdb.storage.model.BlockPolicy;
-import io.rafttsdb.storage.model.ClusterVersions;
-import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.ShardInternals;
-import io.rafttsdb.storage.model.CorruptFile;
+import io.rafttsdb.storage.api.QueryFailure.MissingBlock;
+import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.MetricMetadata.SelectedMetadata;
-import io.rafttsdb.storage.model.QueryFailure.MissingBlock;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.SelectedExemplars;
 import io.rafttsdb.storage.model.Selection;

@@ -1,8 +1,8 @@
 package io.rafttsdb.storage;
 
 import io.rafttsdb.storage.block.Block;
+import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.manifest.BlockFacts;
-import io.rafttsdb.storage.model.CorruptFile;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.OutrankedSamples;
 import io.rafttsdb.storage.shard.part.BlockFiles;

@@ -1,12 +1,12 @@
 package io.rafttsdb.storage;
 
+import io.rafttsdb.storage.api.BlockLimits;
+import io.rafttsdb.storage.api.HeadStats;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.block.BlockMeta;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.ManifestPart;
-import io.rafttsdb.storage.model.BlockLimits;
-import io.rafttsdb.storage.model.HeadStats;
-import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.ForeignBlock;
 import io.rafttsdb.storage.shard.HeadConflicts;

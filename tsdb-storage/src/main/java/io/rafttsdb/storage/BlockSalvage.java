@@ -1,11 +1,11 @@
 package io.rafttsdb.storage;
 
+import io.rafttsdb.storage.api.BlockFile;
 import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.block.BlockMeta;
+import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.manifest.BlockFacts;
-import io.rafttsdb.storage.model.BlockFile;
-import io.rafttsdb.storage.model.CorruptFile;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.part.BlockFiles;
 import io.rafttsdb.storage.shard.part.PartStore;

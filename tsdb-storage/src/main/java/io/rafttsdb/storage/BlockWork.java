@@ -1,14 +1,14 @@
 package io.rafttsdb.storage;
 
+import io.rafttsdb.storage.api.BlockLimits;
+import io.rafttsdb.storage.api.HeadStats;
+import io.rafttsdb.storage.api.ImmutableHeadRange;
+import io.rafttsdb.storage.api.RemoteShard;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.head.HeadQuerier;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.ManifestPart;
-import io.rafttsdb.storage.model.BlockLimits;
-import io.rafttsdb.storage.model.HeadStats;
-import io.rafttsdb.storage.model.ImmutableHeadRange;
-import io.rafttsdb.storage.model.RemoteShard;
-import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.BlockKeeper.BlockCounts;
 import io.rafttsdb.storage.shard.BlockScrubber;

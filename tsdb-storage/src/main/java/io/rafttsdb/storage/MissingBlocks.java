@@ -1,11 +1,11 @@
 package io.rafttsdb.storage;
 
+import io.rafttsdb.storage.api.DiskRoom;
+import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.manifest.ManifestPart;
-import io.rafttsdb.storage.model.CorruptFile;
-import io.rafttsdb.storage.model.DiskRoom;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.BlockKeeper;
 import io.rafttsdb.storage.shard.ShardState;

@@ -1,7 +1,7 @@
 package io.rafttsdb.storage;
 
+import io.rafttsdb.storage.api.BlockFile;
 import io.rafttsdb.storage.block.Block.Lease;
-import io.rafttsdb.storage.model.BlockFile;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.part.BlockFiles;
 import io.rafttsdb.storage.shard.part.PartStore;

@@ -1,5 +1,26 @@
 package io.rafttsdb.storage;
 
+import io.rafttsdb.storage.api.AppendResult;
+import io.rafttsdb.storage.api.BlockLabels;
+import io.rafttsdb.storage.api.BlockPolicy;
+import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.CutResult;
+import io.rafttsdb.storage.api.Decisions;
+import io.rafttsdb.storage.api.DiskRoom;
+import io.rafttsdb.storage.api.HaSenderStats;
+import io.rafttsdb.storage.api.HaVerdict;
+import io.rafttsdb.storage.api.HeadStats;
+import io.rafttsdb.storage.api.HeadStats.AttachmentStats;
+import io.rafttsdb.storage.api.HeadStats.LabelCounts;
+import io.rafttsdb.storage.api.ImmutableHeadRange;
+import io.rafttsdb.storage.api.KeyValue;
+import io.rafttsdb.storage.api.QueryFailure.LimitExceeded;
+import io.rafttsdb.storage.api.QueryFailure.QueryOvertaken;
+import io.rafttsdb.storage.api.RemoteShard;
+import io.rafttsdb.storage.api.SampleChanges;
+import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.api.ShardRouting;
+import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.block.merge.JoinedSeries;
 import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.head.Head;
@@ -11,39 +32,18 @@ import io.rafttsdb.storage.manifest.Manifest.ManifestChange;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Accepted;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Refused;
 import io.rafttsdb.storage.manifest.ManifestPart.Origin;
-import io.rafttsdb.storage.model.AppendResult;
-import io.rafttsdb.storage.model.BlockLabels;
-import io.rafttsdb.storage.model.BlockPolicy;
 import io.rafttsdb.storage.model.BudgetScope;
-import io.rafttsdb.storage.model.ClusterVersions;
-import io.rafttsdb.storage.model.CutResult;
-import io.rafttsdb.storage.model.Decisions;
-import io.rafttsdb.storage.model.DiskRoom;
 import io.rafttsdb.storage.model.HaSender;
-import io.rafttsdb.storage.model.HaSenderStats;
-import io.rafttsdb.storage.model.HaVerdict;
-import io.rafttsdb.storage.model.HeadStats;
-import io.rafttsdb.storage.model.HeadStats.AttachmentStats;
-import io.rafttsdb.storage.model.HeadStats.LabelCounts;
-import io.rafttsdb.storage.model.ImmutableHeadRange;
-import io.rafttsdb.storage.model.KeyValue;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.MetricMetadata.SelectedMetadata;
-import io.rafttsdb.storage.model.QueryFailure.LimitExceeded;
-import io.rafttsdb.storage.model.QueryFailure.QueryOvertaken;
-import io.rafttsdb.storage.model.RemoteShard;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleBatch;
-import io.rafttsdb.storage.model.SampleChanges;
 import io.rafttsdb.storage.model.SelectedExemplars;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;
 import io.rafttsdb.storage.model.SeriesView;
-import io.rafttsdb.storage.model.Settings;
-import io.rafttsdb.storage.model.ShardRouting;
-import io.rafttsdb.storage.model.Transaction;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.ForeignBlock;
 import io.rafttsdb.storage.shard.ShardState;
@@ -225,7 +225,7 @@ public final class Shard implements Closeable {
    *   <li>otherwise: stored out of order.
    * </ul>
    *
-   * <p>Before {@link io.rafttsdb.storage.model.ClusterVersions#BACKLOG} a sample could be half a
+   * <p>Before {@link io.rafttsdb.storage.api.ClusterVersions#BACKLOG} a sample could be half a
    * block range behind, and out of order only within the window.
    *
    * <p>A start sample is stored if it is the newest of its series, and silently dropped otherwise.
@@ -493,7 +493,7 @@ public final class Shard implements Closeable {
   /**
    * Replaces the state; no entry may be applied meanwhile. Queries that have captured the old state
    * continue. One that is about to may fail with {@link
-   * io.rafttsdb.storage.model.QueryFailure.EngineClosed} and can be retried.
+   * io.rafttsdb.storage.api.QueryFailure.EngineClosed} and can be retried.
    */
   public void install(Pulled pulled) throws IOException {
     snapshots().setStart(pulled.loaded.index());
@@ -514,7 +514,7 @@ public final class Shard implements Closeable {
 
   /**
    * What apply has decided up to the last published entry; null before {@link
-   * io.rafttsdb.storage.model.ClusterVersions#DIGESTS}.
+   * io.rafttsdb.storage.api.ClusterVersions#DIGESTS}.
    */
   public @Nullable Decisions decisions() {
     return state.head().decisions();
@@ -529,7 +529,7 @@ public final class Shard implements Closeable {
    * Prepares a leader's batch for replicas that may have handed out other refs. Refs from {@code
    * agreedNextRef} on, which no majority has confirmed yet, are replaced by their labels. The
    * others get a checksum of the labels that they stand for here, which {@link #append} verifies.
-   * Before {@link io.rafttsdb.storage.model.ClusterVersions#DIGESTS} the batch stays as it is.
+   * Before {@link io.rafttsdb.storage.api.ClusterVersions#DIGESTS} the batch stays as it is.
    */
   public SampleBatch forLog(SampleBatch batch, long agreedNextRef) {
     return state.head().forLog(batch, agreedNextRef);
@@ -560,7 +560,7 @@ public final class Shard implements Closeable {
 
   /**
    * The version that all members support; initially {@link
-   * io.rafttsdb.storage.model.ClusterVersions#NONE}.
+   * io.rafttsdb.storage.api.ClusterVersions#NONE}.
    */
   public int clusterVersion() {
     return state.published().clusterVersion();

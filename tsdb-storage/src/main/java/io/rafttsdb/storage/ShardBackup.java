@@ -1,6 +1,6 @@
 package io.rafttsdb.storage;
 
-import io.rafttsdb.storage.model.Settings;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

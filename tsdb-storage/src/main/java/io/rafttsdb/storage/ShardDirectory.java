@@ -1,12 +1,12 @@
 package io.rafttsdb.storage;
 
+import io.rafttsdb.storage.api.RateLimiter;
+import io.rafttsdb.storage.api.RemoteShard;
 import io.rafttsdb.storage.block.BlockDirectory;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles;
 import io.rafttsdb.storage.manifest.BlockFacts;
-import io.rafttsdb.storage.model.RateLimiter;
-import io.rafttsdb.storage.model.RemoteShard;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.BlockKeeper;
 import io.rafttsdb.storage.shard.BlockPuller;

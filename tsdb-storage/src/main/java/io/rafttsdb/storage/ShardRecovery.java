@@ -1,10 +1,13 @@
 package io.rafttsdb.storage;
 
 import io.rafttsdb.storage.StoppedShard.Origin;
+import io.rafttsdb.storage.api.ImmutableHeadRange;
+import io.rafttsdb.storage.api.LostSamples;
 import io.rafttsdb.storage.block.BlockDirectory;
 import io.rafttsdb.storage.block.BlockMeta;
 import io.rafttsdb.storage.block.Intervals;
 import io.rafttsdb.storage.block.Intervals.Interval;
+import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.head.ChunkSalvage;
@@ -14,9 +17,6 @@ import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange;
 import io.rafttsdb.storage.manifest.ManifestPart;
-import io.rafttsdb.storage.model.CorruptFile;
-import io.rafttsdb.storage.model.ImmutableHeadRange;
-import io.rafttsdb.storage.model.LostSamples;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.ChunksHead;
 import io.rafttsdb.storage.shard.ShardState;

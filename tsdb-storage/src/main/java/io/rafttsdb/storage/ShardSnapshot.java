@@ -1,5 +1,10 @@
 package io.rafttsdb.storage;
 
+import io.rafttsdb.storage.api.BlockLimits;
+import io.rafttsdb.storage.api.KeyValue;
+import io.rafttsdb.storage.api.QueryFailure.MissingBlock;
+import io.rafttsdb.storage.api.RateLimiter;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.block.BlockMeta;
 import io.rafttsdb.storage.file.Disk;
@@ -7,12 +12,7 @@ import io.rafttsdb.storage.head.HeadSnapshot;
 import io.rafttsdb.storage.head.ImageWriter;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.ManifestPart;
-import io.rafttsdb.storage.model.BlockLimits;
-import io.rafttsdb.storage.model.KeyValue;
 import io.rafttsdb.storage.model.MetricMetadata;
-import io.rafttsdb.storage.model.QueryFailure.MissingBlock;
-import io.rafttsdb.storage.model.RateLimiter;
-import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.ShardState;
 import io.rafttsdb.storage.shard.compact.PacedDisk.Pace;

@@ -1,6 +1,6 @@
 package io.rafttsdb.storage;
 
-import io.rafttsdb.storage.model.DiskRoom;
+import io.rafttsdb.storage.api.DiskRoom;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.ShardState;
 import io.rafttsdb.storage.shard.part.PartStore;

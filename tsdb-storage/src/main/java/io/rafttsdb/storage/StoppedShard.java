@@ -1,7 +1,7 @@
 package io.rafttsdb.storage;
 
-import io.rafttsdb.storage.model.CorruptFile.FormatTooNew;
-import io.rafttsdb.storage.model.CorruptFile.FormatTooOld;
+import io.rafttsdb.storage.file.CorruptFile.FormatTooNew;
+import io.rafttsdb.storage.file.CorruptFile.FormatTooOld;
 import io.rafttsdb.storage.snapshot.FoundSnapshot;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;

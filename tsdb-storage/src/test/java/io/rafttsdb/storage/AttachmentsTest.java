@@ -2,9 +2,10 @@ package io.rafttsdb.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.storage.model.AppendResult;
-import io.rafttsdb.storage.model.AppendResult.Attached;
-import io.rafttsdb.storage.model.CutResult;
+import io.rafttsdb.storage.api.AppendResult;
+import io.rafttsdb.storage.api.AppendResult.Attached;
+import io.rafttsdb.storage.api.CutResult;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.model.Exemplar;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
@@ -13,7 +14,6 @@ import io.rafttsdb.storage.model.MetricMetadata.MetricType;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SelectedExemplars;
 import io.rafttsdb.storage.model.SelectedExemplars.SeriesExemplars;
-import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;

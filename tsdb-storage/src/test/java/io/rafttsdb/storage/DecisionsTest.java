@@ -3,13 +3,13 @@ package io.rafttsdb.storage;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.storage.model.AppendResult;
-import io.rafttsdb.storage.model.ClusterVersions;
+import io.rafttsdb.storage.api.AppendResult;
+import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.api.Transaction;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.SampleBatch;
-import io.rafttsdb.storage.model.Settings;
-import io.rafttsdb.storage.model.Transaction;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -1,7 +1,7 @@
 package io.rafttsdb.storage;
 
-import io.rafttsdb.storage.model.BlockFile;
-import io.rafttsdb.storage.model.RemoteShard;
+import io.rafttsdb.storage.api.BlockFile;
+import io.rafttsdb.storage.api.RemoteShard;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.snapshot.SnapshotManifest;
 import io.rafttsdb.storage.snapshot.SnapshotManifest.SnapshotBlock;

@@ -2,9 +2,10 @@ package io.rafttsdb.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.storage.api.ImmutableHeadRange;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.file.ForgetfulDisk;
 import io.rafttsdb.storage.model.Exemplar;
-import io.rafttsdb.storage.model.ImmutableHeadRange;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.MetricMetadata.MetricType;
@@ -14,7 +15,6 @@ import io.rafttsdb.storage.model.Samples;
 import io.rafttsdb.storage.model.SelectedExemplars.SeriesExemplars;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.SeriesView;
-import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.ChunksHead;
 import java.io.IOException;

@@ -2,15 +2,16 @@ package io.rafttsdb.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.storage.api.AppendResult;
+import io.rafttsdb.storage.api.AppendResult.Reason;
+import io.rafttsdb.storage.api.CutResult;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.chunk.ChunkPointer;
 import io.rafttsdb.storage.chunk.RandomHistograms;
 import io.rafttsdb.storage.head.ImmutableHead;
-import io.rafttsdb.storage.model.AppendResult;
-import io.rafttsdb.storage.model.AppendResult.Reason;
 import io.rafttsdb.storage.model.BucketLayout;
 import io.rafttsdb.storage.model.BucketLayout.BucketSpans;
-import io.rafttsdb.storage.model.CutResult;
 import io.rafttsdb.storage.model.FloatHistogram;
 import io.rafttsdb.storage.model.IntegerHistogram;
 import io.rafttsdb.storage.model.Labels;
@@ -21,7 +22,6 @@ import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.SampleKind;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.SeriesView;
-import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.rafttsdb.storage;
 
-import io.rafttsdb.storage.model.AppendResult.Attached;
+import io.rafttsdb.storage.api.AppendResult.Attached;
 import io.rafttsdb.storage.model.Exemplar;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Labels.Bytewise;

@@ -1,17 +1,17 @@
 package io.rafttsdb.storage;
 
+import io.rafttsdb.storage.api.AppendResult;
+import io.rafttsdb.storage.api.AppendResult.Reason;
+import io.rafttsdb.storage.api.AppendResult.Refused;
+import io.rafttsdb.storage.api.ImmutableHeadRange;
+import io.rafttsdb.storage.api.ImmutableHeadRange.Kind;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.block.Intervals;
 import io.rafttsdb.storage.block.Intervals.Interval;
-import io.rafttsdb.storage.model.AppendResult;
-import io.rafttsdb.storage.model.AppendResult.Reason;
-import io.rafttsdb.storage.model.AppendResult.Refused;
-import io.rafttsdb.storage.model.ImmutableHeadRange;
-import io.rafttsdb.storage.model.ImmutableHeadRange.Kind;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Selection;
-import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -2,6 +2,10 @@ package io.rafttsdb.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.storage.api.AppendResult;
+import io.rafttsdb.storage.api.CutResult;
+import io.rafttsdb.storage.api.ImmutableHeadRange;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.chunk.LivePrometheus;
 import io.rafttsdb.storage.chunk.RandomHistograms;
 import io.rafttsdb.storage.chunk.RecordedSeries;
@@ -9,13 +13,9 @@ import io.rafttsdb.storage.file.ForgetfulDisk;
 import io.rafttsdb.storage.head.ImmutableHead;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
-import io.rafttsdb.storage.model.AppendResult;
-import io.rafttsdb.storage.model.CutResult;
-import io.rafttsdb.storage.model.ImmutableHeadRange;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.SampleBatch;
-import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.compact.Compactor;
 import io.rafttsdb.storage.shard.compact.StockPrometheus;

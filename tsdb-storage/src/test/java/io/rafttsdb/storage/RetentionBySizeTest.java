@@ -4,14 +4,14 @@ import static io.rafttsdb.storage.BlockShard.RANGE_MS;
 import static io.rafttsdb.storage.BlockShard.ulid;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.storage.api.BlockLabels;
+import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.manifest.BlockSplit;
 import io.rafttsdb.storage.manifest.ManifestPart;
-import io.rafttsdb.storage.model.BlockLabels;
-import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.SampleBatch;
-import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -4,12 +4,12 @@ import static io.rafttsdb.storage.BlockShard.ulid;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.storage.api.BlockFile;
 import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.file.StoppingDisk;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.manifest.ManifestPart;
-import io.rafttsdb.storage.model.BlockFile;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.snapshot.SnapshotDirectory;
 import io.rafttsdb.storage.snapshot.SnapshotManifest;

@@ -2,13 +2,13 @@ package io.rafttsdb.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.file.CrashingDisk;
 import io.rafttsdb.storage.file.CrashingDisk.Variant;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.file.ForgetfulDisk;
 import io.rafttsdb.storage.head.ImmutableHead;
 import io.rafttsdb.storage.model.SampleBatch;
-import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.ChunksHead;
 import java.io.IOException;

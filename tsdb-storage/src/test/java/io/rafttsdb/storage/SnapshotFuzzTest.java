@@ -3,9 +3,9 @@ package io.rafttsdb.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.storage.api.QueryFailure.MissingBlock;
 import io.rafttsdb.storage.chunk.CorruptChunk;
-import io.rafttsdb.storage.model.CorruptFile;
-import io.rafttsdb.storage.model.QueryFailure.MissingBlock;
+import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;
 import io.rafttsdb.storage.model.SeriesView;

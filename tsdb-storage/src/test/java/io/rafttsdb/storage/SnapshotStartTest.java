@@ -4,8 +4,8 @@ import static io.rafttsdb.storage.BlockShard.ulid;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.storage.api.QueryFailure.MissingBlock;
 import io.rafttsdb.storage.file.StoppingDisk;
-import io.rafttsdb.storage.model.QueryFailure.MissingBlock;
 import io.rafttsdb.storage.shard.ChunksHead;
 import io.rafttsdb.storage.snapshot.LoadedSnapshot;
 import io.rafttsdb.storage.snapshot.SnapshotManifest;

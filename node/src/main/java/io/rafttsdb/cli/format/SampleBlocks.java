@@ -5,12 +5,12 @@ import static java.nio.file.StandardOpenOption.CREATE;
 
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.ShardSnapshot;
-import io.rafttsdb.storage.model.AppendResult;
+import io.rafttsdb.storage.api.AppendResult;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.model.HistogramEncoding;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.SampleBatch;
-import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Sha256;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.BufferedInputStream;

@@ -1,14 +1,14 @@
 package io.rafttsdb.node.backup;
 
+import io.rafttsdb.node.admission.DiskGauge;
+import io.rafttsdb.node.admission.DiskGauge.DiskState;
 import io.rafttsdb.node.backup.BackupCopies.Turn;
 import io.rafttsdb.node.cluster.Bootstrap;
 import io.rafttsdb.node.cluster.Identity;
-import io.rafttsdb.node.cluster.ReplicaSlot;
 import io.rafttsdb.node.config.NodeConfig.BackupPolicy;
-import io.rafttsdb.node.monitor.DiskGauge;
-import io.rafttsdb.node.monitor.DiskGauge.DiskState;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
+import io.rafttsdb.node.shard.ReplicaSlot;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.BackupDirectory;
 import java.io.IOException;

@@ -7,7 +7,7 @@ import io.rafttsdb.raft.SnapshotRequests;
 import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.ShardBackup;
-import io.rafttsdb.storage.model.RateLimiter;
+import io.rafttsdb.storage.api.RateLimiter;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.io.UncheckedIOException;

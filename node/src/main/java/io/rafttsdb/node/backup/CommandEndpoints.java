@@ -1,11 +1,11 @@
 package io.rafttsdb.node.backup;
 
 import io.rafttsdb.command.LogCommand.CommandResult;
-import io.rafttsdb.node.cluster.ReplicaSlot;
-import io.rafttsdb.node.cluster.ReplicaSlot.ShardHandler;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.shard.ReplicaSlot;
+import io.rafttsdb.node.shard.ReplicaSlot.ShardHandler;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ShardReplica;

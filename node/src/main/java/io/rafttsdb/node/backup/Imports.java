@@ -10,7 +10,7 @@ import io.rafttsdb.storage.BackupDirectory;
 import io.rafttsdb.storage.BlockImport;
 import io.rafttsdb.storage.BlockImport.Staged;
 import io.rafttsdb.storage.Shard;
-import io.rafttsdb.storage.model.BlockLabels;
+import io.rafttsdb.storage.api.BlockLabels;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.nio.file.Files;

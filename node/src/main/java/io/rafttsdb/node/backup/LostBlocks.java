@@ -2,17 +2,17 @@ package io.rafttsdb.node.backup;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rafttsdb.node.api.AdminApi;
+import io.rafttsdb.node.api.ApiError;
+import io.rafttsdb.node.api.PrometheusApi;
 import io.rafttsdb.node.cluster.PeerClient;
 import io.rafttsdb.node.cluster.PeerClient.CommandAnswer;
-import io.rafttsdb.node.cluster.ReplicaSlot;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
-import io.rafttsdb.node.query.AdminApi;
-import io.rafttsdb.node.query.ApiError;
 import io.rafttsdb.node.query.Permits;
-import io.rafttsdb.node.query.PrometheusApi;
 import io.rafttsdb.node.query.ReadParameters;
+import io.rafttsdb.node.shard.ReplicaSlot;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaFailure;

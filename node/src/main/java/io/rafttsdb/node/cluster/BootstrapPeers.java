@@ -5,7 +5,7 @@ import io.rafttsdb.node.cluster.BootstrapPeers.PrepareRequest;
 import io.rafttsdb.node.cluster.Identity.ClusterMember;
 import io.rafttsdb.node.cluster.Identity.ClusterShape;
 import io.rafttsdb.node.config.MemberAddress;
-import io.rafttsdb.storage.model.ClusterVersions;
+import io.rafttsdb.storage.api.ClusterVersions;
 import java.io.IOException;
 import java.util.List;
 import java.util.UUID;

@@ -1,9 +1,9 @@
 package io.rafttsdb.node.cluster;
 
+import io.rafttsdb.node.admission.Ballast;
 import io.rafttsdb.node.cluster.Bootstrap.IdentityStore;
 import io.rafttsdb.node.cluster.CheckedText.Malformed;
 import io.rafttsdb.node.cluster.Identity.IdentityText;
-import io.rafttsdb.node.monitor.Ballast;
 import io.rafttsdb.raft.log.DirectoryLock;
 import io.rafttsdb.raft.log.DirectoryRefused;
 import io.rafttsdb.raft.log.DurableFiles;

@@ -1,12 +1,12 @@
 package io.rafttsdb.node.cluster;
 
-import io.rafttsdb.node.monitor.Ballast;
-import io.rafttsdb.node.monitor.DiskGauge;
-import io.rafttsdb.node.monitor.DiskGauge.DiskPlan;
-import io.rafttsdb.node.monitor.DiskGauge.DiskPlan.DiskReports;
-import io.rafttsdb.node.monitor.DiskGauge.DiskState;
-import io.rafttsdb.node.monitor.DiskGauge.FreeSpace;
-import io.rafttsdb.node.monitor.Rounds;
+import io.rafttsdb.node.admission.Ballast;
+import io.rafttsdb.node.admission.DiskGauge;
+import io.rafttsdb.node.admission.DiskGauge.DiskPlan;
+import io.rafttsdb.node.admission.DiskGauge.DiskPlan.DiskReports;
+import io.rafttsdb.node.admission.DiskGauge.DiskState;
+import io.rafttsdb.node.admission.DiskGauge.FreeSpace;
+import io.rafttsdb.node.schedule.Rounds;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.RaftGroupAdmin;
 import java.io.IOException;

@@ -2,6 +2,7 @@ package io.rafttsdb.node.cluster;
 
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.shard.ReplicaSlot;
 import io.rafttsdb.raft.ReplicaStatus;
 import io.rafttsdb.raft.ShardReplica;
 import java.util.Set;

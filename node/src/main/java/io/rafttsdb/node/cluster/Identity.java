@@ -9,7 +9,7 @@ import io.rafttsdb.node.config.PrometheusDuration;
 import io.rafttsdb.node.http.PeerName;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaConfig;
-import io.rafttsdb.storage.model.ClusterVersions;
+import io.rafttsdb.storage.api.ClusterVersions;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;

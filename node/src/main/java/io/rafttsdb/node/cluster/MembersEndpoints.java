@@ -10,6 +10,8 @@ import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.PeerAddress;
 import io.rafttsdb.node.http.PeerTransport.WrongNode;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.shard.LeaderProxy;
+import io.rafttsdb.node.shard.ReplicaSlot;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ShardReplica;
 import java.io.IOException;

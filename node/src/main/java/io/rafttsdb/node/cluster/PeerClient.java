@@ -16,6 +16,7 @@ import io.rafttsdb.node.http.PeerReply;
 import io.rafttsdb.node.http.PeerRequest;
 import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.http.PeerTransport.WrongNode;
+import io.rafttsdb.node.shard.ReplicaSlot;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ShardReplica;

@@ -1,13 +1,14 @@
 package io.rafttsdb.node.cluster;
 
+import io.rafttsdb.node.admission.ClockGauge;
+import io.rafttsdb.node.admission.ClockGauge.ClockVerdict;
+import io.rafttsdb.node.admission.DiskGauge.DiskState;
+import io.rafttsdb.node.admission.HeadGauge;
 import io.rafttsdb.node.cluster.LeadershipTransfer.LeaderBalancer;
-import io.rafttsdb.node.monitor.ClockGauge;
-import io.rafttsdb.node.monitor.ClockGauge.ClockVerdict;
-import io.rafttsdb.node.monitor.DiskGauge.DiskState;
-import io.rafttsdb.node.monitor.HeadGauge;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.monitor.SelfMonitor.PeerState;
+import io.rafttsdb.node.shard.ReplicaSlot;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ReplicaStatus;
 import io.rafttsdb.raft.ShardReplica;

@@ -1,6 +1,7 @@
 package io.rafttsdb.node.cluster;
 
-import io.rafttsdb.node.monitor.Rounds;
+import io.rafttsdb.node.schedule.Rounds;
+import io.rafttsdb.node.shard.ReplicaSlot;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.Membership;
 import io.rafttsdb.raft.RaftGroupAdmin;

@@ -4,7 +4,7 @@ import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.storage.ServedFiles;
-import io.rafttsdb.storage.model.BlockFile;
+import io.rafttsdb.storage.api.BlockFile;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.io.OutputStream;

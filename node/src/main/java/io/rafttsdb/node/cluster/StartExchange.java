@@ -8,6 +8,7 @@ import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.PeerAddress;
 import io.rafttsdb.node.http.PeerName;
 import io.rafttsdb.node.http.Router;
+import io.rafttsdb.node.shard.ReplicaSlot;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.raft.FatalHandler;
 import io.rafttsdb.raft.Membership;

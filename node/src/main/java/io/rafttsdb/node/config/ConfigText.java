@@ -2,8 +2,8 @@ package io.rafttsdb.node.config;
 
 import io.rafttsdb.node.config.NodeConfig.SecurityFiles;
 import io.rafttsdb.promql.parse.Feature;
-import io.rafttsdb.storage.model.Settings;
-import io.rafttsdb.storage.model.Settings.SettingsChange;
+import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.api.Settings.SettingsChange;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;

@@ -2,8 +2,8 @@ package io.rafttsdb.node.config;
 
 import io.rafttsdb.node.relabel.RelabelRules;
 import io.rafttsdb.node.relabel.StoredRelabeling;
-import io.rafttsdb.storage.model.ClusterVersions;
-import io.rafttsdb.storage.model.IngestSettings;
+import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.IngestSettings;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Collections;

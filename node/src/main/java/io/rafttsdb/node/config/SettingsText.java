@@ -1,22 +1,22 @@
 package io.rafttsdb.node.config;
 
-import static io.rafttsdb.storage.model.IngestSettings.CLUSTERS_MAX;
-import static io.rafttsdb.storage.model.IngestSettings.CLUSTER_LABEL;
-import static io.rafttsdb.storage.model.IngestSettings.FAILOVER_TIMEOUT;
-import static io.rafttsdb.storage.model.IngestSettings.RELABEL_CONFIGS;
-import static io.rafttsdb.storage.model.IngestSettings.REPLICA_LABEL;
-import static io.rafttsdb.storage.model.IngestSettings.SERIES_MAX;
-import static io.rafttsdb.storage.model.IngestSettings.SERIES_OF_METRIC_MAX;
-import static io.rafttsdb.storage.model.ProtocolSettings.BUCKET_LABEL;
-import static io.rafttsdb.storage.model.ProtocolSettings.INSTANCE_FROM_HOST;
-import static io.rafttsdb.storage.model.ProtocolSettings.PROMOTED_ATTRIBUTES;
-import static io.rafttsdb.storage.model.ProtocolSettings.START_TIME_ZEROS;
+import static io.rafttsdb.storage.api.IngestSettings.CLUSTERS_MAX;
+import static io.rafttsdb.storage.api.IngestSettings.CLUSTER_LABEL;
+import static io.rafttsdb.storage.api.IngestSettings.FAILOVER_TIMEOUT;
+import static io.rafttsdb.storage.api.IngestSettings.RELABEL_CONFIGS;
+import static io.rafttsdb.storage.api.IngestSettings.REPLICA_LABEL;
+import static io.rafttsdb.storage.api.IngestSettings.SERIES_MAX;
+import static io.rafttsdb.storage.api.IngestSettings.SERIES_OF_METRIC_MAX;
+import static io.rafttsdb.storage.api.ProtocolSettings.BUCKET_LABEL;
+import static io.rafttsdb.storage.api.ProtocolSettings.INSTANCE_FROM_HOST;
+import static io.rafttsdb.storage.api.ProtocolSettings.PROMOTED_ATTRIBUTES;
+import static io.rafttsdb.storage.api.ProtocolSettings.START_TIME_ZEROS;
 
 import io.rafttsdb.node.relabel.RelabelRules;
 import io.rafttsdb.node.relabel.StoredRelabeling;
-import io.rafttsdb.storage.model.IngestSettings;
-import io.rafttsdb.storage.model.Settings;
-import io.rafttsdb.storage.model.Settings.SettingsChange;
+import io.rafttsdb.storage.api.IngestSettings;
+import io.rafttsdb.storage.api.Settings;
+import io.rafttsdb.storage.api.Settings.SettingsChange;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;

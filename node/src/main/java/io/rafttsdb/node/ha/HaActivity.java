@@ -1,7 +1,7 @@
 package io.rafttsdb.node.ha;
 
+import io.rafttsdb.storage.api.HaVerdict.Takeover;
 import io.rafttsdb.storage.model.HaSender;
-import io.rafttsdb.storage.model.HaVerdict.Takeover;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,14 +1,14 @@
 package io.rafttsdb.node.ingest;
 
-import io.rafttsdb.node.cluster.LeaderProxy;
-import io.rafttsdb.node.cluster.LeaderProxy.LeaderChanged;
+import io.rafttsdb.node.api.ReadToken;
 import io.rafttsdb.node.http.PeerAddress;
 import io.rafttsdb.node.http.PeerReply;
 import io.rafttsdb.node.http.PeerRequest;
 import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.ingest.WriteReply.Written;
 import io.rafttsdb.node.monitor.Instruments;
-import io.rafttsdb.node.query.ReadToken;
+import io.rafttsdb.node.shard.LeaderProxy;
+import io.rafttsdb.node.shard.LeaderProxy.LeaderChanged;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.raft.Urgency;

@@ -1,20 +1,20 @@
 package io.rafttsdb.node.ingest;
 
+import io.rafttsdb.node.admission.HeadGauge;
+import io.rafttsdb.node.admission.HeadGauge.HeadRoom.Level;
+import io.rafttsdb.node.admission.HeadGauge.Reservation;
+import io.rafttsdb.node.admission.HeadGauge.RoomReserved;
 import io.rafttsdb.node.cluster.Pause;
-import io.rafttsdb.node.cluster.ReplicaSlot;
 import io.rafttsdb.node.ingest.RequestBody.Place;
 import io.rafttsdb.node.ingest.RequestDecoder.Allowance;
 import io.rafttsdb.node.ingest.RequestDecoder.Home;
 import io.rafttsdb.node.ingest.RequestDecoder.Naming;
 import io.rafttsdb.node.ingest.WriteReply.Written;
-import io.rafttsdb.node.monitor.HeadGauge;
-import io.rafttsdb.node.monitor.HeadGauge.HeadRoom.Level;
-import io.rafttsdb.node.monitor.HeadGauge.Reservation;
-import io.rafttsdb.node.monitor.HeadGauge.RoomReserved;
+import io.rafttsdb.node.shard.ReplicaSlot;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ReplicaFailure.TooLarge;
 import io.rafttsdb.raft.ShardReplica;
-import io.rafttsdb.storage.model.AppendResult;
+import io.rafttsdb.storage.api.AppendResult;
 import io.rafttsdb.storage.model.SampleBatch;
 import java.time.Duration;
 import java.time.InstantSource;

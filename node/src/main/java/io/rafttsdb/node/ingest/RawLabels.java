@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.text.TextInput;
 import io.rafttsdb.promql.ast.Quoting;
+import io.rafttsdb.storage.api.ShardRouting;
 import io.rafttsdb.storage.model.Labels;
-import io.rafttsdb.storage.model.ShardRouting;
 import io.rafttsdb.wire.ProtoReader;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import io.rafttsdb.wire.SeriesMessage;

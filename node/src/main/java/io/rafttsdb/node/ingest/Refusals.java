@@ -9,7 +9,7 @@ import io.rafttsdb.node.ingest.WriteReply.Written;
 import io.rafttsdb.node.monitor.Instruments;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.Shard;
-import io.rafttsdb.storage.model.AppendResult;
+import io.rafttsdb.storage.api.AppendResult;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.rafttsdb.node.ingest;
 
 import io.rafttsdb.node.text.JsonObject;
-import io.rafttsdb.storage.model.AppendResult;
+import io.rafttsdb.storage.api.AppendResult;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,7 +1,7 @@
 package io.rafttsdb.node.ingest;
 
+import io.rafttsdb.storage.api.ShardRouting;
 import io.rafttsdb.storage.model.RequestBudget;
-import io.rafttsdb.storage.model.ShardRouting;
 import io.rafttsdb.wire.ProtoReader;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import io.rafttsdb.wire.WriteMessage;

@@ -3,9 +3,9 @@ package io.rafttsdb.node.ingest;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.ha.HaFilter;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.model.HaSender;
 import io.rafttsdb.storage.model.SampleBatch.Sender;
-import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.wire.ProtoReader;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import java.util.Arrays;

@@ -1,16 +1,16 @@
 package io.rafttsdb.node.ingest;
 
-import io.rafttsdb.node.cluster.ClusterStore.Proposal;
-import io.rafttsdb.node.cluster.ClusterStore.Proposer;
-import io.rafttsdb.node.monitor.HeadGauge;
-import io.rafttsdb.node.monitor.HeadGauge.Reservation;
+import io.rafttsdb.node.admission.HeadGauge;
+import io.rafttsdb.node.admission.HeadGauge.Reservation;
+import io.rafttsdb.node.shard.ClusterStore.Proposal;
+import io.rafttsdb.node.shard.ClusterStore.Proposer;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.api.Transaction;
+import io.rafttsdb.storage.api.Transaction.Outcome;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.SampleBatch;
-import io.rafttsdb.storage.model.Transaction;
-import io.rafttsdb.storage.model.Transaction.Outcome;
 import java.util.BitSet;
 import java.util.concurrent.CompletableFuture;
 

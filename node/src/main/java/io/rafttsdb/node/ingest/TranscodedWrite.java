@@ -2,9 +2,9 @@ package io.rafttsdb.node.ingest;
 
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.ingest.WriteBudget.Exceeded;
-import io.rafttsdb.storage.model.ProtocolSettings;
+import io.rafttsdb.storage.api.ProtocolSettings;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.model.RequestBudget;
-import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import io.rafttsdb.wire.ProtoWriter.MessageTooLong;
 import java.util.List;

@@ -1,6 +1,7 @@
 package io.rafttsdb.node.ingest;
 
-import io.rafttsdb.node.cluster.ReplicaSlot;
+import io.rafttsdb.node.admission.HeadGauge;
+import io.rafttsdb.node.admission.HeapPlan;
 import io.rafttsdb.node.ha.HaActivity;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
@@ -8,10 +9,9 @@ import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.http.Relay;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.http.UserLabel;
-import io.rafttsdb.node.monitor.HeadGauge;
-import io.rafttsdb.node.monitor.HeapPlan;
 import io.rafttsdb.node.monitor.Instruments;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
+import io.rafttsdb.node.shard.ReplicaSlot;
 import io.rafttsdb.raft.Urgency;
 import java.time.Duration;
 import java.time.InstantSource;

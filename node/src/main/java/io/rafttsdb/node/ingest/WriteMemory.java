@@ -1,6 +1,6 @@
 package io.rafttsdb.node.ingest;
 
-import io.rafttsdb.node.monitor.HeapPlan;
+import io.rafttsdb.node.admission.HeapPlan;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import java.util.concurrent.TimeUnit;

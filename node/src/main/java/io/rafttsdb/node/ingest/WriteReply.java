@@ -2,11 +2,11 @@ package io.rafttsdb.node.ingest;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rafttsdb.node.api.ReadToken;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.PeerReply;
 import io.rafttsdb.node.ingest.WriteReply.Written;
-import io.rafttsdb.node.query.ReadToken;
-import io.rafttsdb.storage.model.AppendResult;
+import io.rafttsdb.storage.api.AppendResult;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.wire.ProtoReader;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;

@@ -2,14 +2,18 @@ package io.rafttsdb.node.monitor;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rafttsdb.node.admission.ClockGauge;
+import io.rafttsdb.node.admission.ClockGauge.ClockVerdict;
+import io.rafttsdb.node.admission.ClockGauge.ClockVerdict.Kind;
+import io.rafttsdb.node.admission.CpuGauge;
+import io.rafttsdb.node.admission.DiskGauge;
+import io.rafttsdb.node.admission.DiskGauge.DiskState;
+import io.rafttsdb.node.admission.DiskGauge.FreeSpace;
+import io.rafttsdb.node.admission.HeadGauge;
+import io.rafttsdb.node.admission.HeadGauge.HeadRoom.Level;
 import io.rafttsdb.node.http.ConnectionLimiter;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.Router;
-import io.rafttsdb.node.monitor.ClockGauge.ClockVerdict;
-import io.rafttsdb.node.monitor.ClockGauge.ClockVerdict.Kind;
-import io.rafttsdb.node.monitor.DiskGauge.DiskState;
-import io.rafttsdb.node.monitor.DiskGauge.FreeSpace;
-import io.rafttsdb.node.monitor.HeadGauge.HeadRoom.Level;
 import io.rafttsdb.node.monitor.MetricSink.MetricFamily;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 /**
- * A node's metrics, and the gauges of disk, CPU, memory and clock by which the other packages
- * decide what it may do. Begin with {@link NodeMetrics}, {@link DiskGauge} and {@link HeadGauge}.
+ * A node's own metrics: collected in {@link NodeMetrics}, exported as text, and written into the
+ * cluster by {@link SelfMonitor}.
  */
 @NullMarked
 package io.rafttsdb.node.monitor;

@@ -2,6 +2,8 @@ package io.rafttsdb.node.query;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rafttsdb.node.api.ApiError;
+import io.rafttsdb.node.api.PrometheusApi;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;

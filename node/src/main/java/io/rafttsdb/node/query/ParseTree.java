@@ -1,5 +1,6 @@
 package io.rafttsdb.node.query;
 
+import io.rafttsdb.node.api.JsonOutput;
 import io.rafttsdb.promql.ast.Expr;
 import io.rafttsdb.promql.ast.Expr.Aggregation;
 import io.rafttsdb.promql.ast.Expr.Binary;

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.query;
 
+import io.rafttsdb.node.api.ApiError;
 import java.time.Duration;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Callable;

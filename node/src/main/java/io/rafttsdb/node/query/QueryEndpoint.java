@@ -2,12 +2,15 @@ package io.rafttsdb.node.query;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rafttsdb.node.admission.MemoryRefused;
+import io.rafttsdb.node.admission.PooledBudget;
+import io.rafttsdb.node.api.ApiError;
+import io.rafttsdb.node.api.JsonOutput;
+import io.rafttsdb.node.api.PrometheusApi;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.http.UserLabel;
-import io.rafttsdb.node.monitor.MemoryRefused;
-import io.rafttsdb.node.monitor.PooledBudget;
 import io.rafttsdb.node.query.Reads.Read;
 import io.rafttsdb.node.query.ShardedStorage.Querier;
 import io.rafttsdb.promql.PromQl;

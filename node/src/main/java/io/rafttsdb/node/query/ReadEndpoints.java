@@ -1,15 +1,17 @@
 package io.rafttsdb.node.query;
 
-import io.rafttsdb.node.cluster.ReplicaSlot;
+import io.rafttsdb.node.admission.HeapPlan;
+import io.rafttsdb.node.admission.MemoryPool;
+import io.rafttsdb.node.api.ApiError;
+import io.rafttsdb.node.api.PrometheusApi;
 import io.rafttsdb.node.config.NodeConfig.QueryPolicy;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
-import io.rafttsdb.node.monitor.HeapPlan;
-import io.rafttsdb.node.monitor.MemoryPool;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.query.QueryEndpoint.SlowQueries;
+import io.rafttsdb.node.shard.ReplicaSlot;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.QueryLimits;
 import io.rafttsdb.promql.eval.QueryHelpers;

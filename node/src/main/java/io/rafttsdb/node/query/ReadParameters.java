@@ -1,5 +1,7 @@
 package io.rafttsdb.node.query;
 
+import io.rafttsdb.node.api.ApiError;
+import io.rafttsdb.node.api.ReadToken;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.query.Reads.Consistency;
 import io.rafttsdb.promql.PromQl;

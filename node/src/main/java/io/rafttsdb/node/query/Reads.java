@@ -1,16 +1,18 @@
 package io.rafttsdb.node.query;
 
-import io.rafttsdb.node.cluster.ReplicaSlot;
+import io.rafttsdb.node.admission.Deadline;
+import io.rafttsdb.node.admission.MemoryPool;
+import io.rafttsdb.node.admission.MemoryRefused;
+import io.rafttsdb.node.admission.PooledBudget;
+import io.rafttsdb.node.admission.RequestTimedOut;
+import io.rafttsdb.node.api.ApiError;
+import io.rafttsdb.node.api.ReadToken;
 import io.rafttsdb.node.config.NodeConfig.QueryPolicy;
 import io.rafttsdb.node.config.PrometheusDuration;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.UserLabel;
-import io.rafttsdb.node.monitor.Deadline;
-import io.rafttsdb.node.monitor.MemoryPool;
-import io.rafttsdb.node.monitor.MemoryRefused;
-import io.rafttsdb.node.monitor.PooledBudget;
-import io.rafttsdb.node.monitor.RequestTimedOut;
+import io.rafttsdb.node.shard.ReplicaSlot;
 import io.rafttsdb.promql.QueryLimits;
 import io.rafttsdb.promql.value.QueryException.QueryTimedOut;
 import io.rafttsdb.raft.Member;
@@ -18,8 +20,8 @@ import io.rafttsdb.raft.ReplicaConfig;
 import io.rafttsdb.raft.ReplicaFailure;
 import io.rafttsdb.raft.ShardReplica;
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.api.QueryFailure.EngineClosed;
 import io.rafttsdb.storage.model.BudgetScope;
-import io.rafttsdb.storage.model.QueryFailure.EngineClosed;
 import io.rafttsdb.storage.model.RequestBudget;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -46,7 +48,7 @@ import org.jspecify.annotations.Nullable;
  * share, waits for 1.5 times what it needed, and starts again. The third attempt waits for the most
  * that one read may have. So one of several large reads always completes.
  */
-class Reads {
+public class Reads {
 
   /** Memory of any reply until it is sent: buffers and the compressor. */
   private static final long REPLY_BYTES = 512 << 10;
@@ -386,7 +388,7 @@ class Reads {
         : demand;
   }
 
-  static List<ShardReplica> readyShards(ReplicaSlot slot) throws ApiError {
+  public static List<ShardReplica> readyShards(ReplicaSlot slot) throws ApiError {
     List<ShardReplica> shards = slot.shards();
     if (shards.isEmpty()) {
       throw ApiError.unavailable("this node is not ready: " + slot.notReadyReason());

@@ -1,16 +1,18 @@
 package io.rafttsdb.node.query;
 
+import io.rafttsdb.node.admission.MemoryRefused;
+import io.rafttsdb.node.admission.PooledBudget;
+import io.rafttsdb.node.api.ApiError;
+import io.rafttsdb.node.api.PrometheusApi;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
-import io.rafttsdb.node.monitor.MemoryRefused;
-import io.rafttsdb.node.monitor.PooledBudget;
 import io.rafttsdb.node.query.RemoteReadResponse.ChunkedReadStream;
 import io.rafttsdb.node.text.TextInput;
+import io.rafttsdb.storage.api.QueryFailure.MissingBlock;
+import io.rafttsdb.storage.api.QueryFailure.UnreadableChunks;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Matcher;
-import io.rafttsdb.storage.model.QueryFailure.MissingBlock;
-import io.rafttsdb.storage.model.QueryFailure.UnreadableChunks;
 import io.rafttsdb.storage.model.RegexCompiler;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.Selection;

@@ -1,5 +1,6 @@
 package io.rafttsdb.node.query;
 
+import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.storage.model.BucketLayout;
 import io.rafttsdb.storage.model.BucketLayout.BucketSpans;
 import io.rafttsdb.storage.model.BudgetScope;

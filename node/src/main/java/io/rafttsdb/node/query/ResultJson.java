@@ -1,5 +1,8 @@
 package io.rafttsdb.node.query;
 
+import io.rafttsdb.node.api.FloatText;
+import io.rafttsdb.node.api.JsonOutput;
+import io.rafttsdb.node.api.PrometheusApi;
 import io.rafttsdb.node.query.QueryEndpoint.Query;
 import io.rafttsdb.promql.ast.NumberText;
 import io.rafttsdb.promql.value.Annotations.Annotation;

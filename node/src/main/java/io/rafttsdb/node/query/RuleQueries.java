@@ -1,9 +1,10 @@
 package io.rafttsdb.node.query;
 
+import io.rafttsdb.node.admission.Deadline;
+import io.rafttsdb.node.admission.MemoryRefused;
+import io.rafttsdb.node.admission.PooledBudget;
+import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.http.HttpReply;
-import io.rafttsdb.node.monitor.Deadline;
-import io.rafttsdb.node.monitor.MemoryRefused;
-import io.rafttsdb.node.monitor.PooledBudget;
 import io.rafttsdb.promql.PromQl;
 import io.rafttsdb.promql.QueryLimits;
 import io.rafttsdb.promql.SeriesSource;

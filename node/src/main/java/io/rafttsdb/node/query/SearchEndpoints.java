@@ -1,5 +1,9 @@
 package io.rafttsdb.node.query;
 
+import io.rafttsdb.node.api.ApiError;
+import io.rafttsdb.node.api.FloatText;
+import io.rafttsdb.node.api.JsonOutput;
+import io.rafttsdb.node.api.PrometheusApi;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;

@@ -1,5 +1,7 @@
 package io.rafttsdb.node.query;
 
+import io.rafttsdb.node.api.ApiError;
+import io.rafttsdb.node.api.PrometheusApi;
 import io.rafttsdb.node.config.ConfigText;
 import io.rafttsdb.node.config.NodeConfig;
 import io.rafttsdb.node.http.HttpReply;
@@ -11,7 +13,7 @@ import io.rafttsdb.promql.ast.AggregateOp;
 import io.rafttsdb.promql.ast.BinaryOp;
 import io.rafttsdb.promql.function.Functions;
 import io.rafttsdb.promql.parse.Feature;
-import io.rafttsdb.storage.model.Settings;
+import io.rafttsdb.storage.api.Settings;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;

@@ -1,15 +1,18 @@
 package io.rafttsdb.node.query;
 
+import io.rafttsdb.node.api.ApiError;
+import io.rafttsdb.node.api.JsonOutput;
+import io.rafttsdb.node.api.PrometheusApi;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.query.Reads.Consistency;
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.api.HeadStats;
+import io.rafttsdb.storage.api.HeadStats.LabelCounts;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.model.BudgetScope;
-import io.rafttsdb.storage.model.HeadStats;
-import io.rafttsdb.storage.model.HeadStats.LabelCounts;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Labels.Bytewise;
 import java.io.IOException;

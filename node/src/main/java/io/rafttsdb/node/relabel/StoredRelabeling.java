@@ -1,6 +1,6 @@
 package io.rafttsdb.node.relabel;
 
-import io.rafttsdb.storage.model.ClusterVersions;
+import io.rafttsdb.storage.api.ClusterVersions;
 import java.util.List;
 import org.yaml.snakeyaml.error.YAMLException;
 

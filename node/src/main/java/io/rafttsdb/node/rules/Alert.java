@@ -1,6 +1,6 @@
 package io.rafttsdb.node.rules;
 
-import io.rafttsdb.node.query.FloatText;
+import io.rafttsdb.node.api.FloatText;
 import io.rafttsdb.node.text.JsonObject;
 import io.rafttsdb.storage.model.Labels;
 import java.io.IOException;

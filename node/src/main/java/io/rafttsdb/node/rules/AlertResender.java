@@ -1,11 +1,11 @@
 package io.rafttsdb.node.rules;
 
-import io.rafttsdb.node.cluster.StoreUnavailable;
+import io.rafttsdb.node.admission.PooledBudget;
+import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.config.RuleSettings;
-import io.rafttsdb.node.monitor.PooledBudget;
-import io.rafttsdb.node.query.ApiError;
 import io.rafttsdb.node.rules.RuleStore.StoredGroup;
 import io.rafttsdb.node.rules.SlotStore.Slot;
+import io.rafttsdb.node.shard.StoreUnavailable;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

@@ -1,9 +1,9 @@
 package io.rafttsdb.node.rules;
 
+import io.rafttsdb.node.admission.MemoryRefused;
+import io.rafttsdb.node.admission.RequestTimedOut;
+import io.rafttsdb.node.admission.ScopedBudget;
 import io.rafttsdb.node.config.RuleSettings;
-import io.rafttsdb.node.monitor.MemoryRefused;
-import io.rafttsdb.node.monitor.RequestTimedOut;
-import io.rafttsdb.node.monitor.ScopedBudget;
 import io.rafttsdb.node.rules.Rule.RuleFailure;
 import io.rafttsdb.node.rules.TemplateQueries.QueryUnavailable;
 import io.rafttsdb.node.template.AlertValues;

@@ -3,7 +3,7 @@ package io.rafttsdb.node.rules;
 import io.rafttsdb.command.CommandCodec;
 import io.rafttsdb.node.rules.Recorded.Result;
 import io.rafttsdb.raft.ShardReplica;
-import io.rafttsdb.storage.model.KeyValue;
+import io.rafttsdb.storage.api.KeyValue;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
 

@@ -1,11 +1,11 @@
 package io.rafttsdb.node.rules;
 
-import io.rafttsdb.node.cluster.StoreUnavailable;
-import io.rafttsdb.node.query.ApiError;
+import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.query.RuleQueries.View;
 import io.rafttsdb.node.rules.Carryover.Gap;
 import io.rafttsdb.node.rules.RuleStore.StoredGroup;
 import io.rafttsdb.node.rules.SlotStore.Slot;
+import io.rafttsdb.node.shard.StoreUnavailable;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;

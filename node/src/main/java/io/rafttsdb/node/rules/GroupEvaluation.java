@@ -1,9 +1,9 @@
 package io.rafttsdb.node.rules;
 
+import io.rafttsdb.node.admission.MemoryRefused;
+import io.rafttsdb.node.admission.ScopedBudget;
+import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.config.RuleSettings;
-import io.rafttsdb.node.monitor.MemoryRefused;
-import io.rafttsdb.node.monitor.ScopedBudget;
-import io.rafttsdb.node.query.ApiError;
 import io.rafttsdb.node.query.RuleQueries.View;
 import io.rafttsdb.node.rules.AlertingRule.Context;
 import io.rafttsdb.node.rules.Recorded.Result;
@@ -14,7 +14,7 @@ import io.rafttsdb.promql.value.Histogram;
 import io.rafttsdb.promql.value.QueryResult;
 import io.rafttsdb.promql.value.Value;
 import io.rafttsdb.promql.value.Value.Element;
-import io.rafttsdb.storage.model.AppendResult.Reason;
+import io.rafttsdb.storage.api.AppendResult.Reason;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SeriesView;

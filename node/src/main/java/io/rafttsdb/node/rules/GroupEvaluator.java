@@ -1,13 +1,13 @@
 package io.rafttsdb.node.rules;
 
-import io.rafttsdb.node.cluster.StoreUnavailable;
-import io.rafttsdb.node.query.ApiError;
+import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.query.RuleQueries.View;
 import io.rafttsdb.node.rules.Carryover.Gap;
 import io.rafttsdb.node.rules.RuleStore.StoredGroup;
 import io.rafttsdb.node.rules.SlotStore.Done;
 import io.rafttsdb.node.rules.SlotStore.Evaluated;
 import io.rafttsdb.node.rules.SlotStore.Slot;
+import io.rafttsdb.node.shard.StoreUnavailable;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -1,6 +1,6 @@
 package io.rafttsdb.node.rules;
 
-import io.rafttsdb.node.monitor.ClockGauge.ClockVerdict;
+import io.rafttsdb.node.admission.ClockGauge.ClockVerdict;
 import io.rafttsdb.node.text.JsonObject;
 import java.io.IOException;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.rafttsdb.node.rules;
 
-import io.rafttsdb.node.monitor.MemoryRefused;
-import io.rafttsdb.node.monitor.ScopedBudget;
+import io.rafttsdb.node.admission.MemoryRefused;
+import io.rafttsdb.node.admission.ScopedBudget;
 import io.rafttsdb.node.rules.Carryover.Gap;
 import io.rafttsdb.node.rules.RuleStore.StoredGroup;
 import io.rafttsdb.node.rules.SlotStore.Slot;

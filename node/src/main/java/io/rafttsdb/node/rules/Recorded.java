@@ -1,6 +1,7 @@
 package io.rafttsdb.node.rules;
 
 import io.rafttsdb.promql.SeriesSource;
+import io.rafttsdb.storage.api.ShardRouting;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.NativeHistogram;
@@ -12,7 +13,6 @@ import io.rafttsdb.storage.model.SampleKind;
 import io.rafttsdb.storage.model.Samples;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.SeriesView;
-import io.rafttsdb.storage.model.ShardRouting;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;

@@ -1,9 +1,9 @@
 package io.rafttsdb.node.rules;
 
-import io.rafttsdb.node.cluster.ClusterStore.Committed;
-import io.rafttsdb.node.query.ApiError;
+import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.query.RuleQueries.View;
-import io.rafttsdb.storage.model.AppendResult.Reason;
+import io.rafttsdb.node.shard.ClusterStore.Committed;
+import io.rafttsdb.storage.api.AppendResult.Reason;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;

@@ -2,11 +2,11 @@ package io.rafttsdb.node.rules;
 
 import io.rafttsdb.node.activity.ActivityTracker;
 import io.rafttsdb.node.activity.ActivityTracker.Activity;
-import io.rafttsdb.node.cluster.StoreUnavailable;
-import io.rafttsdb.node.query.ApiError;
+import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.query.RuleQueries;
 import io.rafttsdb.node.query.RuleQueries.View;
 import io.rafttsdb.node.rules.RuleStore.StoredGroup;
+import io.rafttsdb.node.shard.StoreUnavailable;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;

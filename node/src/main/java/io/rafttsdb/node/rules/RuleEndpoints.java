@@ -2,19 +2,19 @@ package io.rafttsdb.node.rules;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rafttsdb.node.cluster.StoreUnavailable;
+import io.rafttsdb.node.admission.MemoryRefused;
+import io.rafttsdb.node.admission.PooledBudget;
+import io.rafttsdb.node.admission.RequestCanceled;
+import io.rafttsdb.node.admission.RequestTimedOut;
+import io.rafttsdb.node.admission.ScopedBudget;
+import io.rafttsdb.node.api.ApiError;
+import io.rafttsdb.node.api.PrometheusApi;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
-import io.rafttsdb.node.monitor.MemoryRefused;
-import io.rafttsdb.node.monitor.PooledBudget;
-import io.rafttsdb.node.monitor.RequestCanceled;
-import io.rafttsdb.node.monitor.RequestTimedOut;
-import io.rafttsdb.node.monitor.ScopedBudget;
-import io.rafttsdb.node.query.ApiError;
-import io.rafttsdb.node.query.PrometheusApi;
 import io.rafttsdb.node.query.RuleQueries;
 import io.rafttsdb.node.rules.RuleStore.StoredGroup;
+import io.rafttsdb.node.shard.StoreUnavailable;
 import io.rafttsdb.storage.model.RequestBudget;
 import java.util.HashSet;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.rafttsdb.node.rules;
 
 import io.rafttsdb.node.cluster.Pause;
-import io.rafttsdb.node.cluster.StoreUnavailable;
 import io.rafttsdb.node.config.ConfigError;
 import io.rafttsdb.node.rules.RuleStore.StoredGroup;
+import io.rafttsdb.node.shard.StoreUnavailable;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

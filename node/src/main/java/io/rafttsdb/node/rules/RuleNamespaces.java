@@ -2,9 +2,9 @@ package io.rafttsdb.node.rules;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rafttsdb.node.query.JsonOutput;
+import io.rafttsdb.node.api.JsonOutput;
 import io.rafttsdb.node.yaml.YamlTree;
-import io.rafttsdb.storage.model.KeyValue;
+import io.rafttsdb.storage.api.KeyValue;
 import io.rafttsdb.storage.model.RequestBudget;
 import java.io.IOException;
 import java.io.OutputStream;

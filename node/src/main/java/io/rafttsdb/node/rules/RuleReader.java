@@ -3,7 +3,7 @@ package io.rafttsdb.node.rules;
 import static io.rafttsdb.node.yaml.YamlTree.isNothing;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rafttsdb.node.monitor.ScopedBudget;
+import io.rafttsdb.node.admission.ScopedBudget;
 import io.rafttsdb.node.rules.RuleFile.Checked;
 import io.rafttsdb.node.rules.RuleFile.RuleError;
 import io.rafttsdb.node.rules.RuleFile.RuleError.Fault;

@@ -1,17 +1,17 @@
 package io.rafttsdb.node.rules;
 
+import io.rafttsdb.node.admission.ClockGauge;
+import io.rafttsdb.node.admission.ClockGauge.ClockVerdict;
+import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.cluster.Pause;
-import io.rafttsdb.node.cluster.ReplicaSlot;
-import io.rafttsdb.node.monitor.ClockGauge;
-import io.rafttsdb.node.monitor.ClockGauge.ClockVerdict;
-import io.rafttsdb.node.monitor.Rounds;
-import io.rafttsdb.node.query.ApiError;
 import io.rafttsdb.node.rules.GroupEvaluator.Assignment;
 import io.rafttsdb.node.rules.RuleStore.StoredGroup;
 import io.rafttsdb.node.rules.SlotStore.Slot;
+import io.rafttsdb.node.schedule.Rounds;
+import io.rafttsdb.node.shard.ReplicaSlot;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.ShardReplica;
-import io.rafttsdb.storage.model.ClusterVersions;
+import io.rafttsdb.storage.api.ClusterVersions;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;

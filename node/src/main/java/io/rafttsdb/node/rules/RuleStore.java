@@ -2,19 +2,19 @@ package io.rafttsdb.node.rules;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rafttsdb.node.cluster.ClusterStore;
+import io.rafttsdb.node.admission.ScopedBudget;
 import io.rafttsdb.node.cluster.SettingsEndpoint;
-import io.rafttsdb.node.cluster.StoreUnavailable;
 import io.rafttsdb.node.config.RuleSettings;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
-import io.rafttsdb.node.monitor.ScopedBudget;
 import io.rafttsdb.node.relabel.EarlierReadingWarning;
-import io.rafttsdb.storage.model.KeyValue;
+import io.rafttsdb.node.shard.ClusterStore;
+import io.rafttsdb.node.shard.StoreUnavailable;
+import io.rafttsdb.storage.api.KeyValue;
+import io.rafttsdb.storage.api.Transaction;
+import io.rafttsdb.storage.api.Transaction.Change;
+import io.rafttsdb.storage.api.Transaction.Condition;
 import io.rafttsdb.storage.model.RequestBudget;
-import io.rafttsdb.storage.model.Transaction;
-import io.rafttsdb.storage.model.Transaction.Change;
-import io.rafttsdb.storage.model.Transaction.Condition;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.util.ArrayList;

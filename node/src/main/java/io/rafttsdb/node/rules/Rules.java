@@ -1,14 +1,14 @@
 package io.rafttsdb.node.rules;
 
 import io.rafttsdb.node.activity.ActivityTracker;
-import io.rafttsdb.node.cluster.ClusterStore;
-import io.rafttsdb.node.cluster.ReplicaSlot;
+import io.rafttsdb.node.admission.ClockGauge;
 import io.rafttsdb.node.config.NodeConfig.AlertmanagerAccess;
 import io.rafttsdb.node.http.Router;
-import io.rafttsdb.node.monitor.ClockGauge;
 import io.rafttsdb.node.monitor.MetricSink;
 import io.rafttsdb.node.monitor.MetricSink.MetricSource;
 import io.rafttsdb.node.query.RuleQueries;
+import io.rafttsdb.node.shard.ClusterStore;
+import io.rafttsdb.node.shard.ReplicaSlot;
 import io.rafttsdb.promql.PromQl;
 import java.time.InstantSource;
 import java.util.List;

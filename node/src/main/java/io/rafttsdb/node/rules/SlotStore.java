@@ -2,18 +2,18 @@ package io.rafttsdb.node.rules;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rafttsdb.node.cluster.ClusterStore;
-import io.rafttsdb.node.cluster.ClusterStore.Committed;
-import io.rafttsdb.node.cluster.StoreUnavailable;
 import io.rafttsdb.node.rules.RuleStore.Parsed;
 import io.rafttsdb.node.rules.RuleStore.StoredGroup;
+import io.rafttsdb.node.shard.ClusterStore;
+import io.rafttsdb.node.shard.ClusterStore.Committed;
+import io.rafttsdb.node.shard.StoreUnavailable;
 import io.rafttsdb.node.text.JsonObject;
-import io.rafttsdb.storage.model.ClusterVersions;
-import io.rafttsdb.storage.model.KeyValue;
+import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.KeyValue;
+import io.rafttsdb.storage.api.Transaction;
+import io.rafttsdb.storage.api.Transaction.Change;
+import io.rafttsdb.storage.api.Transaction.Condition;
 import io.rafttsdb.storage.model.SampleBatch;
-import io.rafttsdb.storage.model.Transaction;
-import io.rafttsdb.storage.model.Transaction.Change;
-import io.rafttsdb.storage.model.Transaction.Condition;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;

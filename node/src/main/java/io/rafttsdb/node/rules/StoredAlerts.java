@@ -3,8 +3,8 @@ package io.rafttsdb.node.rules;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.text.JsonObject;
-import io.rafttsdb.storage.model.KeyValue;
-import io.rafttsdb.storage.model.Transaction.Change;
+import io.rafttsdb.storage.api.KeyValue;
+import io.rafttsdb.storage.api.Transaction.Change;
 import java.io.BufferedReader;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

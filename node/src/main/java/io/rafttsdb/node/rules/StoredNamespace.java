@@ -1,7 +1,7 @@
 package io.rafttsdb.node.rules;
 
 import io.rafttsdb.node.rules.RuleFile.RuleError;
-import io.rafttsdb.storage.model.KeyValue;
+import io.rafttsdb.storage.api.KeyValue;
 import io.rafttsdb.storage.model.RequestBudget;
 import java.util.List;
 import java.util.TreeMap;

@@ -1,8 +1,8 @@
 package io.rafttsdb.node.rules;
 
-import io.rafttsdb.node.monitor.MemoryRefused;
-import io.rafttsdb.node.monitor.ScopedBudget;
-import io.rafttsdb.node.query.ApiError;
+import io.rafttsdb.node.admission.MemoryRefused;
+import io.rafttsdb.node.admission.ScopedBudget;
+import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.rules.Rule.RuleFailure;
 import io.rafttsdb.node.template.AlertValues.Queries;
 import io.rafttsdb.node.template.AlertValues.Sample;

@@ -2,10 +2,10 @@ package io.rafttsdb.node.template;
 
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
-import io.rafttsdb.node.monitor.ScopedBudget;
-import io.rafttsdb.storage.model.RegexLimits;
-import io.rafttsdb.storage.model.RegexSyntax;
+import io.rafttsdb.node.admission.ScopedBudget;
 import io.rafttsdb.storage.model.RequestBudget;
+import io.rafttsdb.storage.regex.RegexLimits;
+import io.rafttsdb.storage.regex.RegexSyntax;
 import java.util.LinkedHashMap;
 import java.util.SequencedMap;
 

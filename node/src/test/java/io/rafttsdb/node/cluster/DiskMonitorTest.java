@@ -2,9 +2,9 @@ package io.rafttsdb.node.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.node.monitor.Ballast;
-import io.rafttsdb.node.monitor.DiskGauge;
-import io.rafttsdb.node.monitor.DiskGauge.DiskState.Level;
+import io.rafttsdb.node.admission.Ballast;
+import io.rafttsdb.node.admission.DiskGauge;
+import io.rafttsdb.node.admission.DiskGauge.DiskState.Level;
 import io.rafttsdb.raft.Member;
 import io.rafttsdb.raft.RaftGroupAdmin;
 import java.nio.file.Path;

@@ -2,6 +2,7 @@ package io.rafttsdb.node.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.node.shard.ReplicaSlot;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.node.admission.HeapPlan;
 import io.rafttsdb.node.config.NodeConfig.QueryPolicy;
-import io.rafttsdb.node.monitor.HeapPlan;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;

@@ -7,7 +7,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigObject;
 import com.typesafe.config.ConfigValueFactory;
-import io.rafttsdb.storage.model.Settings;
+import io.rafttsdb.storage.api.Settings;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;

@@ -14,7 +14,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.cli.Program;
 import io.rafttsdb.node.cluster.HealthEndpoints;
-import io.rafttsdb.node.cluster.ReplicaSlot;
 import io.rafttsdb.node.config.ConfigReader;
 import io.rafttsdb.node.config.MemberAddress;
 import io.rafttsdb.node.config.NodeConfig;
@@ -23,6 +22,7 @@ import io.rafttsdb.node.http.HttpServer;
 import io.rafttsdb.node.http.PlainServer;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.monitor.SelfMonitor;
+import io.rafttsdb.node.shard.ReplicaSlot;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;

@@ -8,13 +8,13 @@ import io.rafttsdb.node.ingest.Refusals.ExemplarsAndMetadata.Reason;
 import io.rafttsdb.node.ingest.RequestDecoder.Naming;
 import io.rafttsdb.node.monitor.Instruments;
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.model.Exemplar;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.MetricMetadata.MetricType;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleBatch.RowExemplar;
-import io.rafttsdb.storage.model.Settings;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 

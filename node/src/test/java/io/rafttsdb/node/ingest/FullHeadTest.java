@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.NodesInProcess;
-import io.rafttsdb.node.monitor.HeadGauge;
+import io.rafttsdb.node.admission.HeadGauge;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.node.relabel.RelabelRules;
 import io.rafttsdb.storage.Shard;
-import io.rafttsdb.storage.model.IngestSettings;
+import io.rafttsdb.storage.api.IngestSettings;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleBatch;
-import io.rafttsdb.storage.model.Settings;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 

@@ -4,9 +4,9 @@ import io.rafttsdb.node.ingest.RequestDecoder.Home;
 import io.rafttsdb.node.ingest.RequestDecoder.Naming;
 import io.rafttsdb.node.relabel.RelabelRules;
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleBatch;
-import io.rafttsdb.storage.model.Settings;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 

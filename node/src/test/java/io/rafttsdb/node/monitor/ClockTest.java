@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.node.NodesInProcess;
+import io.rafttsdb.node.admission.ClockGauge;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;

@@ -2,8 +2,9 @@ package io.rafttsdb.node.monitor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.node.monitor.ClockGauge.ClockVerdict;
-import io.rafttsdb.node.monitor.ClockGauge.ClockVerdict.Kind;
+import io.rafttsdb.node.admission.ClockGauge;
+import io.rafttsdb.node.admission.ClockGauge.ClockVerdict;
+import io.rafttsdb.node.admission.ClockGauge.ClockVerdict.Kind;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;

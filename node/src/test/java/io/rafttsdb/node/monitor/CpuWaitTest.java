@@ -3,8 +3,8 @@ package io.rafttsdb.node.monitor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
-import io.rafttsdb.node.monitor.CpuGauge.CpuWait;
-import io.rafttsdb.node.monitor.CpuGauge.Sampling;
+import io.rafttsdb.node.admission.CpuGauge.CpuWait;
+import io.rafttsdb.node.admission.CpuGauge.Sampling;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 

@@ -2,11 +2,11 @@ package io.rafttsdb.node.monitor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.node.monitor.DiskGauge.DiskPlan;
-import io.rafttsdb.node.monitor.DiskGauge.DiskPlan.DiskReports;
-import io.rafttsdb.node.monitor.DiskGauge.DiskState;
-import io.rafttsdb.node.monitor.DiskGauge.DiskState.Level;
-import io.rafttsdb.node.monitor.DiskGauge.FreeSpace;
+import io.rafttsdb.node.admission.DiskGauge.DiskPlan;
+import io.rafttsdb.node.admission.DiskGauge.DiskPlan.DiskReports;
+import io.rafttsdb.node.admission.DiskGauge.DiskState;
+import io.rafttsdb.node.admission.DiskGauge.DiskState.Level;
+import io.rafttsdb.node.admission.DiskGauge.FreeSpace;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

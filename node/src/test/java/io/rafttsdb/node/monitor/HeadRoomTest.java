@@ -2,8 +2,8 @@ package io.rafttsdb.node.monitor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rafttsdb.node.monitor.HeadGauge.HeadRoom;
-import io.rafttsdb.node.monitor.HeadGauge.HeadRoom.Level;
+import io.rafttsdb.node.admission.HeadGauge.HeadRoom;
+import io.rafttsdb.node.admission.HeadGauge.HeadRoom.Level;
 import org.junit.jupiter.api.Test;
 
 class HeadRoomTest {

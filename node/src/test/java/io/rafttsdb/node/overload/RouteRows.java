@@ -7,7 +7,7 @@ import io.rafttsdb.command.CommandCodec;
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.node.http.PeerName;
 import io.rafttsdb.node.ingest.RawRequest;
-import io.rafttsdb.storage.model.Transaction;
+import io.rafttsdb.storage.api.Transaction;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HexFormat;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.NodesInProcess;
+import io.rafttsdb.node.api.ReadToken;
 import io.rafttsdb.wire.Snappy;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;

@@ -2,6 +2,7 @@ package io.rafttsdb.node.query;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.node.api.PrometheusApi;
 import io.rafttsdb.node.config.NodeConfig.QueryPolicy;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpServer;

@@ -2,20 +2,21 @@ package io.rafttsdb.node.query;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rafttsdb.node.cluster.ReplicaSlot;
+import io.rafttsdb.node.admission.MemoryPool;
+import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.config.NodeConfig.QueryPolicy;
 import io.rafttsdb.node.http.HttpServer;
 import io.rafttsdb.node.http.PlainServer;
 import io.rafttsdb.node.http.Router;
-import io.rafttsdb.node.monitor.MemoryPool;
 import io.rafttsdb.node.monitor.NodeMetrics;
+import io.rafttsdb.node.shard.ReplicaSlot;
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.api.CutResult;
+import io.rafttsdb.storage.api.IngestSettings;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.manifest.BlockFacts;
-import io.rafttsdb.storage.model.CutResult;
-import io.rafttsdb.storage.model.IngestSettings;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
-import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.net.URI;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
+import io.rafttsdb.storage.api.IngestSettings;
 import io.rafttsdb.storage.chunk.Encoding;
-import io.rafttsdb.storage.model.IngestSettings;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.wire.Snappy;

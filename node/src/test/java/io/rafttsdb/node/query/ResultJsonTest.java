@@ -3,6 +3,7 @@ package io.rafttsdb.node.query;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.node.api.JsonOutput;
 import io.rafttsdb.promql.value.Histogram;
 import io.rafttsdb.promql.value.QueryResult;
 import io.rafttsdb.promql.value.QueryResult.QueryStats;

@@ -3,13 +3,13 @@ package io.rafttsdb.node.query;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.SeriesView;
-import io.rafttsdb.storage.model.Settings;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -1,6 +1,6 @@
 package io.rafttsdb.node.query;
 
-import io.rafttsdb.node.monitor.HeapPlan;
+import io.rafttsdb.node.admission.HeapPlan;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
 

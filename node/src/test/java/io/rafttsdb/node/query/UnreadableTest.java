@@ -3,9 +3,9 @@ package io.rafttsdb.node.query;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
-import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.shard.ChunksHead;
 import io.rafttsdb.storage.shard.ShardState;
 import io.rafttsdb.storage.shard.part.Blocks;

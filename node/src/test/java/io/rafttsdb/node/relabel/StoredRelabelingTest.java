@@ -1,14 +1,14 @@
 package io.rafttsdb.node.relabel;
 
-import static io.rafttsdb.storage.model.IngestSettings.RELABEL_CONFIGS;
+import static io.rafttsdb.storage.api.IngestSettings.RELABEL_CONFIGS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.node.backup.BackupState;
 import io.rafttsdb.node.config.RuleSettings;
 import io.rafttsdb.node.config.SettingsText;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.model.Labels;
-import io.rafttsdb.storage.model.Settings;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

@@ -2,11 +2,11 @@ package io.rafttsdb.node.rules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.node.admission.Deadline;
+import io.rafttsdb.node.admission.MemoryPool;
+import io.rafttsdb.node.admission.PooledBudget;
+import io.rafttsdb.node.api.ApiError;
 import io.rafttsdb.node.config.RuleSettings;
-import io.rafttsdb.node.monitor.Deadline;
-import io.rafttsdb.node.monitor.MemoryPool;
-import io.rafttsdb.node.monitor.PooledBudget;
-import io.rafttsdb.node.query.ApiError;
 import io.rafttsdb.node.rules.AlertingRule.Context;
 import io.rafttsdb.node.rules.TemplateQueries.Source;
 import io.rafttsdb.promql.value.Value.Element;

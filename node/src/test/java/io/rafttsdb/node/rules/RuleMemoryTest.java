@@ -7,12 +7,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.NodesInProcess;
-import io.rafttsdb.node.cluster.ClusterStore;
-import io.rafttsdb.node.cluster.ClusterStore.Proposal;
-import io.rafttsdb.node.cluster.ClusterStore.Proposer;
-import io.rafttsdb.node.cluster.ReplicaSlot;
 import io.rafttsdb.node.http.PeerTransport;
 import io.rafttsdb.node.rules.RuleStore.StoredGroup;
+import io.rafttsdb.node.shard.ClusterStore;
+import io.rafttsdb.node.shard.ClusterStore.Proposal;
+import io.rafttsdb.node.shard.ClusterStore.Proposer;
+import io.rafttsdb.node.shard.ReplicaSlot;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.text.JsonObject;
-import io.rafttsdb.storage.model.KeyValue;
+import io.rafttsdb.storage.api.KeyValue;
 import java.lang.ref.WeakReference;
 import org.junit.jupiter.api.Test;
 

@@ -1,11 +1,11 @@
 package io.rafttsdb.node.simulation;
 
-import io.rafttsdb.storage.model.ClusterVersions;
+import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.IngestSettings;
+import io.rafttsdb.storage.api.IngestSettings.Preference;
+import io.rafttsdb.storage.api.ProtocolSettings;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.model.HaSender;
-import io.rafttsdb.storage.model.IngestSettings;
-import io.rafttsdb.storage.model.IngestSettings.Preference;
-import io.rafttsdb.storage.model.ProtocolSettings;
-import io.rafttsdb.storage.model.Settings;
 import java.util.List;
 import java.util.SplittableRandom;
 

@@ -1,6 +1,6 @@
 package io.rafttsdb.node.simulation;
 
-import io.rafttsdb.storage.model.IngestSettings;
+import io.rafttsdb.storage.api.IngestSettings;
 import io.rafttsdb.storage.model.Labels;
 import java.util.Arrays;
 import java.util.Optional;

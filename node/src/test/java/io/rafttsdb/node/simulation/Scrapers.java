@@ -1,10 +1,10 @@
 package io.rafttsdb.node.simulation;
 
 import io.rafttsdb.node.simulation.Request.Sample;
+import io.rafttsdb.storage.api.IngestSettings;
 import io.rafttsdb.storage.model.BucketLayout;
 import io.rafttsdb.storage.model.BucketLayout.BucketSpans;
 import io.rafttsdb.storage.model.FloatHistogram;
-import io.rafttsdb.storage.model.IngestSettings;
 import io.rafttsdb.storage.model.IntegerHistogram;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram;

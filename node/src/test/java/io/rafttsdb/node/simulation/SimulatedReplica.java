@@ -7,7 +7,7 @@ import io.rafttsdb.raft.EntryApplier.Result;
 import io.rafttsdb.storage.Shard;
 import io.rafttsdb.storage.ShardSnapshot;
 import io.rafttsdb.storage.SnapshotTaker.Schedule;
-import io.rafttsdb.storage.model.BlockPolicy;
+import io.rafttsdb.storage.api.BlockPolicy;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -9,7 +9,7 @@ import io.rafttsdb.command.Stamp;
 import io.rafttsdb.command.UnknownFormat;
 import io.rafttsdb.raft.EntryApplier.Result;
 import io.rafttsdb.storage.Shard;
-import io.rafttsdb.storage.model.Decisions;
+import io.rafttsdb.storage.api.Decisions;
 import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
 import java.io.IOException;

@@ -3,11 +3,11 @@ package io.rafttsdb.node.template;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rafttsdb.node.monitor.Deadline;
-import io.rafttsdb.node.monitor.MemoryPool;
-import io.rafttsdb.node.monitor.MemoryRefused;
-import io.rafttsdb.node.monitor.PooledBudget;
-import io.rafttsdb.node.monitor.RequestTimedOut;
+import io.rafttsdb.node.admission.Deadline;
+import io.rafttsdb.node.admission.MemoryPool;
+import io.rafttsdb.node.admission.MemoryRefused;
+import io.rafttsdb.node.admission.PooledBudget;
+import io.rafttsdb.node.admission.RequestTimedOut;
 import io.rafttsdb.node.template.Template.TemplateError;
 import io.rafttsdb.storage.model.RequestBudget;
 import java.time.Duration;

@@ -2,8 +2,8 @@ package io.rafttsdb.raft.duty;
 
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.command.LogCommand.CommandResult;
+import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.manifest.BlockFacts;
-import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.List;
 import java.util.Map;

@@ -2,7 +2,7 @@ package io.rafttsdb.raft.duty;
 
 import io.rafttsdb.command.LogCommand;
 import io.rafttsdb.storage.Shard;
-import io.rafttsdb.storage.model.ClusterVersions;
+import io.rafttsdb.storage.api.ClusterVersions;
 import java.time.Duration;
 import java.util.OptionalInt;
 import java.util.function.LongSupplier;

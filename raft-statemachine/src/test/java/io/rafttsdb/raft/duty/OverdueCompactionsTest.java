@@ -3,13 +3,13 @@ package io.rafttsdb.raft.duty;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.raft.duty.LeaderDuties.OverdueCompactions;
+import io.rafttsdb.storage.api.BlockLimits;
+import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange;
-import io.rafttsdb.storage.model.BlockLimits;
-import io.rafttsdb.storage.model.ClusterVersions;
-import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.compact.CompactionPlanner;
 import io.rafttsdb.storage.shard.compact.CompactionPlanner.CompactionPlan;

@@ -1,6 +1,8 @@
 package io.rafttsdb.storage.block;
 
+import io.rafttsdb.storage.api.QueryFailure.LimitExceeded;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
+import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.file.Leases;
 import io.rafttsdb.storage.file.MappedFile;
@@ -8,10 +10,8 @@ import io.rafttsdb.storage.file.UsedAfterClose;
 import io.rafttsdb.storage.index.IndexReader;
 import io.rafttsdb.storage.index.Refs;
 import io.rafttsdb.storage.model.BudgetScope;
-import io.rafttsdb.storage.model.CorruptFile;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
-import io.rafttsdb.storage.model.QueryFailure.LimitExceeded;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.Closeable;

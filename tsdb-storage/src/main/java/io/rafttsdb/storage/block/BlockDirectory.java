@@ -1,9 +1,9 @@
 package io.rafttsdb.storage.block;
 
+import io.rafttsdb.storage.file.CorruptFile;
+import io.rafttsdb.storage.file.CorruptFile.FormatTooNew;
+import io.rafttsdb.storage.file.CorruptFile.FormatTooOld;
 import io.rafttsdb.storage.file.Disk;
-import io.rafttsdb.storage.model.CorruptFile;
-import io.rafttsdb.storage.model.CorruptFile.FormatTooNew;
-import io.rafttsdb.storage.model.CorruptFile.FormatTooOld;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -8,7 +8,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.util.DefaultIndenter;
 import com.fasterxml.jackson.core.util.DefaultPrettyPrinter;
 import com.fasterxml.jackson.core.util.Separators;
-import io.rafttsdb.storage.model.CorruptFile;
+import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -1,5 +1,6 @@
 package io.rafttsdb.storage.block;
 
+import io.rafttsdb.storage.api.QueryFailure.LimitExceeded;
 import io.rafttsdb.storage.block.Block.BlockSeries;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.block.Intervals.Interval;
@@ -14,7 +15,6 @@ import io.rafttsdb.storage.index.SeriesCursor.ChunkMeta;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
-import io.rafttsdb.storage.model.QueryFailure.LimitExceeded;
 import io.rafttsdb.storage.model.Selection;
 import java.io.IOException;
 import java.nio.file.Path;

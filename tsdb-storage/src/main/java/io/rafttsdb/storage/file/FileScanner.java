@@ -1,6 +1,5 @@
 package io.rafttsdb.storage.file;
 
-import io.rafttsdb.storage.model.CorruptFile;
 import io.rafttsdb.storage.model.Uvarint;
 import java.io.IOException;
 import java.util.HexFormat;

@@ -1,6 +1,5 @@
 package io.rafttsdb.storage.file;
 
-import io.rafttsdb.storage.model.CorruptFile;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Path;

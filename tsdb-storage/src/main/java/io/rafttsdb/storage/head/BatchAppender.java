@@ -1,19 +1,19 @@
 package io.rafttsdb.storage.head;
 
+import io.rafttsdb.storage.api.AppendResult;
+import io.rafttsdb.storage.api.AppendResult.Attached;
+import io.rafttsdb.storage.api.AppendResult.Reason;
+import io.rafttsdb.storage.api.AppendResult.Refused;
+import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.HaVerdict;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.head.SampleLookup.Stored;
 import io.rafttsdb.storage.head.SeriesTable.SeriesPage;
-import io.rafttsdb.storage.model.AppendResult;
-import io.rafttsdb.storage.model.AppendResult.Attached;
-import io.rafttsdb.storage.model.AppendResult.Reason;
-import io.rafttsdb.storage.model.AppendResult.Refused;
-import io.rafttsdb.storage.model.ClusterVersions;
-import io.rafttsdb.storage.model.HaVerdict;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleBatch.RowExemplar;
 import io.rafttsdb.storage.model.SampleBatch.Sender;
-import io.rafttsdb.storage.model.Settings;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,5 +1,6 @@
 package io.rafttsdb.storage.head;
 
+import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.block.Intervals;
 import io.rafttsdb.storage.block.Intervals.Interval;
 import io.rafttsdb.storage.chunk.Chunk;
@@ -11,13 +12,12 @@ import io.rafttsdb.storage.chunk.HistogramWriter;
 import io.rafttsdb.storage.chunk.OpenHistograms;
 import io.rafttsdb.storage.chunk.XorReader;
 import io.rafttsdb.storage.chunk.XorWriter;
+import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.file.FileScanner;
 import io.rafttsdb.storage.head.HeadChunk.ChunkFacts;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkPlace;
-import io.rafttsdb.storage.model.CorruptFile;
 import io.rafttsdb.storage.model.HistogramEncoding;
-import io.rafttsdb.storage.model.ImmutableHeadRange;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.SampleCursor;

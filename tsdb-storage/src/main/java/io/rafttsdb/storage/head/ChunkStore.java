@@ -1,15 +1,15 @@
 package io.rafttsdb.storage.head;
 
+import io.rafttsdb.storage.api.QueryFailure.EngineClosed;
 import io.rafttsdb.storage.chunk.Chunk;
 import io.rafttsdb.storage.chunk.Encoding;
+import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.file.UsedAfterClose;
 import io.rafttsdb.storage.head.HeadChunk.ChunkFacts;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles.HeadChunkLease.FlushedChunk;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkPlace;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkScan;
-import io.rafttsdb.storage.model.CorruptFile;
-import io.rafttsdb.storage.model.QueryFailure.EngineClosed;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;

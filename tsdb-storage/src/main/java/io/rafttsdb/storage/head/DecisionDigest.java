@@ -1,9 +1,9 @@
 package io.rafttsdb.storage.head;
 
-import io.rafttsdb.storage.model.AppendResult;
-import io.rafttsdb.storage.model.AppendResult.Attached;
-import io.rafttsdb.storage.model.ClusterVersions;
-import io.rafttsdb.storage.model.Decisions;
+import io.rafttsdb.storage.api.AppendResult;
+import io.rafttsdb.storage.api.AppendResult.Attached;
+import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.Decisions;
 import io.rafttsdb.storage.model.SampleBatch;
 import org.jspecify.annotations.Nullable;
 

@@ -2,12 +2,12 @@ package io.rafttsdb.storage.head;
 
 import static io.rafttsdb.storage.head.MemSeries.NO_SAMPLE;
 
+import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.HaVerdict;
+import io.rafttsdb.storage.api.HaVerdict.Takeover;
+import io.rafttsdb.storage.api.IngestSettings;
 import io.rafttsdb.storage.head.Ownership.Doubt;
-import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.HaSender;
-import io.rafttsdb.storage.model.HaVerdict;
-import io.rafttsdb.storage.model.HaVerdict.Takeover;
-import io.rafttsdb.storage.model.IngestSettings;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.SampleBatch.Sender;
 import io.rafttsdb.storage.model.Samples;

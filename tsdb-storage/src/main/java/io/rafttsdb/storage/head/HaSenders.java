@@ -2,13 +2,13 @@ package io.rafttsdb.storage.head;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rafttsdb.storage.api.HaSenderStats;
+import io.rafttsdb.storage.api.HaVerdict.Takeover;
 import io.rafttsdb.storage.file.DiskOutput;
 import io.rafttsdb.storage.file.FileScanner;
 import io.rafttsdb.storage.head.Ownership.Doubt;
 import io.rafttsdb.storage.head.Ownership.Hole;
 import io.rafttsdb.storage.model.HaSender;
-import io.rafttsdb.storage.model.HaSenderStats;
-import io.rafttsdb.storage.model.HaVerdict.Takeover;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;

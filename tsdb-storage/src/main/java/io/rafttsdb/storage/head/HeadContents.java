@@ -1,16 +1,16 @@
 package io.rafttsdb.storage.head;
 
+import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.CutResult;
+import io.rafttsdb.storage.api.ImmutableHeadRange;
+import io.rafttsdb.storage.api.SampleChanges;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.head.HeadTotals.RangeTotals;
 import io.rafttsdb.storage.index.LabelIndex;
 import io.rafttsdb.storage.manifest.Manifest;
-import io.rafttsdb.storage.model.ClusterVersions;
-import io.rafttsdb.storage.model.CutResult;
-import io.rafttsdb.storage.model.ImmutableHeadRange;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.SampleBatch;
-import io.rafttsdb.storage.model.SampleChanges;
-import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,5 +1,6 @@
 package io.rafttsdb.storage.head;
 
+import io.rafttsdb.storage.api.QueryFailure.UnreadableChunks;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.block.Intervals;
 import io.rafttsdb.storage.block.merge.MergedSeries;
@@ -10,7 +11,6 @@ import io.rafttsdb.storage.chunk.XorReader;
 import io.rafttsdb.storage.index.LabelBytes;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
-import io.rafttsdb.storage.model.QueryFailure.UnreadableChunks;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.SeriesView;

@@ -1,5 +1,8 @@
 package io.rafttsdb.storage.head;
 
+import io.rafttsdb.storage.api.HeadStats;
+import io.rafttsdb.storage.api.KeyValue;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.block.BlockReader;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.block.Intervals;
@@ -14,12 +17,9 @@ import io.rafttsdb.storage.head.HeadReader.UnreadSeries;
 import io.rafttsdb.storage.head.HeadSeriesView.CapturedChunk;
 import io.rafttsdb.storage.head.SeriesTable.SeriesPage;
 import io.rafttsdb.storage.manifest.Manifest;
-import io.rafttsdb.storage.model.HeadStats;
-import io.rafttsdb.storage.model.KeyValue;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.MetricMetadata;
 import io.rafttsdb.storage.model.SampleCursor;
-import io.rafttsdb.storage.model.Settings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;

@@ -1,14 +1,14 @@
 package io.rafttsdb.storage.head;
 
+import io.rafttsdb.storage.api.HeadStats;
+import io.rafttsdb.storage.api.ImmutableHeadRange;
+import io.rafttsdb.storage.api.SampleChanges;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.block.Intervals;
 import io.rafttsdb.storage.head.ExemplarBuffer.ExemplarSlice;
 import io.rafttsdb.storage.head.HeadSeriesView.OutOfOrderSamples;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.model.HaSender;
-import io.rafttsdb.storage.model.HeadStats;
-import io.rafttsdb.storage.model.ImmutableHeadRange;
-import io.rafttsdb.storage.model.SampleChanges;
-import io.rafttsdb.storage.model.Settings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;

@@ -1,6 +1,6 @@
 package io.rafttsdb.storage.head;
 
-import io.rafttsdb.storage.model.HeadStats;
+import io.rafttsdb.storage.api.HeadStats;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;

@@ -2,8 +2,8 @@ package io.rafttsdb.storage.head;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.file.FileScanner;
-import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.Labels;
 import java.io.IOException;
 import java.nio.ByteBuffer;

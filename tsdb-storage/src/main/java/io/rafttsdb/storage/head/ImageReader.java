@@ -1,18 +1,18 @@
 package io.rafttsdb.storage.head;
 
+import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.ImmutableHeadRange;
+import io.rafttsdb.storage.api.IngestSettings;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.block.Intervals;
 import io.rafttsdb.storage.block.Intervals.Interval;
 import io.rafttsdb.storage.file.ChannelFile;
+import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.file.FileScanner;
 import io.rafttsdb.storage.head.HeadTotals.RangeTotals;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.ManifestCodec;
-import io.rafttsdb.storage.model.ClusterVersions;
-import io.rafttsdb.storage.model.CorruptFile;
-import io.rafttsdb.storage.model.ImmutableHeadRange;
-import io.rafttsdb.storage.model.IngestSettings;
 import io.rafttsdb.storage.model.Labels;
-import io.rafttsdb.storage.model.Settings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,5 +1,7 @@
 package io.rafttsdb.storage.head;
 
+import io.rafttsdb.storage.api.ImmutableHeadRange;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.block.Intervals;
 import io.rafttsdb.storage.block.Intervals.Interval;
 import io.rafttsdb.storage.chunk.Chunk;
@@ -12,9 +14,7 @@ import io.rafttsdb.storage.head.HeadSnapshot.OpenHistogramChunk;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkPlace;
 import io.rafttsdb.storage.manifest.ManifestCodec;
 import io.rafttsdb.storage.model.HistogramEncoding;
-import io.rafttsdb.storage.model.ImmutableHeadRange;
 import io.rafttsdb.storage.model.NativeHistogram;
-import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Sha256;
 import java.io.IOException;
 import java.io.UncheckedIOException;

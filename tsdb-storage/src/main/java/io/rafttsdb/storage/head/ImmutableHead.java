@@ -1,7 +1,7 @@
 package io.rafttsdb.storage.head;
 
+import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.file.UsedAfterClose;
-import io.rafttsdb.storage.model.ImmutableHeadRange;
 
 /**
  * Data cut off the Head to become a block. It stays in memory and in head chunk files, never

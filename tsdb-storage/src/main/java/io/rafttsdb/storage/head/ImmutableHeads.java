@@ -1,9 +1,9 @@
 package io.rafttsdb.storage.head;
 
+import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.head.HeadGc.UnlinkedChunks;
 import io.rafttsdb.storage.index.LabelIndex;
 import io.rafttsdb.storage.index.Refs;
-import io.rafttsdb.storage.model.ImmutableHeadRange;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.ArrayList;
 import java.util.Iterator;

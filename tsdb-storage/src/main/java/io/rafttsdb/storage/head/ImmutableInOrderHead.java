@@ -1,5 +1,6 @@
 package io.rafttsdb.storage.head;
 
+import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.block.BlockReader;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.block.Intervals;
@@ -8,7 +9,6 @@ import io.rafttsdb.storage.chunk.ChunkPointer;
 import io.rafttsdb.storage.file.UsedAfterClose;
 import io.rafttsdb.storage.head.HeadGc.UnlinkedChunks;
 import io.rafttsdb.storage.head.HeadReader.UnreadSeries;
-import io.rafttsdb.storage.model.ImmutableHeadRange;
 import io.rafttsdb.storage.model.Labels;
 import java.io.IOException;
 import java.io.UncheckedIOException;

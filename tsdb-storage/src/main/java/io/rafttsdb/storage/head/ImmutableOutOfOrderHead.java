@@ -1,8 +1,8 @@
 package io.rafttsdb.storage.head;
 
+import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.head.HeadReader.UnreadSeries;
 import io.rafttsdb.storage.index.Refs;
-import io.rafttsdb.storage.model.ImmutableHeadRange;
 import io.rafttsdb.storage.model.Labels;
 import java.util.Arrays;
 import java.util.List;

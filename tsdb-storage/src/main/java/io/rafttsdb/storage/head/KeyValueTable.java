@@ -2,12 +2,12 @@ package io.rafttsdb.storage.head;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rafttsdb.storage.api.KeyValue;
+import io.rafttsdb.storage.api.Transaction.Change;
+import io.rafttsdb.storage.api.Transaction.Condition;
 import io.rafttsdb.storage.file.DiskOutput;
 import io.rafttsdb.storage.file.FileScanner;
-import io.rafttsdb.storage.model.KeyValue;
 import io.rafttsdb.storage.model.Labels.Bytewise;
-import io.rafttsdb.storage.model.Transaction.Change;
-import io.rafttsdb.storage.model.Transaction.Condition;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.rafttsdb.storage.head;
 
+import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.head.SeriesTable.SeriesPage;
 import io.rafttsdb.storage.index.Refs;
-import io.rafttsdb.storage.model.ImmutableHeadRange;
 import io.rafttsdb.storage.model.NativeHistogram;
 import org.jspecify.annotations.Nullable;
 

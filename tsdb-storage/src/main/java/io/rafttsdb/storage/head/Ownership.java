@@ -1,6 +1,6 @@
 package io.rafttsdb.storage.head;
 
-import io.rafttsdb.storage.model.HaVerdict;
+import io.rafttsdb.storage.api.HaVerdict;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.rafttsdb.storage.head;
 
-import io.rafttsdb.storage.model.AppendResult.Reason;
-import io.rafttsdb.storage.model.ClusterVersions;
-import io.rafttsdb.storage.model.IngestSettings;
+import io.rafttsdb.storage.api.AppendResult.Reason;
+import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.IngestSettings;
 import io.rafttsdb.storage.model.Labels;
 import java.util.HashMap;
 import java.util.Map;

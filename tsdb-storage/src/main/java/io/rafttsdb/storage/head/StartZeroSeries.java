@@ -1,9 +1,9 @@
 package io.rafttsdb.storage.head;
 
+import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.block.Intervals.Interval;
 import io.rafttsdb.storage.file.DiskOutput;
 import io.rafttsdb.storage.file.FileScanner;
-import io.rafttsdb.storage.model.ClusterVersions;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;

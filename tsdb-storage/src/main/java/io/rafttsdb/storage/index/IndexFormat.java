@@ -1,9 +1,9 @@
 package io.rafttsdb.storage.index;
 
+import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.file.FileBytes;
 import io.rafttsdb.storage.file.FileScanner;
 import io.rafttsdb.storage.file.ReadableFile;
-import io.rafttsdb.storage.model.CorruptFile;
 import java.io.IOException;
 import java.util.stream.LongStream;
 

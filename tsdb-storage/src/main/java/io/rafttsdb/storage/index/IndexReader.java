@@ -3,6 +3,7 @@ package io.rafttsdb.storage.index;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.storage.file.ChannelFile.ReadAhead;
+import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.file.FileScanner;
 import io.rafttsdb.storage.file.ReadableFile;
 import io.rafttsdb.storage.file.ReadableFile.ReadInterrupted;
@@ -11,7 +12,6 @@ import io.rafttsdb.storage.index.IndexQuery.Condition;
 import io.rafttsdb.storage.index.IndexQuery.PostingsSource;
 import io.rafttsdb.storage.index.SeriesCursor.SeriesScanner;
 import io.rafttsdb.storage.model.BudgetScope;
-import io.rafttsdb.storage.model.CorruptFile;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import java.io.IOException;

@@ -3,10 +3,10 @@ package io.rafttsdb.storage.index;
 import static java.lang.invoke.ConstantBootstraps.fieldVarHandle;
 import static java.lang.invoke.MethodHandles.lookup;
 
+import io.rafttsdb.storage.api.HeadStats.LabelCounts;
 import io.rafttsdb.storage.index.IndexQuery.Condition;
 import io.rafttsdb.storage.index.IndexQuery.PostingsSource;
 import io.rafttsdb.storage.model.BudgetScope;
-import io.rafttsdb.storage.model.HeadStats.LabelCounts;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
 import java.lang.invoke.VarHandle;

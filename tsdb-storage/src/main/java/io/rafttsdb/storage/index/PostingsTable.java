@@ -2,12 +2,12 @@ package io.rafttsdb.storage.index;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.file.FileScanner;
 import io.rafttsdb.storage.file.ReadableFile;
 import io.rafttsdb.storage.file.ReadableFile.ChecksummedFile;
 import io.rafttsdb.storage.file.ReadableFile.ReadInterrupted;
 import io.rafttsdb.storage.index.IndexFormat.Section;
-import io.rafttsdb.storage.model.CorruptFile;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.LinkedHashMap;

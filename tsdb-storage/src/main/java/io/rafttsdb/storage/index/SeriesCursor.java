@@ -1,10 +1,10 @@
 package io.rafttsdb.storage.index;
 
+import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.file.FileBytes;
 import io.rafttsdb.storage.file.FileScanner;
 import io.rafttsdb.storage.file.ReadableFile;
 import io.rafttsdb.storage.index.IndexFormat.Toc;
-import io.rafttsdb.storage.model.CorruptFile;
 import io.rafttsdb.storage.model.Labels;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -1,10 +1,10 @@
 package io.rafttsdb.storage.manifest;
 
+import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.manifest.Manifest.BlockDelete;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Accepted;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Refused;
-import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.Matcher;
 import java.util.Collection;
 import java.util.List;

@@ -4,6 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
+import io.rafttsdb.storage.regex.LiteralRegex;
+import io.rafttsdb.storage.regex.RegexAlternatives;
+import io.rafttsdb.storage.regex.RegexInput;
+import io.rafttsdb.storage.regex.RegexLimits;
+import io.rafttsdb.storage.regex.RegexSubset;
+import io.rafttsdb.storage.regex.RegexSyntax;
+import io.rafttsdb.storage.regex.WildcardRegex;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -94,8 +101,8 @@ public final class Matcher {
           !isCompiled
               ? null
               : takesShortcuts
-                  ? RegexAlternatives.of(value, request)
-                  : RegexAlternatives.ofAnySyntax(value, request);
+                  ? RegexAlternatives.of(value, request::checkDeadline)
+                  : RegexAlternatives.ofAnySyntax(value, request::checkDeadline);
       this.pattern =
           isCompiled && alternatives == null && !isWildcard
               ? RegexAlternatives.compile(takesShortcuts ? value : RegexSyntax.translate(value))

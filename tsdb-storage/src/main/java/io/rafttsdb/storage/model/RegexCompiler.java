@@ -2,6 +2,11 @@ package io.rafttsdb.storage.model;
 
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
+import io.rafttsdb.storage.regex.LiteralRegex;
+import io.rafttsdb.storage.regex.RegexAlternatives;
+import io.rafttsdb.storage.regex.RegexLimits;
+import io.rafttsdb.storage.regex.RegexSyntax;
+import io.rafttsdb.storage.regex.WildcardRegex;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,9 @@
 package io.rafttsdb.storage.shard;
 
+import io.rafttsdb.storage.api.DiskRoom;
+import io.rafttsdb.storage.api.QueryFailure.MissingBlock;
 import io.rafttsdb.storage.block.Block;
+import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.file.UsedAfterClose;
 import io.rafttsdb.storage.head.ImmutableHead;
 import io.rafttsdb.storage.manifest.BlockFacts;
@@ -8,9 +11,6 @@ import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.Manifest.OrderedCompaction;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.manifest.ManifestPart.Parent;
-import io.rafttsdb.storage.model.CorruptFile;
-import io.rafttsdb.storage.model.DiskRoom;
-import io.rafttsdb.storage.model.QueryFailure.MissingBlock;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.part.PartBuilder;
 import io.rafttsdb.storage.shard.part.PartStore;

@@ -1,11 +1,11 @@
 package io.rafttsdb.storage.shard;
 
+import io.rafttsdb.storage.api.BlockFile;
+import io.rafttsdb.storage.api.RemoteShard;
 import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
-import io.rafttsdb.storage.model.BlockFile;
-import io.rafttsdb.storage.model.RemoteShard;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.part.BlockFiles;
 import io.rafttsdb.storage.shard.part.PartStore;

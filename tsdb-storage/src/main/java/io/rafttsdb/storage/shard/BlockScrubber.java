@@ -1,8 +1,8 @@
 package io.rafttsdb.storage.shard;
 
+import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.ManifestPart;
-import io.rafttsdb.storage.model.CorruptFile;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.part.PartBuilder;
 import io.rafttsdb.storage.shard.part.PartStore;

@@ -1,7 +1,7 @@
 package io.rafttsdb.storage.shard;
 
-import io.rafttsdb.storage.model.DiskRoom;
-import io.rafttsdb.storage.model.RateLimiter;
+import io.rafttsdb.storage.api.DiskRoom;
+import io.rafttsdb.storage.api.RateLimiter;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;

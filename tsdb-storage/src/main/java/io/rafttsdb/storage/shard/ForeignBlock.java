@@ -1,5 +1,7 @@
 package io.rafttsdb.storage.shard;
 
+import io.rafttsdb.storage.api.BlockLabels;
+import io.rafttsdb.storage.api.ShardRouting;
 import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.block.BlockMeta;
@@ -7,10 +9,8 @@ import io.rafttsdb.storage.block.BlockReader;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.block.merge.SeriesMerge;
 import io.rafttsdb.storage.chunk.CorruptChunk;
-import io.rafttsdb.storage.model.BlockLabels;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.Sha256;
-import io.rafttsdb.storage.model.ShardRouting;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.part.RelabeledBlock;
 import java.io.IOException;

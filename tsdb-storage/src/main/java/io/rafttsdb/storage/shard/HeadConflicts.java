@@ -1,5 +1,8 @@
 package io.rafttsdb.storage.shard;
 
+import io.rafttsdb.storage.api.QueryFailure.EngineClosed;
+import io.rafttsdb.storage.api.QueryFailure.QueryOvertaken;
+import io.rafttsdb.storage.api.QueryFailure.UnreadableChunks;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.block.Intervals;
 import io.rafttsdb.storage.block.Intervals.Interval;
@@ -7,9 +10,6 @@ import io.rafttsdb.storage.block.merge.SeriesMerge;
 import io.rafttsdb.storage.head.HeadQuerier;
 import io.rafttsdb.storage.head.HeadQuerier.SelectedHeadSeries;
 import io.rafttsdb.storage.head.HeadSeriesView;
-import io.rafttsdb.storage.model.QueryFailure.EngineClosed;
-import io.rafttsdb.storage.model.QueryFailure.QueryOvertaken;
-import io.rafttsdb.storage.model.QueryFailure.UnreadableChunks;
 import io.rafttsdb.storage.model.SampleCursor;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -1,11 +1,11 @@
 package io.rafttsdb.storage.shard;
 
+import io.rafttsdb.storage.api.QueryFailure.MissingBlock;
+import io.rafttsdb.storage.api.QueryFailure.QueryOvertaken;
 import io.rafttsdb.storage.head.HeadQuerier;
 import io.rafttsdb.storage.head.HeadQuerier.SelectedHeadSeries;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.ChargedStrings;
-import io.rafttsdb.storage.model.QueryFailure.MissingBlock;
-import io.rafttsdb.storage.model.QueryFailure.QueryOvertaken;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.Selection.SelectedSeries;

@@ -1,5 +1,6 @@
 package io.rafttsdb.storage.shard;
 
+import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.file.LocalDisk;
 import io.rafttsdb.storage.head.ChunkSalvage;
@@ -8,7 +9,6 @@ import io.rafttsdb.storage.head.Head;
 import io.rafttsdb.storage.head.HeadQuerier;
 import io.rafttsdb.storage.head.ImageReader;
 import io.rafttsdb.storage.manifest.Manifest;
-import io.rafttsdb.storage.model.CorruptFile;
 import io.rafttsdb.storage.shard.part.Blocks;
 import java.io.Closeable;
 import java.io.IOException;

@@ -1,5 +1,8 @@
 package io.rafttsdb.storage.snapshot;
 
+import io.rafttsdb.storage.api.BlockLimits;
+import io.rafttsdb.storage.api.ImmutableHeadRange;
+import io.rafttsdb.storage.api.QueryFailure.MissingBlock;
 import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.block.BlockMeta;
 import io.rafttsdb.storage.block.BlockReader;
@@ -9,9 +12,6 @@ import io.rafttsdb.storage.head.ImmutableHead;
 import io.rafttsdb.storage.manifest.Manifest.BlockDelete;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.manifest.ManifestPart.Parent;
-import io.rafttsdb.storage.model.BlockLimits;
-import io.rafttsdb.storage.model.ImmutableHeadRange;
-import io.rafttsdb.storage.model.QueryFailure.MissingBlock;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.compact.Compactor;
 import io.rafttsdb.storage.shard.compact.PacedDisk;

@@ -1,7 +1,7 @@
 package io.rafttsdb.storage.snapshot;
 
-import io.rafttsdb.storage.model.CorruptFile.FormatTooNew;
-import io.rafttsdb.storage.model.CorruptFile.FormatTooOld;
+import io.rafttsdb.storage.file.CorruptFile.FormatTooNew;
+import io.rafttsdb.storage.file.CorruptFile.FormatTooOld;
 import io.rafttsdb.storage.shard.part.BlockFiles;
 import io.rafttsdb.storage.snapshot.SnapshotManifest.SnapshotBlock;
 import io.rafttsdb.storage.snapshot.SnapshotManifest.SnapshotFile;

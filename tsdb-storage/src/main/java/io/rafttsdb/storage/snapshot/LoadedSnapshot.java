@@ -1,9 +1,9 @@
 package io.rafttsdb.storage.snapshot;
 
+import io.rafttsdb.storage.file.CorruptFile;
+import io.rafttsdb.storage.file.CorruptFile.FormatTooNew;
+import io.rafttsdb.storage.file.CorruptFile.FormatTooOld;
 import io.rafttsdb.storage.head.Head;
-import io.rafttsdb.storage.model.CorruptFile;
-import io.rafttsdb.storage.model.CorruptFile.FormatTooNew;
-import io.rafttsdb.storage.model.CorruptFile.FormatTooOld;
 import io.rafttsdb.storage.shard.ChunksHead;
 import io.rafttsdb.storage.shard.ShardState;
 import io.rafttsdb.storage.shard.part.BlockFiles;

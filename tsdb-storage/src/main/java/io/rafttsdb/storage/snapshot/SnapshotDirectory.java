@@ -1,12 +1,12 @@
 package io.rafttsdb.storage.snapshot;
 
+import io.rafttsdb.storage.file.CorruptFile.FormatTooNew;
+import io.rafttsdb.storage.file.CorruptFile.FormatTooOld;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.ManifestPart;
-import io.rafttsdb.storage.model.CorruptFile.FormatTooNew;
-import io.rafttsdb.storage.model.CorruptFile.FormatTooOld;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.part.BlockFiles;
 import io.rafttsdb.storage.snapshot.SnapshotManifest.SnapshotBlock;

@@ -2,10 +2,10 @@ package io.rafttsdb.storage.snapshot;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rafttsdb.storage.api.BlockFile;
+import io.rafttsdb.storage.api.RemoteShard;
+import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
-import io.rafttsdb.storage.model.BlockFile;
-import io.rafttsdb.storage.model.CorruptFile;
-import io.rafttsdb.storage.model.RemoteShard;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.ShardState;
 import io.rafttsdb.storage.shard.part.BlockFiles;

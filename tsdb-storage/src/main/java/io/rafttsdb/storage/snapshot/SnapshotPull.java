@@ -1,12 +1,12 @@
 package io.rafttsdb.storage.snapshot;
 
+import io.rafttsdb.storage.api.RemoteShard;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.head.HeadSnapshot;
 import io.rafttsdb.storage.head.ImageWriter;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.ManifestPart;
-import io.rafttsdb.storage.model.RemoteShard;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.BlockKeeper;
 import io.rafttsdb.storage.shard.BlockPuller;

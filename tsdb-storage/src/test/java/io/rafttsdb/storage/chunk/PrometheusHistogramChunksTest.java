@@ -2,6 +2,7 @@ package io.rafttsdb.storage.chunk;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.chunk.Continuation.SpansMerge;
 import io.rafttsdb.storage.chunk.RecordedSeries.Recorded;
 import io.rafttsdb.storage.chunk.RecordedSeries.Sample;
@@ -10,7 +11,6 @@ import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.SampleKind;
-import io.rafttsdb.storage.model.Settings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,18 +2,18 @@ package io.rafttsdb.storage.head;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.storage.api.AppendResult.Judged;
+import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.CutResult;
+import io.rafttsdb.storage.api.IngestSettings;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.file.Disk.DiskFile;
 import io.rafttsdb.storage.file.LocalDisk;
-import io.rafttsdb.storage.model.AppendResult.Judged;
-import io.rafttsdb.storage.model.ClusterVersions;
-import io.rafttsdb.storage.model.CutResult;
 import io.rafttsdb.storage.model.HaSender;
-import io.rafttsdb.storage.model.IngestSettings;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleBatch.Sender;
 import io.rafttsdb.storage.model.Samples;
-import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -2,6 +2,7 @@ package io.rafttsdb.storage.head;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.head.Isolation.NotesSince;
 import io.rafttsdb.storage.index.LabelIndex.Candidate;
 import io.rafttsdb.storage.index.Refs;
@@ -11,7 +12,6 @@ import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.Selection;
-import io.rafttsdb.storage.model.Settings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;

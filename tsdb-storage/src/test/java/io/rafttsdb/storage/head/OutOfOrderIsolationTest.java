@@ -2,24 +2,24 @@ package io.rafttsdb.storage.head;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.storage.api.CutResult;
+import io.rafttsdb.storage.api.ImmutableHeadRange;
+import io.rafttsdb.storage.api.QueryFailure.QueryOvertaken;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
 import io.rafttsdb.storage.chunk.ChunkPointer;
 import io.rafttsdb.storage.head.HeadQuerier.SelectedHeadSeries;
 import io.rafttsdb.storage.model.BucketLayout;
 import io.rafttsdb.storage.model.BucketLayout.BucketSpans;
 import io.rafttsdb.storage.model.BudgetScope;
-import io.rafttsdb.storage.model.CutResult;
-import io.rafttsdb.storage.model.ImmutableHeadRange;
 import io.rafttsdb.storage.model.IntegerHistogram;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
-import io.rafttsdb.storage.model.QueryFailure.QueryOvertaken;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.SampleKind;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.SeriesView;
-import io.rafttsdb.storage.model.Settings;
 import io.rafttsdb.storage.model.Ulid;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -3,9 +3,9 @@ package io.rafttsdb.storage.head;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.chunk.XorReader;
 import io.rafttsdb.storage.head.SeriesTable.SeriesPage;
-import io.rafttsdb.storage.model.Settings;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;

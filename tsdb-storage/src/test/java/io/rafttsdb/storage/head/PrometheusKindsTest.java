@@ -2,6 +2,7 @@ package io.rafttsdb.storage.head;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.chunk.LivePrometheus;
 import io.rafttsdb.storage.chunk.RandomHistograms;
 import io.rafttsdb.storage.chunk.RecordedSeries;
@@ -10,7 +11,6 @@ import io.rafttsdb.storage.chunk.RecordedSeries.Sample;
 import io.rafttsdb.storage.head.SeriesTable.SeriesPage;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.SampleKind;
-import io.rafttsdb.storage.model.Settings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,16 +2,16 @@ package io.rafttsdb.storage.head;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.storage.api.QueryFailure.QueryOvertaken;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.head.HeadQuerier.SelectedHeadSeries;
 import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Matcher;
-import io.rafttsdb.storage.model.QueryFailure.QueryOvertaken;
 import io.rafttsdb.storage.model.SampleBatch;
 import io.rafttsdb.storage.model.SampleCursor;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.SeriesView;
-import io.rafttsdb.storage.model.Settings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

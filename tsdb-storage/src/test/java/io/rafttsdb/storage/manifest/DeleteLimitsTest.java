@@ -3,11 +3,11 @@ package io.rafttsdb.storage.manifest;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Accepted;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Refused;
-import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.Matcher;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.List;

@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.re2j.Pattern;
+import io.rafttsdb.storage.regex.RegexCases;
+import io.rafttsdb.storage.regex.RegexLimits;
+import io.rafttsdb.storage.regex.RegexSyntax;
 import java.lang.reflect.Method;
 import java.util.List;
 import java.util.stream.Collectors;

@@ -7,6 +7,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.re2j.Pattern;
 import io.rafttsdb.storage.model.RegexCompiler.TooManyRegexes;
+import io.rafttsdb.storage.regex.RegexAlternatives;
+import io.rafttsdb.storage.regex.RegexTemplate;
+import io.rafttsdb.storage.regex.WildcardRegex;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CancellationException;

@@ -3,7 +3,7 @@ package io.rafttsdb.storage.shard;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rafttsdb.storage.model.RateLimiter;
+import io.rafttsdb.storage.api.RateLimiter;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;

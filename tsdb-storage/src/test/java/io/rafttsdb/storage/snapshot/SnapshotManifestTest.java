@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.storage.api.BlockFile;
+import io.rafttsdb.storage.api.RemoteShard;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
-import io.rafttsdb.storage.model.BlockFile;
-import io.rafttsdb.storage.model.RemoteShard;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.snapshot.SnapshotManifest.SnapshotBlock;
 import io.rafttsdb.storage.snapshot.SnapshotManifest.SnapshotFile;

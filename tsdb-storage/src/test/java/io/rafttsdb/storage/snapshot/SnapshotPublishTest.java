@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rafttsdb.storage.Shard;
+import io.rafttsdb.storage.file.CorruptFile.FormatTooNew;
 import io.rafttsdb.storage.file.CrashingDisk;
 import io.rafttsdb.storage.file.CrashingDisk.Variant;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.file.Disk.DiskFile;
 import io.rafttsdb.storage.file.StoppingDisk;
-import io.rafttsdb.storage.model.CorruptFile.FormatTooNew;
 import io.rafttsdb.storage.shard.ShardState;
 import io.rafttsdb.storage.snapshot.SnapshotManifest.SnapshotFile;
 import java.io.IOException;

@@ -2,6 +2,9 @@ package io.rafttsdb.node.ingest.influx;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rafttsdb.node.api.ApiError;
+import io.rafttsdb.node.api.JsonOutput;
+import io.rafttsdb.node.api.PrometheusApi;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
@@ -10,9 +13,6 @@ import io.rafttsdb.node.ingest.BodyEncoding;
 import io.rafttsdb.node.ingest.Refusals;
 import io.rafttsdb.node.ingest.ShardWriter;
 import io.rafttsdb.node.ingest.WriteReply;
-import io.rafttsdb.node.query.ApiError;
-import io.rafttsdb.node.query.JsonOutput;
-import io.rafttsdb.node.query.PrometheusApi;
 import io.rafttsdb.node.query.ReadEndpoints;
 import java.io.IOException;
 import java.time.InstantSource;

@@ -1,7 +1,7 @@
 package io.rafttsdb.node.ingest.otlp;
 
+import io.rafttsdb.storage.api.ProtocolSettings;
 import io.rafttsdb.storage.model.Labels;
-import io.rafttsdb.storage.model.ProtocolSettings;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

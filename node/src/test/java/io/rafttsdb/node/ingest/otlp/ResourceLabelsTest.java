@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rafttsdb.node.ingest.MessageText;
 import io.rafttsdb.node.ingest.Refusals;
-import io.rafttsdb.storage.model.ProtocolSettings;
+import io.rafttsdb.storage.api.ProtocolSettings;
 import io.rafttsdb.storage.model.RequestBudget;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,6 +2,7 @@ package io.rafttsdb.storage.head.chunkfile;
 
 import io.rafttsdb.storage.chunk.Chunk;
 import io.rafttsdb.storage.file.ChannelFile;
+import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.file.DiskOutput;
 import io.rafttsdb.storage.file.FileScanner;
@@ -10,7 +11,6 @@ import io.rafttsdb.storage.file.ReadableFile;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles.HeadChunkLease.FlushedChunk;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkFormat.HeadChunkRecord;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkFormat.HeadChunkRecord.Mark;
-import io.rafttsdb.storage.model.CorruptFile;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.foreign.Arena;

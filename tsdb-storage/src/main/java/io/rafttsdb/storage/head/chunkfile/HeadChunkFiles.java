@@ -1,12 +1,12 @@
 package io.rafttsdb.storage.head.chunkfile;
 
 import io.rafttsdb.storage.chunk.Chunk;
+import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.file.UsedAfterClose;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkFile.HeadChunkWriter;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles.HeadChunkLease.FlushedChunk;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkScan.HeadChunkOpening;
-import io.rafttsdb.storage.model.CorruptFile;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;

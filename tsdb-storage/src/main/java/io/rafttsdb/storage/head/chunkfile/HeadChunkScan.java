@@ -2,6 +2,9 @@ package io.rafttsdb.storage.head.chunkfile;
 
 import io.rafttsdb.storage.chunk.Chunk;
 import io.rafttsdb.storage.file.ChannelFile;
+import io.rafttsdb.storage.file.CorruptFile;
+import io.rafttsdb.storage.file.CorruptFile.FormatTooNew;
+import io.rafttsdb.storage.file.CorruptFile.FormatTooOld;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.file.FileScanner;
 import io.rafttsdb.storage.file.ReadableFile;
@@ -10,9 +13,6 @@ import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles.HeadChunkLease.FlushedC
 import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles.Refused;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkFormat.HeadChunkRecord;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkFormat.HeadChunkRecord.Mark;
-import io.rafttsdb.storage.model.CorruptFile;
-import io.rafttsdb.storage.model.CorruptFile.FormatTooNew;
-import io.rafttsdb.storage.model.CorruptFile.FormatTooOld;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

@@ -1,11 +1,11 @@
 package io.rafttsdb.storage.shard.compact;
 
+import io.rafttsdb.storage.api.BlockLimits;
+import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.manifest.BlockSplit;
 import io.rafttsdb.storage.manifest.DeleteLimits;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.ManifestPart;
-import io.rafttsdb.storage.model.BlockLimits;
-import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.compact.CompactionPlanner.CompactionPlan.Reason;
 import java.util.ArrayList;

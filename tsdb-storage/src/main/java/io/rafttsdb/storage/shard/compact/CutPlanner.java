@@ -1,8 +1,8 @@
 package io.rafttsdb.storage.shard.compact;
 
+import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.ManifestPart;
-import io.rafttsdb.storage.model.ImmutableHeadRange;
 import io.rafttsdb.storage.model.Ulid;
 import java.util.ArrayList;
 import java.util.List;

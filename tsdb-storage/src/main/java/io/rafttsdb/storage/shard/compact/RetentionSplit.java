@@ -1,9 +1,9 @@
 package io.rafttsdb.storage.shard.compact;
 
+import io.rafttsdb.storage.api.BlockLimits;
+import io.rafttsdb.storage.api.ClusterVersions;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.ManifestPart;
-import io.rafttsdb.storage.model.BlockLimits;
-import io.rafttsdb.storage.model.ClusterVersions;
 import io.rafttsdb.storage.shard.compact.CompactionPlanner.CompactionPlan;
 import io.rafttsdb.storage.shard.compact.RetentionPlanner.RetentionPlan;
 import io.rafttsdb.storage.shard.compact.RetentionPlanner.Split;

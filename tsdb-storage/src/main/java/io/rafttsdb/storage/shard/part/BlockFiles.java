@@ -1,17 +1,17 @@
 package io.rafttsdb.storage.shard.part;
 
+import io.rafttsdb.storage.api.BlockFile;
 import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.block.BlockDirectory;
 import io.rafttsdb.storage.block.BlockMeta;
 import io.rafttsdb.storage.block.BlockVerifier;
 import io.rafttsdb.storage.block.Tombstones;
+import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.file.Disk.DiskFile;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
-import io.rafttsdb.storage.model.BlockFile;
-import io.rafttsdb.storage.model.CorruptFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

@@ -1,6 +1,6 @@
 package io.rafttsdb.storage.shard.part;
 
-import io.rafttsdb.storage.model.BlockLimits;
+import io.rafttsdb.storage.api.BlockLimits;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

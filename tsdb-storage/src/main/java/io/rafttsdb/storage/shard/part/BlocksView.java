@@ -1,5 +1,8 @@
 package io.rafttsdb.storage.shard.part;
 
+import io.rafttsdb.storage.api.QueryFailure.LimitExceeded;
+import io.rafttsdb.storage.api.QueryFailure.MissingBlock;
+import io.rafttsdb.storage.api.QueryFailure.ReadCanceled;
 import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.block.Block.BlockSeries;
 import io.rafttsdb.storage.block.Block.Lease;
@@ -22,9 +25,6 @@ import io.rafttsdb.storage.model.BudgetScope;
 import io.rafttsdb.storage.model.ChargedStrings;
 import io.rafttsdb.storage.model.ComputedList;
 import io.rafttsdb.storage.model.Labels;
-import io.rafttsdb.storage.model.QueryFailure.LimitExceeded;
-import io.rafttsdb.storage.model.QueryFailure.MissingBlock;
-import io.rafttsdb.storage.model.QueryFailure.ReadCanceled;
 import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.SeriesView;
 import io.rafttsdb.storage.model.Ulid;

@@ -1,9 +1,12 @@
 package io.rafttsdb.storage.shard.part;
 
+import io.rafttsdb.storage.api.ImmutableHeadRange;
+import io.rafttsdb.storage.api.QueryFailure.MissingBlock;
 import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.block.BlockMeta;
 import io.rafttsdb.storage.block.BlockMeta.Compaction;
 import io.rafttsdb.storage.block.BlockReader;
+import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.head.ChunkLease;
 import io.rafttsdb.storage.head.ImmutableHead;
 import io.rafttsdb.storage.manifest.BlockFacts;
@@ -13,9 +16,6 @@ import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.Manifest.OrderedCompaction;
 import io.rafttsdb.storage.manifest.ManifestPart;
 import io.rafttsdb.storage.manifest.ManifestPart.Parent;
-import io.rafttsdb.storage.model.CorruptFile;
-import io.rafttsdb.storage.model.ImmutableHeadRange;
-import io.rafttsdb.storage.model.QueryFailure.MissingBlock;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.compact.Compactor;
 import java.io.IOException;

@@ -4,12 +4,12 @@ import static io.rafttsdb.storage.head.chunkfile.RandomChunks.read;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.storage.file.CorruptFile;
 import io.rafttsdb.storage.file.Disk;
 import io.rafttsdb.storage.file.ForgetfulDisk;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles.HeadChunkLease.FlushedChunk;
 import io.rafttsdb.storage.head.chunkfile.HeadChunkFiles.Opened;
 import io.rafttsdb.storage.head.chunkfile.RandomChunks.Owned;
-import io.rafttsdb.storage.model.CorruptFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,11 +2,11 @@ package io.rafttsdb.storage.shard.compact;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.storage.api.BlockLimits;
 import io.rafttsdb.storage.block.BlockMeta;
 import io.rafttsdb.storage.block.merge.RandomParts;
 import io.rafttsdb.storage.block.merge.RandomParts.Part;
 import io.rafttsdb.storage.block.merge.Sample;
-import io.rafttsdb.storage.model.BlockLimits;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.compact.CompactionPlanner.CompactionPlan;

@@ -3,8 +3,8 @@ package io.rafttsdb.storage.shard.compact;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rafttsdb.storage.model.BlockLimits;
-import io.rafttsdb.storage.model.Settings;
+import io.rafttsdb.storage.api.BlockLimits;
+import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.compact.CompactionPlanner.CompactionPlan;
 import java.util.ArrayList;

@@ -3,10 +3,10 @@ package io.rafttsdb.storage.shard.compact;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Accepted;
 import io.rafttsdb.storage.manifest.ManifestPart.Origin;
-import io.rafttsdb.storage.model.ImmutableHeadRange;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.compact.CutPlanner.HeadSpan;
 import java.util.List;

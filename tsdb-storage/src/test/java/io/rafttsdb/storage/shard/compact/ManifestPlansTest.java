@@ -2,12 +2,12 @@ package io.rafttsdb.storage.shard.compact;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.storage.api.BlockLimits;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange;
 import io.rafttsdb.storage.manifest.ManifestPart.Origin;
-import io.rafttsdb.storage.model.BlockLimits;
 import io.rafttsdb.storage.model.Ulid;
 import io.rafttsdb.storage.shard.compact.CompactionPlanner.CompactionPlan;
 import io.rafttsdb.storage.shard.compact.RetentionPlanner.RetentionPlan;

@@ -1,0 +1,261 @@
+package io.rafttsdb.node.shard;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.rafttsdb.command.CommandCodec;
+import io.rafttsdb.command.LogCommand;
+import io.rafttsdb.command.UnknownFormat;
+import io.rafttsdb.node.http.HttpReply;
+import io.rafttsdb.node.http.HttpRequest;
+import io.rafttsdb.node.http.PeerAddress;
+import io.rafttsdb.node.http.PeerReply;
+import io.rafttsdb.node.http.PeerRequest;
+import io.rafttsdb.node.http.PeerTransport;
+import io.rafttsdb.node.http.Router;
+import io.rafttsdb.raft.Member;
+import io.rafttsdb.raft.ReplicaFailure;
+import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.storage.api.AppendResult;
+import io.rafttsdb.storage.api.ClusterVersions;
+import io.rafttsdb.storage.api.KeyValue;
+import io.rafttsdb.storage.api.Transaction;
+import io.rafttsdb.storage.api.Transaction.Outcome;
+import io.rafttsdb.storage.model.SampleBatch;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The cluster's key-value store, replicated in the first shard's log. Any node can read and change
+ * it. Thread-safe.
+ */
+public record ClusterStore(ReplicaSlot slot, PeerTransport peers, Proposer proposer) {
+
+  private static final String PATH = "/api/v1/cluster/transaction";
+  private static final Duration LIMIT = Duration.ofSeconds(10);
+
+  /** No larger transaction fits into the log, so none is decoded. */
+  private static final int ENTRY_BYTES_MAX = 4 << 20;
+
+  /** The store holds no more keys, so no transaction needs more conditions or changes. */
+  private static final int KEYS_MAX = 100_000;
+
+  /** Asks for the reasons of refused samples, which members of release 0.1.0 can't parse. */
+  private static final String REASONS_PARAMETER = "reasons";
+
+  private static final String HEAD_FULL =
+      "the Head has no room for new series (storage.head-bytes-max)";
+
+  private static final int TAKEN = 200;
+  private static final int OVERTAKEN = 409;
+  private static final int REFUSED = 422;
+
+  private static final String TOO_LARGE =
+      "a log entry may have at most " + ShardReplica.COMMAND_BYTES_MAX + " bytes";
+
+  /** Appends a transaction to the log on the leader, without samples that it has no room for. */
+  @FunctionalInterface
+  public interface Proposer {
+    Proposal propose(ShardReplica leader, Transaction transaction);
+  }
+
+  /** {@code refusedSamples} were left out of the entry. */
+  public record Proposal(Future<Outcome> outcome, int refusedSamples) {}
+
+  public void register(Router.Builder router) {
+    router.post(PATH, this::answer);
+  }
+
+  /** A linearizable read: includes everything acknowledged before the call. */
+  public List<KeyValue> read(String prefix) throws StoreUnavailable, InterruptedException {
+    ShardReplica home = replica(0);
+    try {
+      long _ = home.awaitReadable(LIMIT);
+    } catch (ReplicaFailure.Unavailable e) {
+      throw new StoreUnavailable(String.valueOf(e.getMessage()));
+    }
+    return home.storage().keyValues(prefix);
+  }
+
+  /** A local, possibly stale read; empty if the node has no replica. */
+  public List<KeyValue> applied(String prefix) {
+    return slot.replica().map(home -> home.storage().keyValues(prefix)).orElse(List.of());
+  }
+
+  /** As applied on this node; 0 while it has no replica. */
+  public int clusterVersion() {
+    return slot.replica().map(replica -> replica.storage().clusterVersion()).orElse(0);
+  }
+
+  public int shards() {
+    return slot.shards().size();
+  }
+
+  private ShardReplica replica(int shard) throws StoreUnavailable {
+    List<ShardReplica> shards = slot.shards();
+    if (shard >= shards.size()) {
+      throw new StoreUnavailable(slot.refusal());
+    }
+    return shards.get(shard);
+  }
+
+  /**
+   * The outcome of a transaction.
+   *
+   * @param refusedSamples how many of the samples written with it were rejected
+   * @param reasons why; only those of the first few samples, and none from an older leader
+   */
+  public record Committed(boolean isTaken, int refusedSamples, List<String> reasons) {}
+
+  /**
+   * Commits a transaction on the leader. It is not taken if a conflicting one came first.
+   *
+   * @throws IllegalArgumentException if the leader refuses it, for example for exceeding a limit
+   */
+  public Committed commit(Transaction transaction) throws StoreUnavailable, InterruptedException {
+    return commit(replica(0), transaction);
+  }
+
+  /** Writes samples through the leader of the shard they belong to. */
+  public Committed write(int shard, SampleBatch samples)
+      throws StoreUnavailable, InterruptedException {
+    return commit(replica(shard), new Transaction(List.of(), List.of(), samples));
+  }
+
+  /** Returns once every shard has committed an entry, which changes no value. */
+  public void probe() throws StoreUnavailable, InterruptedException {
+    for (int shard = 0; shard < Math.max(1, shards()); shard++) {
+      var _ = commit(replica(shard), new Transaction(List.of(), List.of(), null));
+    }
+  }
+
+  private Committed commit(ShardReplica home, Transaction transaction)
+      throws StoreUnavailable, InterruptedException {
+    if (home.storage().clusterVersion() < ClusterVersions.KEY_VALUES) {
+      throw new StoreUnavailable(
+          "not all members know rules yet: upgrade those that have an older version");
+    }
+    if (home.isLeader()) {
+      return read(take(home, transaction));
+    }
+    Member leader = home.leader();
+    if (leader == null) {
+      throw new StoreUnavailable("no leader is known");
+    }
+    byte[] entry = CommandCodec.encode(new LogCommand.Commit(transaction));
+    // The leader's HTTP server may drop so large a body, which would look like an outage; and a
+    // leader of release 0.1.0 would step down over it.
+    if (entry.length > ShardReplica.COMMAND_BYTES_MAX) {
+      throw new IllegalArgumentException(TOO_LARGE);
+    }
+    String target =
+        PATH
+            + "?"
+            + ReplicaSlot.SHARD_PARAMETER
+            + "="
+            + home.shard()
+            + "&"
+            + REASONS_PARAMETER
+            + "=true";
+    PeerRequest request =
+        new PeerRequest(
+            PeerAddress.of(home.clusterId(), leader),
+            "POST",
+            target,
+            Map.of("Content-Type", HttpReply.BINARY),
+            entry,
+            LIMIT,
+            LeaderProxy.whileLeading(home, leader));
+    try {
+      PeerReply response = peers.call(request);
+      return read(new Answer(response.status(), new String(response.body(), UTF_8).strip()));
+    } catch (IOException e) {
+      throw new StoreUnavailable("the leader " + leader.name() + " did not answer: " + e);
+    }
+  }
+
+  /**
+   * The leader's reply, local or over HTTP: the number of rejected samples and a line for each of
+   * their reasons, or the reason for failure.
+   */
+  private record Answer(int status, String text) {}
+
+  private static Committed read(Answer answer) throws StoreUnavailable {
+    return switch (answer.status) {
+      case TAKEN -> {
+        List<String> lines = answer.text.lines().toList();
+        yield new Committed(
+            true, Integer.parseInt(lines.getFirst()), lines.subList(1, lines.size()));
+      }
+      case OVERTAKEN -> new Committed(false, 0, List.of());
+      case REFUSED -> throw new IllegalArgumentException(answer.text);
+      default -> throw new StoreUnavailable(answer.text);
+    };
+  }
+
+  private Answer take(ShardReplica home, Transaction transaction) throws InterruptedException {
+    Proposal proposal = proposer.propose(home, transaction);
+    try {
+      return switch (ReplicaFailure.await(proposal.outcome, LIMIT)) {
+        case Outcome.Taken(long _, AppendResult samples) -> taken(proposal, samples);
+        case Outcome.Overtaken(String key) -> new Answer(OVERTAKEN, key);
+        case Outcome.Refused(String reason) -> new Answer(REFUSED, reason);
+      };
+    } catch (TimeoutException e) {
+      return new Answer(503, "no majority confirmed it within " + LIMIT.toSeconds() + " s");
+    } catch (ReplicaFailure e) {
+      return e instanceof ReplicaFailure.TooLarge
+          ? new Answer(REFUSED, TOO_LARGE)
+          : new Answer(503, String.valueOf(e.getMessage()));
+    }
+  }
+
+  private static Answer taken(Proposal proposal, @Nullable AppendResult samples) {
+    long refused = proposal.refusedSamples;
+    Set<String> reasons = new TreeSet<>();
+    if (refused > 0) {
+      reasons.add(HEAD_FULL);
+    }
+    if (samples instanceof AppendResult.Judged judged) {
+      refused += judged.refusedCount();
+      judged.refused().forEach(each -> reasons.add(each.reason().words()));
+    }
+    return new Answer(TAKEN, (refused + "\n" + String.join("\n", reasons)).strip());
+  }
+
+  private HttpReply answer(HttpRequest request) throws InterruptedException {
+    int length = request.body().length;
+    if (length > ENTRY_BYTES_MAX) {
+      return HttpReply.text(
+          REFUSED,
+          "expected a transaction of at most " + ENTRY_BYTES_MAX + " bytes, got " + length);
+    }
+    LogCommand command;
+    try {
+      command = CommandCodec.decodeProposal(request.body(), KEYS_MAX);
+    } catch (UnknownFormat e) {
+      return HttpReply.text(400, String.valueOf(e.getMessage()));
+    }
+    ShardReplica home = slot.replica(request).orElse(null);
+    if (home == null) {
+      return HttpReply.text(503, slot.refusal());
+    }
+    if (command instanceof LogCommand.Malformed(String reason)) {
+      return HttpReply.text(400, "expected the bytes of a transaction: " + reason);
+    }
+    if (!(command instanceof LogCommand.Commit(Transaction transaction))) {
+      return HttpReply.text(400, "expected the bytes of a transaction");
+    }
+    Answer answer = take(home, transaction);
+    boolean isCountOnly =
+        answer.status == TAKEN && request.parameterValues(REASONS_PARAMETER).isEmpty();
+    return HttpReply.text(
+        answer.status, isCountOnly ? answer.text.lines().findFirst().orElseThrow() : answer.text);
+  }
+}

@@ -1,0 +1,139 @@
+package io.rafttsdb.node.shard;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.rafttsdb.node.http.HttpReply;
+import io.rafttsdb.node.http.HttpRequest;
+import io.rafttsdb.node.http.PeerAddress;
+import io.rafttsdb.node.http.PeerRequest;
+import io.rafttsdb.node.http.PeerTransport;
+import io.rafttsdb.raft.Member;
+import io.rafttsdb.raft.ShardReplica;
+import java.io.IOException;
+import java.net.URLEncoder;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Forwards HTTP requests to the leader of a shard. */
+public record LeaderProxy(PeerTransport client) {
+
+  /**
+   * How many times a request was forwarded; during a leader change several nodes may forward it.
+   */
+  private static final String HOPS_HEADER = "X-Raft-Tsdb-Hops";
+
+  private static final int HOPS_MAX = 3;
+
+  /** How often to check for a new leader; a check is only a memory read. */
+  private static final Duration POLL_PERIOD = Duration.ofMillis(50);
+
+  public static boolean mayPass(HttpRequest request) {
+    return hops(request) < HOPS_MAX;
+  }
+
+  private static int hops(HttpRequest request) {
+    String header = request.header(HOPS_HEADER);
+    try {
+      return header == null ? 0 : Integer.parseInt(header);
+    } catch (NumberFormatException e) {
+      return HOPS_MAX;
+    }
+  }
+
+  /** Forwards a request. If the leader does not answer, it may still have executed it. */
+  public HttpReply pass(HttpRequest request, PeerAddress leader, Duration limit)
+      throws IOException, InterruptedException {
+    PeerRequest passed =
+        new PeerRequest(
+            leader,
+            request.method(),
+            request.path() + query(request.parameters()),
+            Map.of(HOPS_HEADER, Integer.toString(hops(request) + 1)),
+            new byte[0],
+            limit,
+            PeerRequest.Watch.NONE);
+    return client.call(passed).relayed(List.of("Retry-After"));
+  }
+
+  /** Forwards a request with its shard parameter set to {@code shard}. */
+  public HttpReply pass(HttpRequest request, int shard, PeerAddress leader, Duration limit)
+      throws IOException, InterruptedException {
+    Map<String, List<String>> parameters = new LinkedHashMap<>(request.parameters());
+    parameters.put(ReplicaSlot.SHARD_PARAMETER, List.of(Integer.toString(shard)));
+    return pass(request.withParameters(parameters), leader, limit);
+  }
+
+  private static String query(Map<String, List<String>> parameters) {
+    StringBuilder query = new StringBuilder();
+    parameters.forEach((name, values) ->
+        values.forEach(value ->
+            query
+                .append(query.isEmpty() ? '?' : '&')
+                .append(URLEncoder.encode(name, UTF_8))
+                .append('=')
+                .append(URLEncoder.encode(value, UTF_8))));
+    return query.toString();
+  }
+
+  /** The leader changed before the old one answered. It may still have executed the request. */
+  public static final class LeaderChanged extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    private LeaderChanged(Member asked, Member now) {
+      super(
+          (asked.name() + " had not answered when " + now.name())
+              + " became the leader; it may have done what it was asked");
+    }
+  }
+
+  /** Ends a call with {@link LeaderChanged} once another node leads the shard. */
+  public static PeerRequest.Watch whileLeading(ShardReplica shard, Member leader) {
+    return () -> requireUnchanged(leader, shard.leader());
+  }
+
+  private static void requireUnchanged(Member leader, @Nullable Member now) throws LeaderChanged {
+    if (now != null && !now.id().equals(leader.id())) {
+      throw new LeaderChanged(leader, now);
+    }
+  }
+
+  /**
+   * Waits for the call until another node becomes leader: a frozen leader keeps its connections
+   * open and never answers. The call must end when its thread is interrupted.
+   */
+  public static <T> T awaitAnswer(ShardReplica shard, Member leader, Callable<T> call)
+      throws IOException, InterruptedException {
+    return awaitAnswer(shard::leader, leader, call);
+  }
+
+  static <T> T awaitAnswer(Supplier<@Nullable Member> present, Member leader, Callable<T> call)
+      throws IOException, InterruptedException {
+    FutureTask<T> task = new FutureTask<>(call);
+    Thread.ofVirtual().name("ask-leader").start(task);
+    try {
+      while (true) {
+        try {
+          return task.get(POLL_PERIOD.toNanos(), TimeUnit.NANOSECONDS);
+        } catch (TimeoutException e) {
+          requireUnchanged(leader, present.get());
+        }
+      }
+    } catch (ExecutionException e) {
+      if (e.getCause() instanceof IOException failure) {
+        throw failure;
+      }
+      throw new IllegalStateException("asking the leader failed in an unknown way", e.getCause());
+    } finally {
+      task.cancel(true);
+    }
+  }
+}

@@ -1,0 +1,96 @@
+package io.rafttsdb.node.shard;
+
+import io.rafttsdb.node.monitor.MetricSink;
+import io.rafttsdb.node.monitor.MetricSink.MetricSource;
+import io.rafttsdb.raft.Membership;
+import io.rafttsdb.raft.ReplicaMetrics.ReplicaMetric;
+import io.rafttsdb.raft.ReplicaStatus;
+import io.rafttsdb.raft.ShardReplica;
+import io.rafttsdb.storage.api.HeadStats;
+import io.rafttsdb.storage.api.HeadStats.AttachmentStats;
+import java.util.List;
+
+/** The Raft, log and storage metrics of each replica. */
+public record ShardMetrics(ReplicaSlot slot, long headBytesMax) implements MetricSource {
+
+  private static final String PREFIX = "raft_tsdb_";
+  private static final double MS = 1e3;
+
+  @Override
+  public void collect(MetricSink sink) {
+    List<ShardReplica> shards = slot.shards();
+    boolean ready = slot.notReadyReason().isEmpty();
+    sink.gauge(PREFIX + "ready", "Whether the node can serve.", ready ? 1 : 0);
+    sink.gauge(
+        PREFIX + "head_bytes_max",
+        "Memory that the Heads of all shards may take before writes are turned away.",
+        headBytesMax);
+    for (ShardReplica replica : shards) {
+      MetricSink own = sink.with("shard", Integer.toString(replica.shard()));
+      raft(own, replica.status());
+      Membership present = replica.membership().present();
+      own.gauge(PREFIX + "raft_voters", "Members that vote.", present.voters().size());
+      own.gauge(
+          PREFIX + "raft_listeners", "Members that do not vote yet.", present.listeners().size());
+      head(own, replica.storage().stats());
+      long memory = replica.storage().memoryBytes();
+      own.gauge(PREFIX + "head_bytes", "Memory that the Head takes.", memory);
+      attachments(own, replica.storage().attachmentStats());
+      replica.metrics().forEach(metric -> own(own, metric));
+    }
+  }
+
+  private static void raft(MetricSink sink, ReplicaStatus status) {
+    long committed = status.commitIndex();
+    long applied = status.appliedIndex();
+    sink.gauge(PREFIX + "raft_term", "The current term.", status.term());
+    sink.gauge(
+        PREFIX + "raft_leader",
+        "Whether this node leads.",
+        status.role() == ReplicaStatus.Role.LEADER ? 1 : 0);
+    sink.gauge(
+        PREFIX + "raft_has_leader",
+        "Whether this node knows a leader.",
+        status.leader() == null ? 0 : 1);
+    sink.gauge(PREFIX + "raft_commit_index", "Last entry known to be committed.", committed);
+    sink.gauge(PREFIX + "raft_applied_index", "Last entry that queries see.", applied);
+    sink.gauge(
+        PREFIX + "raft_apply_lag_entries",
+        "Entries known to be committed and not applied.",
+        Math.max(0, committed - applied));
+    sink.gauge(
+        PREFIX + "raft_snapshot_index",
+        "Last entry of the newest snapshot on this disk; -1 without one.",
+        status.snapshotIndex());
+  }
+
+  private static void head(MetricSink sink, HeadStats stats) {
+    sink.gauge(PREFIX + "head_series", "Series in the Head.", stats.seriesCount());
+    sink.gauge(PREFIX + "head_chunks", "Chunks in the Head.", stats.chunkCount());
+    sink.gauge(PREFIX + "head_samples", "Samples in the Head.", stats.sampleCount());
+    if (stats.sampleCount() > 0) {
+      sink.gauge(
+          PREFIX + "head_min_time_seconds", "Time of the oldest sample.", stats.minMs() / MS);
+      sink.gauge(
+          PREFIX + "head_max_time_seconds", "Time of the newest sample.", stats.maxMs() / MS);
+    }
+  }
+
+  private static void attachments(MetricSink sink, AttachmentStats stats) {
+    sink.gauge(PREFIX + "exemplars", "Exemplars kept.", stats.exemplarCount());
+    sink.gauge(PREFIX + "exemplars_bytes", "Memory for them.", stats.exemplarBytes());
+    sink.gauge(
+        PREFIX + "metadata_families",
+        "Metric families whose metadata is known.",
+        stats.metadataCount());
+    sink.gauge(PREFIX + "metadata_bytes", "Memory for it.", stats.metadataBytes());
+  }
+
+  private static void own(MetricSink sink, ReplicaMetric metric) {
+    double value = metric.value().getAsDouble();
+    switch (metric.kind()) {
+      case COUNTER -> sink.counter(PREFIX + metric.name(), metric.help(), value);
+      case GAUGE -> sink.gauge(PREFIX + metric.name(), metric.help(), value);
+    }
+  }
+}

@@ -1,0 +1,58 @@
+package io.rafttsdb.node.admission;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+final class HeapPlanTest {
+
+  private static final long MIB = 1 << 20;
+
+  @ParameterizedTest
+  @CsvSource({"64, 16", "512, 128", "1024, 256", "2048, 640", "4096, 1536", "65536, 28416"})
+  void theHeadHasItsPartOfAHeap(long heapMiB, long headMiB) {
+    assertThat(HeapPlan.headBytesMaxOf(heapMiB * MIB)).isEqualTo(headMiB * MIB);
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {256, 512, 600, 1024, 1500, 2048, 4096, 8192, 65536, 1 << 20})
+  void allPartsTogetherFit(long heapMiB) {
+    long heap = heapMiB * MIB;
+    long head = HeapPlan.headBytesMaxOf(heap);
+    HeapPlan plan = new HeapPlan(heap, head);
+    assertThat(2 * head + plan.othersBytes() + plan.readBytesMax(head)).isLessThanOrEqualTo(heap);
+    assertThat(head + plan.othersBytes() + plan.readBytesMax(0)).isLessThan(heap);
+  }
+
+  @Test
+  void readsHaveWhatTheHeadsDoNotTake() {
+    HeapPlan plan = new HeapPlan(4096 * MIB, 1536 * MIB);
+    assertThat(plan.readBytesMax(100 * MIB)).isEqualTo(1536 * MIB);
+    assertThat(plan.readBytesMax(1000 * MIB)).isEqualTo(1072 * MIB);
+    assertThat(plan.readBytesMax(9000 * MIB)).isEqualTo(256 * MIB);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"128, 40", "512, 64", "4096, 128"})
+  void bodiesHaveTheirPartOfASmallHeap(long heapMiB, long bodiesMiB) {
+    HeapPlan plan = new HeapPlan(heapMiB * MIB, 16 * MIB);
+    assertThat(plan.bodyBytes(128 * MIB, 20 * MIB)).isEqualTo(bodiesMiB * MIB);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"128, 20", "512, 32", "1024, 64", "8192, 64"})
+  void oneBodyHasHalfOfThat(long heapMiB, long bodyMiB) {
+    HeapPlan plan = new HeapPlan(heapMiB * MIB, HeapPlan.headBytesMaxOf(heapMiB * MIB));
+    assertThat(plan.bodyBytesEach(64 << 20)).isEqualTo((int) (bodyMiB * MIB));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"512, 2, 4", "512, 64, 4", "4096, 64, 21", "65536, 64, 128", "512, 1, 2"})
+  void keptBuffersFitIntoTheHeap(long heapMiB, int processors, int buffers) {
+    HeapPlan plan = new HeapPlan(heapMiB * MIB, 16 * MIB);
+    assertThat(plan.keptBuffers(processors, 12 * MIB)).isEqualTo(buffers);
+  }
+}

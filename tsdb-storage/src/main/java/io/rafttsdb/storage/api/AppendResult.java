@@ -1,0 +1,100 @@
+package io.rafttsdb.storage.api;
+
+import io.rafttsdb.storage.model.Exemplar;
+import io.rafttsdb.storage.model.HaSender;
+import io.rafttsdb.storage.model.SampleBatch;
+import java.util.List;
+
+/**
+ * The outcome of appending a {@link SampleBatch}. Depends only on the batch and the prior state.
+ */
+public sealed interface AppendResult {
+
+  /**
+   * Each sample was accepted or refused individually.
+   *
+   * @param stored newly stored samples
+   * @param repeated exact repeats of samples already stored
+   * @param refusedHistograms how many of the refused samples are histograms
+   * @param refused the first refused samples, at most {@link #REFUSED_KEPT_MAX}
+   * @param attached the outcome for exemplars and metadata
+   * @param duplicates samples that another {@link HaSender} has already written
+   */
+  record Judged(
+      int stored,
+      int repeated,
+      int refusedCount,
+      int refusedHistograms,
+      List<Refused> refused,
+      Attached attached,
+      int duplicates)
+      implements AppendResult {
+    public Judged {
+      refused = List.copyOf(refused);
+    }
+
+    public Judged(int stored, int repeated, int refusedCount, List<Refused> refused) {
+      this(stored, repeated, refusedCount, 0, refused, Attached.NONE, 0);
+    }
+  }
+
+  /**
+   * The outcome for exemplars and metadata. Refusing them does not affect samples and is not an
+   * error for the sender.
+   *
+   * @param exemplarsStored newly stored
+   * @param exemplarsRepeated equal to the newest exemplar of their series
+   * @param exemplarsOutOfOrder refused: older than the newest exemplar of their series
+   * @param exemplarsTooLong refused: labels of more than {@link Exemplar#LABEL_CHARACTERS_MAX}
+   *     characters
+   * @param exemplarsWithoutSeries refused: the Head has no such series
+   * @param metadataRefused metric families refused for lack of room
+   */
+  record Attached(
+      int exemplarsStored,
+      int exemplarsRepeated,
+      int exemplarsOutOfOrder,
+      int exemplarsTooLong,
+      int exemplarsWithoutSeries,
+      int metadataRefused) {
+    public static final Attached NONE = new Attached(0, 0, 0, 0, 0, 0);
+  }
+
+  /** A row named a ref that no series has (any more): nothing of the batch was applied. */
+  record UnknownRef(long ref) implements AppendResult {}
+
+  /**
+   * The batch's refs stand for other labels here than on the leader that sent it, so the two have
+   * diverged: nothing of the batch was applied.
+   */
+  record WrongLabels() implements AppendResult {}
+
+  /** The engine has no settings yet: nothing of the batch was applied. */
+  record NoSettings() implements AppendResult {}
+
+  /** Enough to tell a sender the outcome of each sample of a large request. */
+  int REFUSED_KEPT_MAX = 10_000;
+
+  /** A refused sample: its row, and its index among the batch's samples. */
+  record Refused(int row, int sample, Reason reason) {}
+
+  /** Why a sample is refused, in Prometheus's words. */
+  enum Reason {
+    OUT_OF_BOUNDS("out of bounds"),
+    TOO_OLD("too old sample"),
+    OUT_OF_ORDER("out of order sample"),
+    DUPLICATE("duplicate sample for timestamp"),
+    SERIES_LIMIT("new series beyond the cluster's limit (max_global_series_per_user)"),
+    METRIC_LIMIT("new series beyond the limit of a metric (max_global_series_per_metric)");
+
+    private final String words;
+
+    Reason(String words) {
+      this.words = words;
+    }
+
+    public String words() {
+      return words;
+    }
+  }
+}

@@ -1,0 +1,67 @@
+package io.rafttsdb.storage.api;
+
+import io.rafttsdb.storage.model.HaSender;
+import io.rafttsdb.storage.model.SampleBatch;
+
+/**
+ * The cluster version says what every member can read and build. A log entry raises it; the entry,
+ * image and block formats that a version introduces are written only from that entry on.
+ */
+public final class ClusterVersions {
+
+  /** The version of a cluster before the first entry that sets one. */
+  public static final int NONE = 0;
+
+  /**
+   * The Head accepts a backlog ({@link Settings#backlogMaxMs}), and requests between members name
+   * their intended recipient.
+   */
+  public static final int BACKLOG = 2;
+
+  /** Entries may carry the start times of counters ({@link SampleBatch#isStart}). */
+  public static final int START_TIMES = 3;
+
+  /** Entries may name the {@link HaSender} that sent a series, and series have owners. */
+  public static final int REPLICAS = 4;
+
+  /** No release that knows this version serves reads from a leader lease. */
+  public static final int NO_LEASES = REPLICAS;
+
+  /** A shard stores {@link KeyValue key-values} and accepts transactions. */
+  public static final int KEY_VALUES = 5;
+
+  /**
+   * Replicas keep a digest of what apply decided, and entries carry the leader's. The corrections
+   * of apply in release 0.2.0 start here too.
+   */
+  public static final int DIGESTS = 6;
+
+  /**
+   * Deduplication of HA pairs reads no sample that was cut off, and finds the scrape interval
+   * however long it is.
+   */
+  public static final int HA_ANY_INTERVAL = DIGESTS;
+
+  /**
+   * The manifest stores each delete once and limits their size, a block can be split, and deleted
+   * series do not count towards the series limits.
+   */
+  public static final int RECOVERY = 7;
+
+  /**
+   * The state of a rule group may hold compressed alerts and evaluations that are still to be made,
+   * and stored YAML may use all that Prometheus's reader accepts.
+   */
+  public static final int ALERTING = 8;
+
+  /**
+   * The settings include {@link ProtocolSettings}, and a sample that was sent replaces a zero that
+   * was made from a start time.
+   */
+  public static final int SENDERS = 9;
+
+  /** The highest version that this release knows. Version 1 changed nothing. */
+  public static final int KNOWN = SENDERS;
+
+  private ClusterVersions() {}
+}

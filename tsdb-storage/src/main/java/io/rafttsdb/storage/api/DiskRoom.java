@@ -1,0 +1,19 @@
+package io.rafttsdb.storage.api;
+
+/**
+ * The disk space available for anything but the Raft log, which has priority: after one failed
+ * write the log is unusable until a restart. Thread-safe; returns a recent measurement.
+ */
+@FunctionalInterface
+public interface DiskRoom {
+
+  /**
+   * Bytes beyond the reserve, for work that can wait indefinitely, like merges. May be negative.
+   */
+  long bytes();
+
+  /** Bytes for work that frees memory or space: all but what the log needs for such commands. */
+  default long urgentBytes() {
+    return bytes();
+  }
+}

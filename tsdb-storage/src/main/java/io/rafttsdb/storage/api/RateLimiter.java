@@ -1,0 +1,51 @@
+package io.rafttsdb.storage.api;
+
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongSupplier;
+
+/**
+ * Limits the bytes per second of downloads or background I/O. Unused capacity accumulates for at
+ * most {@link #SAVED_NANOS}. Thread-safe.
+ */
+public final class RateLimiter {
+  private static final long SAVED_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private final double nanosPerByte;
+  private final LongSupplier nanoTime;
+  private long nextNanos; // when the bytes so far are paid for
+
+  /** The clock must be monotonic, like {@link System#nanoTime}. */
+  public RateLimiter(long bytesPerSecond, LongSupplier nanoTime) {
+    this.nanosPerByte = 1e9 / bytesPerSecond;
+    this.nanoTime = nanoTime;
+    this.nextNanos = nanoTime.getAsLong() - SAVED_NANOS;
+  }
+
+  public void await(long bytes) throws InterruptedException {
+    long now = nanoTime.getAsLong();
+    long untilNanos = now + reserve(bytes, now);
+    for (long left = untilNanos - now; left > 0; left = untilNanos - nanoTime.getAsLong()) {
+      LockSupport.parkNanos(this, left);
+      if (Thread.interrupted()) {
+        throw new InterruptedException("while waiting for a rate of bytes");
+      }
+    }
+  }
+
+  /** As {@link #await}, but an interrupt stays set, so that the read itself fails. */
+  public void beforeRead(long bytes) {
+    try {
+      await(bytes);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** Reserves bytes; returns the nanoseconds to wait before using them. */
+  public synchronized long reserve(long bytes, long nowNanos) {
+    long waitNanos = Math.max(nextNanos - nowNanos, -SAVED_NANOS);
+    nextNanos = nowNanos + waitNanos + (long) (bytes * nanosPerByte);
+    return waitNanos;
+  }
+}
