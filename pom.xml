@@ -16,6 +16,7 @@
     <module>raft-statemachine</module>
     <module>client</module>
     <module>node</module>
+    <module>cli</module>
     <module>testkit</module>
     <module>client-metrics</module>
     <module>jepsen-like-tests</module>
@@ -117,6 +118,11 @@
       <dependency>
         <groupId>io.rafttsdb</groupId>
         <artifactId>node</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.rafttsdb</groupId>
+        <artifactId>cli</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -16,9 +16,10 @@
       <groupId>io.rafttsdb</groupId>
       <artifactId>client</artifactId>
     </dependency>
+    <!-- The node, with the logging that the program has. -->
     <dependency>
       <groupId>io.rafttsdb</groupId>
-      <artifactId>node</artifactId>
+      <artifactId>cli</artifactId>
     </dependency>
     <dependency>
       <groupId>org.openjdk.jmh</groupId>

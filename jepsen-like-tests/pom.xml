@@ -23,7 +23,7 @@
     </dependency>
     <dependency>
       <groupId>io.rafttsdb</groupId>
-      <artifactId>node</artifactId>
+      <artifactId>cli</artifactId>
     </dependency>
     <dependency>
       <groupId>org.awaitility</groupId>

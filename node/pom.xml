@@ -9,7 +9,7 @@
     <version>0.2.0</version>
   </parent>
   <artifactId>node</artifactId>
-  <description>The server: configuration, HTTP, remote write, query API, metrics, life cycle, command line.</description>
+  <description>The server: configuration, HTTP, remote write, query API, metrics, life cycle.</description>
 
   <properties>
     <!-- Clusters in one process wait most of the time, for elections and for each other. -->
@@ -70,10 +70,6 @@
       <artifactId>re2j</artifactId>
     </dependency>
     <dependency>
-      <groupId>info.picocli</groupId>
-      <artifactId>picocli</artifactId>
-    </dependency>
-    <dependency>
       <groupId>io.dropwizard.metrics</groupId>
       <artifactId>metrics-core</artifactId>
     </dependency>
@@ -84,6 +80,7 @@
     <dependency>
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.awaitility</groupId>
@@ -110,111 +107,28 @@
   </dependencies>
 
   <build>
-    <resources>
-      <resource>
-        <directory>src/main/resources</directory>
-      </resource>
-      <!-- The demo evaluates the alerts that are shipped. -->
-      <resource>
-        <directory>../deploy/prometheus</directory>
-        <targetPath>demo</targetPath>
-        <includes>
-          <include>alerts.yaml</include>
-        </includes>
-      </resource>
-      <!-- init writes the dashboard into Grafana's provisioning. -->
-      <resource>
-        <directory>../deploy/grafana</directory>
-        <targetPath>grafana</targetPath>
-        <includes>
-          <include>raft-tsdb.json</include>
-        </includes>
-      </resource>
-    </resources>
     <plugins>
-      <!-- target/lib/raft-tsdb.jar names the jars beside it, so that java -jar needs no class path. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
-          <outputDirectory>${project.build.directory}/lib</outputDirectory>
-          <finalName>raft-tsdb</finalName>
           <archive>
             <manifest>
-              <mainClass>io.rafttsdb.cli.RaftTsdb</mainClass>
-              <addClasspath>true</addClasspath>
+              <!-- The node reads its version from here. -->
               <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
             </manifest>
-            <manifestEntries>
-              <Implementation-Build>${build.commit}</Implementation-Build>
-            </manifestEntries>
           </archive>
         </configuration>
         <executions>
-          <!-- The bans of ArchitectureTest, which hold above the node too. -->
+          <!-- Test fixtures and the bans of ArchitectureTest, for the modules above the node. -->
           <execution>
             <id>tests</id>
             <goals>
               <goal>test-jar</goal>
             </goals>
-            <configuration>
-              <outputDirectory>${project.build.directory}</outputDirectory>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-dependency-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>lib</id>
-            <phase>package</phase>
-            <goals>
-              <goal>copy-dependencies</goal>
-            </goals>
-            <configuration>
-              <includeScope>runtime</includeScope>
-              <outputDirectory>${project.build.directory}/lib</outputDirectory>
-            </configuration>
           </execution>
         </executions>
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <!-- For node/fuzz. The targets are plain Java, so other builds don't need Jazzer. -->
-    <profile>
-      <id>fuzz</id>
-      <dependencies>
-        <dependency>
-          <groupId>com.code-intelligence</groupId>
-          <artifactId>jazzer</artifactId>
-          <version>${jazzer.version}</version>
-          <scope>test</scope>
-        </dependency>
-      </dependencies>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-dependency-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>fuzz-classpath</id>
-                <phase>test-compile</phase>
-                <goals>
-                  <goal>build-classpath</goal>
-                </goals>
-                <configuration>
-                  <outputFile>${project.build.directory}/fuzz.classpath</outputFile>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-  </profiles>
 </project>

@@ -24,13 +24,6 @@
     <dependency>
       <groupId>io.rafttsdb</groupId>
       <artifactId>node</artifactId>
-      <exclusions>
-        <!-- Where the lines go is up to the application under test. -->
-        <exclusion>
-          <groupId>ch.qos.logback</groupId>
-          <artifactId>logback-classic</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
     <!-- Who writes tests has it, in a version of their own. -->
     <dependency>
@@ -56,7 +49,7 @@
   </build>
 
   <profiles>
-    <!-- An application has libraries of its own versions, above all Netty, and its own logback.xml. So the node is in the
+    <!-- An application has libraries of its own versions, above all Netty. So the node is in the
          installed jar, with its libraries under names of their own. -->
     <profile>
       <id>applications</id>
@@ -84,7 +77,6 @@
                       <include>com.google.protobuf:*</include>
                       <include>com.google.re2j:*</include>
                       <include>com.typesafe:config</include>
-                      <include>info.picocli:*</include>
                       <include>io.dropwizard.metrics:*</include>
                       <include>io.netty:*</include>
                     </includes>
@@ -103,10 +95,6 @@
                       <shadedPattern>io.rafttsdb.testkit.config</shadedPattern>
                     </relocation>
                     <relocation>
-                      <pattern>picocli</pattern>
-                      <shadedPattern>io.rafttsdb.testkit.picocli</shadedPattern>
-                    </relocation>
-                    <relocation>
                       <pattern>com.codahale.metrics</pattern>
                       <shadedPattern>io.rafttsdb.testkit.metrics</shadedPattern>
                     </relocation>
@@ -116,12 +104,6 @@
                     </relocation>
                   </relocations>
                   <filters>
-                    <filter>
-                      <artifact>io.rafttsdb:node</artifact>
-                      <excludes>
-                        <exclude>logback.xml</exclude>
-                      </excludes>
-                    </filter>
                     <filter>
                       <artifact>*:*</artifact>
                       <excludes>

@@ -38,9 +38,10 @@ class Image:
     """An installation, mounted where the Dockerfile puts it."""
 
     def __init__(self, launcher, java_home):
-        built = launcher.parent / "node/target/lib"
+        # A checkout, a checkout of release 0.1.0, or a package.
+        places = [launcher.parent / place for place in ("cli/target/lib", "node/target/lib", "lib")]
         files = {ENTRYPOINT: launcher, "/opt/raft-tsdb/ready": READY_SCRIPT,
-                 "/opt/raft-tsdb/lib": built if built.exists() else launcher.parent / "lib"}
+                 "/opt/raft-tsdb/lib": next(filter(Path.exists, places), places[-1])}
         system = ["/usr", "/bin", "/lib", "/lib64", "/sys", "/proc", "/etc/hosts", java_home, *Path("/etc").glob("java*")]
         self.sandbox = ["bwrap", "--dev", "/dev", "--tmpfs", "/tmp", "--clearenv", "--setenv", "PATH", "/usr/bin:/bin",
                         "--setenv", "JAVA_HOME", java_home, "--setenv", "JAVA_TOOL_OPTIONS", "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx512m"]

@@ -33,10 +33,10 @@ import java.util.stream.Stream;
 
 /**
  * Which package may use which, and what main code must not call ({@link Bans}). Reads the class
- * files of all modules below the node; those above it have io.rafttsdb.jepsen.ArchitectureTest. A
+ * files of cli and all modules below it; those above it have io.rafttsdb.jepsen.ArchitectureTest. A
  * test and no {@code module-info}: Ratis is not modular, and a test says better what is wrong.
  */
-@AnalyzeClasses(packages = "io.rafttsdb", importOptions = ImportOption.DoNotIncludeTests.class)
+@AnalyzeClasses(packages = "io.rafttsdb", importOptions = {ImportOption.DoNotIncludeTests.class, WithoutTestJars.class})
 final class ArchitectureTest {
 
   private static final String ROOT = "io.rafttsdb.";
