@@ -14,8 +14,6 @@ import io.rafttsdb.storage.api.BlockPolicy;
 import io.rafttsdb.storage.api.Settings.SettingsChange;
 import io.rafttsdb.storage.model.SampleBatch;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -116,16 +114,9 @@ class ShardsTest {
   }
 
   private void startAll() throws IOException, DirectoryRefused {
-    List<ServerSocket> sockets = new ArrayList<>();
     for (int i = 0; i < NODES; i++) {
-      sockets.add(new ServerSocket(0, 1, InetAddress.getByName(TestCluster.HOST)));
-    }
-    for (int i = 0; i < NODES; i++) {
-      String raft = TestCluster.HOST + ":" + sockets.get(i).getLocalPort();
+      String raft = TestCluster.HOST + ":" + FreePorts.next();
       members.add(new Member("node" + (i + 1), "abc" + i, raft, "127.0.0.1:" + (i + 1)));
-    }
-    for (ServerSocket socket : sockets) {
-      socket.close();
     }
     for (int i = 0; i < NODES; i++) {
       start(i);

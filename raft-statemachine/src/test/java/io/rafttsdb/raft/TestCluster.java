@@ -18,9 +18,7 @@ import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.SampleBatch;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -85,18 +83,11 @@ final class TestCluster implements AutoCloseable {
   }
 
   private void addMembers(int count) throws IOException {
-    List<ServerSocket> sockets = new ArrayList<>();
-    for (int i = 0; i < 2 * count; i++) {
-      sockets.add(new ServerSocket(0, 1, InetAddress.getByName(HOST)));
-    }
     for (int i = 0; i < count; i++) {
-      String raft = HOST + ":" + sockets.get(2 * i).getLocalPort();
-      String http = HOST + ":" + sockets.get(2 * i + 1).getLocalPort();
+      String raft = HOST + ":" + FreePorts.next();
+      String http = HOST + ":" + FreePorts.next();
       int number = members.size();
       members.add(new Member("node" + (number + 1), "abc" + number, raft, http));
-    }
-    for (ServerSocket socket : sockets) {
-      socket.close();
     }
   }
 
@@ -122,20 +113,10 @@ final class TestCluster implements AutoCloseable {
 
   /** Before a member starts: the others reach it through the relay, which the caller closes. */
   Relay putRelayBefore(int i) throws IOException {
-    InetSocketAddress target;
-    do {
-      try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getByName(HOST))) {
-        target = new InetSocketAddress(HOST, free.getLocalPort());
-      }
-    } while (isTaken(HOST + ":" + target.getPort()));
+    InetSocketAddress target = new InetSocketAddress(HOST, FreePorts.next());
     listenAddresses.put(i, HOST + ":" + target.getPort());
     int port = Integer.parseInt(members.get(i).raftAddress().substring(HOST.length() + 1));
     return new Relay(new InetSocketAddress(HOST, port), target);
-  }
-
-  private boolean isTaken(String address) {
-    return listenAddresses.containsValue(address)
-        || members.stream().anyMatch(member -> member.raftAddress().equals(address));
   }
 
   TestCluster startAll() throws IOException, DirectoryRefused {

@@ -13,6 +13,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;
 import java.io.Writer;
+import java.net.BindException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.URI;
@@ -31,6 +32,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
@@ -103,10 +105,7 @@ public final class LivePrometheus implements AutoCloseable {
    */
   public static LivePrometheus start(Path program, Path directory, String config)
       throws IOException {
-    int port;
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      port = socket.getLocalPort();
-    }
+    int port = freePort();
     Path file = Files.writeString(directory.resolve("prometheus.yml"), config);
     Process process =
         new ProcessBuilder(
@@ -388,5 +387,18 @@ public final class LivePrometheus implements AutoCloseable {
   private static Path skip(String reason) {
     System.out.println("skipped: " + reason);
     return abort(reason);
+  }
+
+  /** Below the ephemeral range, so that no outgoing connection takes it before Prometheus does. */
+  private static int freePort() throws IOException {
+    for (int port = new SplittableRandom().nextInt(10_000, 30_000); ; port++) {
+      try (ServerSocket _ = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+        return port;
+      } catch (BindException e) {
+        if (port == 31_000) {
+          throw e;
+        }
+      }
+    }
   }
 }
