@@ -37,7 +37,7 @@
     <!-- javac is done before the optimizing compiler pays. -->
     <javac.jit>-XX:TieredStopAtLevel=1</javac.jit>
     <test.forks>2</test.forks>
-    <!-- "all" adds the classes marked @Slow. -->
+    <!-- "all" adds the classes marked @Slow, more seeds, and Error Prone for the tests. -->
     <test.scope>quick</test.scope>
     <!-- Most tests are over before the optimizing compiler pays. For others: -Dtest.jit=-XX:+TieredCompilation -->
     <test.jit>-XX:TieredStopAtLevel=1</test.jit>
@@ -450,6 +450,37 @@
         <test.scope>all</test.scope>
       </properties>
     </profile>
+    <!-- Error Prone is most of the time of compiling. It checks the tests' own code with -Dtest.scope=all, as in .ci/run. -->
+    <profile>
+      <id>tests-by-javac-alone</id>
+      <activation>
+        <property>
+          <name>test.scope</name>
+          <value>!all</value>
+        </property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default-testCompile</id>
+                <configuration>
+                  <compilerArgs combine.self="override">
+                    <arg>-Xlint:all,-processing,-requires-automatic,-path,-classfile</arg>
+                    <arg>-Werror</arg>
+                    <arg>-J-XX:TieredStopAtLevel=1</arg>
+                    <arg>-J-XX:+UseSerialGC</arg>
+                  </compilerArgs>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <!-- For the inner loop on a slow machine: javac alone, no checks, no coverage, no formatter. Nothing lands by it. -->
     <profile>
       <id>quick</id>
@@ -462,7 +493,10 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-compiler-plugin</artifactId>
             <configuration>
-              <compilerArgs combine.self="override"/>
+              <compilerArgs combine.self="override">
+                <arg>-J-XX:TieredStopAtLevel=1</arg>
+                <arg>-J-XX:+UseSerialGC</arg>
+              </compilerArgs>
               <annotationProcessorPaths combine.self="override"/>
             </configuration>
           </plugin>

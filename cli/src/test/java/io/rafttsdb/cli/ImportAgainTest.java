@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.NodesInProcess;
+import io.rafttsdb.node.Slow;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An import ends with 0 only if its samples can be read, whatever happened to them before. */
+@Slow
 final class ImportAgainTest {
 
   @TempDir Path directory;

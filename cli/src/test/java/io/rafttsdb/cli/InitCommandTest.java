@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.Node;
+import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.cluster.FreePorts;
 import io.rafttsdb.node.config.ConfigReader;
 import io.rafttsdb.node.config.NodeConfig;
@@ -33,6 +34,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@code raft-tsdb init}, and a cluster started from its output. */
+@Slow
 final class InitCommandTest {
 
   private static final List<String> NAMES = List.of("node1", "02", "node.3");

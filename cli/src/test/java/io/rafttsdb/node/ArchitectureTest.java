@@ -36,7 +36,9 @@ import java.util.stream.Stream;
  * files of cli and all modules below it; those above it have io.rafttsdb.jepsen.ArchitectureTest. A
  * test and no {@code module-info}: Ratis is not modular, and a test says better what is wrong.
  */
-@AnalyzeClasses(packages = "io.rafttsdb", importOptions = {ImportOption.DoNotIncludeTests.class, WithoutTestJars.class})
+@AnalyzeClasses(
+    packages = "io.rafttsdb",
+    importOptions = {ImportOption.DoNotIncludeTests.class, WithoutTestJars.class})
 final class ArchitectureTest {
 
   private static final String ROOT = "io.rafttsdb.";

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  * stored. {@code -Drafttsdb.client.seeds=N} runs more histories behind the faulty relays.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Slow
 class ClientOutcomesTest {
 
   private static final int SEEDS = Integer.getInteger("rafttsdb.client.seeds", 3);

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Groups that exceed a limit show that in their health, and their alerts are still sent. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Slow
 final class RuleLimitsTest {
 
   private static final String NAMESPACE = "/config/v1/rules/ns";

@@ -16,8 +16,13 @@ public @interface Slow {
   final class Choice {
     private Choice() {}
 
+    /** Whether this is a plain {@code mvn verify}, in which simulations run fewer seeds. */
+    public static boolean isQuick() {
+      return "quick".equals(System.getProperty("rafttsdb.test.scope"));
+    }
+
     static boolean isLeftOut() {
-      boolean isLeftOut = "quick".equals(System.getProperty("rafttsdb.test.scope"));
+      boolean isLeftOut = isQuick();
       if (isLeftOut) {
         System.out.println("skipped: slow; run it with -Dtest.scope=all, or name it with -Dtest");
       }

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three replicas, and what must not bring them down or apart. */
+@Slow
 class ClusterTest {
   @TempDir Path root;
   private TestCluster cluster;

@@ -13,6 +13,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Senders of several kinds, in simulated time. */
+@Slow
 class GroupCommitTest {
 
   private static final long MS = 1_000_000;

@@ -38,7 +38,7 @@ class ShardSimulationTest {
   private static final int EVENTS = 300;
 
   /** Seeds that are enough to see each kind of event. */
-  private static final int SEEDS = 12;
+  private static final int SEEDS = Slow.Choice.isQuick() ? 2 : 12;
 
   /** So many have each kind of event; the rarest comes once in ten. */
   private static final int SEEDS_FOR_EVERYTHING = 200;

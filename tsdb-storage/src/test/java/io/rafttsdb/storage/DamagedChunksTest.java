@@ -46,8 +46,7 @@ class DamagedChunksTest {
   private static final int END_BYTES = 30;
 
   static LongStream seeds() {
-    return LongStream.concat(
-        LongStream.range(0, 12), new SplittableRandom().longs(4).map(Math::abs));
+    return Seeds.fixedAndFresh(12, 4);
   }
 
   @BeforeEach

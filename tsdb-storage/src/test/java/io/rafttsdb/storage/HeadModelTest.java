@@ -85,8 +85,7 @@ class HeadModelTest {
   @TempDir private Path directory;
 
   static LongStream seeds() {
-    return LongStream.concat(
-        LongStream.range(0, 12), new SplittableRandom().longs(4).map(Math::abs));
+    return Seeds.fixedAndFresh(12, 4);
   }
 
   @ParameterizedTest

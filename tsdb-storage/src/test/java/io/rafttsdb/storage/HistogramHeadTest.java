@@ -51,8 +51,7 @@ class HistogramHeadTest {
   @TempDir private Path directory;
 
   static LongStream seeds() {
-    return LongStream.concat(
-        LongStream.range(0, 6), new SplittableRandom().longs(2).map(Math::abs));
+    return Seeds.fixedAndFresh(6, 2);
   }
 
   /** None, less than a block range, and more. */

@@ -42,8 +42,7 @@ class ImageFuzzTest {
   private static byte[] image = {};
 
   static LongStream seeds() {
-    return LongStream.concat(
-        LongStream.range(0, 12), new SplittableRandom().longs(4).map(Math::abs));
+    return Seeds.fixedAndFresh(12, 4);
   }
 
   @BeforeAll

@@ -71,7 +71,7 @@ final class ShardModelTest {
 
   static LongStream seeds() {
     return LongStream.concat(
-        LongStream.range(0, Integer.getInteger("rafttsdb.shard.histories", 3)),
+        LongStream.range(0, Integer.getInteger("rafttsdb.shard.histories", Seeds.inScope(3))),
         new Random().longs(1));
   }
 

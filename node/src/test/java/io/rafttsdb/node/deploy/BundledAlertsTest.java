@@ -11,6 +11,7 @@ import io.rafttsdb.client.RemoteWriteRequest;
 import io.rafttsdb.client.Sample;
 import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.node.NodesInProcess;
+import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.rules.Rule;
 import io.rafttsdb.node.rules.RuleFile;
 import java.nio.file.Files;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.yaml.snakeyaml.Yaml;
 
 /** Each bundled alert fires on its history in alert-cases.yaml, here and in Prometheus. */
+@Slow
 final class BundledAlertsTest {
 
   private static final String ALERTS = "prometheus/alerts.yaml";

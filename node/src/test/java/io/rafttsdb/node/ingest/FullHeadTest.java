@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.rafttsdb.node.NodesInProcess;
+import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.admission.HeadGauge;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** One sender makes series without end. */
+@Slow
 final class FullHeadTest {
 
   private static final int SERIES = 2_000;

@@ -14,6 +14,7 @@ import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.client.WriteOutcome;
 import io.rafttsdb.node.Node;
 import io.rafttsdb.node.NodeEnd;
+import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.cluster.FreePorts;
 import io.rafttsdb.node.config.ConfigReader;
 import java.net.URI;
@@ -37,6 +38,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three nodes in this process, on disks that have as much room as the test says. */
+@Slow
 final class LowDiskTest {
 
   private static final Duration LIMIT = Duration.ofSeconds(60);

@@ -3,6 +3,7 @@ package io.rafttsdb.node.query;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.node.Slow;
 import java.io.BufferedReader;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Several reads at a time that each want most of a small heap, or more than there is. */
+@Slow
 final class HeavyReadsTest {
 
   private static final Duration LIMIT = Duration.ofMinutes(2);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
+import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.config.NodeConfig.AlertmanagerAccess;
 import io.rafttsdb.node.security.NodeSecurity;
 import io.rafttsdb.node.security.TestAuthority;
@@ -20,6 +21,7 @@ import javax.net.ssl.SSLException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Slow
 final class AlertmanagerClientTest {
 
   private static final byte[] NONE = {'[', ']'};

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.rafttsdb.node.NodesInProcess;
+import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.template.AlertExample;
 import io.rafttsdb.node.template.Template;
 import java.io.File;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.yaml.snakeyaml.Yaml;
 
 /** Prometheus's own promtool reads the rules that are written here, and expands them alike. */
+@Slow
 final class PromtoolRulesTest {
 
   private static final String MIXINS = "MIXINS_HOME";

@@ -3,6 +3,7 @@ package io.rafttsdb.node.security;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.node.Slow;
 import io.rafttsdb.node.config.ConfigReader;
 import io.rafttsdb.node.config.NodeConfig;
 import io.rafttsdb.node.config.NodeConfig.SecurityFiles;
@@ -13,6 +14,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Slow
 final class NodeSecurityTest {
 
   @Test

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import io.rafttsdb.node.Slow;
 import io.rafttsdb.storage.file.LocalDisk;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -35,7 +36,8 @@ class MixedSimulationTest {
 
   private static final int STEPS = 180;
 
-  private static final int SEEDS = Integer.getInteger("rafttsdb.mixed.seeds", SEEDS_DEFAULT);
+  private static final int SEEDS =
+      Integer.getInteger("rafttsdb.mixed.seeds", Slow.Choice.isQuick() ? 2 : SEEDS_DEFAULT);
   private static final long FIRST = Long.getLong("rafttsdb.mixed.first", 0);
 
   private static final Logger LOG = (Logger) LoggerFactory.getLogger("io.rafttsdb");

@@ -2,6 +2,7 @@ package io.rafttsdb.storage.block;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.storage.Seeds;
 import io.rafttsdb.storage.block.Block.BlockSeries;
 import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.block.RandomSeries.Sample;
@@ -57,8 +58,7 @@ class BlockFuzzTest {
       List<Labels> some, SortedMap<Labels, List<Sample>> all, List<String> values) {}
 
   static LongStream seeds() {
-    return LongStream.concat(
-        LongStream.range(0, 6), new SplittableRandom().longs(2).map(Math::abs));
+    return Seeds.fixedAndFresh(6, 2);
   }
 
   @BeforeAll

@@ -3,6 +3,7 @@ package io.rafttsdb.storage.block;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.storage.Seeds;
 import io.rafttsdb.storage.api.QueryFailure.LimitExceeded;
 import io.rafttsdb.storage.block.Block.BlockSeries;
 import io.rafttsdb.storage.block.Block.Lease;
@@ -60,8 +61,7 @@ class BlockTest {
   @TempDir private Path directory;
 
   static LongStream seeds() {
-    return LongStream.concat(
-        LongStream.range(0, 12), new SplittableRandom().longs(4).map(Math::abs));
+    return Seeds.fixedAndFresh(12, 4);
   }
 
   @ParameterizedTest

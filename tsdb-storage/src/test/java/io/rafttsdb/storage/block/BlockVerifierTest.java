@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.storage.Seeds;
 import io.rafttsdb.storage.block.BlockMeta.Compaction;
 import io.rafttsdb.storage.block.RandomSeries.Sample;
 import io.rafttsdb.storage.chunk.Chunk;
@@ -38,8 +39,7 @@ class BlockVerifierTest {
   @TempDir private Path directory;
 
   static LongStream seeds() {
-    return LongStream.concat(
-        LongStream.range(0, 4), new SplittableRandom().longs(2).map(Math::abs));
+    return Seeds.fixedAndFresh(4, 2);
   }
 
   private Path write(long seed) throws IOException {

@@ -2,6 +2,7 @@ package io.rafttsdb.storage.block;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.storage.Seeds;
 import io.rafttsdb.storage.block.BlockDirectory.Opened;
 import io.rafttsdb.storage.block.RandomSeries.Sample;
 import io.rafttsdb.storage.file.CrashingDisk;
@@ -148,8 +149,7 @@ class CrashTest {
   }
 
   static LongStream seeds() {
-    return LongStream.concat(
-        LongStream.range(0, 3), new SplittableRandom().longs(1).map(Math::abs));
+    return Seeds.fixedAndFresh(3, 1);
   }
 
   /** One of the changes above, drawn for the blocks that are there. */

@@ -3,6 +3,7 @@ package io.rafttsdb.storage.block;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.abort;
 
+import io.rafttsdb.storage.Seeds;
 import io.rafttsdb.storage.block.Block.BlockSeries;
 import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.block.BlockReader.ChunkSeries;
@@ -44,8 +45,7 @@ class HistogramBlockTest {
   @TempDir private Path directory;
 
   static LongStream seeds() {
-    return LongStream.concat(
-        LongStream.range(0, 8), new SplittableRandom().longs(2).map(Math::abs));
+    return Seeds.fixedAndFresh(8, 2);
   }
 
   /** A sample each second: histograms, and floats where there is none. */

@@ -3,6 +3,7 @@ package io.rafttsdb.storage.block;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.storage.Seeds;
 import io.rafttsdb.storage.block.Block.BlockSeries;
 import io.rafttsdb.storage.block.Intervals.Interval;
 import io.rafttsdb.storage.block.RandomSeries.Sample;
@@ -38,8 +39,7 @@ class TombstonesTest {
   @TempDir private Path directory;
 
   static LongStream seeds() {
-    return LongStream.concat(
-        LongStream.range(0, 8), new SplittableRandom().longs(2).map(Math::abs));
+    return Seeds.fixedAndFresh(8, 2);
   }
 
   private static Tombstones random(SplittableRandom random) {

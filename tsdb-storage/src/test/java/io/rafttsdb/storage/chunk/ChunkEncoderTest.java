@@ -3,6 +3,7 @@ package io.rafttsdb.storage.chunk;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.storage.Seeds;
 import io.rafttsdb.storage.model.IntegerHistogram;
 import io.rafttsdb.storage.model.NativeHistogram;
 import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
@@ -21,8 +22,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ChunkEncoderTest {
 
   static LongStream seeds() {
-    return LongStream.concat(
-        LongStream.range(0, 24), new SplittableRandom().longs(4).map(Math::abs));
+    return Seeds.fixedAndFresh(24, 4);
   }
 
   /** A float's bits, or a histogram. */

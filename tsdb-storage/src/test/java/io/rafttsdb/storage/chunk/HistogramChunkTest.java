@@ -3,6 +3,7 @@ package io.rafttsdb.storage.chunk;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.storage.Seeds;
 import io.rafttsdb.storage.chunk.Continuation.CounterState;
 import io.rafttsdb.storage.model.BucketLayout;
 import io.rafttsdb.storage.model.BucketLayout.BucketSpans;
@@ -68,8 +69,7 @@ class HistogramChunkTest {
   };
 
   static LongStream seeds() {
-    return LongStream.concat(
-        LongStream.range(0, 24), new SplittableRandom().longs(4).map(Math::abs));
+    return Seeds.fixedAndFresh(24, 4);
   }
 
   /** One sample of a series as it was given. */

@@ -3,6 +3,7 @@ package io.rafttsdb.storage.chunk;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.storage.Seeds;
 import io.rafttsdb.storage.block.merge.Sample;
 import io.rafttsdb.storage.model.SampleCursor.FloatRun;
 import io.rafttsdb.storage.model.Samples;
@@ -60,8 +61,7 @@ class XorChunkTest {
   };
 
   static LongStream seeds() {
-    return LongStream.concat(
-        LongStream.range(0, 64), new SplittableRandom().longs(8).map(Math::abs));
+    return Seeds.fixedAndFresh(64, 8);
   }
 
   @Test

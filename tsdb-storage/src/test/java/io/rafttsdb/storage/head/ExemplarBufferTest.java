@@ -2,6 +2,7 @@ package io.rafttsdb.storage.head;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.storage.Seeds;
 import io.rafttsdb.storage.head.ExemplarBuffer.ExemplarSlice;
 import io.rafttsdb.storage.head.ExemplarBuffer.SeriesExemplar;
 import io.rafttsdb.storage.head.ExemplarBuffer.Verdict;
@@ -25,8 +26,7 @@ class ExemplarBufferTest {
   private final ExemplarBuffer buffer = new ExemplarBuffer();
 
   static LongStream seeds() {
-    return LongStream.concat(
-        LongStream.range(0, 8), new SplittableRandom().longs(2).map(Math::abs));
+    return Seeds.fixedAndFresh(8, 2);
   }
 
   private static Exemplar exemplar(long timestampMs, double value, String... labels) {

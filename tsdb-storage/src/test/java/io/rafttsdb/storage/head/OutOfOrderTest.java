@@ -2,6 +2,7 @@ package io.rafttsdb.storage.head;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.storage.Seeds;
 import io.rafttsdb.storage.block.Intervals;
 import io.rafttsdb.storage.block.merge.ChunkCursor;
 import io.rafttsdb.storage.block.merge.Sample;
@@ -37,8 +38,7 @@ class OutOfOrderTest {
   private static final int FULL = OutOfOrder.BUFFER_SAMPLES;
 
   static LongStream seeds() {
-    return LongStream.concat(
-        LongStream.range(0, 12), new SplittableRandom().longs(4).map(Math::abs));
+    return Seeds.fixedAndFresh(12, 4);
   }
 
   private static BucketLayout layout(int schema) {

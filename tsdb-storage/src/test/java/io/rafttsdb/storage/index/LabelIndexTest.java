@@ -2,6 +2,7 @@ package io.rafttsdb.storage.index;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.storage.Seeds;
 import io.rafttsdb.storage.index.IndexQuery.PostingsSource;
 import io.rafttsdb.storage.index.LabelIndex.IndexRemoval;
 import io.rafttsdb.storage.model.BudgetScope;
@@ -25,8 +26,7 @@ class LabelIndexTest {
   private static final long FAR = 1L << 32;
 
   static LongStream seeds() {
-    return LongStream.concat(
-        LongStream.range(0, 16), new SplittableRandom().longs(4).map(Math::abs));
+    return Seeds.fixedAndFresh(16, 4);
   }
 
   private static List<Long> list(Refs refs) {

@@ -3,6 +3,7 @@ package io.rafttsdb.storage.index;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.storage.Seeds;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,8 +18,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class LabelPairsTest {
 
   static LongStream seeds() {
-    return LongStream.concat(
-        LongStream.range(0, 6), new SplittableRandom().longs(2).map(Math::abs));
+    return Seeds.fixedAndFresh(6, 2);
   }
 
   /** A label of a series. */

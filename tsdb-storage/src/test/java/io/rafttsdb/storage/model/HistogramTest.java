@@ -3,6 +3,7 @@ package io.rafttsdb.storage.model;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.storage.Seeds;
 import io.rafttsdb.storage.chunk.RandomHistograms;
 import io.rafttsdb.storage.model.BucketLayout.BucketSpans;
 import io.rafttsdb.storage.model.NativeHistogram.CounterResetHint;
@@ -19,8 +20,7 @@ class HistogramTest {
   private static final BucketSpans TWO = BucketSpans.of(-1, 2);
 
   static LongStream seeds() {
-    return LongStream.concat(
-        LongStream.range(0, 24), new SplittableRandom().longs(4).map(Math::abs));
+    return Seeds.fixedAndFresh(24, 4);
   }
 
   private static long bits(double value) {

@@ -3,6 +3,7 @@ package io.rafttsdb.storage.shard.compact;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.storage.Seeds;
 import io.rafttsdb.storage.api.BlockLimits;
 import io.rafttsdb.storage.api.Settings;
 import io.rafttsdb.storage.model.Ulid;
@@ -151,8 +152,7 @@ class CompactionPlannerTest {
   }
 
   static LongStream seeds() {
-    return LongStream.concat(
-        LongStream.range(0, 60), new SplittableRandom().longs(20).map(Math::abs));
+    return Seeds.fixedAndFresh(60, 20);
   }
 
   /**

@@ -3,6 +3,7 @@ package io.rafttsdb.storage.shard.compact;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.storage.Seeds;
 import io.rafttsdb.storage.api.ImmutableHeadRange;
 import io.rafttsdb.storage.manifest.Manifest;
 import io.rafttsdb.storage.manifest.Manifest.ManifestChange.Accepted;
@@ -84,8 +85,7 @@ class CutPlannerTest {
   }
 
   static LongStream seeds() {
-    return LongStream.concat(
-        LongStream.range(0, 100), new SplittableRandom().longs(25).map(Math::abs));
+    return Seeds.fixedAndFresh(100, 25);
   }
 
   @ParameterizedTest

@@ -2,6 +2,7 @@ package io.rafttsdb.storage.shard.compact;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rafttsdb.storage.Seeds;
 import io.rafttsdb.storage.api.BlockLimits;
 import io.rafttsdb.storage.manifest.BlockFacts;
 import io.rafttsdb.storage.manifest.BlockFacts.Digest;
@@ -113,8 +114,7 @@ class ManifestPlansTest {
   }
 
   static LongStream seeds() {
-    return LongStream.concat(
-        LongStream.range(0, 40), new SplittableRandom().longs(10).map(Math::abs));
+    return Seeds.fixedAndFresh(40, 10);
   }
 
   @ParameterizedTest

@@ -3,6 +3,7 @@ package io.rafttsdb.storage.shard.part;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rafttsdb.storage.Seeds;
 import io.rafttsdb.storage.block.Block;
 import io.rafttsdb.storage.block.Block.Lease;
 import io.rafttsdb.storage.block.BlockReader;
@@ -44,8 +45,7 @@ class RelabeledBlockTest {
   @TempDir private Path directory;
 
   static LongStream seeds() {
-    return LongStream.concat(
-        LongStream.range(0, 12), new SplittableRandom().longs(4).map(Math::abs));
+    return Seeds.fixedAndFresh(12, 4);
   }
 
   private void write(Ulid name, BlockReader source) throws Exception {
