@@ -104,7 +104,7 @@ final class BundledAlertsTest {
 
   private static List<History> histories() {
     List<History> histories = new ArrayList<>();
-    Object file = DeployFiles.yaml("../node/src/test/resources/deploy/alert-cases.yaml").getFirst();
+    Object file = DeployFiles.yaml("../cli/src/test/resources/deploy/alert-cases.yaml").getFirst();
     ((Map<?, ?>) file)
         .forEach((title, given) -> {
           List<Series> series = new ArrayList<>();

@@ -1,0 +1,4 @@
+@NullMarked
+package io.rafttsdb.fuzz;
+
+import org.jspecify.annotations.NullMarked;
