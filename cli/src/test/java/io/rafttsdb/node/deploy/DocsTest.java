@@ -34,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class DocsTest {
 
   private static final String OPERATIONS = read("docs/operations.md");
+  private static final String CONFIGURATION = read("docs/configuration.md");
   private static final String METRICS = read("docs/metrics.md");
   private static final String API = read("docs/http-api.md");
   private static final Duration START_MAX = Duration.ofSeconds(30);
@@ -189,10 +190,10 @@ final class DocsTest {
         });
 
     assertThat(keys).hasSizeGreaterThanOrEqualTo(10);
-    keys.forEach(key -> assertThat(OPERATIONS).as("key").contains("`" + key + "`"));
+    keys.forEach(key -> assertThat(CONFIGURATION).as("key").contains("`" + key + "`"));
     Program.parse(List.of("server")).commandSpec().options().stream()
         .filter(option -> !option.hidden() && !option.usageHelp() && !option.versionHelp())
-        .forEach(option -> assertThat(OPERATIONS).contains("`" + option.longestName()));
+        .forEach(option -> assertThat(CONFIGURATION).contains("`" + option.longestName()));
   }
 
   @Test
