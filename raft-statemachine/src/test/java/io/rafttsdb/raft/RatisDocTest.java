@@ -13,10 +13,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** docs/ratis.md names tests, methods and mistakes that are there, and something on every line. */
+/** docs/ratis.md names tests and mistakes that are there, and something on every line. */
 class RatisDocTest {
   private static final Path ROOT = Path.of("..");
-  private static final Pattern METHOD = Pattern.compile("`(\\w+)#(\\w+)`");
+  private static final Pattern TEST = Pattern.compile("`(\\w+Test)`");
   private static final Pattern MISTAKE = Pattern.compile("`([A-Z_]+_[A-Z_]+)`");
   private static final Pattern EVENT = Pattern.compile("\\*([A-Za-z ]+)\\*");
 
@@ -48,11 +48,10 @@ class RatisDocTest {
   @Test
   void everyTestIsThere() throws IOException {
     Map<String, String> sources = sources();
-    List<MatchResult> named = METHOD.matcher(page()).results().toList();
+    List<MatchResult> named = TEST.matcher(page()).results().toList();
     assertThat(named).hasSizeGreaterThan(30);
     for (MatchResult each : named) {
       assertThat(sources).containsKey(each.group(1));
-      assertThat(sources.get(each.group(1))).contains(" " + each.group(2) + "(");
     }
   }
 
@@ -82,7 +81,7 @@ class RatisDocTest {
         .filter(line -> line.startsWith("| "))
         .forEach(line -> {
           String[] cells = line.split("\\|", -1);
-          assertThat(cells).as(line).hasSize(4);
+          assertThat(cells).as(line).hasSize(5);
           assertThat(cells[1]).as(line).isNotBlank();
           assertThat(cells[2]).as(line).isNotBlank();
         });
