@@ -1,6 +1,5 @@
 package io.rafttsdb.node;
 
-import com.codahale.metrics.MetricRegistry;
 import io.rafttsdb.node.activity.ActivityTracker;
 import io.rafttsdb.node.admission.Ballast;
 import io.rafttsdb.node.admission.ClockGauge;
@@ -117,7 +116,7 @@ public final class Node implements AutoCloseable {
       new ConnectionLimiter(HttpLimits.DEFAULT.connections(), OpenFiles::left);
   private final HeadGauge head;
   private final PeerMonitor monitor;
-  private final Instruments instruments = new Instruments(new MetricRegistry());
+  private final Instruments instruments = new Instruments();
   private final ReadEndpoints queries;
   private final ClusterStore store;
   private final Rules rules;

@@ -3,7 +3,6 @@ package io.rafttsdb.node.monitor;
 import com.codahale.metrics.Counter;
 import com.codahale.metrics.LockFreeExponentiallyDecayingReservoir;
 import com.codahale.metrics.Metric;
-import com.codahale.metrics.MetricRegistry;
 import com.codahale.metrics.Snapshot;
 import com.codahale.metrics.Timer;
 import io.rafttsdb.node.http.HttpServer;
@@ -19,9 +18,9 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 
 /**
- * The node's own counters and timers, kept in a Dropwizard registry and exported with their labels.
- * The registry key is the metric name followed by its labels: {@code requests_total[code, 204]}.
- * Thread-safe; looking up an existing instrument is cheap.
+ * The node's own counters and timers, exported with their labels. The key of each is the metric
+ * name followed by its labels: {@code requests_total[code, 204]}. Thread-safe; looking up an
+ * existing instrument is cheap.
  */
 public final class Instruments implements MetricSource {
 
@@ -35,12 +34,7 @@ public final class Instruments implements MetricSource {
 
   private record Instrument(String name, String help, List<String> labels, Metric metric) {}
 
-  private final MetricRegistry registry;
   private final Map<String, Instrument> instruments = new ConcurrentSkipListMap<>();
-
-  public Instruments(MetricRegistry registry) {
-    this.registry = registry;
-  }
 
   /** The counter with this name and these labels, given as alternating names and values. */
   public Counter counter(String name, String help, String... labels) {
@@ -85,7 +79,7 @@ public final class Instruments implements MetricSource {
       if (instruments.size() == INSTRUMENTS_MAX) {
         throw new IllegalStateException("more than " + INSTRUMENTS_MAX + " metrics, at " + key);
       }
-      Metric made = registry.register(key, maker.get());
+      Metric made = maker.get();
       instruments.put(key, new Instrument(name, help, List.of(labels), made));
       return made;
     }

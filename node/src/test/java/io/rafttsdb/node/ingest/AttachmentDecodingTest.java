@@ -3,7 +3,6 @@ package io.rafttsdb.node.ingest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.codahale.metrics.MetricRegistry;
 import io.rafttsdb.node.ingest.Refusals.ExemplarsAndMetadata.Reason;
 import io.rafttsdb.node.ingest.RequestDecoder.Naming;
 import io.rafttsdb.node.monitor.Instruments;
@@ -113,7 +112,7 @@ class AttachmentDecodingTest {
     assertThat(decode(series(NAMELESS, RawRequest.exemplar(NOW, 1))).isEmpty()).isTrue();
     assertThat(refusals.isEmpty()).isTrue();
     assertThat(refusals.attachments().exemplars(Reason.SERIES)).isEqualTo(1);
-    Instruments instruments = new Instruments(new MetricRegistry());
+    Instruments instruments = new Instruments();
     refusals.attachments().count(instruments);
     String name = "raft_tsdb_write_exemplars_refused_total";
     assertThat(instruments.counter(name, "", "reason", "series").getCount()).isEqualTo(1);

@@ -2,7 +2,6 @@ package io.rafttsdb.node.monitor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.codahale.metrics.MetricRegistry;
 import io.rafttsdb.node.http.HttpServer;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.monitor.Instruments.HttpMetrics;
@@ -13,7 +12,7 @@ final class HttpMetricsTest {
 
   @Test
   void methodsThatNobodyKnowsAreCountedAsOne() {
-    Instruments instruments = new Instruments(new MetricRegistry());
+    Instruments instruments = new Instruments();
     HttpMetrics metrics = new HttpMetrics(instruments);
     for (String method : List.of("GET", "FETCH", "X", "get", "")) {
       metrics.answered(new HttpServer.Listener.Exchange(Router.NO_ROUTE, method, 404, 1, 0));

@@ -3,7 +3,6 @@ package io.rafttsdb.node.monitor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.codahale.metrics.MetricRegistry;
 import io.rafttsdb.client.ClientOptions;
 import io.rafttsdb.client.QueryResult;
 import io.rafttsdb.client.RaftTsdbClient;
@@ -41,7 +40,7 @@ final class SelfMonitorTest {
                   var _ = client.write(request, NodesInProcess.LIMIT);
                   return "";
                 },
-                new Instruments(new MetricRegistry()))) {
+                new Instruments())) {
       nodes.startAll();
       monitor.start(Duration.ofMillis(50));
 

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import com.codahale.metrics.MetricRegistry;
 import io.rafttsdb.client.RemoteWriteRequest;
 import io.rafttsdb.client.TimeSeries;
 import io.rafttsdb.node.admission.HeadGauge;
@@ -130,7 +129,7 @@ final class ShardFanOutTest {
             }
             return "";
           };
-      Instruments instruments = new Instruments(new MetricRegistry());
+      Instruments instruments = new Instruments();
       WriteEndpoint endpoint =
           new WriteEndpoint(
               slot,
