@@ -11,6 +11,7 @@
 
   <modules>
     <module>wire</module>
+    <module>protocol</module>
     <module>tsdb-storage</module>
     <module>promql</module>
     <module>raft-statemachine</module>
@@ -47,7 +48,7 @@
     <surefire.runOrder>alphabetical</surefire.runOrder>
 
     <!-- Why these libraries, where the choice is not plain:
-         aircompressor  in tests alone: the Snappy of ours is compared with it
+         aircompressor  in tests and benchmarks alone: the Snappy of ours is compared with it
          re2j           regular expressions by the rules that users know (RE2), in linear time: no query hangs a node
          jackson-core   streams JSON; no reflection, no data binding
          micrometer, metrics  optional in client-metrics: an application has the one that it uses
@@ -93,6 +94,11 @@
       <dependency>
         <groupId>io.rafttsdb</groupId>
         <artifactId>wire</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.rafttsdb</groupId>
+        <artifactId>protocol</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -23,6 +23,10 @@
   <dependencies>
     <dependency>
       <groupId>io.rafttsdb</groupId>
+      <artifactId>protocol</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.rafttsdb</groupId>
       <artifactId>wire</artifactId>
     </dependency>
     <dependency>

@@ -72,6 +72,7 @@
                     <includes>
                       <include>io.rafttsdb:node</include>
                       <include>io.rafttsdb:promql</include>
+                      <include>io.rafttsdb:protocol</include>
                       <include>io.rafttsdb:raft-statemachine</include>
                       <include>io.rafttsdb:tsdb-storage</include>
                       <include>com.google.protobuf:*</include>

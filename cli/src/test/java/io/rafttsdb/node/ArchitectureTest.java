@@ -13,6 +13,7 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaCodeUnit;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.core.importer.Location;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.junit.ArchTests;
@@ -38,7 +39,7 @@ import java.util.stream.Stream;
  */
 @AnalyzeClasses(
     packages = "io.rafttsdb",
-    importOptions = {ImportOption.DoNotIncludeTests.class, WithoutTestJars.class})
+    importOptions = {ImportOption.DoNotIncludeTests.class, WithoutTestJars.class, ArchitectureTest.NotGenerated.class})
 final class ArchitectureTest {
 
   private static final String ROOT = "io.rafttsdb.";
@@ -55,6 +56,7 @@ final class ArchitectureTest {
   private static final Map<String, List<String>> LAYERS =
       Map.ofEntries(
           layer("wire"),
+          layer("protocol"),
           layer("storage.regex"),
           layer("storage.model", "storage.regex"),
           layer("storage.api", "storage.model"),
@@ -77,7 +79,7 @@ final class ArchitectureTest {
           layer("raft", "raft.log", "storage"),
           layer("promql", "storage.model"),
           layer("client", "wire"),
-          layer("node", "raft", "promql", "client"),
+          layer("node", "raft", "promql", "client", "protocol"),
           layer("cli", "node"));
 
   /** The packages of the storage that other modules may not use. */
@@ -87,6 +89,14 @@ final class ArchitectureTest {
   private static final DescribedPredicate<JavaClass> IS_INTERNAL =
       describe(
           "are internal to the storage", type -> INTERNAL.matcher(type.getPackageName()).matches());
+
+  /** Generated classes are not held to the rules, but their uses are. */
+  static final class NotGenerated implements ImportOption {
+    @Override
+    public boolean includes(Location location) {
+      return !location.contains("/io/rafttsdb/protocol/");
+    }
+  }
 
   private static Map.Entry<String, List<String>> layer(String name, String... below) {
     return Map.entry(name, List.of(below));
@@ -227,6 +237,16 @@ final class ArchitectureTest {
           .dependOnClassesThat()
           .resideOutsideOfPackages(WIRE, "java..", "org.jspecify..")
           .because("they come with the client into every application");
+
+  @ArchTest
+  static final ArchRule onlyTheServerUsesProtobufJava =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage("io.rafttsdb.node..")
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage("com.google.protobuf..")
+          .because("an application that uses the client may have another version of it");
 
   @ArchTest
   static final ArchRule noPackagesKnowEachOtherInACircle =
