@@ -1,33 +1,38 @@
 package io.rafttsdb.wire;
 
+import static io.rafttsdb.wire.WireType.FIXED64;
+import static io.rafttsdb.wire.WireType.LENGTH_DELIMITED;
+import static io.rafttsdb.wire.WireType.TYPE_BITS;
+import static io.rafttsdb.wire.WireType.VARINT;
+
 /**
  * The {@code prometheus.Histogram} message: its field tags, and writers for groups of fields.
  * Default values are written too, so that a zero keeps its sign.
  */
 public final class HistogramMessage {
 
-  public static final int COUNT_INT = 0x08;
-  public static final int COUNT_FLOAT = 0x11;
-  public static final int SUM = 0x19;
-  public static final int SCHEMA = 0x20;
-  public static final int ZERO_THRESHOLD = 0x29;
-  public static final int ZERO_COUNT_INT = 0x30;
-  public static final int ZERO_COUNT_FLOAT = 0x39;
-  public static final int NEGATIVE_SPAN = 0x42;
-  public static final int NEGATIVE_DELTAS = 0x4a;
-  public static final int NEGATIVE_COUNTS = 0x52;
-  public static final int POSITIVE_SPAN = 0x5a;
-  public static final int POSITIVE_DELTAS = 0x62;
-  public static final int POSITIVE_COUNTS = 0x6a;
-  public static final int RESET_HINT = 0x70;
-  public static final int TIMESTAMP = 0x78;
-  public static final int CUSTOM_BOUNDS = 0x82;
+  public static final int COUNT_INT = 1 << TYPE_BITS | VARINT;
+  public static final int COUNT_FLOAT = 2 << TYPE_BITS | FIXED64;
+  public static final int SUM = 3 << TYPE_BITS | FIXED64;
+  public static final int SCHEMA = 4 << TYPE_BITS | VARINT;
+  public static final int ZERO_THRESHOLD = 5 << TYPE_BITS | FIXED64;
+  public static final int ZERO_COUNT_INT = 6 << TYPE_BITS | VARINT;
+  public static final int ZERO_COUNT_FLOAT = 7 << TYPE_BITS | FIXED64;
+  public static final int NEGATIVE_SPAN = 8 << TYPE_BITS | LENGTH_DELIMITED;
+  public static final int NEGATIVE_DELTAS = 9 << TYPE_BITS | LENGTH_DELIMITED;
+  public static final int NEGATIVE_COUNTS = 10 << TYPE_BITS | LENGTH_DELIMITED;
+  public static final int POSITIVE_SPAN = 11 << TYPE_BITS | LENGTH_DELIMITED;
+  public static final int POSITIVE_DELTAS = 12 << TYPE_BITS | LENGTH_DELIMITED;
+  public static final int POSITIVE_COUNTS = 13 << TYPE_BITS | LENGTH_DELIMITED;
+  public static final int RESET_HINT = 14 << TYPE_BITS | VARINT;
+  public static final int TIMESTAMP = 15 << TYPE_BITS | VARINT;
+  public static final int CUSTOM_BOUNDS = 16 << TYPE_BITS | LENGTH_DELIMITED;
 
   /** The start time. Defined by remote write 2.0; nodes accept it in 1.0 too. */
-  public static final int START = 0x88;
+  public static final int START = 17 << TYPE_BITS | VARINT;
 
-  public static final int SPAN_OFFSET = 0x08;
-  public static final int SPAN_LENGTH = 0x10;
+  public static final int SPAN_OFFSET = 1 << TYPE_BITS | VARINT;
+  public static final int SPAN_LENGTH = 2 << TYPE_BITS | VARINT;
 
   private HistogramMessage() {}
 

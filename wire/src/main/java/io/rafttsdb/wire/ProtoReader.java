@@ -1,5 +1,9 @@
 package io.rafttsdb.wire;
 
+import static io.rafttsdb.wire.WireType.FIXED32;
+import static io.rafttsdb.wire.WireType.FIXED64;
+import static io.rafttsdb.wire.WireType.LENGTH_DELIMITED;
+import static io.rafttsdb.wire.WireType.VARINT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
@@ -16,12 +20,6 @@ public final class ProtoReader {
 
   private static final VarHandle LONG =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
-
-  private static final int WIRE_TYPE_MASK = 7;
-  private static final int VARINT = 0;
-  private static final int FIXED64 = 1;
-  private static final int LENGTH_DELIMITED = 2;
-  private static final int FIXED32 = 5;
 
   private byte[] bytes;
   private int at;
@@ -161,7 +159,7 @@ public final class ProtoReader {
 
   /** Skips the value of a field whose tag was just read. */
   public void skip(int tag) throws MalformedMessage {
-    switch (tag & WIRE_TYPE_MASK) {
+    switch (WireType.of(tag)) {
       case VARINT -> {
         long unused = varint();
       }
@@ -175,7 +173,7 @@ public final class ProtoReader {
         }
         at += Integer.BYTES;
       }
-      default -> throw malformed("wire type " + (tag & WIRE_TYPE_MASK), at);
+      default -> throw malformed("wire type " + WireType.of(tag), at);
     }
   }
 

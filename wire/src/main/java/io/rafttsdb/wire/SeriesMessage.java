@@ -1,5 +1,9 @@
 package io.rafttsdb.wire;
 
+import static io.rafttsdb.wire.WireType.FIXED64;
+import static io.rafttsdb.wire.WireType.LENGTH_DELIMITED;
+import static io.rafttsdb.wire.WireType.TYPE_BITS;
+import static io.rafttsdb.wire.WireType.VARINT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 /**
@@ -9,23 +13,23 @@ import static java.nio.charset.StandardCharsets.UTF_8;
  */
 public final class SeriesMessage {
 
-  public static final int LABEL = 0x0a;
-  public static final int SAMPLE = 0x12;
-  public static final int EXEMPLAR = 0x1a;
-  public static final int HISTOGRAM = 0x22;
+  public static final int LABEL = 1 << TYPE_BITS | LENGTH_DELIMITED;
+  public static final int SAMPLE = 2 << TYPE_BITS | LENGTH_DELIMITED;
+  public static final int EXEMPLAR = 3 << TYPE_BITS | LENGTH_DELIMITED;
+  public static final int HISTOGRAM = 4 << TYPE_BITS | LENGTH_DELIMITED;
 
-  public static final int LABEL_NAME = 0x0a;
-  public static final int LABEL_VALUE = 0x12;
+  public static final int LABEL_NAME = 1 << TYPE_BITS | LENGTH_DELIMITED;
+  public static final int LABEL_VALUE = 2 << TYPE_BITS | LENGTH_DELIMITED;
 
-  public static final int SAMPLE_VALUE = 0x09;
-  public static final int SAMPLE_TIMESTAMP = 0x10;
+  public static final int SAMPLE_VALUE = 1 << TYPE_BITS | FIXED64;
+  public static final int SAMPLE_TIMESTAMP = 2 << TYPE_BITS | VARINT;
 
   /** The time at which a counter was 0. Defined by remote write 2.0; nodes accept it in 1.0 too. */
-  public static final int SAMPLE_START = 0x18;
+  public static final int SAMPLE_START = 3 << TYPE_BITS | VARINT;
 
-  public static final int EXEMPLAR_LABEL = 0x0a;
-  public static final int EXEMPLAR_VALUE = 0x11;
-  public static final int EXEMPLAR_TIMESTAMP = 0x18;
+  public static final int EXEMPLAR_LABEL = 1 << TYPE_BITS | LENGTH_DELIMITED;
+  public static final int EXEMPLAR_VALUE = 2 << TYPE_BITS | FIXED64;
+  public static final int EXEMPLAR_TIMESTAMP = 3 << TYPE_BITS | VARINT;
 
   private SeriesMessage() {}
 

@@ -1,5 +1,9 @@
 package io.rafttsdb.wire;
 
+import static io.rafttsdb.wire.WireType.LENGTH_DELIMITED;
+import static io.rafttsdb.wire.WireType.TYPE_BITS;
+import static io.rafttsdb.wire.WireType.VARINT;
+
 import io.rafttsdb.wire.ProtoWriter.MessageTooLong;
 import java.util.function.LongConsumer;
 
@@ -12,13 +16,13 @@ import java.util.function.LongConsumer;
  */
 public final class WriteMessage {
 
-  public static final int SERIES = 0x0a;
-  public static final int METADATA = 0x1a;
+  public static final int SERIES = 1 << TYPE_BITS | LENGTH_DELIMITED;
+  public static final int METADATA = 3 << TYPE_BITS | LENGTH_DELIMITED;
 
-  public static final int METADATA_TYPE = 0x08;
-  public static final int METADATA_FAMILY = 0x12;
-  public static final int METADATA_HELP = 0x22;
-  public static final int METADATA_UNIT = 0x2a;
+  public static final int METADATA_TYPE = 1 << TYPE_BITS | VARINT;
+  public static final int METADATA_FAMILY = 2 << TYPE_BITS | LENGTH_DELIMITED;
+  public static final int METADATA_HELP = 4 << TYPE_BITS | LENGTH_DELIMITED;
+  public static final int METADATA_UNIT = 5 << TYPE_BITS | LENGTH_DELIMITED;
 
   /** Memory beyond this, made for one large message, is not kept. */
   private static final int KEPT_BYTES_MAX = 4 << 20;

@@ -1,5 +1,10 @@
 package io.rafttsdb.node.ingest;
 
+import static io.rafttsdb.wire.WireType.FIXED64;
+import static io.rafttsdb.wire.WireType.TYPE_BITS;
+import static io.rafttsdb.wire.WireType.VARINT;
+
+import io.rafttsdb.protocol.prometheus.RemoteWrite;
 import io.rafttsdb.storage.model.BucketLayout;
 import io.rafttsdb.storage.model.BucketLayout.BucketSpans;
 import io.rafttsdb.storage.model.FloatHistogram;
@@ -27,11 +32,16 @@ final class HistogramDecoder {
   static final int BUCKETS_MAX = 10_000;
 
   // Tags of the unpacked forms.
-  private static final int NEGATIVE_DELTA = 0x48;
-  private static final int NEGATIVE_COUNT = 0x51;
-  private static final int POSITIVE_DELTA = 0x60;
-  private static final int POSITIVE_COUNT = 0x69;
-  private static final int CUSTOM_BOUND = 0x81;
+  private static final int NEGATIVE_DELTA =
+      RemoteWrite.Histogram.NEGATIVE_DELTAS_FIELD_NUMBER << TYPE_BITS | VARINT;
+  private static final int NEGATIVE_COUNT =
+      RemoteWrite.Histogram.NEGATIVE_COUNTS_FIELD_NUMBER << TYPE_BITS | FIXED64;
+  private static final int POSITIVE_DELTA =
+      RemoteWrite.Histogram.POSITIVE_DELTAS_FIELD_NUMBER << TYPE_BITS | VARINT;
+  private static final int POSITIVE_COUNT =
+      RemoteWrite.Histogram.POSITIVE_COUNTS_FIELD_NUMBER << TYPE_BITS | FIXED64;
+  private static final int CUSTOM_BOUND =
+      RemoteWrite.Histogram.CUSTOM_VALUES_FIELD_NUMBER << TYPE_BITS | FIXED64;
 
   /** Up to {@link #BUCKETS_MAX} numbers; more are counted only. */
   private static final class Numbers {

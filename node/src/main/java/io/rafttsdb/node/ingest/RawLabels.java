@@ -1,5 +1,7 @@
 package io.rafttsdb.node.ingest;
 
+import static io.rafttsdb.wire.WireType.LENGTH_DELIMITED;
+import static io.rafttsdb.wire.WireType.TYPE_BITS;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rafttsdb.node.text.TextInput;
@@ -16,10 +18,10 @@ import java.nio.charset.CharacterCodingException;
 import java.util.Arrays;
 
 /**
- * The labels of one series as a remote write request has them: for each label {@code 0x0a, uvarint
- * length} and in it {@code 0x0a, uvarint length, name, 0x12, uvarint length, value}. Length and
- * string are the same bytes as in {@link Labels#canonical}, so that a known series is recognized
- * without being parsed.
+ * The labels of one series as a remote write request has them: for each label {@code LABEL, uvarint
+ * length} and in it {@code LABEL_NAME, uvarint length, name, LABEL_VALUE, uvarint length, value}.
+ * Length and string are the same bytes as in {@link Labels#canonical}, so that a known series is
+ * recognized without being parsed.
  */
 final class RawLabels {
 
@@ -29,7 +31,7 @@ final class RawLabels {
   private static final int TEXT_MAX = 200;
 
   /** Tag of a label that was {@link #setAside set aside}: field 15, which no protocol uses. */
-  static final byte ASIDE = 0x7a;
+  static final byte ASIDE = 15 << TYPE_BITS | LENGTH_DELIMITED;
 
   /** More labels than this can't fit in {@link RequestDecoder#LABELS_BYTES_MAX}. */
   static final int COUNT_MAX = RequestDecoder.LABELS_BYTES_MAX / 5;

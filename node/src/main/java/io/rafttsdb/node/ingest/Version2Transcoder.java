@@ -1,7 +1,13 @@
 package io.rafttsdb.node.ingest;
 
+import static io.rafttsdb.wire.WireType.FIXED64;
+import static io.rafttsdb.wire.WireType.LENGTH_DELIMITED;
+import static io.rafttsdb.wire.WireType.TYPE_BITS;
+import static io.rafttsdb.wire.WireType.VARINT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rafttsdb.protocol.prometheus.RemoteWrite;
+import io.rafttsdb.protocol.prometheus.RemoteWrite2;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.MetricMetadata.MetricType;
 import io.rafttsdb.storage.model.RequestBudget;
@@ -41,20 +47,34 @@ final class Version2Transcoder {
 
   private static final byte[] METRIC_NAME = Labels.METRIC_NAME.getBytes(UTF_8);
 
-  private static final int VERSION_1_SERIES = 0x0a;
-  private static final int REQUEST_SYMBOL = 0x22;
-  private static final int REQUEST_SERIES = 0x2a;
-  private static final int PACKED_REFS = 0x0a;
-  private static final int SINGLE_REF = 0x08;
-  private static final int SERIES_SAMPLE = 0x12;
-  private static final int SERIES_HISTOGRAM = 0x1a;
-  private static final int SERIES_EXEMPLAR = 0x22;
-  private static final int SERIES_METADATA = 0x2a;
-  private static final int EXEMPLAR_VALUE = 0x11;
-  private static final int EXEMPLAR_TIMESTAMP = 0x18;
-  private static final int METADATA_TYPE = 0x08;
-  private static final int METADATA_HELP = 0x18;
-  private static final int METADATA_UNIT = 0x20;
+  private static final int VERSION_1_SERIES =
+      RemoteWrite.WriteRequest.TIMESERIES_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED;
+  private static final int REQUEST_SYMBOL =
+      RemoteWrite2.Request.SYMBOLS_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED;
+  private static final int REQUEST_SERIES =
+      RemoteWrite2.Request.TIMESERIES_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED;
+  private static final int PACKED_REFS =
+      RemoteWrite2.TimeSeries.LABELS_REFS_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED;
+  private static final int SINGLE_REF =
+      RemoteWrite2.TimeSeries.LABELS_REFS_FIELD_NUMBER << TYPE_BITS | VARINT;
+  private static final int SERIES_SAMPLE =
+      RemoteWrite2.TimeSeries.SAMPLES_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED;
+  private static final int SERIES_HISTOGRAM =
+      RemoteWrite2.TimeSeries.HISTOGRAMS_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED;
+  private static final int SERIES_EXEMPLAR =
+      RemoteWrite2.TimeSeries.EXEMPLARS_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED;
+  private static final int SERIES_METADATA =
+      RemoteWrite2.TimeSeries.METADATA_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED;
+  private static final int EXEMPLAR_VALUE =
+      RemoteWrite2.Exemplar.VALUE_FIELD_NUMBER << TYPE_BITS | FIXED64;
+  private static final int EXEMPLAR_TIMESTAMP =
+      RemoteWrite2.Exemplar.TIMESTAMP_FIELD_NUMBER << TYPE_BITS | VARINT;
+  private static final int METADATA_TYPE =
+      RemoteWrite2.Metadata.TYPE_FIELD_NUMBER << TYPE_BITS | VARINT;
+  private static final int METADATA_HELP =
+      RemoteWrite2.Metadata.HELP_REF_FIELD_NUMBER << TYPE_BITS | VARINT;
+  private static final int METADATA_UNIT =
+      RemoteWrite2.Metadata.UNIT_REF_FIELD_NUMBER << TYPE_BITS | VARINT;
 
   private final RequestBody.Buffer buffer = new RequestBody.Buffer();
   private final ProtoReader request = new ProtoReader();

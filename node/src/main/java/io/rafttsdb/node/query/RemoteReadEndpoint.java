@@ -8,24 +8,15 @@ import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
 import io.rafttsdb.node.query.RemoteReadResponse.ChunkedReadStream;
-import io.rafttsdb.node.text.TextInput;
 import io.rafttsdb.storage.api.QueryFailure.MissingBlock;
 import io.rafttsdb.storage.api.QueryFailure.UnreadableChunks;
-import io.rafttsdb.storage.model.BudgetScope;
-import io.rafttsdb.storage.model.Matcher;
-import io.rafttsdb.storage.model.RegexCompiler;
 import io.rafttsdb.storage.model.RequestBudget;
-import io.rafttsdb.storage.model.Selection;
 import io.rafttsdb.storage.model.SeriesView;
-import io.rafttsdb.wire.ProtoReader;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import io.rafttsdb.wire.Snappy;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Set;
 
 /**
  * {@code POST /api/v1/read}: remote read, stale markers included, bit for bit; with plain samples
@@ -157,152 +148,6 @@ record RemoteReadEndpoint(Reads reads) {
       return RemoteReadRequest.of(message, budget);
     } catch (IOException | IllegalArgumentException e) {
       throw ApiError.badData("expected a prometheus.ReadRequest: " + e.getMessage());
-    }
-  }
-
-  /** Message {@code prometheus.ReadRequest}. The function is the only hint used. */
-  record RemoteReadRequest(List<Query> queries, ResponseType responseType) {
-
-    /** In the order of their numbers in the protocol. */
-    enum ResponseType {
-      SAMPLES,
-      STREAMED_XOR_CHUNKS
-    }
-
-    record Query(Selection selection, boolean labelsOnly) {}
-
-    private static final int REQUEST_QUERY = 0x0a;
-    private static final int REQUEST_RESPONSE_TYPE = 0x10;
-    private static final int REQUEST_RESPONSE_TYPES_PACKED = 0x12;
-    private static final int QUERY_START = 0x08;
-    private static final int QUERY_END = 0x10;
-    private static final int QUERY_MATCHER = 0x1a;
-    private static final int QUERY_HINTS = 0x22;
-    private static final int HINTS_FUNCTION = 0x12;
-    private static final int MATCHER_TYPE = 0x08;
-    private static final int MATCHER_NAME = 0x12;
-    private static final int MATCHER_VALUE = 0x1a;
-
-    /** Memory of a query and of a matcher, with their slots in lists but without texts. */
-    private static final int QUERY_BYTES = 160;
-
-    private static final int MATCHER_BYTES = 72;
-
-    /** The function hint with which Prometheus asks for label sets only. */
-    private static final String SERIES = "series";
-
-    /** In the order of their numbers in the protocol. */
-    private static final List<Matcher.Type> TYPES =
-        List.of(
-            Matcher.Type.EQUAL, Matcher.Type.NOT_EQUAL, Matcher.Type.REGEX, Matcher.Type.NOT_REGEX);
-
-    List<Selection> selections() {
-      return queries.stream().map(Query::selection).toList();
-    }
-
-    /**
-     * Throws IllegalArgumentException for an invalid matcher or range, or if no accepted response
-     * type is supported.
-     */
-    static RemoteReadRequest of(byte[] message, RequestBudget request) throws IOException {
-      BudgetScope budget = new BudgetScope(request);
-      RegexCompiler regexes = new RegexCompiler(request);
-      ProtoReader in = new ProtoReader(message, 0, message.length);
-      List<Query> queries = new ArrayList<>();
-      Set<Integer> accepted = new LinkedHashSet<>();
-      while (in.hasMore()) {
-        int tag = in.tag();
-        switch (tag) {
-          case REQUEST_QUERY -> queries.add(query(in.message(), regexes, budget));
-          case REQUEST_RESPONSE_TYPE -> accept(accepted, in, budget);
-          case REQUEST_RESPONSE_TYPES_PACKED -> {
-            ProtoReader packed = in.message();
-            while (packed.hasMore()) {
-              accept(accepted, packed, budget);
-            }
-          }
-          default -> in.skip(tag);
-        }
-      }
-      return new RemoteReadRequest(queries, chosen(accepted));
-    }
-
-    private static void accept(Set<Integer> accepted, ProtoReader in, BudgetScope budget)
-        throws IOException {
-      if (accepted.add((int) in.varint())) {
-        budget.charge(2 * BudgetScope.ENTRY_BYTES);
-      }
-    }
-
-    /** The first supported type. A client that names none predates the choice and gets samples. */
-    private static ResponseType chosen(Set<Integer> accepted) {
-      ResponseType[] known = ResponseType.values();
-      for (int type : accepted) {
-        if (type >= 0 && type < known.length) {
-          return known[type];
-        }
-      }
-      if (!accepted.isEmpty()) {
-        throw new IllegalArgumentException(
-            "response types " + accepted + ", expected 0 (SAMPLES) or 1 (STREAMED_XOR_CHUNKS)");
-      }
-      return ResponseType.SAMPLES;
-    }
-
-    private static Query query(ProtoReader in, RegexCompiler regexes, BudgetScope budget)
-        throws IOException {
-      budget.charge(QUERY_BYTES);
-      long startMs = 0;
-      long endMs = 0;
-      List<Matcher> matchers = new ArrayList<>();
-      boolean labelsOnly = false;
-      while (in.hasMore()) {
-        int tag = in.tag();
-        switch (tag) {
-          case QUERY_START -> startMs = in.varint();
-          case QUERY_END -> endMs = in.varint();
-          case QUERY_MATCHER -> matchers.add(matcher(in.message(), regexes, budget));
-          case QUERY_HINTS -> labelsOnly = isOfLabels(in.message());
-          default -> in.skip(tag);
-        }
-      }
-      return new Query(new Selection(matchers, startMs, endMs), labelsOnly);
-    }
-
-    private static boolean isOfLabels(ProtoReader hints) throws IOException {
-      boolean isOfLabels = false;
-      while (hints.findField(HINTS_FUNCTION)) {
-        isOfLabels = text(hints).equals(SERIES);
-      }
-      return isOfLabels;
-    }
-
-    /** Rejects invalid UTF-8, since replacing it would change a matcher's meaning. */
-    private static String text(ProtoReader in) throws IOException {
-      byte[] bytes = in.blob();
-      return TextInput.decode(bytes, 0, bytes.length);
-    }
-
-    private static Matcher matcher(ProtoReader in, RegexCompiler regexes, BudgetScope budget)
-        throws IOException {
-      int type = 0;
-      String name = "";
-      String value = "";
-      while (in.hasMore()) {
-        int tag = in.tag();
-        switch (tag) {
-          case MATCHER_TYPE -> type = (int) in.varint();
-          case MATCHER_NAME -> name = text(in);
-          case MATCHER_VALUE -> value = text(in);
-          default -> in.skip(tag);
-        }
-      }
-      if (type < 0 || type >= TYPES.size()) {
-        throw new IllegalArgumentException("matcher of type " + type + ", expected 0 to 3");
-      }
-      budget.charge(MATCHER_BYTES + BudgetScope.bytesOf(name) + BudgetScope.bytesOf(value));
-      budget.workOn(value);
-      return regexes.matcher(TYPES.get(type), name, value);
     }
   }
 }

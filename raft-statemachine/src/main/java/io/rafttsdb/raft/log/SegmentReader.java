@@ -13,6 +13,7 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedInputStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
+import org.apache.ratis.thirdparty.com.google.protobuf.WireFormat;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,7 +28,8 @@ final class SegmentReader implements AutoCloseable {
   private static final int VARINT_BYTES_MAX = 5;
 
   /** The first byte of every entry: protobuf's tag of the field {@code term}. */
-  private static final byte TERM_TAG = 0x08;
+  private static final byte TERM_TAG =
+      LogEntryProto.TERM_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_VARINT;
 
   private final SegmentFile segment;
   private final int entryBytesMax;

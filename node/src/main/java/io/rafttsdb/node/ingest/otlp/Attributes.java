@@ -1,7 +1,13 @@
 package io.rafttsdb.node.ingest.otlp;
 
+import static io.rafttsdb.wire.WireType.FIXED64;
+import static io.rafttsdb.wire.WireType.LENGTH_DELIMITED;
+import static io.rafttsdb.wire.WireType.TYPE_BITS;
+import static io.rafttsdb.wire.WireType.VARINT;
+
 import io.rafttsdb.node.ingest.BudgetMeter;
 import io.rafttsdb.promql.ast.NumberText;
+import io.rafttsdb.protocol.otlp.Otlp;
 import io.rafttsdb.wire.ProtoReader;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
 import java.math.BigDecimal;
@@ -28,8 +34,8 @@ final class Attributes {
   static final String JOB = "job";
   static final String INSTANCE = "instance";
 
-  private static final int KEY = 0x0a;
-  private static final int VALUE = 0x12;
+  private static final int KEY = Otlp.KeyValue.KEY_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED;
+  private static final int VALUE = Otlp.KeyValue.VALUE_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED;
 
   /** Memory of an attribute without its texts, including what turns it into a label. */
   private static final int ATTRIBUTE_BYTES = 192;
@@ -164,16 +170,23 @@ final class Attributes {
     /** Deepest nesting of lists and maps. */
     static final int DEPTH_MAX = 32;
 
-    private static final int STRING = 0x0a;
-    private static final int BOOL = 0x10;
-    private static final int INT = 0x18;
-    private static final int DOUBLE = 0x21;
-    private static final int ARRAY = 0x2a;
-    private static final int MAP = 0x32;
-    private static final int BYTES = 0x3a;
-    private static final int ENTRY = 0x0a;
-    private static final int KEY = 0x0a;
-    private static final int VALUE = 0x12;
+    private static final int STRING =
+        Otlp.AnyValue.STRING_VALUE_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED;
+    private static final int BOOL = Otlp.AnyValue.BOOL_VALUE_FIELD_NUMBER << TYPE_BITS | VARINT;
+    private static final int INT = Otlp.AnyValue.INT_VALUE_FIELD_NUMBER << TYPE_BITS | VARINT;
+    private static final int DOUBLE =
+        Otlp.AnyValue.DOUBLE_VALUE_FIELD_NUMBER << TYPE_BITS | FIXED64;
+    private static final int ARRAY =
+        Otlp.AnyValue.ARRAY_VALUE_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED;
+    private static final int MAP =
+        Otlp.AnyValue.KVLIST_VALUE_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED;
+    private static final int BYTES =
+        Otlp.AnyValue.BYTES_VALUE_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED;
+    private static final int ENTRY =
+        Otlp.ArrayValue.VALUES_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED;
+    private static final int KEY = Otlp.KeyValue.KEY_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED;
+    private static final int VALUE =
+        Otlp.KeyValue.VALUE_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED;
 
     /** Memory of an element of a list or map, and of its place in the JSON. */
     private static final int ELEMENT_BYTES = 128;

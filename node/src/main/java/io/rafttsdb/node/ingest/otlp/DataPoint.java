@@ -1,6 +1,12 @@
 package io.rafttsdb.node.ingest.otlp;
 
+import static io.rafttsdb.wire.WireType.FIXED64;
+import static io.rafttsdb.wire.WireType.LENGTH_DELIMITED;
+import static io.rafttsdb.wire.WireType.TYPE_BITS;
+import static io.rafttsdb.wire.WireType.VARINT;
+
 import io.rafttsdb.node.ingest.BudgetMeter;
+import io.rafttsdb.protocol.otlp.Otlp;
 import io.rafttsdb.storage.model.Samples;
 import io.rafttsdb.wire.ProtoReader;
 import io.rafttsdb.wire.ProtoReader.MalformedMessage;
@@ -21,10 +27,22 @@ final class DataPoint {
 
   /** The protobuf tags that differ between the kinds of point; -1 if a kind lacks the field. */
   enum Form {
-    NUMBER(0x3a, 0x40, 0x2a),
-    HISTOGRAM(0x4a, 0x50, 0x42),
-    EXPONENTIAL(0x0a, 0x50, 0x5a),
-    SUMMARY(0x3a, 0x40, -1);
+    NUMBER(
+        Otlp.NumberDataPoint.ATTRIBUTES_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED,
+        Otlp.NumberDataPoint.FLAGS_FIELD_NUMBER << TYPE_BITS | VARINT,
+        Otlp.NumberDataPoint.EXEMPLARS_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED),
+    HISTOGRAM(
+        Otlp.HistogramDataPoint.ATTRIBUTES_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED,
+        Otlp.HistogramDataPoint.FLAGS_FIELD_NUMBER << TYPE_BITS | VARINT,
+        Otlp.HistogramDataPoint.EXEMPLARS_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED),
+    EXPONENTIAL(
+        Otlp.ExponentialHistogramDataPoint.ATTRIBUTES_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED,
+        Otlp.ExponentialHistogramDataPoint.FLAGS_FIELD_NUMBER << TYPE_BITS | VARINT,
+        Otlp.ExponentialHistogramDataPoint.EXEMPLARS_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED),
+    SUMMARY(
+        Otlp.SummaryDataPoint.ATTRIBUTES_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED,
+        Otlp.SummaryDataPoint.FLAGS_FIELD_NUMBER << TYPE_BITS | VARINT,
+        -1);
 
     private final int attribute;
     private final int flags;
@@ -37,27 +55,47 @@ final class DataPoint {
     }
   }
 
-  private static final int START = 0x11;
-  private static final int TIME = 0x19;
-  private static final int NUMBER_DOUBLE = 0x21;
-  private static final int NUMBER_INT = 0x31;
-  private static final int COUNT = 0x21;
-  private static final int SUM = 0x29;
-  private static final int BUCKET_COUNT = 0x31;
-  private static final int BUCKET_COUNTS = 0x32;
-  private static final int BOUND = 0x39;
-  private static final int BOUNDS = 0x3a;
-  private static final int SCALE = 0x30;
-  private static final int ZERO_COUNT = 0x39;
-  private static final int ZERO_THRESHOLD = 0x71;
-  private static final int POSITIVE = 0x42;
-  private static final int NEGATIVE = 0x4a;
-  private static final int QUANTILE = 0x32;
-  private static final int QUANTILE_OF = 0x09;
-  private static final int QUANTILE_VALUE = 0x11;
-  private static final int BUCKETS_OFFSET = 0x08;
-  private static final int BUCKETS_COUNT = 0x10;
-  private static final int BUCKETS_COUNTS = 0x12;
+  // The times, the count and the sum have the same numbers in every kind of point that has them.
+  private static final int START =
+      Otlp.NumberDataPoint.START_TIME_UNIX_NANO_FIELD_NUMBER << TYPE_BITS | FIXED64;
+  private static final int TIME =
+      Otlp.NumberDataPoint.TIME_UNIX_NANO_FIELD_NUMBER << TYPE_BITS | FIXED64;
+  private static final int NUMBER_DOUBLE =
+      Otlp.NumberDataPoint.AS_DOUBLE_FIELD_NUMBER << TYPE_BITS | FIXED64;
+  private static final int NUMBER_INT =
+      Otlp.NumberDataPoint.AS_INT_FIELD_NUMBER << TYPE_BITS | FIXED64;
+  private static final int COUNT =
+      Otlp.HistogramDataPoint.COUNT_FIELD_NUMBER << TYPE_BITS | FIXED64;
+  private static final int SUM = Otlp.HistogramDataPoint.SUM_FIELD_NUMBER << TYPE_BITS | FIXED64;
+  private static final int BUCKET_COUNT =
+      Otlp.HistogramDataPoint.BUCKET_COUNTS_FIELD_NUMBER << TYPE_BITS | FIXED64;
+  private static final int BUCKET_COUNTS =
+      Otlp.HistogramDataPoint.BUCKET_COUNTS_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED;
+  private static final int BOUND =
+      Otlp.HistogramDataPoint.EXPLICIT_BOUNDS_FIELD_NUMBER << TYPE_BITS | FIXED64;
+  private static final int BOUNDS =
+      Otlp.HistogramDataPoint.EXPLICIT_BOUNDS_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED;
+  private static final int SCALE =
+      Otlp.ExponentialHistogramDataPoint.SCALE_FIELD_NUMBER << TYPE_BITS | VARINT;
+  private static final int ZERO_COUNT =
+      Otlp.ExponentialHistogramDataPoint.ZERO_COUNT_FIELD_NUMBER << TYPE_BITS | FIXED64;
+  private static final int ZERO_THRESHOLD =
+      Otlp.ExponentialHistogramDataPoint.ZERO_THRESHOLD_FIELD_NUMBER << TYPE_BITS | FIXED64;
+  private static final int POSITIVE =
+      Otlp.ExponentialHistogramDataPoint.POSITIVE_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED;
+  private static final int NEGATIVE =
+      Otlp.ExponentialHistogramDataPoint.NEGATIVE_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED;
+  private static final int QUANTILE =
+      Otlp.SummaryDataPoint.QUANTILE_VALUES_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED;
+  private static final int QUANTILE_OF =
+      Otlp.ValueAtQuantile.QUANTILE_FIELD_NUMBER << TYPE_BITS | FIXED64;
+  private static final int QUANTILE_VALUE =
+      Otlp.ValueAtQuantile.VALUE_FIELD_NUMBER << TYPE_BITS | FIXED64;
+  private static final int BUCKETS_OFFSET = Otlp.Buckets.OFFSET_FIELD_NUMBER << TYPE_BITS | VARINT;
+  private static final int BUCKETS_COUNT =
+      Otlp.Buckets.BUCKET_COUNTS_FIELD_NUMBER << TYPE_BITS | VARINT;
+  private static final int BUCKETS_COUNTS =
+      Otlp.Buckets.BUCKET_COUNTS_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED;
 
   /** Memory of an exemplar or a quantile, without attributes. */
   private static final int ITEM_BYTES = 192;
@@ -315,12 +353,16 @@ final class DataPoint {
     /** Limit on the characters of all labels. If it is exceeded, the attributes are dropped. */
     private static final int CHARACTERS_MAX = 128;
 
-    private static final int TIME = 0x11;
-    private static final int DOUBLE = 0x19;
-    private static final int SPAN = 0x22;
-    private static final int TRACE = 0x2a;
-    private static final int INT = 0x31;
-    private static final int ATTRIBUTE = 0x3a;
+    private static final int TIME =
+        Otlp.Exemplar.TIME_UNIX_NANO_FIELD_NUMBER << TYPE_BITS | FIXED64;
+    private static final int DOUBLE = Otlp.Exemplar.AS_DOUBLE_FIELD_NUMBER << TYPE_BITS | FIXED64;
+    private static final int SPAN =
+        Otlp.Exemplar.SPAN_ID_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED;
+    private static final int TRACE =
+        Otlp.Exemplar.TRACE_ID_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED;
+    private static final int INT = Otlp.Exemplar.AS_INT_FIELD_NUMBER << TYPE_BITS | FIXED64;
+    private static final int ATTRIBUTE =
+        Otlp.Exemplar.FILTERED_ATTRIBUTES_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED;
 
     static Exemplar read(ProtoReader field, BudgetMeter meter) throws MalformedMessage {
       ProtoReader cursor = field.message();

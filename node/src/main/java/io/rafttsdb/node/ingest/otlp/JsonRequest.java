@@ -1,5 +1,10 @@
 package io.rafttsdb.node.ingest.otlp;
 
+import static io.rafttsdb.wire.WireType.FIXED64;
+import static io.rafttsdb.wire.WireType.LENGTH_DELIMITED;
+import static io.rafttsdb.wire.WireType.TYPE_BITS;
+import static io.rafttsdb.wire.WireType.VARINT;
+
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
@@ -8,6 +13,7 @@ import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import io.rafttsdb.node.ingest.BadRequest;
 import io.rafttsdb.node.ingest.BudgetMeter;
+import io.rafttsdb.protocol.otlp.Otlp;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.wire.ProtoWriter;
 import java.io.CharConversionException;
@@ -295,124 +301,167 @@ final class JsonRequest {
    */
   private static Message request() {
     Message keyValue = keyValue();
-    Message resource = new Message().many("attributes", 1, keyValue);
-    Message scope = new Message().many("metrics", 2, metric(keyValue));
+    Message resource =
+        new Message().many("attributes", Otlp.Resource.ATTRIBUTES_FIELD_NUMBER, keyValue);
+    Message scope =
+        new Message().many("metrics", Otlp.ScopeMetrics.METRICS_FIELD_NUMBER, metric(keyValue));
     Message resourceMetrics =
-        new Message().one("resource", 1, resource).many("scopeMetrics", 2, scope);
-    return new Message().many("resourceMetrics", 1, resourceMetrics);
+        new Message()
+            .one("resource", Otlp.ResourceMetrics.RESOURCE_FIELD_NUMBER, resource)
+            .many("scopeMetrics", Otlp.ResourceMetrics.SCOPE_METRICS_FIELD_NUMBER, scope);
+    return new Message()
+        .many(
+            "resourceMetrics",
+            Otlp.ExportMetricsServiceRequest.RESOURCE_METRICS_FIELD_NUMBER,
+            resourceMetrics);
   }
 
   private static Message keyValue() {
     Message value = new Message();
-    Message keyValue = new Message().one("key", 1, Form.TEXT).one("value", 2, value);
+    Message keyValue =
+        new Message()
+            .one("key", Otlp.KeyValue.KEY_FIELD_NUMBER, Form.TEXT)
+            .one("value", Otlp.KeyValue.VALUE_FIELD_NUMBER, value);
     value
-        .one("stringValue", 1, Form.TEXT)
-        .one("boolValue", 2, Form.BOOL)
-        .one("intValue", 3, Form.INTEGER)
-        .one("doubleValue", 4, Form.DOUBLE)
-        .one("arrayValue", 5, new Message().many("values", 1, value))
-        .one("kvlistValue", 6, new Message().many("values", 1, keyValue))
-        .one("bytesValue", 7, Form.BYTES);
+        .one("stringValue", Otlp.AnyValue.STRING_VALUE_FIELD_NUMBER, Form.TEXT)
+        .one("boolValue", Otlp.AnyValue.BOOL_VALUE_FIELD_NUMBER, Form.BOOL)
+        .one("intValue", Otlp.AnyValue.INT_VALUE_FIELD_NUMBER, Form.INTEGER)
+        .one("doubleValue", Otlp.AnyValue.DOUBLE_VALUE_FIELD_NUMBER, Form.DOUBLE)
+        .one(
+            "arrayValue",
+            Otlp.AnyValue.ARRAY_VALUE_FIELD_NUMBER,
+            new Message().many("values", Otlp.ArrayValue.VALUES_FIELD_NUMBER, value))
+        .one(
+            "kvlistValue",
+            Otlp.AnyValue.KVLIST_VALUE_FIELD_NUMBER,
+            new Message().many("values", Otlp.KeyValueList.VALUES_FIELD_NUMBER, keyValue))
+        .one("bytesValue", Otlp.AnyValue.BYTES_VALUE_FIELD_NUMBER, Form.BYTES);
     return keyValue;
   }
 
   private static Message metric(Message keyValue) {
     Message exemplar =
         new Message()
-            .one("timeUnixNano", 2, Form.FIXED)
-            .one("asDouble", 3, Form.DOUBLE)
-            .one("spanId", 4, Form.ID)
-            .one("traceId", 5, Form.ID)
-            .one("asInt", 6, Form.FIXED)
-            .many("filteredAttributes", 7, keyValue);
+            .one("timeUnixNano", Otlp.Exemplar.TIME_UNIX_NANO_FIELD_NUMBER, Form.FIXED)
+            .one("asDouble", Otlp.Exemplar.AS_DOUBLE_FIELD_NUMBER, Form.DOUBLE)
+            .one("spanId", Otlp.Exemplar.SPAN_ID_FIELD_NUMBER, Form.ID)
+            .one("traceId", Otlp.Exemplar.TRACE_ID_FIELD_NUMBER, Form.ID)
+            .one("asInt", Otlp.Exemplar.AS_INT_FIELD_NUMBER, Form.FIXED)
+            .many("filteredAttributes", Otlp.Exemplar.FILTERED_ATTRIBUTES_FIELD_NUMBER, keyValue);
     Message number =
         point()
-            .one("asDouble", 4, Form.DOUBLE)
-            .many("exemplars", 5, exemplar)
-            .one("asInt", 6, Form.FIXED)
-            .many("attributes", 7, keyValue)
-            .one("flags", 8, Form.INTEGER);
+            .one("asDouble", Otlp.NumberDataPoint.AS_DOUBLE_FIELD_NUMBER, Form.DOUBLE)
+            .many("exemplars", Otlp.NumberDataPoint.EXEMPLARS_FIELD_NUMBER, exemplar)
+            .one("asInt", Otlp.NumberDataPoint.AS_INT_FIELD_NUMBER, Form.FIXED)
+            .many("attributes", Otlp.NumberDataPoint.ATTRIBUTES_FIELD_NUMBER, keyValue)
+            .one("flags", Otlp.NumberDataPoint.FLAGS_FIELD_NUMBER, Form.INTEGER);
     return new Message()
-        .one("name", 1, Form.TEXT)
-        .one("description", 2, Form.TEXT)
-        .one("unit", 3, Form.TEXT)
-        .one("gauge", 5, points(number))
-        .one("sum", 7, aggregated(number).one("isMonotonic", 3, Form.BOOL))
-        .one("histogram", 9, aggregated(histogramPoint(keyValue, exemplar)))
-        .one("exponentialHistogram", 10, aggregated(exponentialPoint(keyValue, exemplar)))
-        .one("summary", 11, points(summaryPoint(keyValue)));
+        .one("name", Otlp.Metric.NAME_FIELD_NUMBER, Form.TEXT)
+        .one("description", Otlp.Metric.DESCRIPTION_FIELD_NUMBER, Form.TEXT)
+        .one("unit", Otlp.Metric.UNIT_FIELD_NUMBER, Form.TEXT)
+        .one("gauge", Otlp.Metric.GAUGE_FIELD_NUMBER, points(number))
+        .one(
+            "sum",
+            Otlp.Metric.SUM_FIELD_NUMBER,
+            aggregated(number).one("isMonotonic", Otlp.Sum.IS_MONOTONIC_FIELD_NUMBER, Form.BOOL))
+        .one(
+            "histogram",
+            Otlp.Metric.HISTOGRAM_FIELD_NUMBER,
+            aggregated(histogramPoint(keyValue, exemplar)))
+        .one(
+            "exponentialHistogram",
+            Otlp.Metric.EXPONENTIAL_HISTOGRAM_FIELD_NUMBER,
+            aggregated(exponentialPoint(keyValue, exemplar)))
+        .one("summary", Otlp.Metric.SUMMARY_FIELD_NUMBER, points(summaryPoint(keyValue)));
   }
 
   private static Message points(Message point) {
-    return new Message().many("dataPoints", 1, point);
+    return new Message().many("dataPoints", Otlp.Sum.DATA_POINTS_FIELD_NUMBER, point);
   }
 
   private static Message aggregated(Message point) {
-    return points(point).one("aggregationTemporality", 2, Form.TEMPORALITY);
+    return points(point)
+        .one(
+            "aggregationTemporality",
+            Otlp.Sum.AGGREGATION_TEMPORALITY_FIELD_NUMBER,
+            Form.TEMPORALITY);
   }
 
   private static Message point() {
-    return new Message().one("startTimeUnixNano", 2, Form.FIXED).one("timeUnixNano", 3, Form.FIXED);
+    return new Message()
+        .one(
+            "startTimeUnixNano", Otlp.NumberDataPoint.START_TIME_UNIX_NANO_FIELD_NUMBER, Form.FIXED)
+        .one("timeUnixNano", Otlp.NumberDataPoint.TIME_UNIX_NANO_FIELD_NUMBER, Form.FIXED);
   }
 
   private static Message distribution() {
-    return point().one("count", 4, Form.FIXED).one("sum", 5, Form.DOUBLE);
+    return point()
+        .one("count", Otlp.HistogramDataPoint.COUNT_FIELD_NUMBER, Form.FIXED)
+        .one("sum", Otlp.HistogramDataPoint.SUM_FIELD_NUMBER, Form.DOUBLE);
   }
 
   private static Message histogramPoint(Message keyValue, Message exemplar) {
     return distribution()
-        .many("bucketCounts", 6, Form.FIXED)
-        .many("explicitBounds", 7, Form.DOUBLE)
-        .many("exemplars", 8, exemplar)
-        .many("attributes", 9, keyValue)
-        .one("flags", 10, Form.INTEGER);
+        .many("bucketCounts", Otlp.HistogramDataPoint.BUCKET_COUNTS_FIELD_NUMBER, Form.FIXED)
+        .many("explicitBounds", Otlp.HistogramDataPoint.EXPLICIT_BOUNDS_FIELD_NUMBER, Form.DOUBLE)
+        .many("exemplars", Otlp.HistogramDataPoint.EXEMPLARS_FIELD_NUMBER, exemplar)
+        .many("attributes", Otlp.HistogramDataPoint.ATTRIBUTES_FIELD_NUMBER, keyValue)
+        .one("flags", Otlp.HistogramDataPoint.FLAGS_FIELD_NUMBER, Form.INTEGER);
   }
 
   private static Message exponentialPoint(Message keyValue, Message exemplar) {
     Message buckets =
-        new Message().one("offset", 1, Form.SIGNED).many("bucketCounts", 2, Form.INTEGER);
+        new Message()
+            .one("offset", Otlp.Buckets.OFFSET_FIELD_NUMBER, Form.SIGNED)
+            .many("bucketCounts", Otlp.Buckets.BUCKET_COUNTS_FIELD_NUMBER, Form.INTEGER);
     return distribution()
-        .many("attributes", 1, keyValue)
-        .one("scale", 6, Form.SIGNED)
-        .one("zeroCount", 7, Form.FIXED)
-        .one("positive", 8, buckets)
-        .one("negative", 9, buckets)
-        .one("flags", 10, Form.INTEGER)
-        .many("exemplars", 11, exemplar)
-        .one("zeroThreshold", 14, Form.DOUBLE);
+        .many("attributes", Otlp.ExponentialHistogramDataPoint.ATTRIBUTES_FIELD_NUMBER, keyValue)
+        .one("scale", Otlp.ExponentialHistogramDataPoint.SCALE_FIELD_NUMBER, Form.SIGNED)
+        .one("zeroCount", Otlp.ExponentialHistogramDataPoint.ZERO_COUNT_FIELD_NUMBER, Form.FIXED)
+        .one("positive", Otlp.ExponentialHistogramDataPoint.POSITIVE_FIELD_NUMBER, buckets)
+        .one("negative", Otlp.ExponentialHistogramDataPoint.NEGATIVE_FIELD_NUMBER, buckets)
+        .one("flags", Otlp.ExponentialHistogramDataPoint.FLAGS_FIELD_NUMBER, Form.INTEGER)
+        .many("exemplars", Otlp.ExponentialHistogramDataPoint.EXEMPLARS_FIELD_NUMBER, exemplar)
+        .one(
+            "zeroThreshold",
+            Otlp.ExponentialHistogramDataPoint.ZERO_THRESHOLD_FIELD_NUMBER,
+            Form.DOUBLE);
   }
 
   private static Message summaryPoint(Message keyValue) {
-    Message quantile = new Message().one("quantile", 1, Form.DOUBLE).one("value", 2, Form.DOUBLE);
+    Message quantile =
+        new Message()
+            .one("quantile", Otlp.ValueAtQuantile.QUANTILE_FIELD_NUMBER, Form.DOUBLE)
+            .one("value", Otlp.ValueAtQuantile.VALUE_FIELD_NUMBER, Form.DOUBLE);
     return distribution()
-        .many("quantileValues", 6, quantile)
-        .many("attributes", 7, keyValue)
-        .one("flags", 8, Form.INTEGER);
+        .many("quantileValues", Otlp.SummaryDataPoint.QUANTILE_VALUES_FIELD_NUMBER, quantile)
+        .many("attributes", Otlp.SummaryDataPoint.ATTRIBUTES_FIELD_NUMBER, keyValue)
+        .one("flags", Otlp.SummaryDataPoint.FLAGS_FIELD_NUMBER, Form.INTEGER);
   }
 
   /** How a JSON field is encoded in protobuf. */
   private record Field(int number, Type type, boolean isRepeated) {
 
     int tag() {
-      return number << 3 | (type instanceof Form form ? form.wireType : 2); // length-delimited
+      return number << TYPE_BITS | (type instanceof Form form ? form.wireType : LENGTH_DELIMITED);
     }
   }
 
   private sealed interface Type {}
 
   private enum Form implements Type {
-    TEXT(2),
+    TEXT(LENGTH_DELIMITED),
     /** In JSON as Base64. */
-    BYTES(2),
+    BYTES(LENGTH_DELIMITED),
     /** In JSON as hexadecimal digits, unlike other bytes. */
-    ID(2),
-    BOOL(0),
+    ID(LENGTH_DELIMITED),
+    BOOL(VARINT),
     /** A whole number, with or without sign. */
-    INTEGER(0),
-    SIGNED(0),
-    TEMPORALITY(0),
-    FIXED(1),
-    DOUBLE(1);
+    INTEGER(VARINT),
+    SIGNED(VARINT),
+    TEMPORALITY(VARINT),
+    FIXED(FIXED64),
+    DOUBLE(FIXED64);
 
     private final int wireType;
 

@@ -2,6 +2,7 @@ package io.rafttsdb.node.ingest.otlp;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.protobuf.ByteString;
 import io.rafttsdb.node.http.HttpReply;
 import io.rafttsdb.node.http.HttpRequest;
 import io.rafttsdb.node.http.Router;
@@ -11,6 +12,8 @@ import io.rafttsdb.node.ingest.Refusals;
 import io.rafttsdb.node.ingest.ShardWriter;
 import io.rafttsdb.node.ingest.WriteReply;
 import io.rafttsdb.node.ingest.otlp.Attributes.AttributeText;
+import io.rafttsdb.protocol.otlp.Otlp;
+import io.rafttsdb.protocol.otlp.Otlp.Status.Code;
 import io.rafttsdb.storage.model.RequestBudget;
 import io.rafttsdb.wire.ProtoWriter;
 import java.io.EOFException;
@@ -112,17 +115,7 @@ public final class OtlpEndpoint {
    */
   static final class OtlpReply {
 
-    private static final int PARTIAL_SUCCESS = 0x0a;
-    private static final int REJECTED = 0x08;
-    private static final int REJECTED_MESSAGE = 0x12;
-    private static final int STATUS_CODE = 0x08;
-    private static final int STATUS_MESSAGE = 0x12;
-    private static final int BYTES_MAX = 128 << 10;
-
-    /** Values of {@code google.rpc.Code}. */
-    private static final int INVALID_ARGUMENT = 3;
-
-    private static final int UNAVAILABLE = 14;
+    private static final int ERROR_CHARS_MAX = 32 << 10;
 
     private OtlpReply() {}
 
@@ -134,9 +127,9 @@ public final class OtlpEndpoint {
       if (status / 100 == 2 || !refusals.isEmpty()) {
         answer = HttpReply.of(200, format.contentType(), success(refusals, format));
       } else {
-        int code = status / 100 == 5 ? UNAVAILABLE : INVALID_ARGUMENT;
+        Code code = status / 100 == 5 ? Code.UNAVAILABLE : Code.INVALID_ARGUMENT;
         String message = reply.text();
-        String truncated = message.substring(0, Math.min(message.length(), BYTES_MAX / 4));
+        String truncated = message.substring(0, Math.min(message.length(), ERROR_CHARS_MAX));
         answer = HttpReply.of(status, format.contentType(), status(code, truncated, format));
       }
       return answer.withHeaders(reply.http().headers());
@@ -150,22 +143,29 @@ public final class OtlpEndpoint {
                 + "\",\"errorMessage\":";
         return refusals.isEmpty() ? "{}".getBytes(UTF_8) : json(before, refusals.text(), "}}");
       }
-      ProtoWriter response = new ProtoWriter(BYTES_MAX);
+      var response = Otlp.ExportMetricsServiceResponse.newBuilder();
       if (!refusals.isEmpty()) {
-        ProtoWriter partial = new ProtoWriter(BYTES_MAX);
-        partial.varint(REJECTED, refusals.count()).field(REJECTED_MESSAGE, refusals.text());
-        response.field(PARTIAL_SUCCESS, partial);
+        response.setPartialSuccess(
+            Otlp.ExportMetricsPartialSuccess.newBuilder()
+                .setRejectedDataPoints(refusals.count())
+                .setErrorMessageBytes(utf8(refusals.text())));
       }
-      return response.copy();
+      return response.build().toByteArray();
     }
 
-    private static byte[] status(int code, String message, Format format) {
+    private static byte[] status(Code code, String message, Format format) {
       return format == Format.JSON
-          ? json("{\"code\":" + code + ",\"message\":", message, "}")
-          : new ProtoWriter(BYTES_MAX)
-              .varint(STATUS_CODE, code)
-              .field(STATUS_MESSAGE, message)
-              .copy();
+          ? json("{\"code\":" + code.getNumber() + ",\"message\":", message, "}")
+          : Otlp.Status.newBuilder()
+              .setCode(code)
+              .setMessageBytes(utf8(message))
+              .build()
+              .toByteArray();
+    }
+
+    /** A shortened text may end in half a surrogate pair, which this replaces with "?". */
+    private static ByteString utf8(String text) {
+      return ByteString.copyFrom(text, UTF_8);
     }
 
     private static byte[] json(String before, String text, String after) {

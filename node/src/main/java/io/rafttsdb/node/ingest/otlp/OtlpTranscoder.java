@@ -1,9 +1,14 @@
 package io.rafttsdb.node.ingest.otlp;
 
+import static io.rafttsdb.wire.WireType.LENGTH_DELIMITED;
+import static io.rafttsdb.wire.WireType.TYPE_BITS;
+import static io.rafttsdb.wire.WireType.VARINT;
+
 import io.rafttsdb.node.ingest.BudgetMeter;
 import io.rafttsdb.node.ingest.MessageSink;
 import io.rafttsdb.node.ingest.Refusals;
 import io.rafttsdb.node.ingest.otlp.MetricName.Kind;
+import io.rafttsdb.protocol.otlp.Otlp;
 import io.rafttsdb.storage.api.ProtocolSettings;
 import io.rafttsdb.storage.model.Labels;
 import io.rafttsdb.storage.model.RequestBudget;
@@ -28,22 +33,34 @@ import java.util.Map;
  */
 final class OtlpTranscoder {
 
-  private static final int RESOURCE_METRICS = 0x0a;
-  private static final int RESOURCE = 0x0a;
-  private static final int SCOPE_METRICS = 0x12;
-  private static final int RESOURCE_ATTRIBUTE = 0x0a;
-  private static final int METRIC = 0x12;
-  private static final int NAME = 0x0a;
-  private static final int DESCRIPTION = 0x12;
-  private static final int UNIT = 0x1a;
-  private static final int GAUGE = 0x2a;
-  private static final int SUM = 0x3a;
-  private static final int HISTOGRAM = 0x4a;
-  private static final int EXPONENTIAL_HISTOGRAM = 0x52;
-  private static final int SUMMARY = 0x5a;
-  private static final int POINT = 0x0a;
-  private static final int TEMPORALITY = 0x10;
-  private static final int MONOTONIC = 0x18;
+  private static final int RESOURCE_METRICS =
+      Otlp.ExportMetricsServiceRequest.RESOURCE_METRICS_FIELD_NUMBER << TYPE_BITS
+          | LENGTH_DELIMITED;
+  private static final int RESOURCE =
+      Otlp.ResourceMetrics.RESOURCE_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED;
+  private static final int SCOPE_METRICS =
+      Otlp.ResourceMetrics.SCOPE_METRICS_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED;
+  private static final int RESOURCE_ATTRIBUTE =
+      Otlp.Resource.ATTRIBUTES_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED;
+  private static final int METRIC =
+      Otlp.ScopeMetrics.METRICS_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED;
+  private static final int NAME = Otlp.Metric.NAME_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED;
+  private static final int DESCRIPTION =
+      Otlp.Metric.DESCRIPTION_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED;
+  private static final int UNIT = Otlp.Metric.UNIT_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED;
+  private static final int GAUGE = Otlp.Metric.GAUGE_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED;
+  private static final int SUM = Otlp.Metric.SUM_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED;
+  private static final int HISTOGRAM =
+      Otlp.Metric.HISTOGRAM_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED;
+  private static final int EXPONENTIAL_HISTOGRAM =
+      Otlp.Metric.EXPONENTIAL_HISTOGRAM_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED;
+  private static final int SUMMARY =
+      Otlp.Metric.SUMMARY_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED;
+  private static final int POINT =
+      Otlp.Sum.DATA_POINTS_FIELD_NUMBER << TYPE_BITS | LENGTH_DELIMITED;
+  private static final int TEMPORALITY =
+      Otlp.Sum.AGGREGATION_TEMPORALITY_FIELD_NUMBER << TYPE_BITS | VARINT;
+  private static final int MONOTONIC = Otlp.Sum.IS_MONOTONIC_FIELD_NUMBER << TYPE_BITS | VARINT;
 
   static final long CUMULATIVE = 2;
 
