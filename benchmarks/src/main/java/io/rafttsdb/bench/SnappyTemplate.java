@@ -98,10 +98,10 @@ final class SnappyTemplate {
 
   private static byte[] emptySample() {
     byte[] sample = new byte[SAMPLE_BYTES];
-    sample[0] = 2 << 3 | 2;
+    sample[0] = SeriesMessage.SAMPLE;
     sample[1] = SAMPLE_BYTES - 2;
-    sample[2] = 1 << 3 | 1;
-    sample[11] = 2 << 3;
+    sample[2] = SeriesMessage.SAMPLE_VALUE;
+    sample[11] = SeriesMessage.SAMPLE_TIMESTAMP;
     return sample;
   }
 
